@@ -146,18 +146,22 @@ export class Candidates {
   /**
    * Makes the addresses due that may lead to the peer of a failing connection. That includes its own address, where
    * another transport or route may work. A peer that refuses us does not say who it is, so the others are a guess.
+   * @returns those at which the last attempt reached a peer
    */
-  retryAlternatives(failing: PeerEndpoint): void {
+  retryAlternatives(failing: PeerEndpoint): PeerEndpoint[] {
     const own = this.#byName.get(formatEndpoint(failing));
     if (own) own.busy = false;
     const alternatives = [...this.#byName.values(), ...(this.#reserve?.values() ?? [])]
       .map((candidate) => ({ candidate, signs: signsOfSamePeer(candidate, failing) }))
       .filter(({ signs }) => signs >= ENOUGH_SIGNS)
-      .sort((a, b) => Number(a.candidate.busy) - Number(b.candidate.busy) || b.signs - a.signs);
-    for (const { candidate } of alternatives.slice(0, MAX_ALTERNATIVES)) {
+      .sort((a, b) => Number(a.candidate.busy) - Number(b.candidate.busy) || b.signs - a.signs)
+      .slice(0, MAX_ALTERNATIVES)
+      .map(({ candidate }) => candidate);
+    for (const candidate of alternatives) {
       candidate.failures = 0;
       this.add({ ...candidate.endpoint, isHearsay: candidate.isHearsay, isWaiting: true });
     }
+    return alternatives.filter(({ wasReached }) => wasReached).map(({ endpoint }) => endpoint);
   }
 
   /** Returns true only the first time for an address. See `Failover.mayRestart`. */

@@ -309,10 +309,8 @@ export class Connections implements SessionOwner {
     return this.#twins.admit(session, this.sessions.values()) ? undefined : CONNECTED_ALREADY;
   }
 
-  stalled({ link, endpoint = link.remote, extensions }: PeerSession): void {
-    // A peer that fetches the metadata may be busy with another source, which says nothing about the transport.
-    if (extensions.isVisit) this.candidates.retryAlternatives(endpoint);
-    else this.#failover.stalled(link, endpoint);
+  stalled({ link, endpoint = link.remote, health }: PeerSession): void {
+    this.#failover.stalled(link, endpoint, health.liveness);
   }
 
   piecesChanged(session: PeerSession): void {

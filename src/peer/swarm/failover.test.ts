@@ -192,6 +192,24 @@ describe('A connection that delivers nothing gives way', () => {
     });
   }
 
+  for (const dialers of [[SEEDER], [LEECHER], [SEEDER, LEECHER]]) {
+    it(`to uTP, and not to TCP again, if machine ${dialers.join(' and ')} can dial two addresses`, async (t) => {
+      const { networks, machine, pass, within } = world(t);
+      networks.speed = (flow) => (flow.transport === 'tcp' && flow.from === SEEDER ? upTo(1_000, flow) : SPEED);
+      const seeder = await machine(SEEDER);
+      const { sha1 } = await share(seeder, tree, undefined);
+      const leecher = await machine(LEECHER);
+      const wanted = await leecher.enter({ infoHash: tree.info.infoHash, folder: temporaryFolder() }, {});
+      const search = await waitFor('the search', () => wanted.search);
+      if (dialers.includes(SEEDER)) seeder.contents.get(sha1)!.addPeers([address(LEECHER, 0), address(LEECHER, 1)]);
+      await pass(1);
+      if (dialers.includes(LEECHER)) wanted.addPeers([address(SEEDER, 0), address(SEEDER, 1)]);
+      await within(PROMISED_SECONDS - 1, 'the file list', () => search.status.hasInfo);
+      await waitFor('the download', () => wanted.state === 'downloading');
+      await within(PROMISED_SECONDS, 'data', () => bytesAt(wanted) > 0);
+    });
+  }
+
   it('while the manifest is fetched', async (t) => {
     const { networks, machine, pass, within } = world(t);
     networks.speed = (flow) => (flow.transport === 'tcp' ? upTo(1_000, flow) : SPEED);

@@ -6,6 +6,8 @@ import type { EndCause } from './peer-session.ts';
 
 /** See `mayRestart`. */
 export const RESTART_TICKS = 10;
+/** A link that stalls before this age has hardly worked. */
+const YOUNG_TICKS = 10;
 export const NO_DATA = 'the peer answered, but no data came';
 
 /** Prepares other ways to the peer of a failing connection. Whoever dials the candidates then takes them. */
@@ -19,9 +21,12 @@ export class Failover {
   }
 
   /** The link delivers nothing. @param endpoint on which its peer listens */
-  stalled(link: PeerLink, endpoint: PeerEndpoint): void {
+  stalled(link: PeerLink, endpoint: PeerEndpoint, { ageTicks }: Liveness): void {
     this.#transport?.avoid?.(endpoint, link.transport);
-    this.#candidates.retryAlternatives(endpoint);
+    const reached = this.#candidates.retryAlternatives(endpoint);
+    if (ageTicks >= YOUNG_TICKS) return;
+    // The transport is the likely cause. At another address of the peer, it would connect and keep the other one out.
+    for (const other of reached) if (other.port === endpoint.port) this.#transport?.avoid?.(other, link.transport);
   }
 
   /** The link has closed. */

@@ -73,6 +73,7 @@ export interface ConversationOwner {
 export class MetadataConversation implements PeerWireReceiver {
   readonly scope: Scope;
   readonly link: PeerLink;
+  readonly liveness = new Liveness();
   readonly events: PeerLinkEvents;
   /** The port on which the peer says that it listens. */
   listenPort: number | undefined;
@@ -90,7 +91,6 @@ export class MetadataConversation implements PeerWireReceiver {
   /** Pieces received so far. Memory is used only for received bytes, not for the size that the peer claims. */
   readonly #pieces = new Map<number, Uint8Array>();
   #nextPiece = 0;
-  readonly #liveness = new Liveness();
   #heardBytes = 0;
   /** Holds if a scope above closes it. */
   #endReason = 'the search for metadata is over';
@@ -171,9 +171,8 @@ export class MetadataConversation implements PeerWireReceiver {
   }
 
   #tick(): void {
-    const { link } = this;
+    const { link, liveness } = this;
     const { failover } = this.#owner;
-    const liveness = this.#liveness;
     const isWaiting = !this.hasIntroduced || this.#nextPiece > 0 || this.blobs?.isWaiting === true;
     const wasSilent = liveness.isSilent;
     liveness.tick(link.arrivedBytes ?? this.#heardBytes, isWaiting);

@@ -257,13 +257,13 @@ export class MetadataFetch implements BlobHolder {
     return conversation;
   }
 
-  #stalled({ link, listenPort }: MetadataConversation): void {
+  #stalled({ link, listenPort, liveness }: MetadataConversation): void {
     const { host } = link.remote;
     const port = link.incoming ? listenPort : link.remote.port;
     const ofHost = [...this.#conversations].filter((each) => each.link.remote.host === host);
     if (!port || ofHost.length >= MAX_TWINS) return;
     this.#scope.logger.debug(`${describeLink(link)} delivers nothing; trying other addresses and transports`);
-    this.#failover.stalled(link, { host, port });
+    this.#failover.stalled(link, { host, port }, liveness);
   }
 
   /** Ends the fetch. Other seekers stay connected until they have the metadata too. */

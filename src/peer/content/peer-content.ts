@@ -338,11 +338,6 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     this.#loop.update();
   }
 
-  // SHIM
-  failed(message: string): void {
-    this.fail({ message });
-  }
-
   /** Hashes all existing data again. If the user has paused the content, it is paused again afterwards. */
   async recheck(): Promise<void> {
     if (!this.#download) return;

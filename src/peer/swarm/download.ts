@@ -243,18 +243,6 @@ export class Download implements DownloadStatus {
     this.connections.turns.shrink();
   }
 
-  // SHIMS
-  pause(message?: string, code?: string): void {
-    if (message === undefined) Reflect.get(this.content, 'pause').call(this.content);
-    else this.content.fail({ message, code });
-  }
-  written(): Promise<void> {
-    return Reflect.get(this.content, 'stopped').call(this.content);
-  }
-  verify(): Promise<void> {
-    return Reflect.get(this.content, 'verify').call(this.content);
-  }
-
   // ---- For the loop of its content ----
 
   /** Makes the connections and the listeners follow a new state. */

@@ -7,7 +7,7 @@ import { PATH_KEYS_FILE, PathKeys } from '../../../src/peer/content/signing/path
 import { listEntries, makeEntries } from '../../../src/peer/disk/tree/testing/disk-tree.ts';
 import { entriesOf, readEntries, writeEntries } from '../../../src/peer/store/stage/testing/random-trees.ts';
 import { currentPath, partPath } from '../../../src/peer/store/testing/part-path.ts';
-import { Logger, SILENT } from '../../../src/runtime/logger.ts';
+import { Scope } from '../../../src/runtime/scope.ts';
 import { doneOf, Stage } from '../../peer/stage.ts';
 import { programOf, RELEASES } from '../../upgrades/releases.ts';
 import { BIG_BYTES, getPart, getRest, runWith, seedingOf, writeFolder } from '../share-get-resume.ts';
@@ -119,8 +119,7 @@ for (const release of RELEASES) {
 
 test('the key of a place is kept on a disk without hard links', async (t) => {
   using drive = new ExfatDrive((await Stage.open(t)).path('drive'));
-  const key = () =>
-    new PathKeys(join(drive.folder, PATH_KEYS_FILE), new Logger(SILENT)).publish('/a', new Uint8Array(20), 1);
+  const key = () => new PathKeys(join(drive.folder, PATH_KEYS_FILE), Scope.root()).publish('/a', new Uint8Array(20), 1);
   assert.deepEqual(key().subarray(0, PATH_KEY_BYTES), key().subarray(0, PATH_KEY_BYTES));
   assert.deepEqual(readdirSync(drive.folder), [PATH_KEYS_FILE]);
 });

@@ -7,7 +7,7 @@ import { type SigningKey, signingKey } from '../../../runtime/ed25519.ts';
 import type { Logger } from '../../../runtime/logger.ts';
 import { makeFolder } from '../../../runtime/make-folder.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
-import { Scope } from '../../../runtime/scope.ts';
+import type { Scope } from '../../../runtime/scope.ts';
 import { VERSIONS_FOLDER, VersionCounter } from './version-counter.ts';
 
 /** The file in the folder of the user's peers. All of them use it. */
@@ -26,9 +26,7 @@ export class PathKeys {
   #secret: Uint8Array | undefined;
 
   /** @param path the file with the secret, which is created when it is needed */
-  constructor(path: string, given: Scope | Logger) {
-    // SHIM
-    const scope = given instanceof Scope ? given : Scope.root({ logger: given });
+  constructor(path: string, scope: Scope) {
     this.#path = path;
     this.#scope = scope;
     this.counter = new VersionCounter(join(dirname(path), VERSIONS_FOLDER), scope);

@@ -82,20 +82,25 @@ describe('a file that is open for writing', { skip: process.platform !== 'linux'
     await publishes('a:1 film:4');
   });
 
-  test('is hashed only once if it is closed just before a scan', async () => {
-    const { following, published, names, time } = await watch('closed');
-    await using log = await open(at.path('closed/log'), 'a');
-    await log.write('two');
-    await names('log');
-    await time.pass(0);
-    const count = published.length;
-    await log.write('end');
-    await log.close();
-    await following.restart();
-    time.clock.tick(1);
-    await time.pass(3 * WATCH_PACE.longestQuietMs);
-    assert.deepEqual(published.slice(count), ['a:1 log:9']);
-  });
+  for (const [kind, busyMs] of Object.entries({ brief: NEVER_MS, lasting: 500 })) {
+    test(`is hashed only once if it is closed just before a scan, after ${kind} changes`, async () => {
+      const { published, time } = await watch(kind, { busyMs });
+      await using log = await open(at.path(`${kind}/log`), 'a');
+      await log.write('two');
+      await time.pass(WATCH_PACE.quietMs);
+      await time.pass(WATCH_PACE.quietMs - 100);
+      time.scansAtMs = Date.now();
+      await log.write('end');
+      await log.close();
+      await time.pass(100);
+      time.scansAtMs = undefined;
+      await time.pass(3 * WATCH_PACE.longestQuietMs);
+      assert.deepEqual(
+        published.filter((files) => files !== 'a:1 log:3'),
+        ['a:1 log:9'],
+      );
+    });
+  }
 
   test('is not left out if nothing shows what the last version had', async () => {
     await at.write('earlier/a', 'a');

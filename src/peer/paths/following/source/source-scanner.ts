@@ -106,6 +106,11 @@ export class SourceScanner {
     this.#full.nextAtMs = 0;
   }
 
+  /** Makes the next scan look at this file. */
+  doubtFile(path: string): void {
+    this.#named.add(path);
+  }
+
   /** Makes everything in the next scan count as changed. A disk that returns may do so in the middle of it. */
   forget(): void {
     this.#last = undefined;

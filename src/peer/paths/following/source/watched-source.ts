@@ -181,7 +181,12 @@ export class WatchedSource implements Policy {
     const loss = hasChanged && this.#saved.sha1 !== '' && (await lossIn(source, last));
     if (loss) return this.#lose(loss);
 
+    const wasBusy = this.#changes.busy;
     const busy = await this.#findBusy(hasChanged ? source : undefined);
+    // The last write of a busy file may have come just before this scan, and no event follows it.
+    for (const path of wasBusy.union(this.#changes.busy)) {
+      if (fileIn(source.files, path)?.isSettled === false) this.#scanner.doubtFile(path);
+    }
     const { others } = this.#changes;
     // A file that was busy until now has not had its quiet time. Its state in this scan may not be the last one.
     const isTooEarly = others && beganMs - others.lastMs < this.#pace.quietMs / 2;

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { setImmediate as settle, setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '../../../../../test/harness/wait-for.ts';
+import { SYSTEM_CLOCK } from '../../../../runtime/clock.ts';
 import { TestClock } from '../../../../runtime/testing/test-clock.ts';
+import { InProcessMachine } from '../../../store/testing/in-process-machine.ts';
 
 /** The system stamps files with its own clock. They count as settled when that has moved this far. */
 const FILE_TIME_MS = 25;
@@ -11,6 +13,9 @@ const DEADLINE_MS = 300_000;
 /** The clock of one watcher. It moves only while the watcher sleeps, so the speed of the machine changes nothing. */
 export class WatcherTime {
   readonly clock = new TestClock();
+  /** The Unix time that scans compare the times of files with; undefined for the real one. */
+  scansAtMs: number | undefined;
+  readonly machine = new InProcessMachine({ clock: { ...SYSTEM_CLOCK, unixMs: () => this.scansAtMs ?? Date.now() } });
 
   async pass(ms: number): Promise<void> {
     const endMs = this.clock.now() + ms;

@@ -90,7 +90,7 @@ export class WatchingPeer implements AsyncDisposable {
       mounts: [],
       isDirect: false,
     } as const;
-    const scope = this.peer.scope.child(time && { clock: time.clock });
+    const scope = this.peer.scope.child(time && { clock: time.clock, machine: time.machine });
     this.#opened.push(scope);
     const first = { ...options, pace: { ...(!time && QUICK_PACE), rescanMs: NEVER_MS, ...pace } };
     const parts = { scope, contents, versions, keys, share, own: undefined, hashes: this.hashes };

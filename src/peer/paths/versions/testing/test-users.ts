@@ -42,7 +42,10 @@ export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
       { claimed, ...options }: Partial<GetOptions> & { claimed?: Version[] } = {},
     ) => {
       const content = await peer.contents.download(
-        { ...(await findWanted(what, peer.discovery.directory, undefined, undefined, peer.scope)), claimed },
+        {
+          ...(await findWanted(what, peer.discovery.directory, undefined, undefined, peer.discovery.network)),
+          claimed,
+        },
         { folder: join(home, 'downloads'), ...options },
       );
       await waitFor('the end of the download', () => content.state === 'seeding');

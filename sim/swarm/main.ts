@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util';
-import { simulateSwarm } from './swarm.ts';
+import { Simulator } from './simulator.ts';
 
-const USAGE = `Simulate one seeder that hands a file to many machines, with the real peer code in virtual time.
+const USAGE = `Simulate one seeder that hands a file to many machines, with whole peers in virtual time.
 
   npm run sim:swarm -- --machines 30 --mib 60     about 15 seconds of processor time
 
@@ -40,12 +40,15 @@ const { values } = parseArgs({
 });
 
 if (values.help) console.log(USAGE);
-else for (let seed = 1; seed <= Number(values.seeds); seed++) await run(seed);
+else {
+  await using simulator = new Simulator({ isTraced: values.trace });
+  for (let seed = 1; seed <= Number(values.seeds); seed++) await run(simulator, seed);
+}
 
-async function run(seed: number): Promise<void> {
+async function run(simulator: Simulator, seed: number): Promise<void> {
   const machines = Number(values.machines);
   const slow = Number(values.slow);
-  const { times, seederCopies, copiesEach, writesEach } = await simulateSwarm({
+  const { times, seederCopies, copiesEach, writesEach } = await simulator.runSwarm({
     seed,
     machines,
     bytes: Number(values.mib) * 1024 * 1024,
@@ -58,10 +61,11 @@ async function run(seed: number): Promise<void> {
     isSent: values.send,
     seederShare: Number(values.seeder),
     changedOneIn: Number(values.update),
-    trace: values.trace ? console.log : undefined,
   });
   const sorted = times.slice(Number(values.stingy), machines - slow).sort((a, b) => a - b);
-  const [first, median, last] = [sorted[0], sorted[sorted.length >> 1], sorted[sorted.length - 1]];
+  const first = sorted[0];
+  const median = sorted[sorted.length >> 1];
+  const last = sorted[sorted.length - 1];
   console.log(
     `seed ${seed}: first ${first.toFixed(2)}, median ${median.toFixed(2)}, last ${last.toFixed(2)} times the bound; ` +
       `the seeder sent ${seederCopies.toFixed(2)} copies, and all sent ${copiesEach.toFixed(2)} for each machine, ` +

@@ -1,42 +1,45 @@
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
-import { simulateSwarm } from './swarm.ts';
+import { after, it } from 'node:test';
+import { Simulator } from './simulator.ts';
+
+const simulator = new Simulator();
+after(() => simulator[Symbol.asyncDispose]());
 
 const MIB = 1024 * 1024;
 const swarm = { seed: 1, machines: 12, bytes: 16 * MIB, pieceLength: 64 * 1024, bytesPerSecond: 1_000_000 };
 
 it('hands a content to many machines little later than a single one could have it', async () => {
-  const { times, seederCopies } = await simulateSwarm(swarm);
+  const { times, seederCopies } = await simulator.runSwarm(swarm);
   assert.ok(Math.max(...times) < 1.25, `the last machine took ${Math.max(...times)} times the bound`);
   assert.ok(seederCopies < 1.25, `the seeder sent ${seederCopies} copies`);
 });
 
 it('does so over slow links too, where everything on offer takes seconds', async () => {
-  const { times, seederCopies } = await simulateSwarm({ ...swarm, bytes: 8 * MIB, bytesPerSecond: 250_000 });
+  const { times, seederCopies } = await simulator.runSwarm({ ...swarm, bytes: 8 * MIB, bytesPerSecond: 250_000 });
   assert.ok(Math.max(...times) < 1.35, `the last machine took ${Math.max(...times)} times the bound`);
   assert.ok(seederCopies < 1.35, `the seeder sent ${seederCopies} copies`);
 });
 
 it('does not let a slow machine hold up the others', async () => {
-  const { times } = await simulateSwarm({ ...swarm, slow: 1 });
+  const { times } = await simulator.runSwarm({ ...swarm, slow: 1 });
   const others = times.slice(0, -1);
   assert.ok(Math.max(...others) < 1.35, `the last of the others took ${Math.max(...others)} times the bound`);
 });
 
 it('fetches hardly any block twice while all wait for a slow seeder', async () => {
-  const { copiesEach } = await simulateSwarm({ ...swarm, bytes: 8 * MIB, seederShare: 0.5 });
+  const { copiesEach } = await simulator.runSwarm({ ...swarm, bytes: 8 * MIB, seederShare: 0.5 });
   assert.ok(copiesEach < 1.12, `each machine got ${copiesEach} copies`);
 });
 
 it('needs no more time for one machine than its link', async () => {
-  const { times } = await simulateSwarm({ ...swarm, machines: 1 });
+  const { times } = await simulator.runSwarm({ ...swarm, machines: 1 });
   assert.ok(times[0] < 1.05, `it took ${times[0]} times the bound`);
 });
 
 const fast = { ...swarm, bytes: 8 * MIB, pieceLength: 32 * 1024, bytesPerSecond: 12_500_000, spreadMs: 20 };
 
 it('sends little more than one copy on fast links', async () => {
-  const { times, seederCopies } = await simulateSwarm(fast);
+  const { times, seederCopies } = await simulator.runSwarm(fast);
   assert.ok(Math.max(...times) < 1.7, `the last machine took ${Math.max(...times)} times the bound`);
   assert.ok(seederCopies < 1.3, `the seeder sent ${seederCopies} copies`);
 });
@@ -44,34 +47,34 @@ it('sends little more than one copy on fast links', async () => {
 it('does so even if the machines are far slower than the seeder, or the pieces are long', async () => {
   const busy = { ...fast, bytesPerSecond: 1_000_000, seederShare: 100 };
   for (const options of [busy, { ...fast, bytes: 32 * MIB, pieceLength: MIB }]) {
-    const { times, seederCopies } = await simulateSwarm(options);
+    const { times, seederCopies } = await simulator.runSwarm(options);
     assert.ok(times.every(Number.isFinite));
     assert.ok(seederCopies < 1.5, `the seeder sent ${seederCopies} copies`);
   }
 });
 
 it('does not let the others wait for the pieces of a machine that hardly uploads', async () => {
-  const { times } = await simulateSwarm({ ...swarm, bytes: 8 * MIB, stingy: 1 });
+  const { times } = await simulator.runSwarm({ ...swarm, bytes: 8 * MIB, stingy: 1 });
   const others = times.slice(1);
   assert.ok(Math.max(...others) < 2.5, `the last of the others took ${Math.max(...others)} times the bound`);
 });
 
 it('does not let a crowd whose machines all upload slowly wait long for an idle seeder', async () => {
-  const { times } = await simulateSwarm({ ...fast, machines: 4, stingy: 4, bytesPerSecond: 25_000_000 });
+  const { times } = await simulator.runSwarm({ ...fast, machines: 4, stingy: 4, bytesPerSecond: 25_000_000 });
   // The bound is 0.35 s. They would need 25 s to supply each other.
   assert.ok(Math.max(...times) < 25, `the last machine took ${Math.max(...times)} times the bound`);
 });
 
 it('serves machines that cannot reach each other, a few seconds later at most', async () => {
   for (const islands of [2, fast.machines]) {
-    const { times } = await simulateSwarm({ ...fast, islands });
+    const { times } = await simulator.runSwarm({ ...fast, islands });
     // The bound is 0.7 s.
     assert.ok(Math.max(...times) < islands + 6, `the last machine took ${Math.max(...times)} times the bound`);
   }
 });
 
 it('needs few writes for each piece that it sends to thirty machines', async () => {
-  const { times, writesEach } = await simulateSwarm({ ...swarm, machines: 30, isSent: true });
+  const { times, writesEach } = await simulator.runSwarm({ ...swarm, machines: 30, isSent: true });
   assert.ok(Math.max(...times) < 1.35, `the last machine took ${Math.max(...times)} times the bound`);
   assert.ok(writesEach < 7, `each machine wrote ${writesEach} times for each piece`);
 });
@@ -80,13 +83,13 @@ const update = { ...swarm, changedOneIn: 16, bytesPerSecond: 10_000_000 };
 
 it('sends an update about once, whether the machines start together or one after the other', async () => {
   for (const spreadMs of [1, 1_000]) {
-    const { times, seederCopies } = await simulateSwarm({ ...update, spreadMs });
+    const { times, seederCopies } = await simulator.runSwarm({ ...update, spreadMs });
     assert.ok(Math.max(...times) < 3, `the last machine took ${Math.max(...times)} times the bound`);
     assert.ok(seederCopies < 1.2, `the seeder sent ${seederCopies} copies`);
   }
 });
 
 it('does not let a single machine wait for offers of the pieces that an update needs', async () => {
-  const { times } = await simulateSwarm({ ...update, machines: 1 });
+  const { times } = await simulator.runSwarm({ ...update, machines: 1 });
   assert.ok(times[0] < 1.2, `it took ${times[0]} times the bound`);
 });

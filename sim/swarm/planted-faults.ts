@@ -1,0 +1,87 @@
+import { readFileSync } from 'node:fs';
+import { registerHooks } from 'node:module';
+
+interface PlantedFault {
+  /** Below `src/peer/`. */
+  readonly file: string;
+  /** Each `right` text must occur exactly once in the file. */
+  readonly edits: readonly { readonly right: string; readonly wrong: string }[];
+  /** The checks that may find it. */
+  readonly checks: readonly string[];
+}
+
+/** Faults of kinds that the peer once had. They show that the simulation would find the next one. */
+export const FAULTS = {
+  'hashing-unguarded': {
+    file: 'content/content-loop.ts',
+    edits: [
+      {
+        right: 'this.#stepFailed(name, error as StoreError, signal.aborted);',
+        wrong: "if (name === 'hash') throw error; this.#stepFailed(name, error, signal.aborted);",
+      },
+    ],
+    checks: ['crash', 'hang'],
+  },
+  'claim-ends-hashing': {
+    file: 'content/next-state.ts',
+    edits: [
+      {
+        right: "state.name !== 'hashing' && needsHashing(desired, download)",
+        wrong: "state.name !== 'hashing' && (desired.doubtsAll || desired.doubted)",
+      },
+      {
+        right: "{ name: 'hashing' }, because: state.name === 'opening'",
+        wrong: "{ name: state.name === 'paused' ? 'claiming' : 'hashing' }, because: state.name === 'opening'",
+      },
+    ],
+    checks: ['unfinished', 'recovery', 'hang'],
+  },
+  'thread-after-close': {
+    file: 'store/reuse/earlier-versions.ts',
+    edits: [
+      { right: 'import type { Scope }', wrong: 'import { Scope }' },
+      { right: 'if (scope.isClosed) return;', wrong: '' },
+      { right: '??= newReader(scope)', wrong: '??= newReader(scope.isClosed ? Scope.root(scope.environment) : scope)' },
+    ],
+    checks: ['left-running'],
+  },
+  'wait-after-close': {
+    file: 'control/awaited-names.ts',
+    edits: [
+      { right: 'import type { Scope }', wrong: 'import { Scope }' },
+      {
+        right: 'this.#scope.child()',
+        wrong: 'this.#scope.isClosed ? Scope.root(this.#scope.environment) : this.#scope.child()',
+      },
+    ],
+    checks: ['left-running'],
+  },
+  'update-overtakes-download': {
+    file: 'paths/versioned-path.ts',
+    edits: [{ right: 'await content.stopped();', wrong: ';' }],
+    checks: ['files', 'chunk-row'],
+  },
+} satisfies Record<string, PlantedFault>;
+
+export type FaultName = keyof typeof FAULTS;
+
+/** Makes this thread load the peer with a fault. The files stay as they are. */
+export function plant(name: FaultName): void {
+  const { url, source } = faultyModule(name);
+  registerHooks({
+    load: (loaded, context, next) => ({ ...next(loaded, context), ...(loaded === url.href && { source }) }),
+  });
+}
+
+/** @throws if the code has changed, so that the fault no longer fits */
+export function faultyModule(name: FaultName): { url: URL; source: string } {
+  const { file, edits }: PlantedFault = FAULTS[name];
+  const url = new URL(`../../src/peer/${file}`, import.meta.url);
+  let source = readFileSync(url, 'utf8');
+  for (const { right, wrong } of edits) {
+    const parts = source.split(right);
+    if (parts.length !== 2) throw new Error(`${file} must have "${right}" once; adapt the planted fault ${name}`);
+    source = parts.join(wrong);
+  }
+  return { url, source };
+}

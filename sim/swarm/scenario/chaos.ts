@@ -1,0 +1,156 @@
+import type { Random } from '../../random.ts';
+import type { Access } from '../world/disk.ts';
+import type { World } from '../world/world.ts';
+import type { Program } from './program.ts';
+import type { Story } from './story.ts';
+import type { User } from './user.ts';
+
+const LONGEST_PAUSE_MS = 3_000;
+
+type Action = (user: User) => unknown;
+
+/** Chooses the commands and faults of one run, and their moments. */
+export class Chaos {
+  readonly #world: World;
+  readonly #random: Random;
+  readonly #story: Story;
+  /** The actions that have not ended. */
+  #running = 0;
+
+  constructor(world: World, story: Story) {
+    this.#world = world;
+    this.#random = world.random;
+    this.#story = story;
+  }
+
+  get isOver(): boolean {
+    return this.#running === 0;
+  }
+
+  /** Resolves when the last action has begun. Each fault ends by itself. */
+  async run(): Promise<void> {
+    const random = this.#random;
+    const story = this.#story;
+    const ask: Action = (user) => story.ask(user);
+    // With only some kinds in each run, rare combinations of them become likely.
+    const actions = [ask, ...this.#actions().filter(() => random.chance(0.45))];
+    if (random.chance(0.9)) await story.publish();
+    for (const user of story.receivers) this.#begin(ask, user);
+    let user = random.pick(story.receivers);
+    for (let left = random.pick([3, 5, 7, 10, 20]); left > 0; left--) {
+      if (random.chance(0.25)) user = random.pick(story.users);
+      await this.#anyMoment(user.program);
+      user.checkOrders();
+      this.#begin(random.pick(actions), user);
+    }
+  }
+
+  #actions(): Action[] {
+    const story = this.#story;
+    const close: Action = ({ program }) => program.stop().then(() => this.#restart(program));
+    return [
+      (user) => user.order('pause'),
+      (user) => user.order('resume'),
+      (user) =>
+        this.#inSequence(user, [
+          ...this.#random.shuffled([() => user.order('pause'), () => user.recheck()]),
+          () => user.order('resume'),
+        ]),
+      (user) => user.order('remove'),
+      (user) => user.recheck(),
+      (user) => story.name === 'get' && user !== story.publisher && user.choose(),
+      (user) => user.changeFile('touch'),
+      (user) => user.changeFile(this.#random.pick(['edit', 'edit', 'delete'])),
+      () => story.nextVersion(),
+      () => story.nextVersion().then(() => Promise.all(story.receivers.map((user) => story.fetch(user)))),
+      close,
+      (user) => this.#inSequence(user, [() => story.ask(user), close]),
+      (user) => story.nextVersion().then(() => this.#inSequence(user, [() => story.ask(user), close])),
+      ({ program }) => this.#kill(program),
+      ({ program }) => this.#breakDisk(program),
+      ({ program }) => this.#disturbNetwork(program),
+    ];
+  }
+
+  #begin(action: Action, user: User): void {
+    this.#running++;
+    Promise.try(action, user).then(
+      () => this.#running--,
+      (error) => this.#world.fail(error),
+    );
+  }
+
+  async #inSequence(user: User, actions: readonly Action[]): Promise<void> {
+    for (const action of actions) {
+      this.#begin(action, user);
+      await this.#anyMoment(user.program);
+    }
+  }
+
+  /** Waits for no time, for any time, or until the peer is in the middle of something. */
+  async #anyMoment(program: Program): Promise<void> {
+    const world = this.#world;
+    const kind = this.#random.pick(['now', 'later', 'later', 'state', 'disk']);
+    if (kind === 'now') return await world.sleep(0);
+    if (kind === 'later') return await world.sleep(world.anyMs(1, LONGEST_PAUSE_MS));
+    await this.#atActivity(program, kind === 'state' ? 'state' : this.#anyAccess(), () => {});
+    await world.sleep(this.#random.chance(0.5) ? 0 : program.machine.workMs());
+  }
+
+  /** Calls back in the middle of one of the peer's next activities of a kind, or after a while without them. */
+  async #atActivity(program: Program, kind: 'state' | Access, callback: () => void): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    let left = this.#random.integer(1, 3);
+    const strike = () => {
+      left = 0;
+      callback();
+      resolve();
+    };
+    const remove = program.activity.on((activity) => activity === kind && --left === 0 && strike());
+    void this.#world.sleep(LONGEST_PAUSE_MS).then(() => left > 0 && strike());
+    await promise.finally(remove);
+  }
+
+  #anyAccess(): Access {
+    return this.#random.pick(['read', 'write', 'change', 'sync', 'commit']);
+  }
+
+  async #kill(program: Program): Promise<void> {
+    const isPowerCut = this.#random.chance(0.5);
+    const kill = () => {
+      program.kill(isPowerCut ? 'loses power' : 'is killed');
+      if (isPowerCut) program.machine.disk.root.cutPower(this.#random);
+    };
+    if (this.#random.chance(0.3)) kill();
+    else await this.#atActivity(program, this.#anyAccess(), kill);
+    await this.#restart(program);
+  }
+
+  async #restart(program: Program): Promise<void> {
+    await this.#world.sleep(this.#world.anyMs(1, LONGEST_PAUSE_MS));
+    await program.start();
+  }
+
+  async #breakDisk(program: Program): Promise<void> {
+    const random = this.#random;
+    const isFull = random.chance(0.4);
+    const failing = isFull ? random.pick([['write'], ['write', 'commit']]) : [this.#anyAccess()];
+    const share = isFull ? 1 : random.pick([0.3, 1]);
+    const code = isFull ? 'ENOSPC' : 'EIO';
+    program.diskFault = (access) => (failing.includes(access) && random.chance(share) ? code : undefined);
+    await this.#world.sleep(this.#world.anyMs(20, LONGEST_PAUSE_MS));
+    program.diskFault = undefined;
+  }
+
+  async #disturbNetwork({ machine }: Program): Promise<void> {
+    const { network } = machine;
+    const kind = this.#random.pick(['loses packets', 'is cut off', 'hears nothing']);
+    machine.log(kind);
+    if (kind === 'loses packets') network.loss = this.#random.between(0.05, 0.5);
+    else network.isCut = (from, to) => to === machine || (from === machine && kind === 'is cut off');
+    await this.#world.sleep(this.#world.anyMs(100, 20_000));
+    machine.log('has a sound network again');
+    network.loss = 0;
+    network.isCut = () => false;
+  }
+}

@@ -1,0 +1,146 @@
+import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
+import type { ContentStatus } from '../../../src/peer/control/peer-control.ts';
+import { Emitter } from '../../../src/runtime/emitter.ts';
+import { openPeerIn, type PeerSettings } from '../peer-process.ts';
+import type { Access } from '../world/disk.ts';
+import type { Machine } from '../world/machine.ts';
+import { Process } from '../world/process.ts';
+import { Violation } from '../world/world.ts';
+import { ChunkCheck } from './chunk-check.ts';
+
+const CLOSE_LIMIT_MS = 60_000;
+/** After `close`, a uTP connection may still repeat its last packet. */
+const LINGER_MS = 12_000;
+
+type State =
+  | { readonly name: 'down' }
+  | { readonly name: 'starting' | 'stopping'; readonly process: Process }
+  | { readonly name: 'running'; readonly process: Process; readonly peer: LocalPeer };
+
+/** The peer of one machine, through all its runs. It checks the rows after each commit, and what each run leaves behind. */
+export class Program {
+  readonly machine: Machine;
+  readonly chunks: ChunkCheck;
+  /** Emits when a content changes its state, and when the peer changes the disk. Races are near these moments. */
+  readonly activity = new Emitter<'state' | Access>();
+  /** Returns the code of an error if an access must fail. */
+  diskFault: ((access: Access) => string | undefined) | undefined;
+  hadDiskError = false;
+  /** Counts its starts, and the changes of state of its contents. */
+  changes = 0;
+  readonly #settings: PeerSettings;
+  #state: State = { name: 'down' };
+  #hasCommitted = false;
+
+  constructor(machine: Machine, settings: PeerSettings) {
+    this.machine = machine;
+    this.chunks = new ChunkCheck(machine);
+    this.#settings = settings;
+    machine.disk.beforeAccess = (access, path) => this.#beforeAccess(access, path);
+  }
+
+  get state(): State['name'] {
+    return this.#state.name;
+  }
+
+  /** Empty unless it runs. */
+  get contents(): ContentStatus[] {
+    return this.peek((peer) => peer.contents) ?? [];
+  }
+
+  peek<Result>(read: (peer: LocalPeer) => Result): Result | undefined {
+    const state = this.#state;
+    return state.name === 'running' ? state.process.peek(() => read(state.peer)) : undefined;
+  }
+
+  /** @throws what the command throws; ESRCH if the peer does not run, or is killed */
+  async call<Result>(command: (peer: LocalPeer) => Promise<Result>): Promise<Result> {
+    const state = this.#state;
+    if (state.name !== 'running') throw Object.assign(new Error('the peer does not run'), { code: 'ESRCH' });
+    return await state.process.call(() => command(state.peer));
+  }
+
+  /** Does nothing unless it is down. A fault may leave it so. */
+  async start(): Promise<void> {
+    if (this.state !== 'down') return;
+    const { machine } = this;
+    const process = new Process(machine);
+    this.#state = { name: 'starting', process };
+    this.changes++;
+    machine.log('starts');
+    process.settled.on(() => this.#checkCommits());
+    try {
+      const peer = await openPeerIn(process, this.#settings);
+      await process.call(() => peer.serve({ uploadFolder: '/uploads', machine: { name: machine.name, labels: [] } }));
+      process.requireAlive();
+      peer.on((event) => {
+        if (event.type !== 'state' || !process.isAlive) return;
+        machine.log(`shows ${describe(event.content)}`);
+        this.changes++;
+        this.activity.emit('state');
+      });
+      this.#state = { name: 'running', process, peer };
+    } catch (error) {
+      if (!process.isAlive) return;
+      if (!this.hadDiskError) process.crashed(error);
+      this.kill(`cannot start: ${error}`);
+    }
+  }
+
+  /** Closes the peer, if it runs. @throws {Violation} if that hangs, or leaves something running */
+  async stop(): Promise<void> {
+    if (this.#state.name !== 'running') return;
+    const { process, peer } = this.#state;
+    const { world, name } = this.machine;
+    this.#state = { name: 'stopping', process };
+    this.machine.log('closes');
+    let isClosed = false;
+    void process
+      .call(() => peer.close())
+      .catch((error) => this.#explains(error) || process.crashed(error))
+      .then(() => (isClosed = true));
+    if (!(await world.until(() => isClosed, CLOSE_LIMIT_MS))) throw new Violation('hang', `${name} never closes`);
+    const isLingering = () => process.handles.values().some(({ what }) => what.includes('UDP'));
+    await world.sleep(4 * this.machine.slowestWorkMs);
+    if (this.#settings.transport !== 'tcp') await world.until(() => !isLingering(), LINGER_MS);
+    if (!process.isAlive) return;
+    const left = [...process.handles].flatMap(({ what, isIdle }) => (isIdle ? [] : what)).join(', ');
+    if (left) throw new Violation('left-running', `${name} has closed, but has left ${left}`);
+    this.kill('has closed');
+  }
+
+  kill(why: string): void {
+    if (this.#state.name === 'down') return;
+    const { process } = this.#state;
+    this.machine.log(why);
+    this.#state = { name: 'down' };
+    this.#hasCommitted = true;
+    process.kill();
+  }
+
+  /** Closing reports it if the last pieces could not be recorded. */
+  #explains({ code }: NodeJS.ErrnoException): boolean {
+    return this.hadDiskError || (code === 'CHUNKS_LOST' && this.chunks.userModified.size > 0);
+  }
+
+  #beforeAccess(access: Access, path: string): string | undefined {
+    if (access === 'commit') this.#hasCommitted = true;
+    this.activity.emit(access);
+    const code = this.diskFault?.(access);
+    if (!code) return undefined;
+    this.hadDiskError = true;
+    this.machine.log(`gets ${code} for a ${access} of ${path}`);
+    return code;
+  }
+
+  #checkCommits(): void {
+    if (this.#hasCommitted) this.chunks.check();
+    this.#hasCommitted = false;
+  }
+}
+
+export function describe({ sha1, state, bytesDone, size, reason, stall, following }: ContentStatus): string {
+  const parts = [`${sha1.slice(0, 8)} ${state}`, `${bytesDone} of ${size} bytes`, reason, stall?.code];
+  if (following) parts.push(`${following.role} ${following.state} at ${following.version}`, following.problem?.message);
+  return parts.filter(Boolean).join(', ');
+}

@@ -1,0 +1,191 @@
+import { inspect } from 'node:util';
+import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
+import type { ContentStatus } from '../../../src/peer/control/peer-control.ts';
+import type { Random } from '../../random.ts';
+import { DOWNLOADS } from '../peer-process.ts';
+import type { Inode } from '../world/inode.ts';
+import type { Machine } from '../world/machine.ts';
+import { Violation } from '../world/world.ts';
+import { describe, type Program } from './program.ts';
+
+type Order = 'pause' | 'resume' | 'remove';
+
+interface Command {
+  readonly text: string;
+  /** `add` may bring a content. `other` must not change whether a content runs. */
+  readonly kind: Order | 'add' | 'other';
+  hasSucceeded: boolean;
+}
+
+/** A file that the user has written to. */
+interface Edit {
+  readonly path: string;
+  readonly inode: Inode;
+  readonly note: Buffer;
+}
+
+/** Gives commands to one peer without waiting for the earlier ones, and knows what may be expected of them. */
+export class User {
+  readonly program: Program;
+  readonly machine: Machine;
+  readonly pending = new Set<Command>();
+  /** True once the peer may find files in its way, or miss some, through no fault of its own. */
+  hasOwnFiles = false;
+  /** True if other machines may add contents at any time. */
+  getsOffers = false;
+  readonly #random: Random;
+  /** The last order for each content, or for each path that has versions. */
+  readonly #orders = new Map<string, Command>();
+  /** The last command that added a content, unless a removal may have come later. */
+  #addition: Command | undefined;
+  #edits: Edit[] = [];
+
+  constructor(program: Program) {
+    this.program = program;
+    this.machine = program.machine;
+    this.#random = program.machine.world.random;
+  }
+
+  /** Gives a command that may add a content. @returns undefined if it fails */
+  add<Result>(text: string, act: (peer: LocalPeer) => Promise<Result>): Promise<Result | undefined> {
+    const command: Command = { text, kind: 'add', hasSucceeded: false };
+    this.forgetOrders();
+    if (!this.#isPending('remove')) this.#addition = command;
+    return this.#run(command, act);
+  }
+
+  forgetOrders(): void {
+    this.#orders.clear();
+  }
+
+  async order(kind: Order, content = this.#anyContent()): Promise<void> {
+    if (!content) return;
+    const { sha1 } = content;
+    const deleteFiles = kind === 'remove' && this.#random.chance(0.7);
+    const command = {
+      text: `${kind} ${sha1.slice(0, 8)}${deleteFiles ? ' with its files' : ''}`,
+      kind,
+      hasSucceeded: false,
+    };
+    const isAdding = this.#isPending('add') || this.#isWaitingForName;
+    const mayBeOvertaken = isAdding || (kind === 'remove' && this.getsOffers);
+    this.#orders.delete(keyOf(content));
+    if (!mayBeOvertaken) this.#orders.set(keyOf(content), command);
+    if (kind === 'remove') {
+      this.#addition = undefined;
+      this.hasOwnFiles = true;
+    }
+    await this.#run(command, (peer) => (kind === 'remove' ? peer.remove(sha1, { deleteFiles }) : peer[kind](sha1)));
+  }
+
+  async recheck(): Promise<void> {
+    const sha1 = this.#anyContent()?.sha1;
+    if (sha1) await this.give(`recheck ${sha1.slice(0, 8)}`, (peer) => peer.content(sha1).recheck());
+  }
+
+  /** Wants one file, or does not want it. */
+  async choose(): Promise<void> {
+    const sha1 = this.#anyContent()?.sha1;
+    const isWanted = this.#random.chance(0.5);
+    if (!sha1) return;
+    await this.give(`${isWanted ? 'want' : 'skip'} a file of ${sha1.slice(0, 8)}`, async (peer) => {
+      const { path } = this.#random.pick(await peer.files(sha1));
+      await peer.choose(sha1, [path], isWanted);
+    });
+  }
+
+  /** Gives a command that neither adds, pauses nor removes. @returns undefined if it fails */
+  give<Result>(text: string, act: (peer: LocalPeer) => Promise<Result>): Promise<Result | undefined> {
+    return this.#run({ text, kind: 'other', hasSucceeded: false }, act);
+  }
+
+  /** Changes a downloaded file. An unfinished one is only touched, as a backup program might do. */
+  changeFile(how: 'touch' | 'edit' | 'delete'): void {
+    const { disk } = this.machine;
+    const skipped = how === 'touch' ? /\/\./ : /\/\.|-part$/;
+    const all = [...(disk.find(DOWNLOADS)?.walk(`${DOWNLOADS}/`) ?? [])];
+    const files = all.filter(([path, { kind }]) => kind === 'file' && !skipped.test(path));
+    if (files.length === 0) return;
+    const [path, inode] = this.#random.pick(files);
+    this.machine.log(`user: ${how} ${path}`);
+    disk.modified(inode);
+    if (how === 'touch') return;
+    this.hasOwnFiles = true;
+    this.program.chunks.userModified.add(path);
+    this.#edits = this.#edits.filter((edit) => edit.inode !== inode);
+    if (how === 'delete') {
+      disk.remove(path);
+      return;
+    }
+    const note = this.#random.bytes(16);
+    disk.save(path, Buffer.concat([note, inode.bytes.subarray(note.length)]));
+    this.#edits.push({ path, inode, note });
+  }
+
+  /** Checks that the last order holds for each content, if the peer has confirmed it. @throws {Violation} */
+  checkOrders(): void {
+    for (const content of this.program.contents) {
+      const order = this.#orders.get(keyOf(content));
+      if (!order?.hasSucceeded || obeys(content, order)) continue;
+      throw new Violation('last-command', `after "${order.text}", ${this.machine.name} has ${describe(content)}`);
+    }
+  }
+
+  /** A path may have no content for a moment, so this is for a peer at rest. */
+  get lostAddition(): string | undefined {
+    const isLost = this.#addition?.hasSucceeded && this.program.contents.length === 0 && !this.#isWaitingForName;
+    return isLost ? this.#addition?.text : undefined;
+  }
+
+  /** Checks that each edit is still in a visible file. @throws {Violation} */
+  checkEdits(): void {
+    const { disk, name } = this.machine;
+    for (const { path, note } of this.#edits) {
+      const isKept = disk.root.walk().some(([at, { bytes }]) => !at.includes('/.') && bytes.includes(note));
+      if (!isKept) throw new Violation('lost-edit', `${name} has lost the edit of ${path}`);
+    }
+  }
+
+  get #isWaitingForName(): boolean {
+    return this.program.peek((peer) => peer.awaited.all.length > 0) ?? false;
+  }
+
+  #isPending(kind: Command['kind']): boolean {
+    return this.pending.values().some((command) => command.kind === kind);
+  }
+
+  #anyContent(): ContentStatus | undefined {
+    return this.#random.pick(this.program.contents);
+  }
+
+  async #run<Result>(command: Command, act: (peer: LocalPeer) => Promise<Result>): Promise<Result | undefined> {
+    const { machine } = this;
+    machine.log(`user: ${command.text}`);
+    this.pending.add(command);
+    try {
+      const result = await this.program.call(act);
+      command.hasSucceeded = true;
+      machine.log(`done: ${command.text}`);
+      return result;
+    } catch (error) {
+      const { code, message } = error as NodeJS.ErrnoException;
+      machine.log(`failed: ${command.text}: ${code}: ${message}`);
+      if (code === undefined || error instanceof TypeError) {
+        throw new Violation('crash', `"${command.text}" on ${machine.name} throws ${inspect(error)}`);
+      }
+      return undefined;
+    } finally {
+      this.pending.delete(command);
+    }
+  }
+}
+
+function keyOf({ following, sha1 }: ContentStatus): string {
+  return following?.id ?? sha1;
+}
+
+function obeys({ state, reason }: ContentStatus, { kind }: Command): boolean {
+  // The user may have a paused content checked.
+  if (kind === 'pause') return state === 'paused' || state === 'checking';
+  return kind === 'resume' && (state !== 'paused' || reason !== null);
+}

@@ -1,0 +1,56 @@
+import { parseArgs } from 'node:util';
+import { FAULTS, type FaultName } from './planted-faults.ts';
+import { Simulator } from './simulator.ts';
+
+const USAGE = `Run whole peers through the commands and faults that seeds choose, and check what they promise.
+
+  npm run sim:peers -- --seeds 5000
+  npm run sim:peers -- --seed 42 --trace
+
+  --seeds N      run this many seeds (default 100)
+  --from N       the first of them (default 1)
+  --seed N       run only this seed; may be repeated
+  --trace        print the commands, the faults and the debug log of each peer
+  --fault NAME   plant a fault, and stop when it is found: ${Object.keys(FAULTS).join(', ')}
+`;
+
+const { values } = parseArgs({
+  options: {
+    seeds: { type: 'string', default: '100' },
+    from: { type: 'string', default: '1' },
+    seed: { type: 'string', multiple: true },
+    trace: { type: 'boolean', default: false },
+    fault: { type: 'string' },
+    help: { type: 'boolean', default: false },
+  },
+});
+const seeds = values.seed?.map(Number) ?? Array.from({ length: Number(values.seeds) }, (_, at) => Number(values.from) + at);
+const fault = values.fault as FaultName | undefined;
+const isValid = seeds.length > 0 && seeds.every((seed) => Number.isInteger(seed) && seed >= 0);
+
+if (values.help) console.log(USAGE);
+else if (!isValid || (fault !== undefined && !Object.hasOwn(FAULTS, fault))) {
+  console.error(USAGE);
+  process.exitCode = 2;
+} else await run();
+
+async function run(): Promise<void> {
+  await using simulator = new Simulator({ fault, isTraced: values.trace });
+  const total = { seeds: 0, failed: 0, events: 0, simulatedMs: 0 };
+  for (const seed of seeds) {
+    const { story, violation, events, simulatedMs } = await simulator.runSeed(seed);
+    total.seeds++;
+    total.events += events;
+    total.simulatedMs += simulatedMs;
+    if (!violation) continue;
+    total.failed++;
+    process.exitCode = 1;
+    console.log(`seed ${seed} (${story}): ${violation.check}: ${violation.message}`);
+    if (fault) break;
+  }
+  const { user, system } = process.cpuUsage();
+  console.log(
+    `${total.failed} of ${total.seeds} seeds failed; ${total.events} events in ${Math.round(total.simulatedMs / 1000)} ` +
+      `simulated seconds took ${((user + system) / 1e6).toFixed(1)} s of processor time`,
+  );
+}

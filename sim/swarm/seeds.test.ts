@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { FAULTS, faultyModule } from './planted-faults.ts';
+import { Simulator } from './simulator.ts';
+
+/** One for each story. */
+const SEEDS = [1, 2, 3, 4, 5, 6];
+
+it('finds no fault in whole peers, and gives each seed the same trace whatever has run before', async () => {
+  await using simulator = new Simulator();
+  const outcomes = new Map();
+  for (const seed of SEEDS) {
+    const outcome = await simulator.runSeed(seed);
+    assert.ok(!outcome.violation, `${outcome.violation?.message}; see npm run sim:peers -- --seed ${seed} --trace`);
+    outcomes.set(seed, outcome);
+  }
+  for (const seed of SEEDS.toReversed()) assert.deepEqual(await simulator.runSeed(seed), outcomes.get(seed));
+});
+
+it('has planted faults that still fit the code', () => {
+  for (const name of Object.keys(FAULTS)) faultyModule(name);
+});

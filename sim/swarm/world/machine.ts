@@ -1,0 +1,53 @@
+import type { PeerLink } from '../../../src/peer/base/transport/peer-transport.ts';
+import { Disk } from './disk.ts';
+import { NetworkCard } from './links.ts';
+import type { DatagramPort, Network } from './network.ts';
+import type { Process } from './process.ts';
+import type { World } from './world.ts';
+
+const QUICKEST_WORK_MS = 0.05;
+const FIRST_FREE_PORT = 40_000;
+
+export interface TcpListener {
+  readonly process: Process;
+  accept(link: PeerLink): void;
+}
+
+/** A computer with one disk and one network card. */
+export class Machine {
+  readonly world: World;
+  readonly network: Network;
+  readonly name: string;
+  readonly host: string;
+  readonly disk: Disk;
+  readonly card: NetworkCard;
+  readonly udp = new Set<DatagramPort>();
+  readonly tcp = new Map<number, TcpListener>();
+  /** The longest time for a message between threads, or for an asynchronous call to the disk. */
+  slowestWorkMs = 0.5;
+  #nextPort = FIRST_FREE_PORT;
+
+  constructor(network: Network, name: string, bytesPerSecond: number) {
+    this.world = network.world;
+    this.network = network;
+    this.name = name;
+    // These addresses are private, so that the peers take each other for neighbours. No real socket is ever opened.
+    this.host = `10.0.0.${network.machines.size + 1}`;
+    this.disk = new Disk(this.world);
+    this.card = new NetworkCard(this.world.timeline, bytesPerSecond);
+    network.machines.set(this.host, this);
+  }
+
+  /** Chooses how long a piece of pending work takes. That decides the order in which all of it completes. */
+  workMs(): number {
+    return this.world.anyMs(QUICKEST_WORK_MS, this.slowestWorkMs);
+  }
+
+  freePort(): number {
+    return this.#nextPort++;
+  }
+
+  log(text: string): void {
+    this.world.log(this.name, text);
+  }
+}

@@ -2,8 +2,8 @@ import { type Clock, SYSTEM_CLOCK } from './clock.ts';
 
 // Long work is written once, as a generator that yields wherever it may pause. Its caller decides whether it does.
 
-/** The longest time for which `inTurns` keeps the thread, unless one step takes longer. */
-export const TURN_MS = 10;
+/** The longest time for which `inSlices` keeps the thread, unless one step takes longer. */
+export const SLICE_MS = 10;
 const ITEMS_PER_STEP = 1_024;
 
 /** Work that yields after each short step. */
@@ -22,12 +22,12 @@ export function atOnce<Result>(steps: Steps<Result>): Result {
 }
 
 /** Does the work, and lets the event loop run in between. Short work is done before this returns. */
-export async function inTurns<Result>(steps: Steps<Result>, clock: Clock = SYSTEM_CLOCK): Promise<Result> {
-  for (let endMs = clock.now() + TURN_MS; ; ) {
+export async function inSlices<Result>(steps: Steps<Result>, clock: Clock = SYSTEM_CLOCK): Promise<Result> {
+  for (let endMs = clock.now() + SLICE_MS; ; ) {
     const step = steps.next();
     if (step.done) return step.value;
     if (clock.now() < endMs) continue;
     await new Promise<void>((resolve) => clock.soon(resolve));
-    endMs = clock.now() + TURN_MS;
+    endMs = clock.now() + SLICE_MS;
   }
 }

@@ -4,6 +4,7 @@ import { createServer, type ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { TestClock } from '../../runtime/testing/test-clock.ts';
 import { EventStreams, HEARTBEAT_MS, MAX_STREAMS } from './event-stream.ts';
 
 class FakeResponse extends EventEmitter {
@@ -65,15 +66,14 @@ test('a stream closes even if its client left before it was opened', async (t) =
   for (let count = 0; count < MAX_STREAMS; count++) streams.open(fake());
 });
 
-test('sends a keepalive after a long silence, and not before', (t) => {
-  let now = 0;
-  t.mock.method(performance, 'now', () => now);
+test('sends a keepalive after a long silence, and not before', () => {
+  const clock = new TestClock();
   const response = fake();
-  const stream = new EventStreams().open(response);
-  now = HEARTBEAT_MS - 1;
+  const stream = new EventStreams(clock).open(response);
+  clock.tick(HEARTBEAT_MS - 1);
   stream.stayAlive();
   assert.equal(response.written, '');
-  now = HEARTBEAT_MS;
+  clock.tick(1);
   stream.stayAlive();
   assert.match(response.written, /^:.*\n\n$/);
 });

@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http';
+import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { escapeJson } from '../../runtime/visible-text.ts';
 import { ApiError } from '../api-errors.ts';
 
@@ -10,13 +11,18 @@ export const HEARTBEAT_MS = 15_000;
 /** The open streams of server-sent events of this peer. */
 export class EventStreams {
   readonly #open = new Set<EventStream>();
+  readonly #clock: Clock;
+
+  constructor(clock: Clock = SYSTEM_CLOCK) {
+    this.#clock = clock;
+  }
 
   /** @throws {ApiError} TOO_MANY */
   open(response: ServerResponse): EventStream {
     if (this.#open.size >= MAX_STREAMS) {
       throw new ApiError(503, 'TOO_MANY', `${MAX_STREAMS} pages are already connected to this peer; close one`);
     }
-    const stream = new EventStream(response);
+    const stream = new EventStream(response, this.#clock);
     this.#open.add(stream);
     stream.onClose(() => this.#open.delete(stream));
     return stream;
@@ -33,9 +39,12 @@ export class EventStreams {
  */
 export class EventStream {
   readonly #response: ServerResponse;
-  #saidMs = performance.now();
+  readonly #clock: Clock;
+  #saidMs: number;
 
-  constructor(response: ServerResponse) {
+  constructor(response: ServerResponse, clock: Clock) {
+    this.#clock = clock;
+    this.#saidMs = clock.now();
     this.#response = response;
     response.writeHead(200, {
       'content-type': 'text/event-stream; charset=utf-8',
@@ -62,7 +71,7 @@ export class EventStream {
 
   /** Sends a comment if the stream has been silent for HEARTBEAT_MS. Call this regularly while there is nothing to send. */
   stayAlive(): void {
-    if (performance.now() - this.#saidMs >= HEARTBEAT_MS) this.#write(': keepalive\n\n');
+    if (this.#clock.now() - this.#saidMs >= HEARTBEAT_MS) this.#write(': keepalive\n\n');
   }
 
   end(): void {
@@ -72,7 +81,7 @@ export class EventStream {
   #write(text: string): void {
     // A client that does not read keeps the response open after its end. Writing to it then would end the whole peer with an error.
     if (this.#response.writableEnded) return;
-    this.#saidMs = performance.now();
+    this.#saidMs = this.#clock.now();
     this.#response.write(text);
   }
 }

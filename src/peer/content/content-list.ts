@@ -213,7 +213,7 @@ export class ContentList {
       this.#reported.set(sha1, content);
       content.on(({ type }) => {
         if (type === 'stall' && this.get(sha1) === content) this.tell(sha1);
-        if ((type !== 'state' && type !== 'taken') || this.get(sha1) !== content) return;
+        if ((type !== 'state' && type !== 'user-modified') || this.get(sha1) !== content) return;
         // A job that stays too long does no harm, and the next run deletes it.
         if (this.#stored?.saved.has(sha1)) this.#save(sha1).catch(() => {});
         this.tell(sha1);

@@ -141,7 +141,7 @@ describe('The download manager', { concurrency: 4 }, () => {
     bytes[300_000] ^= 0xff;
     writeFileSync(join(folder, 'content'), bytes);
     await download.content.recheck();
-    assert.deepEqual([download.state, download.taken.length], ['seeding', 1]);
+    assert.deepEqual([download.state, download.userModified.length], ['seeding', 1]);
     assert.equal(download.have.count, content.info.pieceCount - 1);
     await download.content.restore(true);
     assert.equal(download.state, 'downloading');

@@ -42,7 +42,7 @@ export type ContentEvent =
   /** `stall` has changed. A new state ends it without this event. */
   | { readonly type: 'stall' }
   /** These events of its download are passed on. */
-  | Extract<DownloadEvent, { readonly type: 'fault' | 'web seed' | 'manifest' | 'done' | 'taken' }>;
+  | Extract<DownloadEvent, { readonly type: 'fault' | 'web seed' | 'manifest' | 'done' | 'user-modified' }>;
 
 /** What the Download Manager does for each of its contents. */
 export interface ContentHost {
@@ -367,7 +367,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     if (!download || download.isShared) return;
     await this.verify();
     const isFinished = this.state === 'seeding' || this.#loop.state.name === 'gone';
-    if (!isFinished || this.isPausedByHand || download.taken.length === 0) return;
+    if (!isFinished || this.isPausedByHand || download.userModified.length === 0) return;
     download.files.askForAll(overwrite);
     await this.recheck();
   }

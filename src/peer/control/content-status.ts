@@ -63,7 +63,7 @@ export function contentStatus(content: PeerContent, following: FollowingStatus |
     bytesLeft: download?.picker.fileBytesLeft ?? null,
     downloaded: download?.connections.downMeter.total ?? 0,
     ...(download?.notCopied ? { notCopied: [...download.notCopied] } : {}),
-    ...(download?.taken.length ? { taken: takenStatus(content) } : {}),
+    ...(download?.userModified.length ? { taken: takenStatus(content) } : {}),
     ...(content.isManifestMissing ? { isManifestMissing: true } : {}),
     ...(filled?.total
       ? { reused: filled.total, reuseSpeed: state === 'downloading' ? Math.round(filled.bytesPerSecond(now)) : 0 }
@@ -87,12 +87,12 @@ export function contentStatus(content: PeerContent, following: FollowingStatus |
 }
 
 function takenStatus({ download, folder }: PeerContent): TakenStatus {
-  const { taken, info } = download!;
-  const files = taken.slice(0, MAX_TAKEN_LISTED).map(({ index, isMissing }) => ({
+  const { userModified, info } = download!;
+  const files = userModified.slice(0, MAX_TAKEN_LISTED).map(({ index, isMissing }) => ({
     path: join(folder, ...info.files[index].path),
     why: isMissing ? ('missing' as const) : ('edited' as const),
   }));
-  return { count: taken.length, files, isNew: taken.some(({ isNew }) => isNew) };
+  return { count: userModified.length, files, isNew: userModified.some(({ isNew }) => isNew) };
 }
 
 export function connectedPeers({ download }: PeerContent): ConnectedPeer[] {

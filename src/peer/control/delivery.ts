@@ -90,7 +90,7 @@ class DeliveryTimeout {
   readonly #timeoutMs: number;
   #progressedAtMs: number;
   #bytesDone = 0;
-  /** The most downloads that were accepted at once. A machine that only comes and goes makes no progress. */
+  /** The most downloads that were accepted at the same time. A machine that only comes and goes makes no progress. */
   #accepted = 0;
 
   constructor(timeoutMs: number, nowMs: number) {

@@ -1,5 +1,5 @@
 import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
-import { inTurns } from '../../runtime/steps.ts';
+import { inSlices } from '../../runtime/steps.ts';
 import type { Manifest, ManifestInfo } from '../base/manifest/manifest.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
@@ -95,7 +95,7 @@ function detailsOf(download: Download, info: ManifestInfo): ServedContent['detai
   const load = async (hash: string | undefined) => {
     const bytes = hash && (await download.manifest.blob(hash)?.load());
     if (!bytes) return undefined;
-    const { modes, mtimesUs, folders, links } = await inTurns(readManifest(bytes, info), download.scope.clock);
+    const { modes, mtimesUs, folders, links } = await inSlices(readManifest(bytes, info), download.scope.clock);
     return { modes, mtimesUs, folders, links };
   };
   return () => {

@@ -135,7 +135,13 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
         signal,
       )
     : await peer.contents.download(wanted, { folder, peers, choices, start, publisher });
-  if (isKnown && !update && start === 'run' && !peer.paths.statusOf(content.sha1) && asksForTaken(content, files))
+  if (
+    isKnown &&
+    !update &&
+    start === 'run' &&
+    !peer.paths.statusOf(content.sha1) &&
+    asksForUserModified(content, files)
+  )
     await content.restore(request.overwrite);
   const warnings = [...warningsOf(found), ...(update?.warnings ?? [])];
   for (const { path, keptAs } of peer.paths.takeUnreported()) {
@@ -238,11 +244,11 @@ async function clusterOrNeighbours(peer: Peer, content: PeerContent): Promise<vo
 }
 
 /** With patterns, the user may ask only for other files than those that were moved away. */
-function asksForTaken({ download }: PeerContent, patterns: readonly string[] | undefined): boolean {
+function asksForUserModified({ download }: PeerContent, patterns: readonly string[] | undefined): boolean {
   if (!patterns || !download) return true;
   const matches = fileFilter(patterns);
   const { files } = download.info;
-  return download.taken.some(({ index }) => matches(files[index], index, files));
+  return download.userModified.some(({ index }) => matches(files[index], index, files));
 }
 
 function folderOf({ folder, downloads }: Request): string {

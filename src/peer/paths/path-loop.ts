@@ -119,7 +119,7 @@ export class PathLoop {
     return await prepared!;
   }
 
-  /** Ends the policy for good, and a follower's update under way. */
+  /** Ends the policy permanently, and a follower's update under way. */
   end(): Promise<void> {
     this.#desired = 'ended';
     return this.#ask({ name: 'ending' });

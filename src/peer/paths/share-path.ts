@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import { inTurns } from '../../runtime/steps.ts';
+import { inSlices } from '../../runtime/steps.ts';
 import { haveSameChunks } from '../base/manifest/compare-manifests.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
 import type { Version } from '../base/versions/version.ts';
@@ -72,7 +72,7 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
   // The user may have moved a download here. It could not supply the files.
   const listed = manager.contents.get(formatInfoHash(infoHash));
   if (listed?.download?.isShared === false) await listed.verify();
-  if (listed?.download?.taken.length) await peer.remove(listed.sha1);
+  if (listed?.download?.userModified.length) await peer.remove(listed.sha1);
   const { areCopies } = options;
   const audience = sent ? 'sent' : info.isPrivate ? 'private' : 'public';
   const hashed = { path: join(folder, info.name), audience } as const;
@@ -138,8 +138,8 @@ async function hasSameFiles(
   // A version of a watched folder may have the same files in other pieces.
   const stored = await manager.storage.manifestBytes(content.sha1);
   if (!stored) return false;
-  const theirManifest = await inTurns(readManifest(stored, theirs), scope.clock);
-  const ourManifest = await inTurns(readManifest(manifest, info), scope.clock);
+  const theirManifest = await inSlices(readManifest(stored, theirs), scope.clock);
+  const ourManifest = await inSlices(readManifest(manifest, info), scope.clock);
   return haveSameChunks(theirManifest, ourManifest);
 }
 

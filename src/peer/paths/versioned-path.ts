@@ -302,7 +302,7 @@ export class VersionedPath {
       const { infoHash, metainfo } = repaired.wanted;
       await this.#download(
         { infoHash, metainfo: metainfo!, trackers: [], peers: [] },
-        { choices: { leavesTaken: true } },
+        { choices: { leavesUserModified: true } },
       );
     }
     if (sha1 !== undefined) contents.tell(sha1);
@@ -376,7 +376,9 @@ export class VersionedPath {
   /** A download that merely lacks pieces resumes. One with edits needs an update, which keeps them. */
   async #isUnfinished(sha1: string): Promise<boolean> {
     const { reasonCode = '', download } = this.#listed(sha1) ?? {};
-    return !EDITS.has(reasonCode) && !download?.taken.length && (await this.#parts.manager.storage.isUnfinished(sha1));
+    return (
+      !EDITS.has(reasonCode) && !download?.userModified.length && (await this.#parts.manager.storage.isUnfinished(sha1))
+    );
   }
 
   /** @param recorded the sha1 that the database has here. Its files may have failed to open, so that it has no name */

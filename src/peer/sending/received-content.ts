@@ -22,7 +22,7 @@ export function progressOf(content: PeerContent): Progress {
   if (content.isPreview && reason === undefined) return { ...NOTHING, state: 'asked' };
   const bytesPerSecond = Math.round(download?.connections.downMeter.bytesPerSecond(download.now()) ?? 0);
   if (content.state === 'seeding' && !download?.have.isFull) {
-    const reason = download?.taken.length
+    const reason = download?.userModified.length
       ? 'its user has moved or edited files'
       : 'its user chose only some of the files';
     return { state: 'paused', bytesDone, bytesPerSecond, reason };

@@ -20,17 +20,17 @@ import {
 } from './finish-files.ts';
 import { ModesAndTimes } from './modes-and-times.ts';
 import { FileEdits } from './ownership/file-edits.ts';
-import { markIn, TAKEN } from './ownership/file-stamp.ts';
+import { markIn, USER_MODIFIED } from './ownership/file-stamp.ts';
 import { FinalNames } from './ownership/final-names.ts';
 import { OwnFiles } from './ownership/own-files.ts';
 import type { FolderOwner } from './ownership/owner.ts';
 import type { FileStates } from './ownership/sealed-files.ts';
 import { entryIn, type StateList, stateIn } from './ownership/state-list.ts';
-import { findTaken } from './ownership/taken-files.ts';
+import { findUserModified } from './ownership/user-modified-files.ts';
 import { VerifiedFiles } from './ownership/verified-files.ts';
 import { PartNames } from './part-names.ts';
 import type { SourceAttributes } from './source-attributes.ts';
-import type { FileNews, Purpose, Taken } from './threads/storage-messages.ts';
+import type { FileNews, Purpose, UserModified } from './threads/storage-messages.ts';
 
 /** Rows are written for a group of chunks of this size. A crash loses at most one group. */
 export const GROUP_BYTES = 32 * 1024 * 1024;
@@ -155,9 +155,9 @@ export class ChunkStore {
     return this.names.parts.some(this.#parts.isWanted) || Iterator.from(this.#wanted).some(isMissing);
   }
 
-  /** See `findTaken`. Unless this is undefined, the download needs no `claim`. */
-  taken(): Taken | undefined {
-    return findTaken(this.#parts, this.#wanted);
+  /** See `findUserModified`. Unless this is undefined, the download needs no `claim`. */
+  userModified(): UserModified | undefined {
+    return findUserModified(this.#parts, this.#wanted);
   }
 
   /** @throws {FileError} */
@@ -305,13 +305,13 @@ export class ChunkStore {
    * @param taken these files stay away
    * @throws {FileError}
    */
-  makeEmptyFiles(taken?: Taken): void {
+  makeEmptyFiles(userModified?: UserModified): void {
     const { info, files, own, isWanted } = this.#parts;
     if (!own.mayCreate) return;
-    const areTaken = new Set(taken?.files.map(({ index }) => index));
+    const modified = new Set(userModified?.files.map(({ index }) => index));
     const missing = [...info.files.keys()].filter((index) => {
       const { kind, length } = info.files[index];
-      const isDue = kind === 'file' && length === 0 && isWanted(index) && !areTaken.has(index);
+      const isDue = kind === 'file' && length === 0 && isWanted(index) && !modified.has(index);
       return isDue && files.length(this.names.path(index)) === undefined;
     });
     if (missing.length === 0) return;
@@ -428,7 +428,7 @@ export class ChunkStore {
       verified.isFinished =
         !own.isShared &&
         (Iterator.from(this.#wanted).every((piece) => rows.saved.has(piece)) ||
-          known.stamps.values().some(({ changed }) => markIn(changed) === TAKEN));
+          known.stamps.values().some(({ changed }) => markIn(changed) === USER_MODIFIED));
       return edits.compare(indexes, known, purpose === 'get');
     });
   }

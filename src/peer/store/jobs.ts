@@ -2,7 +2,7 @@ import type { ThreadCalls } from '../../runtime/thread-calls.ts';
 
 /**
  * What a peer must still do in its next run, as JSON in the table JOB. The layers above define the states.
- * - `content`: by sha1, the user's wishes for a content, and its link while it has no torrent.
+ * - `content`: by sha1, what the user wants of a content, and its link while it has no torrent.
  * - `policy`: by a random ID, a watched or followed path.
  * - `update`: by its path, an update that has begun.
  * - `request`: by a hash of the command, the folder that a `get --follow` has led to.

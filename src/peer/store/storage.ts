@@ -3,7 +3,7 @@ import { loadNative } from '../../net/platform.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { machineOf } from '../../runtime/machine.ts';
 import { Scope } from '../../runtime/scope.ts';
-import { inTurns, type Steps } from '../../runtime/steps.ts';
+import { inSlices, type Steps } from '../../runtime/steps.ts';
 import { ThreadCalls } from '../../runtime/thread-calls.ts';
 import { moving } from '../../runtime/thread-messages.ts';
 import { workerUrl } from '../../runtime/worker-url.ts';
@@ -202,7 +202,7 @@ export class Storage {
   async saveManifest(sha1: string, bytes: Uint8Array): Promise<string> {
     const staged = this.staged(sha1);
     if (staged && (await staged.isStaged())) return await staged.saveManifest(bytes);
-    const copy = bytes.length > COPIED_BYTES ? await inTurns(copyOf(bytes), this.#scope.clock) : undefined;
+    const copy = bytes.length > COPIED_BYTES ? await inSlices(copyOf(bytes), this.#scope.clock) : undefined;
     const hash = await this.#writing.call('saveManifest', sha1, moving(copy, copy) ?? bytes);
     for (const listener of this.#listeners) listener.manifestSaved?.(sha1, hash);
     return hash;

@@ -3,11 +3,11 @@ import type { ContentFile } from '../../bittorrent/content-layout.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
 import type { Storage } from '../store/storage.ts';
-import type { StoreError, Taken } from '../store/threads/storage-messages.ts';
+import type { StoreError, UserModified } from '../store/threads/storage-messages.ts';
 import type { DownloadOptions } from './download-options.ts';
 import type { DownloadStatus } from './download-status.ts';
 
-const UNMODIFIED: Taken = { files: [], pieces: [] };
+const UNMODIFIED: UserModified = { files: [], pieces: [] };
 
 export interface FilesOwner extends Pick<DownloadStatus, 'info' | 'picker' | 'isShared'> {
   readonly sha1: string;
@@ -28,7 +28,7 @@ export class DownloadFiles {
   #savedUnwanted: Bitfield;
   #restored: readonly ContentFile[] = [];
   /** Undefined unless the files are left to the user: the download is finished, or is an update that leaves edits. */
-  #userModified: Taken | undefined;
+  #userModified: UserModified | undefined;
   /** True from a request of the user until all wanted files are there. */
   #isAsked: boolean;
   #overwrite: boolean;
@@ -39,7 +39,7 @@ export class DownloadFiles {
     this.#owner = owner;
     this.#storage = storage;
     this.#keepsEdits = choices?.keepsEdits ?? keepsEdits ?? false;
-    this.#isAsked = choices ? !choices.leavesTaken : !this.#keepsEdits;
+    this.#isAsked = choices ? !choices.leavesUserModified : !this.#keepsEdits;
     this.#overwrite = choices?.overwrite ?? false;
     this.#unwanted = unwanted;
     this.#savedUnwanted = unwanted;
@@ -54,7 +54,7 @@ export class DownloadFiles {
     return this.#restored;
   }
 
-  get userModified(): Taken['files'] {
+  get userModified(): UserModified['files'] {
     return (this.#userModified ?? UNMODIFIED).files;
   }
 
@@ -109,12 +109,12 @@ export class DownloadFiles {
   /** Makes sure that missing pieces can be written without damaging a user's file. */
   async claim(): Promise<void> {
     const { sha1, info, picker } = this.#owner;
-    const choices = { overwrite: this.#overwrite, keepsEdits: this.#keepsEdits, leavesTaken: !this.#isAsked };
+    const choices = { overwrite: this.#overwrite, keepsEdits: this.#keepsEdits, leavesUserModified: !this.#isAsked };
     try {
-      const { lost, restored, taken } = await this.#storage.claim(sha1, choices);
+      const { lost, restored, userModified } = await this.#storage.claim(sha1, choices);
       // An update that leaves edits does so whoever has asked for it.
-      if (taken && !choices.leavesTaken) this.#isAsked = false;
-      this.#setUserModified(taken);
+      if (userModified && !choices.leavesUserModified) this.#isAsked = false;
+      this.#setUserModified(userModified);
       this.#restored = restored.map((index) => info.files[index]);
       // The user agreed to replace these files only, not any that appear later.
       if (choices.overwrite) this.#overwrite = false;
@@ -147,7 +147,7 @@ export class DownloadFiles {
     return changed;
   }
 
-  #setUserModified(userModified: Taken | undefined): void {
+  #setUserModified(userModified: UserModified | undefined): void {
     const isSame = isDeepStrictEqual(userModified ?? UNMODIFIED, this.#userModified ?? UNMODIFIED);
     this.#userModified = userModified;
     if (isSame) return;

@@ -18,8 +18,8 @@ export interface DownloadChoices {
   readonly wants?: ((file: ContentFile, index: number, all: readonly ContentFile[]) => boolean) | undefined;
   /** See `DownloadManagerOptions`, which has the default. */
   readonly keepsEdits?: boolean | undefined;
-  /** Does not ask for the files that the user has taken from a finished download. */
-  readonly leavesTaken?: boolean | undefined;
+  /** Does not ask for the files that the user has moved, deleted or edited in a finished download. */
+  readonly leavesUserModified?: boolean | undefined;
 }
 
 /** What a `Download` starts with. The Download Manager gathers it, mostly from the storage. */

@@ -7,7 +7,7 @@ import type { Bitfield } from '../base/bitfield.ts';
 import type { ManifestErrorCode } from '../base/manifest/manifest.ts';
 import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
 import type { Storage } from '../store/storage.ts';
-import type { StoreError, Taken } from '../store/threads/storage-messages.ts';
+import type { StoreError, UserModified } from '../store/threads/storage-messages.ts';
 import { ManifestExchange } from './blobs/manifest-exchange.ts';
 import { Connections } from './connections.ts';
 import { DoubtfulPieces } from './doubtful-pieces.ts';
@@ -49,8 +49,8 @@ export type DownloadEvent =
   /** A manifest has arrived, and is stored. */
   | { readonly type: 'manifest'; readonly hash: string }
   | { readonly type: 'done' }
-  /** `Download.taken` has other files. */
-  | { readonly type: 'taken' }
+  /** `Download.userModified` has other files. */
+  | { readonly type: 'user-modified' }
   /** The last event: the content was removed, or the peer stops. */
   | { readonly type: 'closed' };
 
@@ -173,7 +173,7 @@ export class Download implements DownloadStatus {
   }
 
   /** The files that the user has moved, deleted or edited since the download was finished. */
-  get taken(): Taken['files'] {
+  get userModified(): UserModified['files'] {
     return this.files.userModified;
   }
 
@@ -319,7 +319,7 @@ export class Download implements DownloadStatus {
 
   userModifiedChanged(): void {
     this.connections.needsChanged();
-    this.#events.emit({ type: 'taken' });
+    this.#events.emit({ type: 'user-modified' });
   }
 
   async #take(piece: number): Promise<void> {

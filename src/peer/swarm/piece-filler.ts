@@ -2,7 +2,7 @@ import { padsIn } from '../../bittorrent/content-layout.ts';
 import type { Timer } from '../../runtime/clock.ts';
 import { LazyMap, LazySet } from '../../runtime/lazy-collections.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import { inTurns, TURN_MS } from '../../runtime/steps.ts';
+import { inSlices, SLICE_MS } from '../../runtime/steps.ts';
 import type { NeededBytes } from '../base/needed-bytes.ts';
 import type { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { type Recipe, Recipes, type RepeatPart } from '../store/reuse/recipes.ts';
@@ -185,8 +185,8 @@ export class PieceFiller implements LocalBytes {
     const { download, earlier } = this.#owner;
     const { info, have, scope } = download;
     const manifest = this.#owner.hasManifest() ? await this.#owner.loadManifest() : undefined;
-    const index = await inTurns(storedIndex(manifest, info), scope.clock);
-    const recipes = await inTurns(Recipes.from(info, have, index?.chunks), scope.clock);
+    const index = await inSlices(storedIndex(manifest, info), scope.clock);
+    const recipes = await inSlices(Recipes.from(info, have, index?.chunks), scope.clock);
     // The search takes a thread, which only `release` frees.
     signal.throwIfAborted();
     await earlier?.search(info, index, recipes);
@@ -231,7 +231,7 @@ export class PieceFiller implements LocalBytes {
 
   #beginOwn(): void {
     const { info, picker, scope } = this.#owner.download;
-    const endMs = scope.clock.now() + TURN_MS;
+    const endMs = scope.clock.now() + SLICE_MS;
     // The last slot stays free for a piece that a reader may wait for.
     const hasRoom = () => this.#own.size < FILLS_UNDER_WAY && (picker.room > 1 || picker.activeCount === 0);
     while (this.#recipes && this.#next < info.pieceCount && hasRoom()) {

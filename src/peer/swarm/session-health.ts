@@ -25,7 +25,7 @@ export class SessionHealth {
     return this.#heardMs;
   }
 
-  /** True if one end has waited in vain for the other. A second connection to the peer is accepted then. */
+  /** True if one end has waited too long for the other. A second connection to the peer is accepted then. */
   get isSilent(): boolean {
     return this.liveness.isSilent || !this.#session.extensions.hearsUs;
   }

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import type { ServedDetails, ServedFile } from '../../../peer/control/served-content.ts';
-import { inTurns, type Steps } from '../../../runtime/steps.ts';
+import { inSlices, type Steps } from '../../../runtime/steps.ts';
 import {
   descriptor,
   directoryRecord,
@@ -47,7 +47,7 @@ export async function zipStream(zipped: Zipped, signal: AbortSignal): Promise<Zi
   const links = zipped.details?.links.length ?? 0;
   const comment =
     links === 0 ? '' : `This archive lacks the links of the folder (${links}). swarmkeeper get copies them too.`;
-  const size = await inTurns(sizeOf(entries, comment));
+  const size = await inSlices(sizeOf(entries, comment));
   return { size, bytes: Readable.from(inBatches(partsOf(entries, comment, signal)), { objectMode: false }) };
 }
 

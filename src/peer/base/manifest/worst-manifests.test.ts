@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { atOnce, inTurns, type Steps } from '../../../runtime/steps.ts';
+import { atOnce, inSlices, type Steps } from '../../../runtime/steps.ts';
 import { groupNotCopied } from '../../disk/tree/not-copied.ts';
 import { Recipes } from '../../store/reuse/recipes.ts';
 import { storedIndex } from '../../store/reuse/stored-index.ts';
@@ -59,7 +59,7 @@ test('long work lets the event loop run', async () => {
   function* untilItHas(): Steps {
     for (const endMs = performance.now() + 5_000; !hasRun; yield) assert.ok(performance.now() < endMs);
   }
-  await inTurns(untilItHas());
+  await inSlices(untilItHas());
 });
 
 test('the store serves other contents while it applies a tree, keeps the order for that one, and reports briefly', async (t) => {

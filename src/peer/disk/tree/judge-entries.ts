@@ -30,7 +30,7 @@ export function judgeNames(names: readonly string[], allowsHidden: boolean): str
 
 /**
  * Returns the links that a copy must not have, each with the reason in words for the user. The links of a tree stay inside by their
- * form, but those that the user has there may lead anywhere. Run it with `atOnce` or `inTurns`.
+ * form, but those that the user has there may lead anywhere. Run it with `atOnce` or `inSlices`.
  */
 export function* judgeLinks<Link extends Pick<ManifestLink, 'path' | 'target'>>(
   links: Iterable<Link>,

@@ -21,7 +21,9 @@ export function problemOfContent(content: PeerContent, hasKey: boolean): Problem
 
 /** Returns what the user must know of the edits that stay in a followed download. */
 export function problemOfEdits({ download, folder }: PeerContent): Problem | undefined {
-  const edited = download?.taken.flatMap(({ index, isMissing }) => (isMissing ? [] : download.info.files[index]));
+  const edited = download?.userModified.flatMap(({ index, isMissing }) =>
+    isMissing ? [] : download.info.files[index],
+  );
   // Otherwise each `git status` would be reported.
   const [first, ...more] = edited?.filter(({ path }) => !isCachePath(path.join('/'))) ?? [];
   if (!first) return undefined;

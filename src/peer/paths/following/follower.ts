@@ -122,7 +122,7 @@ export class Follower implements Policy {
 
   async restore(signal: AbortSignal): Promise<boolean> {
     await this.#lookAtFiles(signal);
-    if (!this.#isStopped && !(this.#isThere && this.#content?.download?.taken.length)) return false;
+    if (!this.#isStopped && !(this.#isThere && this.#content?.download?.userModified.length)) return false;
     this.#progress = { name: 'repairing', leavesEdits: false };
     return true;
   }
@@ -380,7 +380,7 @@ export class Follower implements Policy {
   }
 
   get #hasDeletions(): boolean {
-    return this.#content?.download?.taken.some(({ isMissing }) => isMissing) ?? false;
+    return this.#content?.download?.userModified.some(({ isMissing }) => isMissing) ?? false;
   }
 
   get #isWhole(): boolean {

@@ -1,7 +1,7 @@
 import { Emitter } from '../../../runtime/emitter.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 
-/** Lets a loop sleep until something has happened. A notification while nobody waits ends the next wait at once. */
+/** Lets a loop sleep until something has happened. A notification while nobody waits ends the next wait immediately. */
 export class Notifier {
   readonly #notified = new Emitter();
   #isPending = false;

@@ -86,7 +86,7 @@ export interface Policy {
   step(scope: Scope): Promise<void>;
   /** Stops listening, until the next `start`. May be called at any time between steps. */
   stop(): void;
-  /** Like `stop`, but for good. */
+  /** Like `stop`, but permanently. */
   close(): void;
   /** Called after each task of the path. */
   wake?(): void;

@@ -104,12 +104,12 @@ export function jobsOfList(text: string, path: string): Job[] {
     const { paused, magnets, publishers = {} } = CONTENTS.parse(json);
     const links = new Map(magnets.map((link) => [/btih:(\w{40})/.exec(link.magnet)![1], link]));
     const sha1s = new Set([...paused, ...links.keys(), ...Object.keys(publishers)]);
-    const wishOf = (sha1: string) => ({
+    const jobOf = (sha1: string) => ({
       isPaused: paused.includes(sha1),
       publisher: publishers[sha1],
       link: links.get(sha1),
     });
-    return [...sha1s].map((sha1) => ['content', sha1, wishOf(sha1)]);
+    return [...sha1s].map((sha1) => ['content', sha1, jobOf(sha1)]);
   } catch (cause) {
     const message = `${path} is damaged or belongs to another program; move it away, then start again`;
     throw new JsonJobsError(message, { cause });

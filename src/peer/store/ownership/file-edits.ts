@@ -31,7 +31,7 @@ export class FileEdits {
   /** Files of `#edited` in which a verified chunk has become wrong. */
   readonly #spoiled = new LazySet<number>();
   /** Files that a write found changed, until `takeNews`. */
-  readonly #untold = new LazySet<number>();
+  readonly #unreported = new LazySet<number>();
 
   constructor(options: StoreFiles) {
     this.#store = options;
@@ -106,7 +106,7 @@ export class FileEdits {
   lookAt(index: number): boolean {
     if (!this.#store.verified.wasChanged(index)) return false;
     this.#suspect(index);
-    this.#untold.add(index);
+    this.#unreported.add(index);
     // The file may have been replaced or deleted. Writing to the open one would still succeed.
     this.#store.files.close();
     return true;
@@ -186,8 +186,8 @@ export class FileEdits {
 
   /** Returns what threads that read the files must learn since the last call. */
   takeNews(): FileNews {
-    const edited = [...this.#untold];
-    this.#untold.clear();
+    const edited = [...this.#unreported];
+    this.#unreported.clear();
     return { states: this.#store.verified.takeNew(edited), edited };
   }
 

@@ -3,10 +3,10 @@
 /** The file of an unfinished download was changed. The mark stays until the store has decided whose the file is. */
 export const EDITED = 'edited ';
 /** The user has moved, deleted or edited a file of a finished download. The mark stays until the file is right again, or asked for. */
-export const TAKEN = 'taken ';
+export const USER_MODIFIED = 'taken ';
 
-export function markIn(stamp: string | undefined): typeof EDITED | typeof TAKEN | undefined {
-  return stamp?.startsWith(EDITED) ? EDITED : stamp?.startsWith(TAKEN) ? TAKEN : undefined;
+export function markIn(stamp: string | undefined): typeof EDITED | typeof USER_MODIFIED | undefined {
+  return stamp?.startsWith(EDITED) ? EDITED : stamp?.startsWith(USER_MODIFIED) ? USER_MODIFIED : undefined;
 }
 
 /**

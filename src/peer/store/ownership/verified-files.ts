@@ -3,7 +3,7 @@ import { LazySet } from '../../../runtime/lazy-collections.ts';
 import { type FileLayer, type FileState, isSameState } from '../../disk/file-layer.ts';
 import type { FileStamp, FileStamps } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
-import { compareStamp, EDITED, markIn, TAKEN } from './file-stamp.ts';
+import { compareStamp, EDITED, markIn, USER_MODIFIED } from './file-stamp.ts';
 import type { FileStates } from './sealed-files.ts';
 import { entryIn, entryOf, filterStates, listStates, type StateList, stateIn } from './state-list.ts';
 
@@ -33,7 +33,7 @@ export class VerifiedFiles {
   /** Indexes of files whose state is not in the database yet. */
   readonly #unsaved = new LazySet<number>();
   /** Indexes of files whose state the readers do not know yet. */
-  readonly #untold = new LazySet<number>();
+  readonly #unreported = new LazySet<number>();
   /** Indexes of files that another program changed, until the store has decided whether they belong to the user now. */
   readonly #edited = new LazySet<number>();
   /** Those of `#edited` that the database had as taken. */
@@ -99,10 +99,10 @@ export class VerifiedFiles {
 
   /** Returns the states that were recorded since the last call, and those of the files at `indexes`. */
   takeNew(indexes: readonly number[]): FileStates {
-    for (const index of indexes) this.#untold.add(index);
+    for (const index of indexes) this.#unreported.add(index);
     const states = new Map<number, FileState | undefined>();
-    for (const index of this.#untold) states.set(index, this.stateOf(index));
-    this.#untold.clear();
+    for (const index of this.#unreported) states.set(index, this.stateOf(index));
+    this.#unreported.clear();
     return states;
   }
 
@@ -110,8 +110,8 @@ export class VerifiedFiles {
   takeList(): StateList {
     if (this.#carried) return this.#carried;
     if (this.#hashed) return filterStates(this.#hashed, (index) => this.#states[index] === AS_HASHED);
-    const list = listStates(this.#states.length, (index) => (this.#untold.has(index) ? this.stateOf(index) : null));
-    this.#untold.clear();
+    const list = listStates(this.#states.length, (index) => (this.#unreported.has(index) ? this.stateOf(index) : null));
+    this.#unreported.clear();
     return list;
   }
 
@@ -125,7 +125,7 @@ export class VerifiedFiles {
   accept(index: number, state: FileState): void {
     this.#set(index, state);
     // That thread may know a newer state by the time of the next reply.
-    this.#untold.delete(index);
+    this.#unreported.delete(index);
   }
 
   #set(index: number, state: FileState | undefined): void {
@@ -133,7 +133,7 @@ export class VerifiedFiles {
     if (before !== null && isSameState(before, state)) return;
     const isAsHashed = before === null && state && this.#hashed && entryOf(state) === entryIn(this.#hashed, index);
     this.#states[index] = isAsHashed ? AS_HASHED : state;
-    if (!isAsHashed) this.#untold.add(index);
+    if (!isAsHashed) this.#unreported.add(index);
     this.#unsaved.add(index);
   }
 
@@ -141,7 +141,7 @@ export class VerifiedFiles {
   recall(index: number, saved: FileStamp | undefined): boolean {
     const mark = markIn(saved?.changed);
     if (mark) this.#edited.add(index);
-    if (mark === TAKEN) this.#takenBefore.add(index);
+    if (mark === USER_MODIFIED) this.#takenBefore.add(index);
     if (compareStamp(saved?.changed, this.stateOf(index)?.changed) === 'changed') return false;
     if (mark === EDITED && this.#isFinished) this.#unsaved.add(index);
     else this.#unsaved.delete(index);
@@ -194,8 +194,8 @@ export class VerifiedFiles {
   /** Returns the states that are not in the database yet. The caller must save them immediately. */
   takeUnsaved(): FileStamps {
     if (this.#unsaved.size === 0) return NO_STAMPS;
-    const markOf = (index: number) => (!this.#edited.has(index) ? '' : this.#isFinished ? TAKEN : EDITED);
-    const indexes = [...this.#unsaved].filter((index) => this.stateOf(index) || markOf(index) === TAKEN);
+    const markOf = (index: number) => (!this.#edited.has(index) ? '' : this.#isFinished ? USER_MODIFIED : EDITED);
+    const indexes = [...this.#unsaved].filter((index) => this.stateOf(index) || markOf(index) === USER_MODIFIED);
     indexes.sort((a, b) => a - b);
     this.#unsaved.clear();
     const stampOf = (index: number): [number, FileStamp] => {

@@ -1,7 +1,7 @@
 import type { ContentFile } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { inTurns } from '../../../runtime/steps.ts';
+import { inSlices } from '../../../runtime/steps.ts';
 import { type ChunkSizes, chunkSizes, type ManifestChunks, sharedPathOf } from '../../base/manifest/manifest.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { readContent } from '../../store/content-reader.ts';
@@ -79,7 +79,7 @@ export class EarlierFiles {
       offsets[chunk] = offset;
       missing--;
     };
-    const index = missing > 0 ? await inTurns(storedIndex(manifest, this.#info), this.#scope.clock) : undefined;
+    const index = missing > 0 ? await inSlices(storedIndex(manifest, this.#info), this.#scope.clock) : undefined;
     if (index?.chunkScale === sought.chunkScale) visitAll(index.chunks, visit);
     else await this.#chunkFiles(sought, visit, () => missing === 0 || this.#scope.isClosed);
     return offsets;

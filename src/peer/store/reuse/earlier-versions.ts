@@ -1,6 +1,6 @@
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { inTurns } from '../../../runtime/steps.ts';
+import { inSlices } from '../../../runtime/steps.ts';
 import { moving } from '../../../runtime/thread-messages.ts';
 import { sharedPathOf } from '../../base/manifest/manifest.ts';
 import type { StoredVersion } from '../../store/earlier-version.ts';
@@ -58,7 +58,7 @@ export class EarlierVersions {
     const scope = this.#searches;
     if (staged && (await staged.isStaged())) recipes.gaps = await staged.call('gaps');
     for (const [version, sha1] of sha1s.entries()) {
-      const { chunks: sought, lengths, hashes } = await inTurns(recipes.sought(), scope.clock);
+      const { chunks: sought, lengths, hashes } = await inSlices(recipes.sought(), scope.clock);
       const isNewest = version === 0;
       if (!isNewest && lengths.reduce((sum, length) => sum + length, 0) < WORTH_SEARCHING_BYTES) return;
       const stored = await load(sha1);

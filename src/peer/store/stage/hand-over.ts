@@ -7,7 +7,7 @@ import type { Switched } from '../../disk/switch/work-folder.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
 import type { KeptFile } from '../../disk/work-folders/kept-files.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
-import { TAKEN } from '../ownership/file-stamp.ts';
+import { USER_MODIFIED } from '../ownership/file-stamp.ts';
 import { formatRecord, GIVEN_BACK } from '../ownership/made-record.ts';
 import { type FolderOwner, folderRecord } from '../ownership/owner.ts';
 import { listStates, type StateList } from '../ownership/state-list.ts';
@@ -85,7 +85,7 @@ export function handOverOf(place: Place, { journal, folder, kept, refused }: Swi
       version: bytesOf(stored.version),
       chunks: [...have].map((piece) => piece * pieceLength),
       lengths: Float64Array.from(files, ({ length }) => length),
-      stamps: seen.map((each, index) => (each?.bytes ? each.changed : isLeft(index) ? TAKEN : undefined)),
+      stamps: seen.map((each, index) => (each?.bytes ? each.changed : isLeft(index) ? USER_MODIFIED : undefined)),
       made: seen.map((each, at) =>
         added.has(at) ? formatRecord(GIVEN_BACK) : foreign.has(at) ? undefined : each?.identity,
       ),

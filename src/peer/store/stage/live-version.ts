@@ -8,7 +8,7 @@ import { ZEROS } from '../../base/manifest/manifest.ts';
 import { areZeros } from '../../disk/holes.ts';
 import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
-import { compareStamp, markIn, TAKEN } from '../ownership/file-stamp.ts';
+import { compareStamp, markIn, USER_MODIFIED } from '../ownership/file-stamp.ts';
 import { isGivenBack, parseRecord } from '../ownership/made-record.ts';
 import { type FolderOwner, type Owner, ownerOf, ownerOfFolder, recognized } from '../ownership/owner.ts';
 import { hashOfPiece } from '../piece-hash.ts';
@@ -111,7 +111,7 @@ export class LiveVersion extends LocalVersion {
     if (Buffer.compare(hashOfPiece(this.info, own), hashOfPiece(next.info, piece)) !== 0) return false;
     const ownSpans = spansOf(this.info, own);
     // A piece that the user has taken was verified before, and the untouched files in it still are.
-    const isTaken = () => ownSpans.some(({ file }) => markIn(this.record.stamps[file]) === TAKEN);
+    const isTaken = () => ownSpans.some(({ file }) => markIn(this.record.stamps[file]) === USER_MODIFIED);
     if (!this.#have.has(own) && !(isIgnored && isTaken())) return false;
     return (
       ownSpans.length === spans.length &&

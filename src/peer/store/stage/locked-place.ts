@@ -12,7 +12,7 @@ import { WorkFolder } from '../../disk/switch/work-folder.ts';
 import { codeOf } from '../../disk/system-errors.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
 import { hasHash, hashOfPiece } from '../piece-hash.ts';
-import type { Taken } from '../threads/storage-messages.ts';
+import type { UserModified } from '../threads/storage-messages.ts';
 import { type HandOver, handOverOf, recordOf } from './hand-over.ts';
 import type { LiveRecord } from './records.ts';
 import { StagedUpdate, type StagedUpdateOptions, type UpdateCalls } from './staged-update.ts';
@@ -117,8 +117,8 @@ export class LockedPlace {
     return manifestHash(bytes);
   }
 
-  taken(): Taken {
-    return this.#staged.taken();
+  userModified(): UserModified {
+    return this.#staged.userModified();
   }
 
   doubtAll(): void {

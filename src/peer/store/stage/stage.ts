@@ -208,7 +208,7 @@ export class Stage {
   async claim(): Promise<ClaimedFiles> {
     const { requireReady, leavesEdits } = this.#next!;
     await requireReady();
-    return { lost: [], restored: [], taken: leavesEdits ? await this.call('taken') : undefined };
+    return { lost: [], restored: [], userModified: leavesEdits ? await this.call('userModified') : undefined };
   }
 
   /** Finishes a switch that has failed. @returns as `isStaged` */

@@ -22,7 +22,7 @@ import { parentOf } from '../../disk/work-folders/paths.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
 import { audienceOf } from '../reuse/earlier-messages.ts';
-import type { Taken } from '../threads/storage-messages.ts';
+import type { UserModified } from '../threads/storage-messages.ts';
 import { type FilePaths, filePathsOf } from './file-paths.ts';
 import { findMoves } from './find-moves.ts';
 import { bytesOf, type HandOver, handOverOf, notKept, storedOf, textOf } from './hand-over.ts';
@@ -82,7 +82,7 @@ export class StagedUpdate {
   readonly #old: LiveVersion;
   readonly #isAtomic: boolean;
   readonly #beganMs: number;
-  /** Indexes of the files whose edits stay, as `taken` has found them last. */
+  /** Indexes of the files whose edits stay, as `userModified` has found them last. */
   #left: ReadonlySet<number> = new Set();
 
   /** @throws {FileError} */
@@ -138,7 +138,7 @@ export class StagedUpdate {
    * file in it may have changed. It is then verified and staged as usual, and the switch leaves the staged part of the
    * edited file behind.
    */
-  taken(): Taken {
+  userModified(): UserModified {
     const { next, files } = this;
     const canTell = next.manifestBytes !== undefined || next.sha1 === this.#old.sha1;
     const left =
@@ -171,7 +171,7 @@ export class StagedUpdate {
     }
     const isLookFresh = this.#options.clock.now() - this.#beganMs < FRESH_LOOK_MS;
     const lost = new Set(files.takeLost(this.#leavesEdits && isLookFresh));
-    const spared = new Set(this.taken().pieces);
+    const spared = new Set(this.userModified().pieces);
     for (const piece of wantedPieces(info, unwanted)) if (!files.have.has(piece) && !spared.has(piece)) lost.add(piece);
     if (lost.size > 0) return { lost: [...lost] };
     // An empty file has no piece that could be lost.

@@ -14,11 +14,11 @@ export interface UpdateStatus {
   readonly replaced?: { readonly folder: string; readonly files: number } | undefined;
 }
 
-/** @param untold an update of the same folder that an earlier run could not report */
+/** @param unreported an update of the same folder that an earlier run could not report */
 export function statusAfter(
   folder: string,
   { from, kept, replaced, hasChanged }: HandOver,
-  untold?: UpdateStatus,
+  unreported?: UpdateStatus,
 ): UpdateStatus {
   const absolute = kept.map(({ path, keptAs, why }) => ({
     path: join(folder, path),
@@ -26,9 +26,9 @@ export function statusAfter(
     why,
   }));
   return {
-    from: untold?.from ?? from,
-    state: hasChanged || untold ? 'updated' : 'unchanged',
-    kept: [...(untold?.kept ?? []), ...absolute],
-    ...((replaced ?? untold?.replaced) && { replaced: replaced ?? untold?.replaced }),
+    from: unreported?.from ?? from,
+    state: hasChanged || unreported ? 'updated' : 'unchanged',
+    kept: [...(unreported?.kept ?? []), ...absolute],
+    ...((replaced ?? unreported?.replaced) && { replaced: replaced ?? unreported?.replaced }),
   };
 }

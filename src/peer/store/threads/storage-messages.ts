@@ -139,7 +139,7 @@ export interface FileNews {
   readonly edited: readonly number[];
 }
 
-export interface TakenFile {
+export interface UserModifiedFile {
   readonly index: number;
   /** False if it was edited. */
   readonly isMissing: boolean;
@@ -148,8 +148,8 @@ export interface TakenFile {
 }
 
 /** What the user has moved, deleted or edited of a finished download. */
-export interface Taken {
-  readonly files: readonly TakenFile[];
+export interface UserModified {
+  readonly files: readonly UserModifiedFile[];
   /** Pieces that are not downloaded. */
   readonly pieces: readonly number[];
 }
@@ -160,12 +160,12 @@ export interface ClaimChoices {
   /** Whether files that the user has edited since they were downloaded are in the way too. */
   readonly keepsEdits?: boolean;
   /** Leaves a finished download as the user has made it. Otherwise its missing chunks are wanted again. */
-  readonly leavesTaken?: boolean;
+  readonly leavesUserModified?: boolean;
 }
 
 export interface ClaimedFiles {
   /** Defined if the files are left to the user. */
-  readonly taken?: Taken | undefined;
+  readonly userModified?: UserModified | undefined;
   /** Chunks that are lost with replaced files. */
   readonly lost: readonly number[];
   /** Indexes of the files whose edits the download will replace with the original bytes. */

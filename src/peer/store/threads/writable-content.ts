@@ -2,7 +2,7 @@ import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { loadNative } from '../../../net/platform.ts';
 import type { Timer } from '../../../runtime/clock.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { inTurns, type Steps } from '../../../runtime/steps.ts';
+import { inSlices, type Steps } from '../../../runtime/steps.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import { readManifest } from '../../base/manifest/parse-manifest.ts';
@@ -156,11 +156,11 @@ export class WritableContent {
     this.parts.files.close();
   }
 
-  *#claim({ overwrite, keepsEdits, leavesTaken }: ClaimChoices): Steps<ReturnType<WritingCalls['claim']>> {
+  *#claim({ overwrite, keepsEdits, leavesUserModified }: ClaimChoices): Steps<ReturnType<WritingCalls['claim']>> {
     const { store, applied, requireDisks } = this.parts;
     requireDisks();
-    const taken = leavesTaken ? store.taken() : undefined;
-    if (taken) return { lost: [], restored: [], taken, news: store.takeNews() };
+    const userModified = leavesUserModified ? store.userModified() : undefined;
+    if (userModified) return { lost: [], restored: [], userModified, news: store.takeNews() };
     this.#mustCheckSpace = applied !== undefined && !store.have.isFull;
     // Only the manifest shows all holes of a sparse file. Without one, the first write checks: it may have come by
     // then.
@@ -200,10 +200,10 @@ export class WritableContent {
       logger.info(`${changed.length} pieces are hashed again, because their files have changed`);
       return { changed, news: store.takeNews(), notCopied: undefined };
     }
-    const taken = store.taken();
+    const userModified = store.userModified();
     // Missing chunks would make it apply the manifest again, and bring back the folders that the user has moved.
-    if (applied && !(taken && applied.isDone)) yield* applied.prepare();
-    store.makeEmptyFiles(taken);
+    if (applied && !(userModified && applied.isDone)) yield* applied.prepare();
+    store.makeEmptyFiles(userModified);
     const ofFiles = store.finish();
     const notCopied = applied?.isDone === false ? condensed([...ofFiles, ...(yield* applied.finish())]) : undefined;
     applied?.rest();
@@ -221,7 +221,7 @@ export class WritableContent {
   }
 
   #inTurns<Result>(steps: Steps<Result>): Promise<Result> {
-    return inTurns(steps, this.#writer.scope.clock);
+    return inSlices(steps, this.#writer.scope.clock);
   }
 
   #planEndOfGroup(): void {

@@ -14,7 +14,7 @@ export const WRITES_PER_PIECE = 3;
 export class HaveQueue<Peer> {
   readonly #tell: (peer: Peer, piece: number) => void;
   /** The peer that has waited longest comes first. */
-  readonly #untold = new Map<Peer, number[]>();
+  readonly #unreported = new Map<Peer, number[]>();
   #credit = MOST_WRITES_AT_ONCE;
   #creditMs = 0;
 
@@ -25,33 +25,33 @@ export class HaveQueue<Peer> {
   /** Queues a new piece for these peers, and tells those whose turn it is. */
   add(nowMs: number, piece: number, peers: readonly Peer[]): void {
     for (const peer of peers) {
-      const pieces = this.#untold.get(peer);
+      const pieces = this.#unreported.get(peer);
       if (pieces) pieces.push(piece);
-      else this.#untold.set(peer, [piece]);
+      else this.#unreported.set(peer, [piece]);
     }
     const earned = ((nowMs - this.#creditMs) * WRITES_PER_SECOND * peers.length) / 1000;
     this.#credit = Math.min(MOST_WRITES_AT_ONCE, this.#credit + earned);
     this.#creditMs = nowMs;
-    const least = Math.min(WRITES_PER_PIECE, Math.ceil(this.#untold.size * SHARE_TOLD));
+    const least = Math.min(WRITES_PER_PIECE, Math.ceil(this.#unreported.size * SHARE_TOLD));
     const told = this.#tellFirst(Math.max(least, Math.floor(this.#credit)));
     this.#credit = Math.max(0, this.#credit - told);
   }
 
   /** Tells everything. Call this every second, because the next piece may be late. */
   flush(): void {
-    this.#tellFirst(this.#untold.size);
+    this.#tellFirst(this.#unreported.size);
   }
 
   forget(peer: Peer): void {
-    this.#untold.delete(peer);
+    this.#unreported.delete(peer);
   }
 
   /** @returns the number of peers that were told */
   #tellFirst(most: number): number {
     let told = 0;
-    for (const [peer, pieces] of this.#untold) {
+    for (const [peer, pieces] of this.#unreported) {
       if (told === most) break;
-      this.#untold.delete(peer);
+      this.#unreported.delete(peer);
       for (const piece of pieces) this.#tell(peer, piece);
       told++;
     }

@@ -124,7 +124,7 @@ export class WebSession implements BlockSource, ReaderOwner {
     owner.sources.set(number, this);
     this.#scope = download.scope.child();
     this.#scope.logger.debug(`using the web seed ${shownUrl(seed.url)}`);
-    // Not deferred: other sources must get its requests at once.
+    // Not deferred: other sources must get its requests immediately.
     this.#scope.signal.addEventListener('abort', () => this.#release());
     this.#scope.defer(() => this.client.close());
   }

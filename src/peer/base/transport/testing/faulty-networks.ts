@@ -82,7 +82,7 @@ export class FaultyNetworks {
   }
 }
 
-/** Takes all writes at once, like a system with large buffers. */
+/** Takes all writes immediately, like a system with large buffers. */
 class ShapedLink implements PeerLink {
   readonly remote: PeerLink['remote'];
   readonly incoming: boolean;

@@ -59,7 +59,7 @@ export class TestPlace {
       const opened = locked.open(this.record, { ...next, ...this.style });
       if (manifest) locked.saveManifest(manifest);
       const [have, doubtful] = [opened.have, opened.doubtful].map((bits) => Bitfield.fromWire(bits, info.pieceCount));
-      const spared = new Set(this.style.leavesEdits ? locked.taken().pieces : []);
+      const spared = new Set(this.style.leavesEdits ? locked.userModified().pieces : []);
       this.work = { hashed: doubtful.count, fetched: 0 };
       for (let pieces = [...Bitfield.full(info.pieceCount)].filter((piece) => !have.has(piece)); ; ) {
         for (const piece of pieces) {

@@ -40,7 +40,7 @@ async function finished(t: TestContext) {
   };
 }
 
-const summary = ({ state, reason, have, taken }: Download) => ({ state, reason, have: [...have], taken });
+const summary = ({ state, reason, have, userModified }: Download) => ({ state, reason, have: [...have], userModified });
 
 describe('A finished download', { concurrency: 4 }, () => {
   const changes: [what: string, change: (path: string) => void, have: number[]][] = [
@@ -53,8 +53,8 @@ describe('A finished download', { concurrency: 4 }, () => {
       const { path, restart } = await finished(t);
       change(path('a'));
       for (const isNew of [true, false]) {
-        const taken = [{ index: 0, isMissing: what === 'deleted', isNew }];
-        assert.deepEqual(summary(await restart()), { state: 'seeding', reason: undefined, have, taken });
+        const userModified = [{ index: 0, isMissing: what === 'deleted', isNew }];
+        assert.deepEqual(summary(await restart()), { state: 'seeding', reason: undefined, have, userModified });
       }
     });
   }
@@ -66,7 +66,7 @@ describe('A finished download', { concurrency: 4 }, () => {
     const other = await manager.add({ metainfo: content.metainfo, folder, peers: [address] });
     await waitFor(
       'the rest',
-      () => other.have.count === 3 && download.state === 'seeding' && download.taken.length > 0,
+      () => other.have.count === 3 && download.state === 'seeding' && download.userModified.length > 0,
     );
     assert.deepEqual([[...other.have], other.judge.wrongPieces], [[1, 2, 3], 0]);
   });
@@ -79,7 +79,12 @@ describe('A finished download', { concurrency: 4 }, () => {
       assert.deepEqual([state, reason, existsSync(path())], ['paused', undefined, false]);
     }
     renameSync(join(folder, 'moved'), path());
-    assert.deepEqual(summary(await restart()), { state: 'seeding', reason: undefined, have: [0, 1, 2, 3], taken: [] });
+    assert.deepEqual(summary(await restart()), {
+      state: 'seeding',
+      reason: undefined,
+      have: [0, 1, 2, 3],
+      userModified: [],
+    });
   });
 
   it('is downloaded again if the user asks, and replaces an edit only with permission', async (t) => {
@@ -94,6 +99,6 @@ describe('A finished download', { concurrency: 4 }, () => {
     await download.content.resume(true);
     await reached(download, 'seeding');
     assertFiles(folder, content);
-    assert.deepEqual(download.taken, []);
+    assert.deepEqual(download.userModified, []);
   });
 });

@@ -172,8 +172,8 @@ class Simulation implements World {
   }
 
   /**
-   * Tells the members how far apart they are. Measurements may be wrong during the chaos: that can cost time, but nothing may be
-   * answered wrongly.
+   * Tells the members how far apart they are. Measurements may be wrong during the chaos: that can cost time, but
+   * nothing may be answered wrongly.
    */
   private planMeasurements(): void {
     this.timeline.after(MEASURE_MS, () => {

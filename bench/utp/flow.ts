@@ -1,6 +1,7 @@
 /**
- * Sends bytes between two peers for a while: `receive TRANSPORT HOST PORT SECONDS`, and `send TRANSPORT HOST PORT` on another host. The receiver
- * prints `{"event":"listening"}`, and `{"event":"received","bytes":N}` after SECONDS from the first byte.
+ * Sends bytes between two peers for a while: `receive TRANSPORT HOST PORT SECONDS`, and `send TRANSPORT HOST PORT` on
+ * another host. The receiver prints `{"event":"listening"}`, and `{"event":"received","bytes":N}` after SECONDS from
+ * the first byte.
  */
 
 import { openPeerTransport } from '../../src/peer/base/transport/open-peer-transport.ts';

@@ -4,7 +4,8 @@ import { WebError } from '../../src/peer/swarm/web/web-error.ts';
 import { anyNumber } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
-const [OFFSET, SIZE] = [500, 1_000];
+const OFFSET = 500;
+const SIZE = 1_000;
 
 /** The heads of replies from web seeds: the status and three headers, one a line. */
 export const rangeReplies: Target = {

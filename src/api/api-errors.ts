@@ -24,8 +24,9 @@ export function errorReply(code: string, message: string, meant?: string): Error
 }
 
 /**
- * Codes of errors that lead to status 503. `ReplicatedLog.propose` throws them if a change was not made or its outcome is
- * unknown, `Tracker.contents` if searching and sorting is impossible at the moment, `Tracker.backup` if there is no room for a copy.
+ * Codes of errors that lead to status 503. `ReplicatedLog.propose` throws them if a change was not made or its outcome
+ * is unknown, `Tracker.contents` if searching and sorting is impossible at the moment, `Tracker.backup` if there is no
+ * room for a copy.
  */
 const UNAVAILABLE = new Set([
   'NOT_MASTER',

@@ -1,5 +1,5 @@
-// Further shapes of announce URL, which an operator names so that the torrent files of an earlier tracker keep working. A shape is a
-// URL with KEY in the place of the passkey, such as `/sq/KEY/announce` or `/bt/announce.php?uk=KEY`.
+// Further shapes of announce URL, which an operator names so that the torrent files of an earlier tracker keep working.
+// A shape is a URL with KEY in the place of the passkey, such as `/sq/KEY/announce` or `/bt/announce.php?uk=KEY`.
 
 import { CodedError } from '../runtime/coded-error.ts';
 import { joinedQuery, PASSKEY_PATTERN, parseTrackerTarget, type TargetParser } from './tracker-target.ts';
@@ -56,9 +56,9 @@ export function formatAnnounceShape({ path, keyField, actionField }: AnnounceSha
 }
 
 /**
- * Returns a function like `parseTrackerTarget` that also knows these shapes, and the scrape URLs that clients derive from them. It
- * turns the passkey into the field `passkey`, so everything after it, including a master of an older release, sees a usual query.
- * A field that one shape names is read at all paths.
+ * Returns a function like `parseTrackerTarget` that also knows these shapes, and the scrape URLs that clients derive
+ * from them. It turns the passkey into the field `passkey`, so everything after it, including a master of an older
+ * release, sees a usual query. A field that one shape names is read at all paths.
  * @throws {AnnounceShapeError}
  */
 export function targetParser(texts: readonly string[] = []): TargetParser {

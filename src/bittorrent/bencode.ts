@@ -1,10 +1,11 @@
-// Bencoding (BEP 3), strict in both directions. Every value has exactly one encoding, so encoding a decoded value gives the
-// same bytes again. Any deviation is an error with its offset: leading zeros, -0, unsorted or duplicate keys, trailing bytes.
-// The order of keys can be relaxed (`anyOrder`), because many torrents and trackers get it wrong and the meaning is still clear.
-// Torrent files, which are never encoded again, are read with all the mistakes that libtorrent accepts (`lenient`).
+// Bencoding (BEP 3), strict in both directions. Every value has exactly one encoding, so encoding a decoded value gives
+// the same bytes again. Any deviation is an error with its offset: leading zeros, -0, unsorted or duplicate keys,
+// trailing bytes. The order of keys can be relaxed (`anyOrder`), because many torrents and trackers get it wrong and
+// the meaning is still clear. Torrent files, which are never encoded again, are read with all the mistakes that
+// libtorrent accepts (`lenient`).
 //
-// Strings are returned as views of the input. Dictionary keys are byte strings, with one character per byte. They sort like
-// their bytes, can hold an info-hash, and equal the string literals of the BEPs' ASCII keys.
+// Strings are returned as views of the input. Dictionary keys are byte strings, with one character per byte. They sort
+// like their bytes, can hold an info-hash, and equal the string literals of the BEPs' ASCII keys.
 
 import { CodedError } from '../runtime/coded-error.ts';
 
@@ -147,8 +148,8 @@ export function decodeDictionary(bytes: Uint8Array, options: DecodeOptions = {})
 }
 
 /**
- * Decodes the value at the start of `bytes` and returns where it ends. Anything may follow it, such as the piece in BEP 9.
- * Open containers are kept in an array, so no input can overflow the call stack.
+ * Decodes the value at the start of `bytes` and returns where it ends. Anything may follow it, such as the piece in BEP
+ * 9. Open containers are kept in an array, so no input can overflow the call stack.
  * @throws {BencodeError}
  */
 export function decodePrefix(bytes: Uint8Array, options: DecodeOptions = {}): { value: BencodeValue; end: number } {
@@ -253,7 +254,8 @@ interface Cursor {
 }
 
 /**
- * An open list, or an open dictionary if it has keys. `spans` holds start and end of each value, and the start of an open one.
+ * An open list, or an open dictionary if it has keys. `spans` holds start and end of each value, and the start of an
+ * open one.
  */
 interface Container {
   readonly values: BencodeValue[];

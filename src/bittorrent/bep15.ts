@@ -1,9 +1,10 @@
 // BEP 15: the UDP tracker protocol. A client asks for a connection ID, then announces or scrapes with it.
-// Integers are big-endian. Requests start with connection ID, action and transaction ID; replies with action and transaction ID.
-// Any packet may be longer than its fields, to allow for extensions. Bytes after the last whole field or entry are ignored.
+// Integers are big-endian. Requests start with connection ID, action and transaction ID; replies with action and
+// transaction ID. Any packet may be longer than its fields, to allow for extensions. Bytes after the last whole field
+// or entry are ignored.
 //
-// The server side works in place and allocates nothing. Read a field with `view.getUint32(offset + ANNOUNCE_PORT)` and reply
-// with the `write...` functions, which return the number of bytes written. The client side returns objects.
+// The server side works in place and allocates nothing. Read a field with `view.getUint32(offset + ANNOUNCE_PORT)` and
+// reply with the `write...` functions, which return the number of bytes written. The client side returns objects.
 
 import type { AddressFamily } from '../net/address.ts';
 import { CodedError } from '../runtime/coded-error.ts';
@@ -69,7 +70,10 @@ export const SCRAPE_ENTRY_BYTES = 12;
 export const ERROR_REPLY_HEADER_BYTES = 8;
 export const PEER_ID_BYTES = 20;
 
-/** Most info-hashes that we put into one scrape (BEP 15: "up to about 74 torrents"). The tracker answers longer ones too. */
+/**
+ * Most info-hashes that we put into one scrape (BEP 15: "up to about 74 torrents"). The tracker answers longer ones
+ * too.
+ */
 export const MAX_SCRAPE_HASHES = 74;
 
 export const REQUEST_MALFORMED = 0;
@@ -83,8 +87,8 @@ const PROTOCOL_ID_LOW = Number(PROTOCOL_ID & 0xffffffffn);
 // ---- Server side ----
 
 /**
- * Classifies the datagram of `length` bytes at `offset` as one of the REQUEST_ constants. Checks the length, the action and the
- * protocol ID of a connect. The caller must check the connection ID of an announce or a scrape.
+ * Classifies the datagram of `length` bytes at `offset` as one of the REQUEST_ constants. Checks the length, the action
+ * and the protocol ID of a connect. The caller must check the connection ID of an announce or a scrape.
  */
 export function classifyRequest(view: DataView, offset: number, length: number): number {
   if (length < REQUEST_HEADER_BYTES) return REQUEST_MALFORMED;
@@ -135,8 +139,8 @@ export function writeAnnounceReplyHeader(
 }
 
 /**
- * Writes a warning after the peers of an announce reply: an entry that is no peer's address, then the text, padded with zeros to
- * whole entries. BEP 15 has no warnings, so send one only to a client that asked for them (content-query.ts).
+ * Writes a warning after the peers of an announce reply: an entry that is no peer's address, then the text, padded with
+ * zeros to whole entries. BEP 15 has no warnings, so send one only to a client that asked for them (content-query.ts).
  * @param text UTF-8
  */
 export function writeWarning(bytes: Uint8Array, offset: number, text: Uint8Array, family: AddressFamily): number {

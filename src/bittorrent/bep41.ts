@@ -1,6 +1,6 @@
-// BEP 41: options after the 98 bytes of a UDP announce. An option is a type byte, a length byte and its content; two types have
-// neither length nor content. The only one in use is URL data: path and query of the tracker's URL, in pieces of at most
-// 255 bytes. libtorrent sends `/announce`; aria2 sends two stray zero bytes.
+// BEP 41: options after the 98 bytes of a UDP announce. An option is a type byte, a length byte and its content; two
+// types have neither length nor content. The only one in use is URL data: path and query of the tracker's URL, in
+// pieces of at most 255 bytes. libtorrent sends `/announce`; aria2 sends two stray zero bytes.
 
 import { CodedError } from '../runtime/coded-error.ts';
 
@@ -20,8 +20,8 @@ export class UrlDataError extends CodedError<'INVALID_URL_DATA'> {
 }
 
 /**
- * Returns the URL data in the options at bytes[offset, end) as a byte string, with its pieces joined. Returns undefined if
- * there is none or more than MAX_URL_DATA_BYTES. Reading stops at a truncated option. Never throws.
+ * Returns the URL data in the options at bytes[offset, end) as a byte string, with its pieces joined. Returns undefined
+ * if there is none or more than MAX_URL_DATA_BYTES. Reading stops at a truncated option. Never throws.
  */
 export function readUrlData(bytes: Uint8Array, offset: number, end: number): string | undefined {
   let urlData: string | undefined;

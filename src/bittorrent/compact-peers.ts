@@ -1,8 +1,8 @@
 import { type AddressFamily, formatIpv4, formatIpv6, IPV4_BYTES, IPV6_BYTES } from '../net/address.ts';
 import { CodedError } from '../runtime/coded-error.ts';
 
-// Compact peers, as trackers and peers exchange them: an IPv4 address of 4 bytes (BEP 23) or an IPv6 address of 16 bytes (BEP 7),
-// then a port of 2 bytes, all in network order.
+// Compact peers, as trackers and peers exchange them: an IPv4 address of 4 bytes (BEP 23) or an IPv6 address of 16
+// bytes (BEP 7), then a port of 2 bytes, all in network order.
 
 export const PORT_BYTES = 2;
 export const IPV4_PEER_BYTES = IPV4_BYTES + PORT_BYTES;

@@ -1,5 +1,6 @@
-// The layout of a torrent (BEP 3): its files are concatenated, and the result is split into pieces of equal length. Pad files
-// (BEP 47) are zeros between the files, which give a file a certain position in its first piece. They are never written to disk.
+// The layout of a torrent (BEP 3): its files are concatenated, and the result is split into pieces of equal length. Pad
+// files (BEP 47) are zeros between the files, which give a file a certain position in its first piece. They are never
+// written to disk.
 
 import { CodedError } from '../runtime/coded-error.ts';
 import { checkPaths, type PathRules } from './torrent-paths.ts';
@@ -18,7 +19,10 @@ export const MAX_PIECES = 800_000;
 export type FileKind = 'file' | 'pad' | 'link';
 
 export interface ContentFile {
-  /** Names relative to the download folder. In a folder torrent the first is the torrent's name. Meaningless for pad files. */
+  /**
+   * Names relative to the download folder. In a folder torrent the first is the torrent's name. Meaningless for pad
+   * files.
+   */
   readonly path: readonly string[];
   /** The path in the torrent, if `path` had to be changed because the system or the disk cannot store it. */
   readonly torrentPath?: readonly string[];
@@ -89,7 +93,8 @@ export function bytesIn(layout: ContentLayout, count: number, has: (piece: numbe
 
 /** Returns the parts of a piece that lie in pad files. `begin` is a position in the piece. */
 export function padsIn(layout: ContentLayout, piece: number): { begin: number; length: number }[] {
-  const [pads, start] = [padsOf(layout), piece * layout.pieceLength];
+  const pads = padsOf(layout);
+  const start = piece * layout.pieceLength;
   return fileSpans(pads, start, start + layout.pieceLength).map(({ file, offset, length }) => ({
     begin: pads[file].offset + offset - start,
     length,
@@ -106,7 +111,8 @@ export function piecesOf({ files, pieceLength }: ContentLayout, index: number): 
 }
 
 /**
- * Computes the layout of a torrent from its files. A file of another layout stays the same object if its offset is the same.
+ * Computes the layout of a torrent from its files. A file of another layout stays the same object if its offset is the
+ * same.
  * @throws {ContentLayoutError}
  */
 export function layOut(
@@ -152,14 +158,18 @@ export function pathsOnDisk(layout: ContentLayout): (readonly string[])[] {
 
 /**
  * Checks the paths of a torrent's files.
- * @param newPaths if given, all other paths were in one torrent that has passed this check, so they are compared only with these
+ * @param newPaths if given, all other paths were in one torrent that has passed this check, so they are compared only
+ *   with these
  * @throws {TorrentPathError}
  */
 export function checkLayout(layout: ContentLayout, rules: PathRules, newPaths?: ReadonlySet<readonly string[]>): void {
   if (newPaths?.size !== 0) checkPaths(pathsOnDisk(layout), rules, newPaths);
 }
 
-/** Returns the index of the file that contains the byte at `offset`; `files.length` if the offset is beyond the last file. */
+/**
+ * Returns the index of the file that contains the byte at `offset`; `files.length` if the offset is beyond the last
+ * file.
+ */
 export function fileAt(files: readonly ContentFile[], offset: number): number {
   let low = 0;
   let high = files.length;

@@ -1,6 +1,6 @@
-// Extended messages (BEP 10). In its handshake (message 0) each side lists the extensions that it supports, with a message ID for
-// each. The sender of an extended message uses the ID that the receiver assigned. The handshake also contains the length of
-// the request queue, the size of the metadata (BEP 9) and the listening port.
+// Extended messages (BEP 10). In its handshake (message 0) each side lists the extensions that it supports, with a
+// message ID for each. The sender of an extended message uses the ID that the receiver assigned. The handshake also
+// contains the length of the request queue, the size of the metadata (BEP 9) and the listening port.
 
 import { formatIp, parseIp } from '../net/address.ts';
 import { CodedError } from '../runtime/coded-error.ts';
@@ -21,7 +21,10 @@ export const MAX_EXTENSIONS = 100;
 export const MAX_CLIENT_NAME_CHARACTERS = 64;
 
 export interface ExtendedHandshake {
-  /** The message ID of each extension that the sender supports, 1 to 255. 0 disables an extension that was enabled earlier. */
+  /**
+   * The message ID of each extension that the sender supports, 1 to 255. 0 disables an extension that was enabled
+   * earlier.
+   */
   readonly extensions: ReadonlyMap<string, number>;
   /** Name and version of the client. */
   readonly client?: string;

@@ -1,12 +1,13 @@
 // Queries of an HTTP tracker: /announce (BEP 3, with `compact` of BEP 23, `event=paused` of BEP 21 and our `name` and
 // `size`) and /scrape (BEP 48).
 //
-// This runs for each request, so it reads the text in a single pass by character codes and creates no intermediate strings.
-// The text is a byte string, like Node's `request.url`. Keys are not unescaped, since no client escapes them. They may have any
-// order. Unknown keys are skipped. Clients append their fields to the tracker's URL, which may have some of its own, such as `key`. So
-// the last value of a field counts.
+// This runs for each request, so it reads the text in a single pass by character codes and creates no intermediate
+// strings. The text is a byte string, like Node's `request.url`. Keys are not unescaped, since no client escapes them.
+// They may have any order. Unknown keys are skipped. Clients append their fields to the tracker's URL, which may have
+// some of its own, such as `key`. So the last value of a field counts.
 //
-// A request is refused only if its meaning is unclear. An odd value of an optional field counts as if the field were missing.
+// A request is refused only if its meaning is unclear. An odd value of an optional field counts as if the field were
+// missing.
 
 import { CodedError } from '../runtime/coded-error.ts';
 import { decodeContentName, decodeContentSize } from './content-query.ts';
@@ -41,7 +42,10 @@ export interface AnnounceQuery {
   /** A byte string, like `trackerId`, `ip` and `ipv6`. */
   key: string | undefined;
   trackerId: string | undefined;
-  /** The client's own claim about its address, unchecked: an address, a name, or address and port (an early form of BEP 7). */
+  /**
+   * The client's own claim about its address, unchecked: an address, a name, or address and port (an early form of BEP
+   * 7).
+   */
   ip: string | undefined;
   ipv6: string | undefined;
   /** Name of the content, sent by our own peers (content-query.ts). */
@@ -253,7 +257,10 @@ function readId(name: string, text: string, start: number, end: number): Uint8Ar
   return idBytes.slice();
 }
 
-/** Returns undefined for anything but a number that is not negative. Faulty clients send -1, `null` or nothing for an unknown value. */
+/**
+ * Returns undefined for anything but a number that is not negative. Faulty clients send -1, `null` or nothing for an
+ * unknown value.
+ */
 function readNumber(text: string, start: number, end: number): number | undefined {
   if (start === end) return undefined;
   let value = 0;

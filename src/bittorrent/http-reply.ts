@@ -2,8 +2,8 @@
 // BEP 7, external address of BEP 24), scrape (BEP 48), failure (BEP 3, with the `retry in` of BEP 31).
 // Keys are written in the order of their bytes, so the encoding is canonical.
 //
-// Every function writes at `offset` and returns the offset after the reply. The `...Room` functions return a sufficient number of
-// bytes. With less room a function throws before it writes anything.
+// Every function writes at `offset` and returns the offset after the reply. The `...Room` functions return a sufficient
+// number of bytes. With less room a function throws before it writes anything.
 
 import { formatIpv4, formatIpv6, IPV4_BYTES, IPV6_BYTES } from '../net/address.ts';
 import { CodedError } from '../runtime/coded-error.ts';
@@ -51,8 +51,9 @@ export function announceReplyRoom(reply: AnnounceReply, compact: boolean): numbe
 }
 
 /**
- * In the compact form, `peers` is always present and `peers6` only if there are IPv6 peers. Otherwise `peers` is a list of
- * dictionaries for both families. It has no peer IDs (as with `no_peer_id`), because the tracker does not store them.
+ * In the compact form, `peers` is always present and `peers6` only if there are IPv6 peers. Otherwise `peers` is a list
+ * of dictionaries for both families. It has no peer IDs (as with `no_peer_id`), because the tracker does not store
+ * them.
  * @throws {TrackerReplyError}
  */
 export function encodeAnnounceReply(out: Uint8Array, offset: number, reply: AnnounceReply, compact: boolean): number {
@@ -135,7 +136,8 @@ export function failureRoom(reason: string): number {
 }
 
 /**
- * Writes a human-readable `failure reason`. `retryIn` is a number of minutes, or says that there is no use in retrying (BEP 31).
+ * Writes a human-readable `failure reason`. `retryIn` is a number of minutes, or says that there is no use in retrying
+ * (BEP 31).
  * @throws {TrackerReplyError}
  */
 export function encodeFailure(out: Uint8Array, offset: number, reason: string, retryIn?: number | 'never'): number {

@@ -1,6 +1,6 @@
-// The client side of the HTTP tracker protocol: formats announce URLs and parses replies. Supports compact peers (BEP 23), IPv6
-// peers (BEP 7), the client's external address (BEP 24) and retry times after a failure (BEP 31). The server side is in
-// http-query.ts and http-reply.ts.
+// The client side of the HTTP tracker protocol: formats announce URLs and parses replies. Supports compact peers (BEP
+// 23), IPv6 peers (BEP 7), the client's external address (BEP 24) and retry times after a failure (BEP 31). The server
+// side is in http-query.ts and http-reply.ts.
 
 import { type AddressFamily, formatIp, parseIp } from '../net/address.ts';
 import { CodedError } from '../runtime/coded-error.ts';
@@ -64,8 +64,8 @@ export class HttpTrackerError extends CodedError<HttpTrackerErrorCode> {
 }
 
 /**
- * Returns the URL of an announce. If the tracker's URL already has a query, such as a passkey, the fields are appended to it. Its own
- * `key` and `compact` are kept: `key` may be the passkey.
+ * Returns the URL of an announce. If the tracker's URL already has a query, such as a passkey, the fields are appended
+ * to it. Its own `key` and `compact` are kept: `key` may be the passkey.
  * @throws {HttpTrackerError} INVALID_URL
  */
 export function announceUrl(tracker: string, announce: HttpAnnounce): string {

@@ -1,6 +1,6 @@
-// The info-hash identifies a swarm: it is the SHA-1 of a torrent's info dictionary (BEP 3). It has 20 bytes on the wire, and
-// 40 lowercase hexadecimal digits in the database and in text for users. In the code, `infoHash` has the bytes and `sha1` the digits,
-// like the database column and the API field.
+// The info-hash identifies a swarm: it is the SHA-1 of a torrent's info dictionary (BEP 3). It has 20 bytes on the
+// wire, and 40 lowercase hexadecimal digits in the database and in text for users. In the code, `infoHash` has the
+// bytes and `sha1` the digits, like the database column and the API field.
 
 import { CodedError } from '../runtime/coded-error.ts';
 

@@ -1,4 +1,5 @@
-// BEP 14: peers on one network tell each other by multicast which contents they have, in a text like the head of an HTTP request.
+// BEP 14: peers on one network tell each other by multicast which contents they have, in a text like the head of an
+// HTTP request.
 
 import { authority } from '../net/address.ts';
 import { CodedError } from '../runtime/coded-error.ts';

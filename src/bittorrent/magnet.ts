@@ -1,8 +1,8 @@
 import { authority } from '../net/address.ts';
 import { CodedError } from '../runtime/coded-error.ts';
-// Magnet links (BEP 9): an info-hash and hints for finding its peers. `xt=urn:btih:` has the hash in hexadecimal or base32,
-// `dn` a name, `tr` trackers, `x.pe` peers, `so` the selected files (BEP 53), `xl` the size. Unknown and invalid fields are
-// ignored, since the hash alone is enough to start.
+// Magnet links (BEP 9): an info-hash and hints for finding its peers. `xt=urn:btih:` has the hash in hexadecimal or
+// base32, `dn` a name, `tr` trackers, `x.pe` peers, `so` the selected files (BEP 53), `xl` the size. Unknown and
+// invalid fields are ignored, since the hash alone is enough to start.
 
 import { formatInfoHash, INFO_HASH_BYTES, INFO_HASH_DIGITS, parseInfoHash, VERSIONS_SUPPORTED } from './info-hash.ts';
 
@@ -108,7 +108,9 @@ const BTMH = 'urn:btmh:';
 const BASE32_CHARACTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567';
 const BASE32_DIGITS = (INFO_HASH_BYTES * 8) / 5;
 
-/** Returns all values by key, in order. `tr.1` counts as `tr`. Skips values that are not valid percent-encoded UTF-8. */
+/**
+ * Returns all values by key, in order. `tr.1` counts as `tr`. Skips values that are not valid percent-encoded UTF-8.
+ */
 function readFields(query: string): Map<string, string[]> {
   const fields = new Map<string, string[]>();
   for (const field of query.split('&')) {

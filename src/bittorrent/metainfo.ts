@@ -1,9 +1,9 @@
-// Parses torrent files and info dictionaries (BEP 3), with pad files and attributes (BEP 47), private torrents (BEP 27) and
-// lists of trackers (BEP 12). A hybrid of version 1 and 2 (BEP 52) is read as version 1.
+// Parses torrent files and info dictionaries (BEP 3), with pad files and attributes (BEP 47), private torrents (BEP 27)
+// and lists of trackers (BEP 12). A hybrid of version 1 and 2 (BEP 52) is read as version 1.
 //
-// The info-hash is computed over the original bytes of `info`, because encoding them again could change them. So it is safe to
-// accept small mistakes of other programs, and to read them as libtorrent 2.0 does: keys out of order or twice, trailing bytes, optional
-// fields of a wrong type. test/peer-clients/odd-torrents.test.ts compares the two.
+// The info-hash is computed over the original bytes of `info`, because encoding them again could change them. So it is
+// safe to accept small mistakes of other programs, and to read them as libtorrent 2.0 does: keys out of order or twice,
+// trailing bytes, optional fields of a wrong type. test/peer-clients/odd-torrents.test.ts compares the two.
 
 import { CodedError } from '../runtime/coded-error.ts';
 import {
@@ -47,11 +47,15 @@ export interface TorrentInfo extends ContentLayout {
   readonly sent?: Sent;
 }
 
-/** What `swarmkeeper send` adds to an info dictionary. The info-hash covers it, so nobody can guess that from the files. */
+/**
+ * What `swarmkeeper send` adds to an info dictionary. The info-hash covers it, so nobody can guess that from the files.
+ */
 export interface Sent {
   /** The name of the sending machine, as it claims. */
   readonly from: string;
-  /** SENT_SECRET_BYTES that only the sender and the recipients know. A sender proves with them that it has the content. */
+  /**
+   * SENT_SECRET_BYTES that only the sender and the recipients know. A sender proves with them that it has the content.
+   */
   readonly secret: Uint8Array;
 }
 
@@ -79,7 +83,8 @@ export class MetainfoError extends CodedError<MetainfoErrorCode> {
 
 /**
  * Parses a torrent file.
- * @param known makes it faster for another version of a torrent that was parsed with it. `bytes` must not change afterwards then
+ * @param known makes it faster for another version of a torrent that was parsed with it. `bytes` must not change
+ *   afterwards then
  * @throws {BencodeError} if it is not a bencoded dictionary
  * @throws {MetainfoError} {@link ContentLayoutError} {@link TorrentPathError} if its fields are invalid
  */

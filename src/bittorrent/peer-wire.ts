@@ -1,5 +1,5 @@
-// Messages between peers: BEP 3, the fast extension (BEP 6) and extended messages (BEP 10). A message is a length of 4 bytes, a
-// type of one byte, and its fields. Integers are big-endian. Each side first sends a handshake of 68 bytes.
+// Messages between peers: BEP 3, the fast extension (BEP 6) and extended messages (BEP 10). A message is a length of 4
+// bytes, a type of one byte, and its fields. Integers are big-endian. Each side first sends a handshake of 68 bytes.
 //
 // Writers write at `offset` and return the offset after the message. peer-wire-parser.ts reads messages.
 
@@ -87,7 +87,8 @@ export function encodeHandshake(handshake: Handshake): Uint8Array {
 }
 
 /**
- * Whether the `count` bytes at `offset` can be the beginning of a handshake. Other protocols differ in their first bytes.
+ * Whether the `count` bytes at `offset` can be the beginning of a handshake. Other protocols differ in their first
+ * bytes.
  */
 export function mayBeHandshake(bytes: Uint8Array, offset: number, count: number): boolean {
   const known = Math.min(count, HANDSHAKE_START.length);

@@ -1,14 +1,18 @@
-// Checks the file paths in a torrent. They come from a stranger and could make the client write outside of the download folder.
-// Invalid names are refused here. repaired-paths.ts repairs most of them before, without making two files one.
+// Checks the file paths in a torrent. They come from a stranger and could make the client write outside of the download
+// folder. Invalid names are refused here. repaired-paths.ts repairs most of them before, without making two files one.
 //
-// Paths that lead out of the folder, and duplicate paths, are always refused. Names that only some systems cannot store (reserved
-// names and characters of Windows, names that differ only in case) are refused depending on the caller's rules.
+// Paths that lead out of the folder, and duplicate paths, are always refused. Names that only some systems cannot store
+// (reserved names and characters of Windows, names that differ only in case) are refused depending on the caller's
+// rules.
 
 import { CodedError } from '../runtime/coded-error.ts';
 
 /** Maximum length of one name in UTF-8. This is the usual limit of file systems. */
 export const MAX_NAME_BYTES = 255;
-/** Maximum length of a path in UTF-8, with separators. Linux allows 4,096 bytes, which leaves room for the download folder. */
+/**
+ * Maximum length of a path in UTF-8, with separators. Linux allows 4,096 bytes, which leaves room for the download
+ * folder.
+ */
 export const MAX_PATH_BYTES = 2048;
 export const MAX_PATH_NAMES = 64;
 
@@ -16,7 +20,9 @@ export const MAX_PATH_NAMES = 64;
 export interface PathRules {
   /** Whether `a` and `A` are different files. */
   readonly caseSensitive: boolean;
-  /** Whether to allow names that are invalid on Windows: `NUL`, `COM1.txt`, any of `<>:"|?*`, a dot or space at the end. */
+  /**
+   * Whether to allow names that are invalid on Windows: `NUL`, `COM1.txt`, any of `<>:"|?*`, a dot or space at the end.
+   */
   readonly windowsNames: boolean;
 }
 
@@ -201,7 +207,9 @@ function checkName(name: string, rules: PathRules): number {
   return bytes;
 }
 
-/** Returns the same text for all names that a file system treats as equal if it ignores case and Unicode composition. */
+/**
+ * Returns the same text for all names that a file system treats as equal if it ignores case and Unicode composition.
+ */
 export function foldCase(name: string): string {
   return (NOT_ASCII.test(name) ? name.normalize('NFC').toUpperCase() : name).toLowerCase();
 }
@@ -210,7 +218,8 @@ export function utf8Bytes(text: string): number {
   let bytes = 0;
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i);
-    // A surrogate pair takes 4 bytes, so count 2 for each half. A lone surrogate becomes U+FFFD, so this counts 1 byte too few.
+    // A surrogate pair takes 4 bytes, so count 2 for each half. A lone surrogate becomes U+FFFD, so this counts 1 byte
+    // too few.
     bytes += code < 0x80 ? 1 : code < 0x800 ? 2 : code >= 0xd800 && code < 0xe000 ? 2 : 3;
   }
   return bytes;

@@ -1,12 +1,12 @@
 import { CodedError } from '../runtime/coded-error.ts';
 
 /**
- * The only interface between the tracker and the cluster: a log of opaque batches. Each batch is committed once, in one order,
- * and is durable on a quorum. The tracker knows nothing about how the engine achieves that.
+ * The only interface between the tracker and the cluster: a log of opaque batches. Each batch is committed once, in one
+ * order, and is durable on a quorum. The tracker knows nothing about how the engine achieves that.
  *
  * Every engine guarantees:
- * - `propose` resolves only after the batch is durable on a quorum (a single voter syncs its disk too) and the local state
- *   machine has received it; never earlier, never twice.
+ * - `propose` resolves only after the batch is durable on a quorum (a single voter syncs its disk too) and the local
+ *   state machine has received it; never earlier, never twice.
  * - Every committed batch is applied exactly once per life of the state machine, in index order, without gaps.
  * - A batch whose outcome is unknown is reported as uncertain, and the engine never repeats it.
  */
@@ -14,7 +14,8 @@ export interface ReplicatedLog {
   /**
    * Appends a batch. The engine takes ownership of the bytes, so the caller must not use them again.
    * @returns the index at which it was committed
-   * @throws NotMasterError if this instance is not the master; the batch is not in the log and never will be, so ask the master
+   * @throws NotMasterError if this instance is not the master; the batch is not in the log and never will be, so ask
+   *   the master
    * @throws UncertainError if the batch may or may not be committed later
    * @throws LogFailedError if storage failed; the instance must stop
    */
@@ -22,34 +23,35 @@ export interface ReplicatedLog {
   /** The current status, as far as this instance knows. Every change creates a new object. */
   readonly status: ClusterStatus;
   /**
-   * Calls the listener after each change of the role (or term, or master) or of the members. Returns a function that removes it.
+   * Calls the listener after each change of the role (or term, or master) or of the members. Returns a function that
+   * removes it.
    */
   on(event: 'role' | 'members', listener: (status: ClusterStatus) => void): () => void;
   /**
-   * Returns true if this instance may answer clients now: it is the master and its lease is valid. Cheap, because it is called
-   * for every batch.
+   * Returns true if this instance may answer clients now: it is the master and its lease is valid. Cheap, because it is
+   * called for every batch.
    */
   mayAnswer(): boolean;
   /** Hands mastership to the voter that has caught up the most. */
   transferMastership(): Promise<void>;
   /**
-   * Removes a silent member from the cluster without the usual wait for dead members. A voter is removed only if another member
-   * takes its place or enough voters remain. Resolves once the member is removed.
+   * Removes a silent member from the cluster without the usual wait for dead members. A voter is removed only if
+   * another member takes its place or enough voters remain. Resolves once the member is removed.
    * @throws NotMasterError if this instance is not the master; ask the master
    * @throws RemovalError if the member stays
    * @throws UncertainError if the member may still be removed later
    */
   removeMember(member: MemberId): Promise<void>;
   /**
-   * Sends a message to another instance of the cluster, outside the log, without a guarantee. The message is lost if that
-   * instance is not connected, belongs to another cluster or is this one, or if too much is already in flight (see
+   * Sends a message to another instance of the cluster, outside the log, without a guarantee. The message is lost if
+   * that instance is not connected, belongs to another cluster or is this one, or if too much is already in flight (see
    * `message-flow.ts`). Bytes that fill their whole buffer are taken over, others are copied.
    * @throws {RangeError} if it is longer than `MAX_MEMBER_MESSAGE_BYTES`
    */
   send(to: MemberId, message: Uint8Array): void;
   /**
-   * Calls the listener with every message that arrives from another instance of the cluster from now on. The listener owns the bytes.
-   * Returns a function that removes it.
+   * Calls the listener with every message that arrives from another instance of the cluster from now on. The listener
+   * owns the bytes. Returns a function that removes it.
    */
   onMessage(listener: (from: MemberId, message: Uint8Array) => void): () => void;
   /** Releases everything. Can be called twice. */
@@ -62,7 +64,10 @@ export interface StateMachine {
   apply(index: bigint, batch: Uint8Array): void;
 }
 
-/** A member's identity: a random UUID, created when its disk was empty. A member that loses its disk returns as a new member. */
+/**
+ * A member's identity: a random UUID, created when its disk was empty. A member that loses its disk returns as a new
+ * member.
+ */
 export type MemberId = string;
 
 export type Role = 'master' | 'slave' | 'candidate' | 'learner';
@@ -90,7 +95,9 @@ export interface MemberStatus {
   readonly problems?: readonly MemberProblem[];
   /** The highest feature level that its program supports; undefined while unknown. */
   readonly supportedLevel?: number | undefined;
-  /** How this instance is connected to the member; undefined for this instance itself and while there is no connection. */
+  /**
+   * How this instance is connected to the member; undefined for this instance itself and while there is no connection.
+   */
   readonly connection?: MemberConnection | undefined;
   /** The term in the last keepalive of another member. */
   readonly term?: bigint | undefined;
@@ -134,22 +141,32 @@ export interface ClusterStatus {
   readonly self: MemberId;
   readonly commitIndex: bigint;
   /**
-   * The feature level of the cluster. All members can read what it includes, so nothing that needs a higher one may be proposed or
-   * sent to clients. It never falls, but a restarted instance shows a lower one until it has heard the master.
+   * The feature level of the cluster. All members can read what it includes, so nothing that needs a higher one may be
+   * proposed or sent to clients. It never falls, but a restarted instance shows a lower one until it has heard the
+   * master.
    */
   readonly featureLevel: number;
   /**
-   * The address of another cluster of this name that was founded earlier. Peers that ask by multicast are left to that cluster.
-   * Undefined while none is in reach.
+   * The address of another cluster of this name that was founded earlier. Peers that ask by multicast are left to that
+   * cluster. Undefined while none is in reach.
    */
   readonly earlierCluster?: string | undefined;
-  /** How many voters must be alive so that there can be a master: usually a majority, but one is enough if others elect it. */
+  /**
+   * How many voters must be alive so that there can be a master: usually a majority, but one is enough if others elect
+   * it.
+   */
   readonly quorum?: number;
   /** Addresses of instances that cannot join, because their programs do not support the feature level. */
   readonly tooOld?: readonly string[];
-  /** How many more instances must start before they found a cluster with this one; 0 or missing if it has found a cluster. */
+  /**
+   * How many more instances must start before they found a cluster with this one; 0 or missing if it has found a
+   * cluster.
+   */
   readonly awaited?: number;
-  /** True until this instance has caught up and reached the living voters, and its place as a voter or a spare is committed. */
+  /**
+   * True until this instance has caught up and reached the living voters, and its place as a voter or a spare is
+   * committed.
+   */
   readonly isJoining?: boolean;
   readonly members: readonly MemberStatus[];
 }

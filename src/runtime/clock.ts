@@ -5,7 +5,10 @@ export interface Timer {
   unref(): this;
 }
 
-/** All that code may know of time. Tests and simulations pass their own. Set timers through a `Scope`, which cancels them. */
+/**
+ * All that code may know of time. Tests and simulations pass their own. Set timers through a `Scope`, which cancels
+ * them.
+ */
 export interface Clock {
   /** Milliseconds since some moment. It never goes back. */
   readonly now: () => number;

@@ -1,6 +1,8 @@
 import { untilAborted } from './until-aborted.ts';
 
-/** Passes events to listeners, in the order in which they were added. It takes no memory for them while there are none. */
+/**
+ * Passes events to listeners, in the order in which they were added. It takes no memory for them while there are none.
+ */
 export class Emitter<Event = void> {
   #listeners: Set<(event: Event) => void> | undefined;
 

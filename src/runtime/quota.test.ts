@@ -5,10 +5,8 @@ import { TestClock } from './testing/test-clock.ts';
 
 test('one source cannot use up a quota, and each period has a new one', () => {
   const clock = new TestClock();
-  const [periodic, single] = [
-    new Quota({ total: 50, perSource: 10, periodMs: 5_000 }, clock),
-    new Quota({ total: 1 }, clock),
-  ];
+  const periodic = new Quota({ total: 50, perSource: 10, periodMs: 5_000 }, clock);
+  const single = new Quota({ total: 1 }, clock);
   const taken = (source: (i: number) => string) =>
     Array.from({ length: 100 }, (_, i) => periodic.take(source(i))).filter(Boolean).length;
   assert.deepEqual([taken(() => 'one'), taken(String), single.take()], [10, 40, true]);

@@ -26,8 +26,9 @@ export class ScopeClosedError extends CodedError<'ABORT_ERR'> {
 const NO_TIMER: Timer = { cancel: () => {}, unref: () => NO_TIMER };
 
 /**
- * Owns tasks, timers, resources and other scopes. Closing it aborts them and waits for them, and a closed scope starts nothing. So
- * its owner needs no flag of its own. There may be thousands of scopes, so each part is allocated at its first use.
+ * Owns tasks, timers, resources and other scopes. Closing it aborts them and waits for them, and a closed scope starts
+ * nothing. So its owner needs no flag of its own. There may be thousands of scopes, so each part is allocated at its
+ * first use.
  *
  * @example
  *   const scope = parent.child();
@@ -97,7 +98,8 @@ export class Scope implements AsyncDisposable {
   }
 
   /**
-   * Starts a task now, which `close` waits for. So the task must end soon after the signal aborts, and must not wait for `close`.
+   * Starts a task now, which `close` waits for. So the task must end soon after the signal aborts, and must not wait
+   * for `close`.
    * @throws what the task throws; the reason of the signal if the scope is closed already
    */
   async run<Result>(task: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
@@ -114,7 +116,10 @@ export class Scope implements AsyncDisposable {
     }
   }
 
-  /** Like `run`, for a task that nobody waits for. It may fail once the scope is closed. An earlier failure is a bug, and stays unhandled. */
+  /**
+   * Like `run`, for a task that nobody waits for. It may fail once the scope is closed. An earlier failure is a bug,
+   * and stays unhandled.
+   */
   spawn(task: (signal: AbortSignal) => Promise<unknown>): void {
     if (this.isClosed) return;
     this.run(task).catch((error) => {
@@ -165,7 +170,10 @@ export class Scope implements AsyncDisposable {
     for (const each of signals) each.throwIfAborted();
   }
 
-  /** Releases a resource after the tasks and the scopes below have ended, the latest first. If they have, it is released now. */
+  /**
+   * Releases a resource after the tasks and the scopes below have ended, the latest first. If they have, it is released
+   * now.
+   */
   defer(release: () => unknown): void {
     const isOver = this.#closing !== undefined && (this.#resources?.disposed ?? true);
     if (isOver) return void release();
@@ -174,8 +182,8 @@ export class Scope implements AsyncDisposable {
   }
 
   /**
-   * Cancels the timers and aborts the signals before it returns, here and below. Then waits for the tasks and releases the
-   * resources. May be called more than once.
+   * Cancels the timers and aborts the signals before it returns, here and below. Then waits for the tasks and releases
+   * the resources. May be called more than once.
    * @param reason of the signals; by default a `ScopeClosedError`
    * @throws what releasing a resource throws
    */

@@ -47,8 +47,9 @@ export class StorageError extends CodedError<StorageCode> {
 }
 
 /**
- * Opens `path` for writing, and creates the file and its folder if they do not exist. Other users can read neither. Upgrades a
- * file of an earlier release in one transaction and does not touch one of a later release. The journal is a WAL.
+ * Opens `path` for writing, and creates the file and its folder if they do not exist. Other users can read neither.
+ * Upgrades a file of an earlier release in one transaction and does not touch one of a later release. The journal is a
+ * WAL.
  * @throws {StorageError}
  */
 export function openSqliteFile(path: string, format: SqliteFormat): DatabaseSync {
@@ -93,7 +94,8 @@ export function openSqliteReader(path: string, format: SqliteFormat): DatabaseSy
 }
 
 /**
- * Upgrades a file that an earlier release may have written on another machine. Several threads may do this at the same time.
+ * Upgrades a file that an earlier release may have written on another machine. Several threads may do this at the same
+ * time.
  * @throws {StorageError} if the file is missing, newer, foreign or damaged; it is unchanged then
  */
 export function upgradeSqliteFile(path: string, format: SqliteFormat): void {
@@ -111,8 +113,8 @@ export function upgradeSqliteFile(path: string, format: SqliteFormat): void {
 }
 
 /**
- * Makes programs that do not support this feature level refuse the file from now on, release 0.1.0 too. Part of the caller's
- * transaction. The file keeps the highest level that was required.
+ * Makes programs that do not support this feature level refuse the file from now on, release 0.1.0 too. Part of the
+ * caller's transaction. The file keeps the highest level that was required.
  */
 export function requireLevel(db: DatabaseSync, level: number): void {
   const { version, level: before } = readVersion(db);
@@ -141,7 +143,10 @@ export function closeQuietly(db: DatabaseSync | undefined): void {
   }
 }
 
-/** On macOS, `fsync` leaves the data in the drive's cache, where a power cut loses it. Other systems ignore this setting. */
+/**
+ * On macOS, `fsync` leaves the data in the drive's cache, where a power cut loses it. Other systems ignore this
+ * setting.
+ */
 const SYNC_THROUGH_CACHE = 'PRAGMA fullfsync = ON';
 /** `PRAGMA user_version` holds the version and the required level: version + VERSIONS_PER_LEVEL * (level - 1). */
 const VERSIONS_PER_LEVEL = 1_000;
@@ -191,8 +196,8 @@ function diagnose(error: unknown): { code: StorageCode; advice: string } {
 }
 
 /**
- * The file system's errors for a folder that cannot be created or written. ENOENT comes from `mkdir` on a read-only disk, EISDIR
- * from a folder in place of the file.
+ * The file system's errors for a folder that cannot be created or written. ENOENT comes from `mkdir` on a read-only
+ * disk, EISDIR from a folder in place of the file.
  */
 const REFUSALS = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EISDIR', 'EEXIST', 'ENOENT']);
 const UNWRITABLE = {
@@ -202,7 +207,8 @@ const UNWRITABLE = {
 const FULL = { code: 'DISK_FULL', advice: 'free space on the disk, then start again' } as const;
 
 /**
- * Refuses a file that does not begin like a SQLite database. SQLite would write to a file that it takes for an empty database.
+ * Refuses a file that does not begin like a SQLite database. SQLite would write to a file that it takes for an empty
+ * database.
  */
 function refuseOtherFiles(path: string, format: SqliteFormat): void {
   const head = Buffer.alloc(SQLITE_MAGIC.length);
@@ -231,7 +237,8 @@ function create(db: DatabaseSync, format: SqliteFormat): void {
     db.exec('PRAGMA journal_mode = WAL');
   } catch (error) {
     if (diagnose(error).code !== 'IN_USE') throw error;
-    // Another process is creating the file too. A transaction waits for it, but a change of the journal ignores `busy_timeout`.
+    // Another process is creating the file too. A transaction waits for it, but a change of the journal ignores
+    // `busy_timeout`.
     db.exec('BEGIN IMMEDIATE; ROLLBACK; PRAGMA journal_mode = WAL');
   }
   db.exec('BEGIN IMMEDIATE');

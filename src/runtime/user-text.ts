@@ -1,5 +1,5 @@
-// Reads the files that people write: configurations, lists, keys, tokens, logins and certificates. Editors, spreadsheets and
-// PowerShell save the same text in many ways, and all of them must give the same result.
+// Reads the files that people write: configurations, lists, keys, tokens, logins and certificates. Editors,
+// spreadsheets and PowerShell save the same text in many ways, and all of them must give the same result.
 
 import { closeSync, openSync, readSync } from 'node:fs';
 import { CodedError } from './coded-error.ts';
@@ -12,7 +12,9 @@ export const UNDECODABLE = '\ufffd';
 
 export interface UserTextOptions {
   readonly maxBytes?: number;
-  /** Refuse undecodable bytes, as a password needs. Otherwise each becomes UNDECODABLE, which does no harm in a comment. */
+  /**
+   * Refuse undecodable bytes, as a password needs. Otherwise each becomes UNDECODABLE, which does no harm in a comment.
+   */
   readonly isExact?: boolean;
   /** Leave each CR as it is, for a format in which it can be part of a line. */
   readonly keepsLineEnds?: boolean;
@@ -25,7 +27,9 @@ export interface UserText {
   readonly bytes: Buffer;
 }
 
-/** A file is not the text that was expected. Like `fileProblem`, the message continues a sentence that names the file. */
+/**
+ * A file is not the text that was expected. Like `fileProblem`, the message continues a sentence that names the file.
+ */
 export class UserTextError extends CodedError<'TOO_LONG' | 'NOT_UNICODE'> {
   override readonly name = 'UserTextError';
 }
@@ -76,7 +80,9 @@ function decode(bytes: Uint8Array): string {
   return new TextDecoder(encodingOf(bytes)).decode(bytes).replace(/^\ufeff+/gm, '');
 }
 
-/** Without a byte-order mark, UTF-16 shows in the zero byte of its first character, which is ASCII in all our formats. */
+/**
+ * Without a byte-order mark, UTF-16 shows in the zero byte of its first character, which is ASCII in all our formats.
+ */
 function encodingOf([first, second]: Uint8Array): string {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
   if ((first === 0xfe && second === 0xff) || (first === 0 && second > 0)) return 'utf-16be';

@@ -44,7 +44,9 @@ export async function checkMorePorts(addresses: ListenSettings): Promise<void> {
   }
 }
 
-/** Keeps an instance listening at other addresses than its client port, also on addresses that the machine gets later. */
+/**
+ * Keeps an instance listening at other addresses than its client port, also on addresses that the machine gets later.
+ */
 export class MorePorts {
   readonly #options: MorePortsOptions;
   readonly #servers = new SocketSet((key) => this.#openServer(key));
@@ -84,7 +86,8 @@ export class MorePorts {
 
   #lookLater(): void {
     const look = async () => {
-      // The process may have no descriptor left, or the serve thread has stopped and reports that itself. The next look tries again.
+      // The process may have no descriptor left, or the serve thread has stopped and reports that itself. The next look
+      // tries again.
       const problems = (await this.#follow().catch(() => [])).map(({ message }) => message);
       for (const problem of problems) if (!this.#problems.includes(problem)) this.#options.logger.warn(problem);
       this.#problems = problems;

@@ -46,8 +46,8 @@ export class ServeClient {
    * @throws {ServeError} if the thread cannot start; `code` names the cause, e.g. EADDRINUSE
    */
   static async start(options: ServeOptions, transfer: MessagePort[], unless: Promise<Error>): Promise<ServeClient> {
-    // Node unloads a native module when the last thread that has loaded it ends. If the serve thread ends with open sockets, the
-    // module still has to release them, and the process would crash. So this thread holds the module too.
+    // Node unloads a native module when the last thread that has loaded it ends. If the serve thread ends with open
+    // sockets, the module still has to release them, and the process would crash. So this thread holds the module too.
     await loadNative(() => import('../net/linux/libc.ts'));
     const client = new ServeClient(options, transfer);
     try {
@@ -125,8 +125,8 @@ export class ServeClient {
   }
 
   /**
-   * Resolves once this instance has applied every change that was acknowledged before the call. An empty change does not enter the log, but
-   * is answered like any other.
+   * Resolves once this instance has applied every change that was acknowledged before the call. An empty change does
+   * not enter the log, but is answered like any other.
    * @throws {ServeError} NOT_MASTER
    */
   catchUp(): Promise<void> {

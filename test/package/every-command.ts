@@ -23,7 +23,10 @@ export interface Installation {
   readonly warnings?: readonly string[];
 }
 
-/** Runs every command of an installed program, and lets it copy a snapshot between instances. Starts as few processes as it can. */
+/**
+ * Runs every command of an installed program, and lets it copy a snapshot between instances. Starts as few processes as
+ * it can.
+ */
 export async function runEveryCommand(installation: Installation): Promise<void> {
   const { program, env = process.env, folder, warnings = [] } = installation;
   const work = mkdtempSync(join(folder, 'work-'));

@@ -127,7 +127,8 @@ describe('problems with files', { concurrency: 3 }, () => {
 
   test('a file that was edited while it was shared is repaired by the next download, however the last command ended', async (t) => {
     const stage = await Stage.open(t, cluster);
-    // The file has more than one group of chunks, and the edit is in the first one. So checking only the last writes is not enough.
+    // The file has more than one group of chunks, and the edit is in the first one. So checking only the last writes is
+    // not enough.
     await stage.write('shared-on', 40 * MIB);
     await stage.share(stage.path('shared-on'));
     for (const signal of ['SIGKILL', 'SIGINT', 'SIGTERM'] as const) {

@@ -29,7 +29,10 @@ const FILES = [
 const folder = testContent(FILES, { pieceLength });
 const padded = testContent(FILES, { pieceLength, padFiles: true });
 
-/** Starts nginx with the files of a content: below `/`, without ranges below `/whole/`, and behind a redirect below `/moved/`. */
+/**
+ * Starts nginx with the files of a content: below `/`, without ranges below `/whole/`, and behind a redirect below
+ * `/moved/`.
+ */
 async function nginx(t: TestContext, content: TestContent) {
   const home = temporaryFolder();
   const root = join(home, 'www');

@@ -124,7 +124,8 @@ test('seeding time continues while the whole cluster is down', async () => {
   await Promise.all(members.map((member) => member.start()));
   const last = await timedAnnounce();
   // The tracker rounds its clocks to seconds.
-  const [least, most] = [last[0] - first[1] - 1, last[1] - first[0] + 1];
+  const least = last[0] - first[1] - 1;
+  const most = last[1] - first[0] + 1;
   const users = await Promise.all(members.map((member) => repeated(() => site.user(member, 'ann'))));
   const [{ seedingSeconds }] = users;
   assert.ok(seedingSeconds >= least && seedingSeconds <= most, `${seedingSeconds} s are not from ${least} to ${most}`);

@@ -60,9 +60,10 @@ export const PORTS = 100;
 const PROGRAMS = ['-LT2', '-TR4'];
 
 /**
- * A client that knows what it has transferred. It announces by UDP and HTTP, by IPv4 and IPv6, and under both hashes of a hybrid
- * torrent. It repeats and reorders announces, moves, changes its `key`, falls silent, crashes, and resumes with a late `started`. If an
- * instance does not answer, it sends the same announce to another one, so the first copy may arrive at any later time.
+ * A client that knows what it has transferred. It announces by UDP and HTTP, by IPv4 and IPv6, and under both hashes of
+ * a hybrid torrent. It repeats and reorders announces, moves, changes its `key`, falls silent, crashes, and resumes
+ * with a late `started`. If an instance does not answer, it sends the same announce to another one, so the first copy
+ * may arrive at any later time.
  *
  * It avoids the sequences that have two meanings (src/tracker/users/README.md).
  */
@@ -134,7 +135,8 @@ export class SimulatedClient {
     const key = random.chance(0.5) ? this.#newKey() : former.key;
     const zero = { ...former, peerId, key, event: 'started', uploaded: 0, downloaded: 0 } as const;
     const late = this.#grown(zero, 'started');
-    // Only a download shows that a new peer ID is no newcomer. And a seeder with about the same counter may have continued it.
+    // Only a download shows that a new peer ID is no newcomer. And a seeder with about the same counter may have
+    // continued it.
     const isClear = former.left > 0 ? late.left > 0 : !hasNewId && !isAbout(late.uploaded, former.uploaded);
     const isLate = isClear && random.chance(0.7);
     await this.#start(isLate ? late : zero);

@@ -85,13 +85,16 @@ export class SiteChecks {
     await this.#compare(this.#instances, this.#owners);
   }
 
-  /** Reads lists between two readings of the feed. They must equal the copy in all pairs that the second one does not name. */
+  /**
+   * Reads lists between two readings of the feed. They must equal the copy in all pairs that the second one does not
+   * name.
+   */
   async #compare(instances: readonly Instance[], owners: readonly string[], timeoutMs?: number): Promise<void> {
     const site = this.#site;
     await site.followClients(this.#anyInstance, timeoutMs);
     const copy = this.#copy;
-    // A reply includes all that was acknowledged. With etcd, one instance may show more than that before another does. After a change,
-    // every instance shows all that any has shown before.
+    // A reply includes all that was acknowledged. With etcd, one instance may show more than that before another does.
+    // After a change, every instance shows all that any has shown before.
     const barrier = () => site.changeOnce(this.#anyInstance, 'site', {}, timeoutMs);
     await barrier();
     const lists = await Promise.all(

@@ -63,9 +63,9 @@ export interface Fault {
 }
 
 /**
- * Lets simulated clients announce to a private cluster of three during faults, while a site follows both feeds at changing instances.
- * At all times the site must have at least the bytes that were acknowledged, and the clients that the API lists. In the end it must have
- * exactly the true totals and the true clients.
+ * Lets simulated clients announce to a private cluster of three during faults, while a site follows both feeds at
+ * changing instances. At all times the site must have at least the bytes that were acknowledged, and the clients that
+ * the API lists. In the end it must have exactly the true totals and the true clients.
  */
 export async function underFaults(
   t: TestContext,

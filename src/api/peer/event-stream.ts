@@ -34,8 +34,8 @@ export class EventStreams {
 }
 
 /**
- * A stream of server-sent events to one client. Check `isReady` before sending: a client that has not read the previous message
- * gets nothing more, so a slow client costs only the memory of one message.
+ * A stream of server-sent events to one client. Check `isReady` before sending: a client that has not read the previous
+ * message gets nothing more, so a slow client costs only the memory of one message.
  */
 export class EventStream {
   readonly #response: ServerResponse;
@@ -69,7 +69,9 @@ export class EventStream {
     this.#write(`event: ${event}\ndata: ${escapeJson(json)}\n\n`);
   }
 
-  /** Sends a comment if the stream has been silent for HEARTBEAT_MS. Call this regularly while there is nothing to send. */
+  /**
+   * Sends a comment if the stream has been silent for HEARTBEAT_MS. Call this regularly while there is nothing to send.
+   */
   stayAlive(): void {
     if (this.#clock.now() - this.#saidMs >= HEARTBEAT_MS) this.#write(': keepalive\n\n');
   }
@@ -79,7 +81,8 @@ export class EventStream {
   }
 
   #write(text: string): void {
-    // A client that does not read keeps the response open after its end. Writing to it then would end the whole peer with an error.
+    // A client that does not read keeps the response open after its end. Writing to it then would end the whole peer
+    // with an error.
     if (this.#response.writableEnded) return;
     this.#saidMs = this.#clock.now();
     this.#response.write(text);

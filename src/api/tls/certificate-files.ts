@@ -74,8 +74,8 @@ export class CertificateFiles {
   }
 
   /**
-   * Calls back with each new certificate until `close`. If the new files cannot be used, the old certificate stays. The log says so, and
-   * also once a day if the certificate has expired or soon will.
+   * Calls back with each new certificate until `close`. If the new files cannot be used, the old certificate stays. The
+   * log says so, and also once a day if the certificate has expired or soon will.
    */
   follow(onChange: (certificate: Certificate) => void, logger: FastifyBaseLogger, checkMs = CHECK_MS): void {
     let seen = this.#read;
@@ -169,7 +169,9 @@ function parse<T>(file: string, what: string, make: () => T): T {
   }
 }
 
-/** Returns what is wrong with the validity period of a certificate, such as `has expired on 2026-12-01`, or undefined. */
+/**
+ * Returns what is wrong with the validity period of a certificate, such as `has expired on 2026-12-01`, or undefined.
+ */
 function expiryProblem({ cert }: Certificate): string | undefined {
   const { validFromDate: from, validToDate: to } = new X509Certificate(cert);
   const now = Date.now();

@@ -23,7 +23,9 @@ const SHARED_OPTIONS: Readonly<Record<string, readonly string[]>> = {
 };
 const SHARED_FLAGS = Object.values(SHARED_OPTIONS).flat();
 
-/** For these commands, addresses and the data folder are the main options, so they keep the order of their declaration. */
+/**
+ * For these commands, addresses and the data folder are the main options, so they keep the order of their declaration.
+ */
 const UNGROUPED: readonly string[] = ['up', 'tracker', 'restore'] satisfies CommandName[];
 
 export function helpAllOption() {
@@ -31,8 +33,8 @@ export function helpAllOption() {
 }
 
 /**
- * Makes `--help` show the command's short page, if it has one. The short page hides no option from Commander, so the completion and the
- * manual page still know them all.
+ * Makes `--help` show the command's short page, if it has one. The short page hides no option from Commander, so the
+ * completion and the manual page still know them all.
  */
 export function withHelp(command: CommandUnknownOpts): CommandUnknownOpts {
   command.configureHelp({ visibleOptions, groupItems: (_, visible, headingOf) => Map.groupBy(visible, headingOf) });

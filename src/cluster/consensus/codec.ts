@@ -12,9 +12,10 @@ export class CodecError extends CodedError<'CONSENSUS_CODEC'> {
 }
 
 /**
- * Encodes a message for transports. Layout: version u8, type u8, then cluster, from and to (u16 length + UTF-8), boot u32,
- * nonce u32, term f64, then the fields of the type in the order of `messages.ts`. Indexes, terms and times are f64, which can
- * hold every safe integer. Lists have a u16 or u32 count, data has a u32 length. Everything is big-endian.
+ * Encodes a message for transports. Layout: version u8, type u8, then cluster, from and to (u16 length + UTF-8), boot
+ * u32, nonce u32, term f64, then the fields of the type in the order of `messages.ts`. Indexes, terms and times are
+ * f64, which can hold every safe integer. Lists have a u16 or u32 count, data has a u32 length. Everything is
+ * big-endian.
  */
 export function encodeMessage(message: Message): Uint8Array {
   const out = new Writer();

@@ -7,16 +7,19 @@ export interface Timing {
   /** A voter that has heard its master within this time does not vote for another member. The lease depends on this. */
   readonly electionMinMs: number;
   /**
-   * A slave campaigns after a random silence in [electionMinMs, electionMaxMs]. A master without a quorum for electionMaxMs
-   * steps down.
+   * A slave campaigns after a random silence in [electionMinMs, electionMaxMs]. A master without a quorum for
+   * electionMaxMs steps down.
    */
   readonly electionMaxMs: number;
   /**
-   * How much longer a member waits for a process that may only be stalled, see `graceOf`. It is no promise: the lease does not depend
-   * on it, so members need not agree on it and a restart may forget it.
+   * How much longer a member waits for a process that may only be stalled, see `graceOf`. It is no promise: the lease
+   * does not depend on it, so members need not agree on it and a restart may forget it.
    */
   readonly graceMs: number;
-  /** How long a quorum's acknowledgement allows the master to answer, counted from when it *sent* the acknowledged message. */
+  /**
+   * How long a quorum's acknowledgement allows the master to answer, counted from when it *sent* the acknowledged
+   * message.
+   */
   readonly leaseMs: number;
   /** Relative error of any member's clock that the lease must survive, for example 0.05. */
   readonly clockDrift: number;
@@ -40,13 +43,13 @@ export interface Timing {
   /** A voter silent for this long is replaced by a learner that has caught up. */
   readonly replaceAfterMs: number;
   /**
-   * A disk write that takes longer counts as hanging. The member does not campaign, and hands over if the other disks are
-   * faster.
+   * A disk write that takes longer counts as hanging. The member does not campaign, and hands over if the other disks
+   * are faster.
    */
   readonly diskOverdueMs: number;
   /**
-   * Pause between two attempts of an unfit master to hand over. A new master also waits this long before it does so because of
-   * its disk.
+   * Pause between two attempts of an unfit master to hand over. A new master also waits this long before it does so
+   * because of its disk.
    */
   readonly handOverPauseMs: number;
   /** If the number of voters is even for this long and no learner can make it odd, one voter is demoted. */
@@ -105,8 +108,8 @@ export const DEFAULT_ELECTION_TIMEOUT_MS = DEFAULT_TIMING.electionMinMs;
 export const LONGEST_ELECTION_TIMEOUT_MS = 60_000;
 
 /**
- * Returns `Timing.graceMs` for an election timeout. The silence of a stalled master begins with its last heartbeat before the stall
- * and ends with the first one after it, so up to two heartbeats are added.
+ * Returns `Timing.graceMs` for an election timeout. The silence of a stalled master begins with its last heartbeat
+ * before the stall and ends with the first one after it, so up to two heartbeats are added.
  */
 export function graceOf(electionTimeoutMs = DEFAULT_ELECTION_TIMEOUT_MS): number {
   const longerMs = electionTimeoutMs - DEFAULT_ELECTION_TIMEOUT_MS;
@@ -137,7 +140,10 @@ export class TimingError extends CodedError<'CONSENSUS_TIMING'> {
   }
 }
 
-/** @throws {TimingError} if the lease could last longer than the voters' promise (rule 10), or if elections could not work */
+/**
+ * @throws {TimingError} if the lease could last longer than the voters' promise (rule 10), or if elections could not
+ * work
+ */
 export function checkTiming(timing: Timing): Timing {
   const { heartbeatMs, electionMinMs, electionMaxMs, leaseMs, clockDrift } = timing;
   const need = (holds: boolean, rule: string) => {

@@ -29,7 +29,10 @@ import { WantedMessages } from './wanted-messages.ts';
  */
 export class LogClient implements ReplicatedLog {
   readonly identity: Identity;
-  /** Durations of the writes to the log on this instance's disk, each with its sync. Nothing is counted if etcd keeps the log. */
+  /**
+   * Durations of the writes to the log on this instance's disk, each with its sync. Nothing is counted if etcd keeps
+   * the log.
+   */
   readonly diskLatencies: SharedLatencies;
   /** Resolves if storage failed, the log thread died or the subscriber threw. The instance must then stop. */
   readonly failed: Promise<Error>;
@@ -142,8 +145,8 @@ export class LogClient implements ReplicatedLog {
   }
 
   /**
-   * How many messages from the members' network were refused in this run: sent without the key or with a wrong one, replayed or
-   * malformed. Includes connections that did not prove the key.
+   * How many messages from the members' network were refused in this run: sent without the key or with a wrong one,
+   * replayed or malformed. Includes connections that did not prove the key.
    */
   get refusedMessages(): number {
     return Number(this.#shared.refusedMessages);
@@ -189,8 +192,8 @@ export class LogClient implements ReplicatedLog {
   }
 
   /**
-   * Calls the listener with the messages from other instances whose first byte is `kind`. No other client gets them, and the rest is not
-   * copied to this thread. Call it once, and not together with `onMessage`.
+   * Calls the listener with the messages from other instances whose first byte is `kind`. No other client gets them,
+   * and the rest is not copied to this thread. Call it once, and not together with `onMessage`.
    */
   claimMessages(kind: number, listener: MessageListener): void {
     this.#messageListeners.add(listener);
@@ -198,8 +201,8 @@ export class LogClient implements ReplicatedLog {
   }
 
   /**
-   * Calls the listener with the last events of the cluster, oldest first, then with each new one. Returns a function that removes the
-   * listener.
+   * Calls the listener with the last events of the cluster, oldest first, then with each new one. Returns a function
+   * that removes the listener.
    */
   onEvent(listener: (event: ClusterEvent) => void): () => void {
     if (this.#events === undefined) {
@@ -236,7 +239,10 @@ export class LogClient implements ReplicatedLog {
     return subscription;
   }
 
-  /** Reports that entries up to `index` are no longer needed, because the tables that hold their effect are safely on disk. */
+  /**
+   * Reports that entries up to `index` are no longer needed, because the tables that hold their effect are safely on
+   * disk.
+   */
   trimmable(index: bigint): void {
     if (!this.#end) this.#post({ type: 'trimmable', index: Number(index) });
   }
@@ -250,8 +256,8 @@ export class LogClient implements ReplicatedLog {
   }
 
   /**
-   * Reports that the thread that answers clients is running. That thread calls it several times a second. If the calls stop,
-   * another instance becomes the master.
+   * Reports that the thread that answers clients is running. That thread calls it several times a second. If the calls
+   * stop, another instance becomes the master.
    */
   beat(): void {
     this.#shared.beats++;
@@ -260,8 +266,8 @@ export class LogClient implements ReplicatedLog {
   }
 
   /**
-   * Announces that the thread may be busy for long, or no longer answers clients, so that its silence is not taken for a fault.
-   * The next `beat` ends the pause.
+   * Announces that the thread may be busy for long, or no longer answers clients, so that its silence is not taken for
+   * a fault. The next `beat` ends the pause.
    */
   pauseBeat(): void {
     this.#serves = false;
@@ -413,8 +419,8 @@ export class LogClient implements ReplicatedLog {
 }
 
 /**
- * Returns how many entries the tables lag behind; never negative. After a restart the tables may be ahead of the known commit
- * index.
+ * Returns how many entries the tables lag behind; never negative. After a restart the tables may be ahead of the known
+ * commit index.
  */
 export function lagOf(appliedIndex: bigint, commitIndex: bigint): bigint {
   return commitIndex > appliedIndex ? commitIndex - appliedIndex : 0n;

@@ -2,7 +2,8 @@ import { CodedError } from '../../runtime/coded-error.ts';
 import { type MemberId, NotMasterError, RemovalError, UncertainError } from '../replicated-log.ts';
 import type { Refusal, Rejection } from './log-messages.ts';
 
-// Errors that mean a proposal is not in the log and never will be, like NotMasterError: nothing was written to any disk.
+// Errors that mean a proposal is not in the log and never will be, like NotMasterError: nothing was written to any
+// disk.
 
 /** The instance is stopping, or this client was closed. */
 export class LogClosedError extends CodedError<'LOG_CLOSED'> {

@@ -48,7 +48,8 @@ export interface Answered<Reply> {
 }
 
 /**
- * Calls etcd through its JSON gateway (etcd 3.4 or later, `/v3/`). Stays with one node as long as that responds, then moves to the next.
+ * Calls etcd through its JSON gateway (etcd 3.4 or later, `/v3/`). Stays with one node as long as that responds, then
+ * moves to the next.
  *
  * A call may reach etcd twice, so callers send only requests that may be repeated.
  */
@@ -118,8 +119,8 @@ export class EtcdClient {
   }
 
   /**
-   * Watches keys. `onResult` gets each result of the stream, and `onEnd` is called once when the stream has ended for any reason but
-   * `close`. The stream also ends when its node no longer responds to other calls.
+   * Watches keys. `onResult` gets each result of the stream, and `onEnd` is called once when the stream has ended for
+   * any reason but `close`. The stream also ends when its node no longer responds to other calls.
    * @returns a function that ends the stream
    */
   watch<Result>(create: object, onResult: (result: Result) => void, onEnd: (reason: string) => void): () => void {
@@ -334,7 +335,8 @@ function silent({ url }: Node, reason: string): EtcdUnreachableError {
 }
 
 /**
- * Every reply of etcd has a header, and calls that stream return `{"result":...}`. Without a header it is a refusal, in one of these forms:
+ * Every reply of etcd has a header, and calls that stream return `{"result":...}`. Without a header it is a refusal, in
+ * one of these forms:
  * - `{"error":"...","message":"...","code":5}`: until etcd 3.5
  * - `{"message":"...","code":5}`: since etcd 3.6
  * - `{"error":{"message":"...","grpc_code":5}}`: from calls that stream; `code` instead of `grpc_code` since etcd 3.6

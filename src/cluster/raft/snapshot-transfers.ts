@@ -21,8 +21,8 @@ export interface SnapshotTransfersOptions {
 }
 
 /**
- * Performs the core's snapshot effects on files. Slow work runs in the background, one task after the other, and its results
- * return as events.
+ * Performs the core's snapshot effects on files. Slow work runs in the background, one task after the other, and its
+ * results return as events.
  */
 export class SnapshotTransfers {
   readonly #options: SnapshotTransfersOptions;

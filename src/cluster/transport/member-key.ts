@@ -4,8 +4,8 @@ import { fileProblem } from '../../runtime/file-problem.ts';
 import { readUserText, type UserText } from '../../runtime/user-text.ts';
 
 /**
- * The secret that the members of one cluster share. As a KeyObject it can be passed to a worker and is not printed by mistake. It
- * is never used directly: every purpose has a key derived from it.
+ * The secret that the members of one cluster share. As a KeyObject it can be passed to a worker and is not printed by
+ * mistake. It is never used directly: every purpose has a key derived from it.
  */
 export type MemberKey = KeyObject;
 
@@ -42,8 +42,8 @@ export function formatMemberKey(key: MemberKey): string {
 }
 
 /**
- * Parses a key. Surrounding white space and lines that begin with # are ignored. @throws {MemberKeyError} if the rest is not 64
- * hexadecimal digits
+ * Parses a key. Surrounding white space and lines that begin with # are ignored. @throws {MemberKeyError} if the rest
+ * is not 64 hexadecimal digits
  */
 export function parseMemberKey(text: string, source = 'the key'): MemberKey {
   const lines = text.split(/\r?\n/).map((line) => line.trim());
@@ -80,8 +80,8 @@ export function readMemberKey(
       throw new MemberKeyError(`cannot read the key file ${keyFile}: ${fileProblem(cause as Error)}`, { cause });
     }
     try {
-      // Releases 0.1.0 and 0.2.0 read each byte as a character, and a lone CR did not end a comment. Every file that they accept must
-      // give the same key here, or a cluster would split during an upgrade.
+      // Releases 0.1.0 and 0.2.0 read each byte as a character, and a lone CR did not end a comment. Every file that
+      // they accept must give the same key here, or a cluster would split during an upgrade.
       return parseMemberKey(file.bytes.toString('latin1'), keyFile);
     } catch {
       return parseMemberKey(file.text, keyFile);
@@ -92,14 +92,16 @@ export function readMemberKey(
 }
 
 /**
- * Derives the key for one purpose (HKDF-SHA256, RFC 5869). The cluster's name is the salt, so clusters of different names have
- * different keys even if they share a secret.
+ * Derives the key for one purpose (HKDF-SHA256, RFC 5869). The cluster's name is the salt, so clusters of different
+ * names have different keys even if they share a secret.
  */
 export function deriveKey(key: MemberKey, clusterName: string, purpose: string): Buffer {
   return Buffer.from(hkdfSync('sha256', key, clusterName, `swarmkeeper 1 ${purpose}`, KEY_BYTES));
 }
 
-/** Derives the keys that an instance accepts for one purpose. It sends with the first. Without a key, there are none. */
+/**
+ * Derives the keys that an instance accepts for one purpose. It sends with the first. Without a key, there are none.
+ */
 export function deriveKeys({ key, secondKey }: MemberKeys, clusterName: string, purpose: string): Buffer[] {
   if (key === null) return [];
   const accepted = secondKey === undefined ? [key] : [key, secondKey];

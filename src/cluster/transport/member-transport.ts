@@ -7,10 +7,11 @@ import type { MemberKeys } from './member-key.ts';
  * How the members of one cluster talk to each other, over any kind of network.
  *
  * Every transport guarantees the following (`member-transport.conformance.ts` tests it):
- * - A peer is one run of one member (an `Incarnation`). The listener receives nothing from a peer before `connected` or after
- *   `disconnected`. If the cluster has a key, it receives nothing at all from a sender that has not proven to hold it.
- * - Between `connected` and `disconnected`, messages arrive whole, once and in order. Messages in flight when a connection ends
- *   are lost, and the sender is not told which.
+ * - A peer is one run of one member (an `Incarnation`). The listener receives nothing from a peer before `connected` or
+ *   after `disconnected`. If the cluster has a key, it receives nothing at all from a sender that has not proven to
+ *   hold it.
+ * - Between `connected` and `disconnected`, messages arrive whole, once and in order. Messages in flight when a
+ *   connection ends are lost, and the sender is not told which.
  * - Datagrams may be lost or reordered. They are never repeated, and never come from an earlier life of the sender.
  * - `died` is proof, not suspicion: that run of that member will never speak again.
  * - Peers find each other without configuration, and reconnect automatically for as long as both exist.
@@ -26,7 +27,8 @@ export interface MemberTransport {
   /** Starts looking for peers and receiving. Call it once; nothing is received before. */
   start(listener: TransportListener): void;
   /**
-   * Sets the cluster that this instance belongs to; null if it belongs to none yet. Peers of another cluster are disconnected.
+   * Sets the cluster that this instance belongs to; null if it belongs to none yet. Peers of another cluster are
+   * disconnected.
    */
   setCluster(cluster: ClusterId | null): void;
   /**
@@ -48,23 +50,23 @@ export interface MemberTransport {
   /** The peers connected now. */
   peers(): readonly Peer[];
   /**
-   * Tells where a member listens, as known from elsewhere, so that members meet where multicast does not reach. Transports that find all
-   * members without addresses do not have it.
+   * Tells where a member listens, as known from elsewhere, so that members meet where multicast does not reach.
+   * Transports that find all members without addresses do not have it.
    */
   introduce?(host: string, port: number): void;
   /**
-   * True if the operator has named members, and no instance has been reached yet. They may have a cluster, so this instance must not
-   * found another one.
+   * True if the operator has named members, and no instance has been reached yet. They may have a cluster, so this
+   * instance must not found another one.
    */
   readonly isSearching?: boolean;
   /**
-   * True while neither a member that this instance must join (`--join`) nor any formed cluster has been reached. Other new instances
-   * may be in sight, but this one must not found a cluster with them. `isSearching` is then true too.
+   * True while neither a member that this instance must join (`--join`) nor any formed cluster has been reached. Other
+   * new instances may be in sight, but this one must not found a cluster with them. `isSearching` is then true too.
    */
   readonly isWaitingToJoin?: boolean;
   /**
-   * Says goodbye and releases everything. This run never speaks again, so stop answering clients first. Can be called twice.
-   * Resolves when the peers have been told, or after a bounded time.
+   * Says goodbye and releases everything. This run never speaks again, so stop answering clients first. Can be called
+   * twice. Resolves when the peers have been told, or after a bounded time.
    */
   close(): Promise<void>;
 }
@@ -111,7 +113,10 @@ export interface TransportListener {
   foreign(cluster: ClusterId, host: string): void;
 }
 
-/** A run of a member that is or was connected. Always the same object; its fields follow what the peer reports about itself. */
+/**
+ * A run of a member that is or was connected. Always the same object; its fields follow what the peer reports about
+ * itself.
+ */
 export interface Peer {
   readonly incarnation: Incarnation;
   /** Null if it belongs to no cluster yet. */
@@ -138,7 +143,10 @@ export type DisconnectReason =
   | 'foreign'
   | 'protocol';
 
-/** `refused`: nothing listens on its address any more. `superseded`: another process does. `stopped`: it announced its stop. */
+/**
+ * `refused`: nothing listens on its address any more. `superseded`: another process does. `stopped`: it announced its
+ * stop.
+ */
 export type DeathProof = 'refused' | 'superseded' | 'stopped';
 
 /** Returns true if this reason points to the death of the process, rather than to a fault of the network. */

@@ -5,8 +5,8 @@ import { REFUSALS, type TransportCounters } from './member-transport.ts';
 const WARN_MS = 10_000;
 const MAX_WARN_MS = 3_600_000;
 /**
- * Fewer refusals than this are reported with the next ones. A member's datagram may arrive too late for a connection that is
- * being made.
+ * Fewer refusals than this are reported with the next ones. A member's datagram may arrive too late for a connection
+ * that is being made.
  */
 const WORTH_A_WARNING = 3;
 

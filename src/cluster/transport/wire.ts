@@ -5,8 +5,8 @@ import { CodedError } from '../../runtime/coded-error.ts';
 import type { Incarnation } from '../consensus/identity.ts';
 
 /**
- * Reads and writes the fields of small binary messages, in network byte order. Every length is checked before anything is read or
- * allocated. A message with bytes left at its end is as malformed as one that is too short.
+ * Reads and writes the fields of small binary messages, in network byte order. Every length is checked before anything
+ * is read or allocated. A message with bytes left at its end is as malformed as one that is too short.
  */
 
 /** The bytes do not follow the sender's format. */

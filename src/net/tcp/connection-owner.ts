@@ -21,12 +21,12 @@ const UNKNOWN_USER = 65_534;
 export const systemShowsOwners: boolean = canReadTables();
 
 /**
- * Returns whether the other end of a connection belongs to the user of this process or to root. Returns false if the other end
- * is on another machine, and in every case of doubt.
+ * Returns whether the other end of a connection belongs to the user of this process or to root. Returns false if the
+ * other end is on another machine, and in every case of doubt.
  *
- * A process can close its end as soon as it has sent the request. Linux then shows that end as owned by root, without an inode,
- * and may give its port to another process. So the other end must be open, and our own end must still exist afterwards. While our
- * end exists, no other process can get the same pair of ports.
+ * A process can close its end as soon as it has sent the request. Linux then shows that end as owned by root, without
+ * an inode, and may give its port to another process. So the other end must be open, and our own end must still exist
+ * afterwards. While our end exists, no other process can get the same pair of ports.
  * @param asksKernel whether to ask the kernel before searching its tables; for tests
  */
 export async function isOwnConnection(socket: Socket, asksKernel = true): Promise<boolean> {
@@ -39,8 +39,8 @@ export async function isOwnConnection(socket: Socket, asksKernel = true): Promis
     const owner = lookUpSocket(there, here);
     if (lookUpSocket(here, there)?.inode === inode) return owner !== undefined && isTrusted(owner);
   }
-  // Some kernels and containers do not answer questions about one socket. Their tables take 10 ms to read, and more on a busy tracker.
-  // Rows of a table can show different moments, so the other end must be the same in two readings.
+  // Some kernels and containers do not answer questions about one socket. Their tables take 10 ms to read, and more on
+  // a busy tracker. Rows of a table can show different moments, so the other end must be the same in two readings.
   for (let look = 0; look < LOOKS && !socket.destroyed; look++) {
     const first = findEnd(await readTables(), there, here);
     const tables = await readTables();
@@ -103,7 +103,9 @@ function formatWords(bytes: Uint8Array): string {
   return ordered.toString('hex').toUpperCase();
 }
 
-/** Reads the tables, starting no earlier than this call. However many callers there are, one read runs and one waits. */
+/**
+ * Reads the tables, starting no earlier than this call. However many callers there are, one read runs and one waits.
+ */
 function readTables(): Promise<string> {
   waiting ??= reads.run(async () => {
     waiting = undefined;
@@ -114,7 +116,9 @@ function readTables(): Promise<string> {
 }
 
 const reads = new Queue();
-/** The next read. A read in progress may already be past the row of a new connection, so new callers wait for this one. */
+/**
+ * The next read. A read in progress may already be past the row of a new connection, so new callers wait for this one.
+ */
 let waiting: Promise<string> | undefined;
 
 function canReadTables(): boolean {

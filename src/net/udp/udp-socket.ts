@@ -8,8 +8,8 @@ import type { DatagramSlots } from './datagram-slots.ts';
  *
  * Every implementation guarantees (tested by `udp-socket.conformance.ts`):
  * - `onBatch(count)` finds the datagrams in slots 0 to count - 1 of `received`. They are valid until it returns.
- * - A datagram longer than a slot is truncated, and its length is reported as `received.stride`. None of our valid messages is
- *   that long.
+ * - A datagram longer than a slot is truncated, and its length is reported as `received.stride`. None of our valid
+ *   messages is that long.
  * - Datagrams queued during `onBatch` are sent when it returns. Those queued at other times are sent by `flush`.
  * - Datagrams that the kernel does not accept immediately are dropped and counted in `unsent`. Sending never waits.
  */
@@ -22,13 +22,15 @@ export interface UdpSocket {
   /** Number of datagrams that the kernel did not accept. */
   readonly unsent: number;
   /**
-   * Set this to true while datagrams arrive faster than their receiver gets them processed elsewhere. On Linux the socket then
-   * restricts the source that sends most.
+   * Set this to true while datagrams arrive faster than their receiver gets them processed elsewhere. On Linux the
+   * socket then restricts the source that sends most.
    */
   isBehind?: boolean;
   /** Starts receiving. */
   start(onBatch: (count: number) => void): void;
-  /** Returns the slot of `outgoing` for the next datagram. If all slots are in use, sends the queued datagrams first. */
+  /**
+   * Returns the slot of `outgoing` for the next datagram. If all slots are in use, sends the queued datagrams first.
+   */
   reserve(): number;
   /** Queues the datagram written into the reserved slot. */
   queue(bytes: number): void;
@@ -50,15 +52,16 @@ export interface UdpSocketOptions {
   /** 0 chooses a free port. */
   readonly port: number;
   /**
-   * A multicast group to join on the interface that has the address `host`. The socket then receives only datagrams sent to
-   * `group`:`port` on that interface. Any number of sockets can share a group and port, and each receives every datagram. Such a
-   * socket cannot send, because replies to a shared port could reach another process; datagrams queued on it count as `unsent`.
-   * Outside Linux it receives whatever that interface's networks send to the port: see `../discovery/group-binding.ts`.
+   * A multicast group to join on the interface that has the address `host`. The socket then receives only datagrams
+   * sent to `group`:`port` on that interface. Any number of sockets can share a group and port, and each receives every
+   * datagram. Such a socket cannot send, because replies to a shared port could reach another process; datagrams queued
+   * on it count as `unsent`. Outside Linux it receives whatever that interface's networks send to the port: see
+   * `../discovery/group-binding.ts`.
    */
   readonly group?: string;
   /**
-   * The broadcast address of the network that has the address `host`. The socket then receives only datagrams sent to it. It can be
-   * shared, and cannot send, like a socket for a group.
+   * The broadcast address of the network that has the address `host`. The socket then receives only datagrams sent to
+   * it. It can be shared, and cannot send, like a socket for a group.
    */
   readonly broadcast?: string | undefined;
 }
@@ -70,7 +73,9 @@ export class SocketError extends CodedError {
 
 /** Datagrams per batch: enough that the cost of the system calls hardly matters. */
 export const BATCH_SLOTS = 64;
-/** Size of a receive slot, bytes. Not a power of two, so that the slots spread over the sets of the processor's cache. */
+/**
+ * Size of a receive slot, bytes. Not a power of two, so that the slots spread over the sets of the processor's cache.
+ */
 export const RECEIVE_STRIDE = 2112;
 /** Longest datagram that can be sent, bytes: it fits in an Ethernet frame. */
 export const SEND_STRIDE = 1472;

@@ -65,7 +65,8 @@ export class ContentAnnounces {
 
   followState(before: ContentState | undefined): void {
     const { state } = this.#content;
-    // Until files are hashed, it is unknown what is missing. A tracker told now would count a finished download afterwards.
+    // Until files are hashed, it is unknown what is missing. A tracker told now would count a finished download
+    // afterwards.
     const isUnknown = state === 'checking' || (state === 'metadata' && !this.#isFromLink);
     if (isUnknown || this.isClosed) return;
     this.#wanted = state === 'paused' ? 'absent' : 'present';

@@ -22,12 +22,15 @@ interface RunningStep {
   readonly scope: Scope;
 }
 
-/** If these steps fail, the commands that wait for them fail too. After the others, the content's reason tells the user what to do. */
+/**
+ * If these steps fail, the commands that wait for them fail too. After the others, the content's reason tells the user
+ * what to do.
+ */
 const REJECTING_STEPS: ReadonlySet<StepName> = new Set(['open', 'choose', 'doubt', 'hash', 'verify']);
 
 /**
- * The only owner of a content's state. Others change `desired` and call `update`. The loop then aborts its step if that is no longer
- * wanted, waits for it, and chooses the next. Between steps it holds no task and no timer.
+ * The only owner of a content's state. Others change `desired` and call `update`. The loop then aborts its step if that
+ * is no longer wanted, waits for it, and chooses the next. Between steps it holds no task and no timer.
  */
 export class ContentLoop {
   readonly desired = new DesiredState();

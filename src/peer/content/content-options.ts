@@ -18,7 +18,10 @@ export interface AddOptions {
   /** Peers to connect to first. */
   readonly peers?: readonly KnownPeer[] | undefined;
   readonly choices?: DownloadChoices | undefined;
-  /** File states from `makeTorrent`, if the torrent was just created from this folder. Unchanged files are not hashed again. */
+  /**
+   * File states from `makeTorrent`, if the torrent was just created from this folder. Unchanged files are not hashed
+   * again.
+   */
   readonly hashedStates?: StateList | undefined;
   /** From `makeTorrent`. It is stored before any peer can ask for it. */
   readonly manifest?: Uint8Array | undefined;

@@ -5,7 +5,10 @@ import type { Obstacle } from './content-state.ts';
 /** After these failures, the pieces already on disk are still intact. */
 const HARMLESS_FAILURES: ReadonlySet<string> = new Set(['DISK_FULL', 'UNWRITABLE', 'NO_MANIFEST']);
 
-/** What is wanted of a content. Commands and reports of problems write it. The loop reads it, and clears each request that it serves. */
+/**
+ * What is wanted of a content. Commands and reports of problems write it. The loop reads it, and clears each request
+ * that it serves.
+ */
 export class DesiredState {
   /** The only place that says whether the user has paused the content. */
   mode: StartMode = 'run';
@@ -15,7 +18,10 @@ export class DesiredState {
   doubtsAll: 'now' | 'at the resume' | undefined;
   /** Single pieces that must be marked so. */
   doubted: readonly number[] | undefined;
-  /** The user has asked for a re-check since the last pause. So doubtful pieces are hashed even if the content is paused. */
+  /**
+   * The user has asked for a re-check since the last pause. So doubtful pieces are hashed even if the content is
+   * paused.
+   */
   wantsCheck = false;
   /** The user has chosen other files. */
   choice: { readonly wantsMore: boolean } | undefined;

@@ -64,7 +64,8 @@ describe('The download manager', { concurrency: 4 }, () => {
       const uploadRate = isPrivate ? 400_000 : 20_000;
       const source = await seeder(t, content, member('seeder', { uploadRate }));
       const known = [source.manager.address!];
-      const [one, two] = [await peer(t, member('10.0.0.1')), await peer(t, member('10.0.0.2'))];
+      const one = await peer(t, member('10.0.0.1'));
+      const two = await peer(t, member('10.0.0.2'));
       const first = await one.manager.add({ metainfo: content.metainfo, folder: one.folder, peers: known });
       const second = await two.manager.add({ metainfo: content.metainfo, folder: two.folder, peers: known });
       if (isPrivate) {
@@ -94,7 +95,8 @@ describe('The download manager', { concurrency: 4 }, () => {
 
   it('forgets another seeder as soon as it recognizes one', async (t) => {
     const content = testContent([{ path: [], length: 500_000 }], { pieceLength: 64 * KIB });
-    const [one, other] = [await seeder(t, content), await seeder(t, content)];
+    const one = await seeder(t, content);
+    const other = await seeder(t, content);
     one.manager.contents.get(one.download.sha1)!.addPeers([other.manager.address!]);
     assert.equal(one.download.connections.candidates.size, 1);
     await waitFor('it is forgotten', () => one.download.connections.candidates.size === 0);
@@ -119,7 +121,8 @@ describe('The download manager', { concurrency: 4 }, () => {
     await waitFor('a part is there', () => part.have.count >= 5);
     await first.manager.close();
     source.manager.setRates(AS_FAST_AS_POSSIBLE);
-    const [before, bytesBefore] = [part.have.count, part.bytesDone];
+    const before = part.have.count;
+    const bytesBefore = part.bytesDone;
     const second = await peer(t, { folder: first.folder });
     const rest = await second.manager.add({ metainfo: content.metainfo, folder: first.folder });
     await reached(rest, 'downloading');

@@ -54,8 +54,8 @@ export interface DownloadManagerOptions {
   /** Peers of one content that receive data at the same time. */
   readonly uploadSlots?: number;
   /**
-   * Pauses a download if the user has edited one of its files since. By default it is restored at the start, which the user of a
-   * single command expects, but not the user of a peer that resumes everything by itself.
+   * Pauses a download if the user has edited one of its files since. By default it is restored at the start, which the
+   * user of a single command expects, but not the user of a peer that resumes everything by itself.
    */
   readonly keepsEdits?: boolean | undefined;
   /** Bytes per second. Default: no limit. */
@@ -78,8 +78,8 @@ export interface TransferRates {
 }
 
 /**
- * The Download Manager: downloads contents from peers and uploads them to others. Its one timer visits only the contents that have
- * something to do.
+ * The Download Manager: downloads contents from peers and uploads them to others. Its one timer visits only the
+ * contents that have something to do.
  *
  * ```ts
  * const manager = new DownloadManager({ dataFolder });
@@ -103,7 +103,9 @@ export class DownloadManager implements ContentHost {
   readonly #options: DownloadManagerOptions;
   /** The incoming links that have proven a key of a sent content. */
   readonly #proven = new WeakMap<PeerLink, PeerContent>();
-  /** Opens and closes the files of each sha1 in order, because a content may be added while it is still being removed. */
+  /**
+   * Opens and closes the files of each sha1 in order, because a content may be added while it is still being removed.
+   */
   readonly #filesQueue = new KeyedQueue<string>();
   readonly #blobServer: BlobServer;
   readonly #incomingHandshakes: IncomingHandshakes;
@@ -201,9 +203,11 @@ export class DownloadManager implements ContentHost {
   }
 
   /**
-   * Puts a content into the list and starts it, see `PeerContent.start`. If it is there already, it only gets the peers.
+   * Puts a content into the list and starts it, see `PeerContent.start`. If it is there already, it only gets the
+   * peers.
    * @param sources where to announce it
-   * @param onFailure by default, a content that cannot start leaves the list. With `pause`, it stays there with the reason
+   * @param onFailure by default, a content that cannot start leaves the list. With `pause`, it stays there with the
+   *   reason
    * @throws {StoreError} and the errors of `parseMetainfo`
    */
   async enter(
@@ -229,7 +233,10 @@ export class DownloadManager implements ContentHost {
     return content;
   }
 
-  /** Enters a torrent that is announced nowhere. Returns before its files are hashed, in state `checking`. @throws as `enter` */
+  /**
+   * Enters a torrent that is announced nowhere. Returns before its files are hashed, in state `checking`.
+   * @throws as `enter`
+   */
   async add(options: AddOptions): Promise<Download> {
     const { infoHash } = readMetainfo(options.metainfo).info;
     return (await this.enter({ ...options, infoHash }, {})).download!;
@@ -318,7 +325,9 @@ export class DownloadManager implements ContentHost {
     await Promise.all([content.close(), removed]);
   }
 
-  /** Takes a content out of the list, but not out of the database. The caller must close it, which tells the trackers. */
+  /**
+   * Takes a content out of the list, but not out of the database. The caller must close it, which tells the trackers.
+   */
   async retire(content: PeerContent): Promise<void> {
     this.#delete(content);
     await this.#afterStop(content, () => this.storage.closeContent(content.sha1)).catch((error) => {
@@ -356,7 +365,10 @@ export class DownloadManager implements ContentHost {
     return { ...opened, unwanted };
   }
 
-  /** Closes the files of a content once nothing works on them. A late write could otherwise reach a new content of the same sha1. */
+  /**
+   * Closes the files of a content once nothing works on them. A late write could otherwise reach a new content of the
+   * same sha1.
+   */
   #afterStop(content: PeerContent, close: () => Promise<void>): Promise<void> {
     return this.#filesQueue.run(content.sha1, async () => {
       await content.stopped();

@@ -17,12 +17,16 @@ export interface OpenPeerOptions
     PeerOptions,
     'host' | 'port' | 'transport' | 'peerTransport' | 'network' | 'localDiscovery' | 'encryption'
   > {
-  /** The folder for the data of all peers of a user (`--data`). Without it, the peer leaves nothing behind but its downloads. */
+  /**
+   * The folder for the data of all peers of a user (`--data`). Without it, the peer leaves nothing behind but its
+   * downloads.
+   */
   readonly data: string | undefined;
   /**
    * What the next peer with the same `data` finds again.
    * - `everything`: all contents, which it resumes by itself. Only one such peer can run at a time.
-   * - `downloads`: the progress of downloads to the folder `downloads`, which it resumes when it is asked for them again.
+   * - `downloads`: the progress of downloads to the folder `downloads`, which it resumes when it is asked for them
+   *   again.
    * - `nothing`: no content.
    */
   readonly keeps: 'everything' | 'downloads' | 'nothing';
@@ -85,7 +89,8 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
     remembers && !cluster.instances ? new ClusterFile(join(dataFolder, 'cluster.json'), cluster.group) : undefined;
   const { host, port, transport, peerTransport, localDiscovery, encryption } = options;
   const { logger } = scope;
-  // A lasting peer may start before the name server does. Without a log, nobody would learn of a wrong name, so the start fails.
+  // A lasting peer may start before the name server does. Without a log, nobody would learn of a wrong name, so the
+  // start fails.
   const warn = remembers && options.logging ? (message: string) => logger.warn(message) : undefined;
   const peer = await Peer.open({
     dataFolder,

@@ -36,7 +36,8 @@ async function sharingHeldUp(t: TestContext) {
   const { peer, folder } = await lonePeer(t);
   const path = join(folder, 'film');
   writeFileSync(path, 'bytes');
-  const [gate, reached] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const gate = Promise.withResolvers<void>();
+  const reached = Promise.withResolvers<void>();
   const { openDownload } = DownloadManager.prototype;
   const opens = t.mock.method(DownloadManager.prototype, 'openDownload', async function (...args) {
     const download = await openDownload.apply(this, args);
@@ -173,7 +174,8 @@ describe('A peer', () => {
   });
 
   it('fetches only what differs from an earlier version on the disk, and leaves that version alone', async (t) => {
-    const [sender, receiver] = [await lonePeer(t), await lonePeer(t)];
+    const sender = await lonePeer(t);
+    const receiver = await lonePeer(t);
     const source = join(sender.folder, 'films');
     const out = join(receiver.folder, 'out');
     const get = async () => {
@@ -190,7 +192,8 @@ describe('A peer', () => {
       await waitFor('the download', () => got.state === 'seeding');
       return { savedAs: got.savedAs, fetched: got.download!.connections.downMeter.total, size: size! };
     };
-    const [a, c] = [randomBytes(MIB), randomBytes(MIB)];
+    const a = randomBytes(MIB);
+    const c = randomBytes(MIB);
     mkdirSync(source);
     writeFileSync(join(source, 'a'), a);
     writeFileSync(join(source, 'c'), c);

@@ -14,7 +14,10 @@ import { Publisher, type PublisherWarning } from '../paths/versions/publisher.ts
 import { VersionNetwork } from '../paths/versions/version-network.ts';
 import type { HashMemory } from '../store/create-torrent/hash-memory.ts';
 
-/** What changed around the peer. After an outage or a move, it has told the trackers immediately, or will when one answers. */
+/**
+ * What changed around the peer. After an outage or a move, it has told the trackers immediately, or will when one
+ * answers.
+ */
 export type PeerEvent =
   | DiscoveryEvent
   | PublisherWarning
@@ -37,25 +40,30 @@ export interface PeerOptions
   readonly transport?: TransportMode | undefined;
   /** Replaces TCP and uTP, in simulations. */
   readonly peerTransport?: ((scope: Scope) => PeerTransport) | undefined;
-  /** Signs what the cluster learns of shared files, so that a new version of them replaces the older one in its list. */
+  /**
+   * Signs what the cluster learns of shared files, so that a new version of them replaces the older one in its list.
+   */
   readonly pathKeys?: PathKeys | undefined;
   /** Saves hashing unchanged files when a path is shared again. */
   readonly hashes?: HashMemory | undefined;
   /** What is never shared or sent. */
   readonly own?: OwnData | undefined;
-  /** Resumes all contents of earlier runs, and saves what the next run needs to do the same. Only one process may use this. */
+  /**
+   * Resumes all contents of earlier runs, and saves what the next run needs to do the same. Only one process may use
+   * this.
+   */
   readonly remembers?: boolean;
 }
 
 /**
- * Assembles the parts of a peer: discovery, which finds contents and peers, the Download Manager, which transfers the data,
- * and the layers above them. Callers use the parts directly.
+ * Assembles the parts of a peer: discovery, which finds contents and peers, the Download Manager, which transfers the
+ * data, and the layers above them. Callers use the parts directly.
  *
  * ```ts
  * const peer = await Peer.open({ dataFolder, cluster: { group: { host: '239.255.77.69', port: 6969 } } });
  * const shared = await peer.paths.share('/srv/big.iso');
- * const wanted = await peer.contents.download(await findWanted('other.iso', peer.discovery.directory), { folder: '/srv' });
- * await peer.close();
+ * const wanted = await peer.contents.download(await findWanted('other.iso', peer.discovery.directory), { folder: '/srv'
+ * }); await peer.close();
  * ```
  */
 export class Peer {
@@ -159,7 +167,10 @@ export class Peer {
     if (addresses.length > 0) this.#events.emit({ type: 'moved', addresses });
   }
 
-  /** The higher layers close first, and the network stays open for their farewells. If one part fails, the others still close. */
+  /**
+   * The higher layers close first, and the network stays open for their farewells. If one part fails, the others still
+   * close.
+   */
   async #close(): Promise<void> {
     const inOrder = [
       () => this.discovery.directory.close(),

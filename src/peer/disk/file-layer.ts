@@ -3,7 +3,9 @@ import { CodedError } from '../../runtime/coded-error.ts';
 /** Names relative to the download folder, as checked by torrent-paths.ts. */
 export type FilePath = readonly string[];
 
-/** The links through which a shared content is read: only the one that the user named, or those inside its folder too. */
+/**
+ * The links through which a shared content is read: only the one that the user named, or those inside its folder too.
+ */
 export type FollowedLinks = 'top' | 'all';
 
 /** Files of a shared content that are read from a copy: its absolute path, by the file's `FilePath` with slashes. */
@@ -96,8 +98,8 @@ export class FileError extends CodedError<FileErrorCode> {
 /**
  * The files of one download folder, and nothing outside it. All methods are synchronous and throw `FileError`.
  *
- * Written bytes can be read immediately, but are on the disk only after `sync`. A power cut may lose any part of the unsynced
- * data, in any order, down to single sectors. Tests replace this layer to simulate power cuts.
+ * Written bytes can be read immediately, but are on the disk only after `sync`. A power cut may lose any part of the
+ * unsynced data, in any order, down to single sectors. Tests replace this layer to simulate power cuts.
  */
 export interface FileLayer {
   /** Returns undefined if there is no such file. */
@@ -110,7 +112,10 @@ export interface FileLayer {
   remove(path: FilePath): void;
   /** Returns whether a folder is as empty as a new disk. */
   isUnused(path: FilePath): boolean;
-  /** Returns whether a folder has regular files at any depth, and only these. @param paths with slashes, from the folder's own name */
+  /**
+   * Returns whether a folder has regular files at any depth, and only these.
+   * @param paths with slashes, from the folder's own name
+   */
   hasOnly(path: FilePath, paths: ReadonlySet<string>): boolean;
   /** Deletes a folder if it is empty. */
   removeFolder(path: FilePath): void;
@@ -119,9 +124,14 @@ export interface FileLayer {
    * @returns false if the path exists already; it stays unchanged
    */
   create(path: FilePath, bytes: number, how?: NewFile): boolean;
-  /** Creates a file with these bytes, and its folders. @returns undefined if the path exists already; it stays unchanged */
+  /**
+   * Creates a file with these bytes, and its folders.
+   * @returns undefined if the path exists already; it stays unchanged
+   */
   createWith(path: FilePath, bytes: Uint8Array, how: NewFile): WrittenFile | undefined;
-  /** Sets the length of a file in bytes. Truncates it or appends zeros; creates it and its folders if it does not exist. */
+  /**
+   * Sets the length of a file in bytes. Truncates it or appends zeros; creates it and its folders if it does not exist.
+   */
   resize(path: FilePath, bytes: number, how?: NewFile): void;
   /** Changes the mode and the time of a file. @returns those that its disk did not keep */
   setAttributes(path: FilePath, attributes: FileAttributes): AttributeName[];
@@ -139,7 +149,8 @@ export interface FileLayer {
   /** Fills `into`. @throws {FileError} TOO_SHORT or MISSING */
   read(path: FilePath, offset: number, into: Uint8Array): void;
   /**
-   * Fills `into` from the start of a file, which does not stay open. For a small file, this costs less than `open` and `read`.
+   * Fills `into` from the start of a file, which does not stay open. For a small file, this costs less than `open` and
+   * `read`.
    * @returns false, without reading, if there is no file or if its state is not accepted
    */
   readOnce?(path: FilePath, into: Uint8Array, accepts: (state: FileState) => boolean): boolean;

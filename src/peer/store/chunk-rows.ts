@@ -33,7 +33,10 @@ export class LostChunksError extends CodedError<'CHUNKS_LOST'> {
   }
 }
 
-/** The chunks of one content in the tables CHUNK and TAIL. It never looks at a file: `ChunkStore` says when a row is true. */
+/**
+ * The chunks of one content in the tables CHUNK and TAIL. It never looks at a file: `ChunkStore` says when a row is
+ * true.
+ */
 export class ChunkRows {
   /** Chunks that are written and verified, including those of the open group. */
   readonly have: Bitfield;
@@ -95,7 +98,8 @@ export class ChunkRows {
       if (absent.has(piece)) this.doubtful.remove(piece);
       if (this.saved.has(piece) && !this.doubtful.has(piece)) this.have.add(piece);
     }
-    // The process may be killed before doubtful chunks are hashed. Then only these states show that the user has edited their files.
+    // The process may be killed before doubtful chunks are hashed. Then only these states show that the user has edited
+    // their files.
     const files = this.#takeStamps();
     // Nothing is written to a complete content before it loses a row, so opening it need not wait for the disk.
     if (this.have.isFull && pieceCount > 0 && rows.length === pieceCount && tail.length === 0 && files.size === 0) {
@@ -159,7 +163,10 @@ export class ChunkRows {
     if (files.size > 0) this.#database.change(this.#sha1, { files });
   }
 
-  /** Takes note that these chunks must be hashed again, at the latest after a restart. They still count until `doubtSuspects`. */
+  /**
+   * Takes note that these chunks must be hashed again, at the latest after a restart. They still count until
+   * `doubtSuspects`.
+   */
   suspect(pieces: readonly number[]): void {
     const added = pieces.filter((piece) => this.have.has(piece) && !this.#suspects.has(piece));
     if (added.length === 0) return;

@@ -44,30 +44,34 @@ export interface ChunkStoreOptions {
   /** Gives wanted files their final names from the start, so that other programs can read them while they arrive. */
   readonly isSequential?: boolean | undefined;
   /**
-   * The states of whole, durable and verified files that were seen a moment ago, and that FILE has already. Opening does not look at
-   * these files. If one has changed since, its first use shows that, as for any later edit.
+   * The states of whole, durable and verified files that were seen a moment ago, and that FILE has already. Opening
+   * does not look at these files. If one has changed since, its first use shows that, as for any later edit.
    */
   readonly carried?: StateList | undefined;
-  /** The list that `adopt` will get. A file that still has its state from there needs no memory for another copy of it. */
+  /**
+   * The list that `adopt` will get. A file that still has its state from there needs no memory for another copy of it.
+   */
   readonly hashed?: StateList | undefined;
   /** Default: GROUP_BYTES. */
   readonly groupBytes?: number;
 }
 
 /**
- * The chunks of one content, in its files and in the table CHUNK. Every row is true: its bytes are on the disk, even if the
- * process crashes or the power fails at any moment. This order guarantees it:
+ * The chunks of one content, in its files and in the table CHUNK. Every row is true: its bytes are on the disk, even if
+ * the process crashes or the power fails at any moment. This order guarantees it:
  *
  * 1. Verify a chunk in memory, then write it to its files, which have temporary names.
  * 2. At the end of a group, sync its files, then write all rows of the group in one transaction.
  * 3. Then give the complete files their final names.
  * 4. Before truncating or extending a file, or overwriting a chunk, delete the rows that depend on it.
  *
- * The store never writes to the user's files (`OwnFiles`): `claim` finds them before the download starts, and `put` checks again.
+ * The store never writes to the user's files (`OwnFiles`): `claim` finds them before the download starts, and `put`
+ * checks again.
  *
- * On opening, it trusts the rows of files that have not changed since they were verified (`VerifiedFiles`). Doubtful chunks stay
- * in TAIL, and out of `have`, until they are hashed (`checked`). These are the last group after an unclean stop, chunks of files
- * that another program changed and, if the content has no rows yet, chunks of files that already existed.
+ * On opening, it trusts the rows of files that have not changed since they were verified (`VerifiedFiles`). Doubtful
+ * chunks stay in TAIL, and out of `have`, until they are hashed (`checked`). These are the last group after an unclean
+ * stop, chunks of files that another program changed and, if the content has no rows yet, chunks of files that already
+ * existed.
  */
 export class ChunkStore {
   /** Chunks that are written and verified, including those of the open group. */
@@ -113,7 +117,8 @@ export class ChunkStore {
     if (options.purpose === 'get') own.mayCreate = true;
     const known = { info, files, names, rows, own, verified };
     const edits = new FileEdits(known);
-    const [finalNames, attributes] = [new FinalNames(known), new ModesAndTimes({ ...known, edits })];
+    const finalNames = new FinalNames(known);
+    const attributes = new ModesAndTimes({ ...known, edits });
     const isWanted = (index: number) => !this.#unwanted.has(index);
     this.#parts = { ...known, edits, finalNames, attributes, isSequential, isWanted };
     this.#writer = new ChunkWriter(this.#parts);
@@ -122,7 +127,10 @@ export class ChunkStore {
     this.names = names;
   }
 
-  /** Indexes of the files that the user does not want. They are created only if a chunk of a wanted file reaches into them. */
+  /**
+   * Indexes of the files that the user does not want. They are created only if a chunk of a wanted file reaches into
+   * them.
+   */
   get unwanted(): Bitfield {
     return this.#unwanted;
   }
@@ -185,10 +193,10 @@ export class ChunkStore {
   }
 
   /**
-   * Checks that all missing chunks may be written. Call it before the download starts, once no chunk is doubtful. Changes nothing
-   * if a file is in the way.
-   * @param overwrite allows replacing the user's files. Each one stays until its replacement is complete, and its correct chunks
-   * are copied
+   * Checks that all missing chunks may be written. Call it before the download starts, once no chunk is doubtful.
+   * Changes nothing if a file is in the way.
+   * @param overwrite allows replacing the user's files. Each one stays until its replacement is complete, and its
+   *   correct chunks are copied
    * @param keepsEdits whether files that the user has edited since they were downloaded count as the user's
    * @returns chunks that are lost with the replaced files
    * @throws {FileError} as `surveyFiles`; {@link LostChunksError}
@@ -215,7 +223,8 @@ export class ChunkStore {
 
   /**
    * Writes a verified chunk, and ends the group if it is large enough.
-   * @throws {FileError} if the chunk could not be written, and so is not in the store; FILE_EXISTS if the user has a file there
+   * @throws {FileError} if the chunk could not be written, and so is not in the store; FILE_EXISTS if the user has a
+   *   file there
    * @throws {LostChunksError} if the group could not be made durable
    */
   put(piece: number, bytes: Uint8Array): void {
@@ -283,7 +292,8 @@ export class ChunkStore {
   }
 
   /**
-   * Passes on to the next version, which has no rows yet, the files that this one has verified and synced in the same states.
+   * Passes on to the next version, which has no rows yet, the files that this one has verified and synced in the same
+   * states.
    * @returns its `ChunkStoreOptions.carried`
    */
   carry(next: string, hashed: StateList): StateList | undefined {
@@ -301,7 +311,8 @@ export class ChunkStore {
   }
 
   /**
-   * Creates the empty files, which belong to no chunk. Leaves existing files alone, even if the user has written to them.
+   * Creates the empty files, which belong to no chunk. Leaves existing files alone, even if the user has written to
+   * them.
    * @param taken these files stay away
    * @throws {FileError}
    */
@@ -321,7 +332,8 @@ export class ChunkStore {
   }
 
   /**
-   * Gives all complete files their attributes and their final names, durably. Call it after `flush`, once no chunk is doubtful.
+   * Gives all complete files their attributes and their final names, durably. Call it after `flush`, once no chunk is
+   * doubtful.
    * @returns the attributes that the disk did not keep
    * @throws {FileError} FILE_EXISTS if the user has a file under the name of a wanted one
    */
@@ -359,7 +371,8 @@ export class ChunkStore {
   }
 
   /**
-   * Returns the indexes of the files that may be deleted with the content: those that this peer created, and nobody changed since.
+   * Returns the indexes of the files that may be deleted with the content: those that this peer created, and nobody
+   * changed since.
    * @throws {FileError}
    */
   deletable(): number[] {
@@ -394,8 +407,8 @@ export class ChunkStore {
   }
 
   /**
-   * Stops cleanly: makes the open group durable and leaves doubtful chunks doubtful. The database and the files stay open. May be
-   * called more than once.
+   * Stops cleanly: makes the open group durable and leaves doubtful chunks doubtful. The database and the files stay
+   * open. May be called more than once.
    * @throws {LostChunksError}
    */
   close(): void {
@@ -417,7 +430,8 @@ export class ChunkStore {
     const known = this.#database.knownFiles(this.#sha1, indexes.length < verified.indexes.length ? indexes : undefined);
     rows.begin(known.isClean, () => {
       for (const index of own.isAbsent() ? [] : indexes) {
-        // Renaming changes the state, so a part cannot have been saved with the state of the file that has its final name.
+        // Renaming changes the state, so a part cannot have been saved with the state of the file that has its final
+        // name.
         const stamp = known.stamps.get(index);
         const state = stamp || isSource ? verified.note(index) : undefined;
         if (!isSource && (!state || state.changed !== stamp?.changed || state.bytes !== stamp.bytes)) {

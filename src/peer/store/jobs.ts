@@ -17,7 +17,10 @@ export interface JobCalls {
   saveJob(kind: JobKind, id: string, state: string | undefined, isDurable: boolean): void;
 }
 
-/** The jobs of one kind. Other processes may use the same database, so nothing is cached. Both methods throw `StoreError`. */
+/**
+ * The jobs of one kind. Other processes may use the same database, so nothing is cached. Both methods throw
+ * `StoreError`.
+ */
 export class Jobs<State> {
   readonly #thread: ThreadCalls<JobCalls>;
   readonly #kind: JobKind;

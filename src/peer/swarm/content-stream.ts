@@ -16,7 +16,8 @@ export class StreamEndedError extends CodedError<'STREAM_ENDED'> {
 }
 
 /**
- * Reads bytes of a content in order, while it is being downloaded. Waits for missing pieces, which are downloaded first.
+ * Reads bytes of a content in order, while it is being downloaded. Waits for missing pieces, which are downloaded
+ * first.
  * @param end exclusive
  * @param signal ends the stream while it waits
  * @throws {StreamEndedError} if the download stops {@link StoreError} if the files cannot be read

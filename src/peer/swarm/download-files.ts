@@ -16,8 +16,8 @@ export interface FilesOwner extends Pick<DownloadStatus, 'info' | 'picker' | 'is
 }
 
 /**
- * Which files of a download are wanted, and which are the user's. Only the loop of the content calls the async methods, one at a time.
- * They throw `StoreError`.
+ * Which files of a download are wanted, and which are the user's. Only the loop of the content calls the async methods,
+ * one at a time. They throw `StoreError`.
  */
 export class DownloadFiles {
   readonly #owner: FilesOwner;
@@ -32,7 +32,10 @@ export class DownloadFiles {
   /** True from a request of the user until all wanted files are there. */
   #isAsked: boolean;
   #overwrite: boolean;
-  /** True if files that another program changed were just hashed again. Once is enough, because uploads detect later changes. */
+  /**
+   * True if files that another program changed were just hashed again. Once is enough, because uploads detect later
+   * changes.
+   */
   #hasRechecked = false;
 
   constructor(owner: FilesOwner, { storage, choices, keepsEdits, unwanted }: DownloadOptions) {

@@ -12,9 +12,14 @@ import type { SessionVersion } from './versions/version-keeper.ts';
 export interface DownloadChoices {
   /** Downloads in order, from beginning to end. */
   readonly sequential?: boolean | undefined;
-  /** Allows replacing the user's files that are in the way. Otherwise such a file pauses the content, with the reason. */
+  /**
+   * Allows replacing the user's files that are in the way. Otherwise such a file pauses the content, with the reason.
+   */
   readonly overwrite?: boolean | undefined;
-  /** Returns whether to download a file of the torrent, given its index and all files too. Default: as in an earlier run, or all files. */
+  /**
+   * Returns whether to download a file of the torrent, given its index and all files too. Default: as in an earlier
+   * run, or all files.
+   */
   readonly wants?: ((file: ContentFile, index: number, all: readonly ContentFile[]) => boolean) | undefined;
   /** See `DownloadManagerOptions`, which has the default. */
   readonly keepsEdits?: boolean | undefined;

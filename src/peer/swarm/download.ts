@@ -55,8 +55,8 @@ export type DownloadEvent =
   | { readonly type: 'closed' };
 
 /**
- * The open files of one content: which pieces are there, and how more arrive. `connections` exchanges the pieces with peers. A download
- * decides nothing about its state. It follows that of its content, and reports to it.
+ * The open files of one content: which pieces are there, and how more arrive. `connections` exchanges the pieces with
+ * peers. A download decides nothing about its state. It follows that of its content, and reports to it.
  */
 export class Download implements DownloadStatus {
   readonly content: DownloadOwner;
@@ -167,7 +167,9 @@ export class Download implements DownloadStatus {
     return this.content.reasonCode;
   }
 
-  /** Files that were edited since they were downloaded, and get their original bytes back. Known once hashing is over. */
+  /**
+   * Files that were edited since they were downloaded, and get their original bytes back. Known once hashing is over.
+   */
   get restored(): readonly ContentFile[] {
     return this.files.restored;
   }

@@ -73,7 +73,10 @@ async function touched(t: TestContext): Promise<Scene> {
   return at;
 }
 
-/** Writes the note into a file, and keeps its length. @param to another path, as an editor that replaces the file uses */
+/**
+ * Writes the note into a file, and keeps its length.
+ * @param to another path, as an editor that replaces the file uses
+ */
 async function edit(at: Scene, name: string, offset: number, to = name): Promise<void> {
   const bytes = readFileSync(pathOf(at, name));
   bytes.write(NOTE, offset);

@@ -26,7 +26,8 @@ const inserted = Buffer.concat([Buffer.from('x'), video]);
 
 describe('A first download', () => {
   it('fetches no zeros, and equal files once', async (t) => {
-    const [data, small] = [noise(100_000, 2).fill(1, 0, 1).fill(1, 99_999), noise(3_000, 3)];
+    const data = noise(100_000, 2).fill(1, 0, 1).fill(1, 99_999);
+    const small = noise(3_000, 3);
     const image = Buffer.concat([Buffer.alloc(MIB + 7), data, Buffer.alloc(2 * MIB)]);
     const copies = Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`small/${i}`, small]));
     const version = await publish(t, undefined, { a: video, b: video, c: video, image, ...copies });

@@ -12,9 +12,14 @@ import type { DownloadStatus } from './download-status.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
 import type { LocalBytes } from './picking/piece-picker.ts';
 
-/** If no peer is there after this long, an earlier version is used without a manifest. Sooner, a content could be done without its links. */
+/**
+ * If no peer is there after this long, an earlier version is used without a manifest. Sooner, a content could be done
+ * without its links.
+ */
 export const LONELY_MS = 10_000;
-/** Pieces that are filled without a peer at the same time, so that the threads that read, hash and write are all busy. */
+/**
+ * Pieces that are filled without a peer at the same time, so that the threads that read, hash and write are all busy.
+ */
 const FILLS_UNDER_WAY = 8;
 
 /** What the filler needs from its download. */
@@ -33,10 +38,12 @@ export interface FillerOwner {
 }
 
 /**
- * Fills the pieces of a download with zeros, with chunks of earlier versions and with chunks that other pieces have too.
+ * Fills the pieces of a download with zeros, with chunks of earlier versions and with chunks that other pieces have
+ * too.
  *
- * When a piece begins, it gets a recipe, and only the other bytes are requested. Once they have arrived, and the pieces that it copies
- * from are stored, the local bytes are read into its buffer. Pieces that need no peer at all are begun here.
+ * When a piece begins, it gets a recipe, and only the other bytes are requested. Once they have arrived, and the pieces
+ * that it copies from are stored, the local bytes are read into its buffer. Pieces that need no peer at all are begun
+ * here.
  */
 export class PieceFiller implements LocalBytes {
   /** Bytes of verified pieces that did not travel, in this run. */

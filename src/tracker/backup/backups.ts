@@ -24,14 +24,17 @@ export interface BackupsOptions {
   readonly cluster: string;
   readonly dataDir: string;
   readonly database: DatabaseClient;
-  /** Resolves once this instance knows of every change that was acknowledged before the call; rejects if there is no master. */
+  /**
+   * Resolves once this instance knows of every change that was acknowledged before the call; rejects if there is no
+   * master.
+   */
   readonly catchUp: () => Promise<void>;
   readonly commitIndex: () => bigint;
 }
 
 /**
- * Makes backups of a running instance, one at a time. The database thread copies the tables between two transactions. The copy exists
- * without a name until it has been sent.
+ * Makes backups of a running instance, one at a time. The database thread copies the tables between two transactions.
+ * The copy exists without a name until it has been sent.
  */
 export class Backups {
   readonly #options: BackupsOptions;

@@ -15,7 +15,10 @@ export class DumpError extends CodedError<'CLOSED' | 'DUMP_FAILED'> {
   override readonly name = 'DumpError';
 }
 
-/** Keeps the dumps that `make` returns, so that clients cannot cause more than a fixed share of work. Makes one at a time. */
+/**
+ * Keeps the dumps that `make` returns, so that clients cannot cause more than a fixed share of work. Makes one at a
+ * time.
+ */
 export class DumpCache {
   readonly #make: (format: DumpFormat) => Promise<Gzipped>;
   /** The latest dump of each format, which may still be in the making. */

@@ -6,9 +6,9 @@ import type { TrackerState } from '../state/tracker-state.ts';
 /**
  * Decides for all UDP front ends whether they may answer, and keeps requests in order across a gap in the lease.
  *
- * The first front end that cannot answer closes the gate. All front ends then hand back the announces that wait for the log, and
- * later requests are held behind those. When this instance may answer again, the held requests come first. So an announce that is
- * processed a second time never undoes a later one of the same peer.
+ * The first front end that cannot answer closes the gate. All front ends then hand back the announces that wait for the
+ * log, and later requests are held behind those. When this instance may answer again, the held requests come first. So
+ * an announce that is processed a second time never undoes a later one of the same peer.
  *
  * The first master of a cluster also holds requests until it has stored the secret for connection IDs.
  */
@@ -19,9 +19,14 @@ export class LeaseGate {
   readonly #answerHeld: () => void;
   readonly #handBacks = new Emitter<number>();
   #isClosed = false;
-  /** Runs while this instance is the master and the gate is closed, because no event reports the return of the lease. */
+  /**
+   * Runs while this instance is the master and the gate is closed, because no event reports the return of the lease.
+   */
   #polling: NodeJS.Timeout | undefined;
-  /** Defined if the gate has closed on a crowded open group: `LogGroups.proposed` at that time, and how often to wait for the next. */
+  /**
+   * Defined if the gate has closed on a crowded open group: `LogGroups.proposed` at that time, and how often to wait
+   * for the next.
+   */
   #crowd: { readonly proposed: number; polls: number } | undefined;
 
   /** @param answerHeld passes the held requests to the front ends again */
@@ -45,7 +50,10 @@ export class LeaseGate {
     return !this.#isClosed && this.#isReady();
   }
 
-  /** Adds a front end's function that hands back the announces that wait for a group. Returns a function that removes it. */
+  /**
+   * Adds a front end's function that hands back the announces that wait for a group. Returns a function that removes
+   * it.
+   */
   onClose(handBack: (group: number) => void): () => void {
     return this.#handBacks.on(handBack);
   }
@@ -59,7 +67,9 @@ export class LeaseGate {
     this.#poll();
   }
 
-  /** Answers the held requests and admits new ones, if this instance has the lease. Do not call this from a front end. */
+  /**
+   * Answers the held requests and admits new ones, if this instance has the lease. Do not call this from a front end.
+   */
   tryToOpen(): void {
     if (!this.#isClosed || !this.#isReady()) return;
     // The held announces would be written into the same group again, and those that do not fit would be dropped.

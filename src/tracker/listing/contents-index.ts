@@ -42,9 +42,9 @@ export class TooManyContentsError extends CodedError<'TOO_MANY_CONTENTS'> {
 }
 
 /**
- * Holds all contents in memory for searching and sorting: columns of numbers, and one buffer with all names. A query scans the
- * columns once and keeps the rows of the requested page; a search scans the names once. Both take tens of milliseconds for a
- * million contents. Nothing is kept sorted, so building the index is fast.
+ * Holds all contents in memory for searching and sorting: columns of numbers, and one buffer with all names. A query
+ * scans the columns once and keeps the rows of the requested page; a search scans the names once. Both take tens of
+ * milliseconds for a million contents. Nothing is kept sorted, so building the index is fast.
  *
  * Rows are in the order of their sha1, which also decides between equal values.
  */

@@ -1,9 +1,9 @@
 import { CodedError } from '../../runtime/coded-error.ts';
 import type { ContentsSort } from '../content.ts';
 
-// A cursor says where a page of searched or sorted contents ended. It is `SHA1.` of the last content, followed by the value by
-// which the page was sorted: a number, or the folded name as base64url. So it works at every instance, and after the content
-// has changed.
+// A cursor says where a page of searched or sorted contents ended. It is `SHA1.` of the last content, followed by the
+// value by which the page was sorted: a number, or the folded name as base64url. So it works at every instance, and
+// after the content has changed.
 
 /** A client sent an invalid cursor, or one for another order. */
 export class CursorError extends CodedError<'BAD_CURSOR'> {

@@ -18,7 +18,10 @@ export class DownloadCountsError extends CodedError<'OLD_MEMBERS' | 'TABLE_FULL'
   override readonly name = 'DownloadCountsError';
 }
 
-/** Returns why the cluster cannot take download counts yet. An earlier release can read neither the request nor the operation. */
+/**
+ * Returns why the cluster cannot take download counts yet. An earlier release can read neither the request nor the
+ * operation.
+ */
 export function downloadCountsProblem({ status }: ReplicatedLog): Error | undefined {
   if (status.featureLevel >= LEVELS.downloadCounts) return undefined;
   // An instance learns the level from the master.
@@ -30,8 +33,8 @@ export function downloadCountsProblem({ status }: ReplicatedLog): Error | undefi
 }
 
 /**
- * Raises the download counts of contents to these, and adds the contents that are missing. Repeating that changes nothing. Resolves with the
- * log index once the change is durable and applied.
+ * Raises the download counts of contents to these, and adds the contents that are missing. Repeating that changes
+ * nothing. Resolves with the log index once the change is durable and applied.
  * @throws {DownloadCountsError}, or as `ReplicatedLog.propose`
  */
 export async function raiseDownloadCounts(

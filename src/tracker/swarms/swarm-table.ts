@@ -10,8 +10,8 @@ import { TableMemory } from './table-memory.ts';
 /**
  * Holds in memory which peers have which content. Only committed log entries change it.
  *
- * Every change depends only on the state and the operation, so replicas that apply the same log are equal. They can compare
- * `hash`, which has 64 bits.
+ * Every change depends only on the state and the operation, so replicas that apply the same log are equal. They can
+ * compare `hash`, which has 64 bits.
  */
 export class SwarmTable {
   readonly memory: TableMemory;
@@ -229,8 +229,8 @@ export function limitsAt(featureLevel: number): SwarmTableLimits {
 export const FORGET_AFTER_SECONDS = 24 * 3600;
 
 /**
- * A region has room for up to four times as many peers as it holds. The rest stays free, so that a growing swarm gets a larger region
- * without moving many others: clients wait meanwhile.
+ * A region has room for up to four times as many peers as it holds. The rest stays free, so that a growing swarm gets a
+ * larger region without moving many others: clients wait meanwhile.
  */
 const ARENA_SLACK = 6;
 
@@ -242,7 +242,9 @@ export class TableFullError extends CodedError<'TABLE_FULL'> {
   }
 }
 
-/** Returns a digest of a content's name and size, never 0. It is part of the state hash, and marks the content as named. */
+/**
+ * Returns a digest of a content's name and size, never 0. It is part of the state hash, and marks the content as named.
+ */
 export function nameDigest(name: Uint8Array, at: number, bytes: number, size: number): number {
   let digest = mix(mix(bytes, size % 2 ** 32), size / 2 ** 32);
   for (let i = 0; i < bytes; i++) digest = mix(digest, name[at + i]);

@@ -3,7 +3,10 @@ import { CodedError } from '../../runtime/coded-error.ts';
 import type { Content } from '../content.ts';
 import type { ReadPage } from './select-contents.ts';
 
-/** Contents whose names may start with the same text. Each request reads all of them, so this is as many as on a page of the list. */
+/**
+ * Contents whose names may start with the same text. Each request reads all of them, so this is as many as on a page of
+ * the list.
+ */
 export const MAX_PREFIX_MATCHES = 1_000;
 /** Spellings of one name to follow. Anybody can announce more, to make a request expensive. */
 const MAX_SPELLINGS = 8;
@@ -13,8 +16,8 @@ const LETTER = /\P{M}\p{M}*|\p{M}+/gu;
 const LAST_CHARACTER = '\u{10ffff}';
 
 /**
- * Creates the index of names unless it exists. Ordinary clients send no names, so their contents are not in it. It needs no
- * migration: earlier releases keep it up to date without knowing it, and snapshots fit with it and without it.
+ * Creates the index of names unless it exists. Ordinary clients send no names, so their contents are not in it. It
+ * needs no migration: earlier releases keep it up to date without knowing it, and snapshots fit with it and without it.
  */
 export function createNameIndex(db: DatabaseSync): void {
   db.exec(`CREATE INDEX IF NOT EXISTS SWARM_NAME ON SWARM (name) WHERE name IS NOT NULL`);
@@ -31,7 +34,10 @@ export class TooManyMatchesError extends CodedError<'TOO_MANY_MATCHES'> {
   }
 }
 
-/** Looks up names for `get NAME`. Unlike a search, this is always current, and its cost does not grow with the number of contents. */
+/**
+ * Looks up names for `get NAME`. Unlike a search, this is always current, and its cost does not grow with the number of
+ * contents.
+ */
 export class ContentsByName {
   readonly #starting: StatementSync;
   readonly #named: ReadPage;
@@ -43,7 +49,8 @@ export class ContentsByName {
   }
 
   /**
-   * Returns a page of the listed contents that have this name or, if there are none, whose names start with it. Ordered by sha1.
+   * Returns a page of the listed contents that have this name or, if there are none, whose names start with it. Ordered
+   * by sha1.
    * @throws {TooManyMatchesError}
    */
   page(name: string, after: string, limit: number): Content[] {
@@ -55,7 +62,10 @@ export class ContentsByName {
       .slice(0, limit);
   }
 
-  /** Unicode can write a letter with an accent as one character or as several. Returns the ways in which known names begin. */
+  /**
+   * Unicode can write a letter with an accent as one character or as several. Returns the ways in which known names
+   * begin.
+   */
   #spellingsOf(name: string): string[] {
     let spellings = [''];
     for (const [letter] of name.normalize().matchAll(LETTER)) {

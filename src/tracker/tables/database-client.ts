@@ -59,7 +59,10 @@ export class DatabaseClient {
     return this.progress.appliedIndex;
   }
 
-  /** Updates the tables without pauses until they include entry `index`. Resolves with the last entry that they include then. */
+  /**
+   * Updates the tables without pauses until they include entry `index`. Resolves with the last entry that they include
+   * then.
+   */
   flush(index: bigint): Promise<bigint> {
     return this.#thread.call('flush', index);
   }
@@ -74,8 +77,8 @@ export class DatabaseClient {
   }
 
   /**
-   * Reads the tables as soon as they include entry `index`. The database thread reads them, so no other thread waits for the
-   * disk.
+   * Reads the tables as soon as they include entry `index`. The database thread reads them, so no other thread waits
+   * for the disk.
    * @param question a method of ContentsReader; its times are seconds of cluster time
    * @throws {DatabaseError} TABLES_BEHIND if this takes too long
    * @throws {StorageError} if the file is damaged

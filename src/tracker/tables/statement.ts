@@ -7,8 +7,8 @@ export interface Statement extends Omit<StatementSync, 'run'> {
 }
 
 /**
- * All statements on the connection of the tables must be prepared with this function: each `run` returns the last row ID of the
- * connection, and the ID of an IPv6 peer does not fit into a number.
+ * All statements on the connection of the tables must be prepared with this function: each `run` returns the last row
+ * ID of the connection, and the ID of an IPv6 peer does not fit into a number.
  */
 export function prepareWithBigInts(db: DatabaseSync, sql: string): Statement {
   const statement = prepareNumbered(db, sql);

@@ -11,7 +11,9 @@ export class PrivateChangeError extends CodedError<
 
 export type PrivateQuestion = Exclude<keyof PrivateReader, 'close'>;
 
-/** How the rest of the process manages a private tracker. Works on any instance, as long as the cluster has a master. */
+/**
+ * How the rest of the process manages a private tracker. Works on any instance, as long as the cluster has a master.
+ */
 export interface PrivateApi {
   /**
    * Replicates the change and resolves once it is durable. Rejects with the codes of `ReplicatedLog.propose` and of
@@ -19,8 +21,8 @@ export interface PrivateApi {
    */
   change(change: PrivateChange): Promise<void>;
   /**
-   * Calls a method of `PrivateReader`. The answer includes every announce and change that was acknowledged before. Rejects with the
-   * codes NOT_MASTER, TABLES_BEHIND and OLD_MEMBERS, or as the method throws.
+   * Calls a method of `PrivateReader`. The answer includes every announce and change that was acknowledged before.
+   * Rejects with the codes NOT_MASTER, TABLES_BEHIND and OLD_MEMBERS, or as the method throws.
    */
   ask<Question extends PrivateQuestion>(
     question: Question,

@@ -24,7 +24,10 @@ import { newFeedId } from './tables/private-tables.ts';
 const MAX_WAITING = 64;
 const ADMISSION_OPERATION_BYTES = 22;
 
-/** Writes changes to the log on the master. It takes one at a time, so that each is checked against the result of all earlier ones. */
+/**
+ * Writes changes to the log on the master. It takes one at a time, so that each is checked against the result of all
+ * earlier ones.
+ */
 export class PrivateChanges {
   readonly #log: ReplicatedLog;
   readonly #state: TrackerState;

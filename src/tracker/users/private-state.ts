@@ -27,7 +27,9 @@ import {
   userOf,
 } from './tables/private-tables.ts';
 
-/** The part of a private tracker that the serve thread needs in order to admit requests. Totals are only in the tables. */
+/**
+ * The part of a private tracker that the serve thread needs in order to admit requests. Totals are only in the tables.
+ */
 export class PrivateState {
   /** Hash of the site, its users and its contents. It is zero in a cluster that has none. */
   readonly hash = new StateHash();
@@ -35,7 +37,10 @@ export class PrivateState {
   /** Takes the place of `clients` below feature level 4. */
   readonly limitedClients = new LimitedClients();
   readonly contents = new SiteContents();
-  /** True once the log or the tables have something of level 4. After a restore, that is earlier than the cluster has the level. */
+  /**
+   * True once the log or the tables have something of level 4. After a restore, that is earlier than the cluster has
+   * the level.
+   */
   hasLevel4 = false;
   /** Called when the site has changed or was loaded. */
   onSite: () => void = () => {};

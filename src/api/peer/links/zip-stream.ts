@@ -22,7 +22,8 @@ export interface ZipStream {
 
 /** Shorter parts are sent together, and the event loop gets a turn after each batch. */
 const BATCH_BYTES = 64 * 1024;
-const [REGULAR_FILE, FOLDER] = [0o100000, 0o040000];
+const REGULAR_FILE = 0o100000;
+const FOLDER = 0o040000;
 /** `unzip` ignores the umask, so nobody but the owner gets the right to write. */
 const UNPACKED_BITS = 0o755;
 
@@ -37,8 +38,9 @@ export interface Zipped {
 type Entries = () => Iterable<ZipEntry & { readonly file?: ServedFile }>;
 
 /**
- * Streams a folder as a ZIP archive, with ZIP64 where sizes or counts need it. Nothing is compressed: most large files already are, and only
- * then is the size known in advance. It has no links, because most programs unpack them as text files.
+ * Streams a folder as a ZIP archive, with ZIP64 where sizes or counts need it. Nothing is compressed: most large files
+ * already are, and only then is the size known in advance. It has no links, because most programs unpack them as text
+ * files.
  * @param signal stops reading
  */
 export async function zipStream(zipped: Zipped, signal: AbortSignal): Promise<ZipStream> {
@@ -64,7 +66,9 @@ function* entriesOf({ name, files, details }: Zipped, nowMs: number): ReturnType
 }
 
 function* sizeOf(entries: Entries, comment: string): Steps<number> {
-  let [count, offset, directoryBytes] = [0, 0, 0];
+  let count = 0;
+  let offset = 0;
+  let directoryBytes = 0;
   for (const entry of entries()) {
     count++;
     directoryBytes += directoryRecord(entry, 0, offset).length;
@@ -81,7 +85,8 @@ async function* partsOf(entries: Entries, comment: string, signal: AbortSignal):
     const { path, size, file } = entry;
     const header = localHeader(entry);
     yield header;
-    let [crc, read] = [0, 0];
+    let crc = 0;
+    let read = 0;
     for await (const part of file?.read(0, size, signal) ?? []) {
       crc = crc32(part, crc);
       yield inBlocks(entry, read, part);
@@ -93,7 +98,8 @@ async function* partsOf(entries: Entries, comment: string, signal: AbortSignal):
     written.push({ crc, offset });
     offset += header.length + packedSize(size) + end.length;
   }
-  let [count, directoryBytes] = [0, 0];
+  let count = 0;
+  let directoryBytes = 0;
   for (const entry of entries()) {
     const record = directoryRecord(entry, written[count].crc, written[count].offset);
     count++;
@@ -104,7 +110,8 @@ async function* partsOf(entries: Entries, comment: string, signal: AbortSignal):
 }
 
 async function* inBatches(parts: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  let [batch, bytes] = [[] as Buffer[], 0];
+  let batch = [] as Buffer[];
+  let bytes = 0;
   for await (const part of parts) {
     batch.push(part);
     bytes += part.length;

@@ -25,13 +25,16 @@ export class BrokerError extends CodedError<'BROKER'> {
 }
 
 /**
- * A connection to a JMS broker by AMQP 1.0, with the few things that members need: topics, without storage or acknowledgements.
- * Every fault ends it.
+ * A connection to a JMS broker by AMQP 1.0, with the few things that members need: topics, without storage or
+ * acknowledgements. Every fault ends it.
  */
 export class BrokerConnection {
   /** Resolves when the connection has ended, unless `close` ended it. */
   readonly lost: Promise<BrokerError>;
-  /** Set if the broker will keep the queues of this connection: why, and what to do. Completes the sentence "the broker URL ...". */
+  /**
+   * Set if the broker will keep the queues of this connection: why, and what to do. Completes the sentence "the broker
+   * URL ...".
+   */
   flaw: string | undefined;
   readonly #address: BrokerAddress;
   readonly #access: BrokerAccess;
@@ -85,8 +88,8 @@ export class BrokerConnection {
   }
 
   /**
-   * Checks that the broker gives each subscriber of a topic its own copy. One that takes the topic for a queue would let the members meet,
-   * but deliver each keepalive to only one of them. Publishes an empty message.
+   * Checks that the broker gives each subscriber of a topic its own copy. One that takes the topic for a queue would
+   * let the members meet, but deliver each keepalive to only one of them. Publishes an empty message.
    * @throws {BrokerError}
    */
   async requireTopic(topic: string): Promise<void> {
@@ -278,5 +281,6 @@ const NAME_VHOST = 'If its default virtual host is not /, add it to the URL: amq
 const NO_TOPICS =
   'treats our topics as queues, so each keepalive would reach only one member: let it treat the addresses swarmkeeper.# as topics, or use another broker';
 
-// rhea would decode whatever strangers publish on our topics. A few bytes can make that take forever, or end the connection.
+// rhea would decode whatever strangers publish on our topics. A few bytes can make that take forever, or end the
+// connection.
 Object.assign(rhea.message, { decode: (message: Uint8Array) => ({ body: dataOf(message) }) });

@@ -62,7 +62,10 @@ export class BrokerKeeper {
     }
   }
 
-  /** Gives up the current connection and turns to the next broker. @param reason undefined if the broker is not to blame */
+  /**
+   * Gives up the current connection and turns to the next broker.
+   * @param reason undefined if the broker is not to blame
+   */
   moveOn(reason?: string): void {
     if (this.#connection === undefined) return;
     this.#moving = true;
@@ -122,7 +125,10 @@ export class BrokerKeeper {
     this.#options.warn(`${text}. Without a broker this instance cannot reach the others; it keeps trying`);
   }
 
-  /** Waits between attempts, longer after every round through the list. Random, so that the instances do not all return together. */
+  /**
+   * Waits between attempts, longer after every round through the list. Random, so that the instances do not all return
+   * together.
+   */
   async #pause(): Promise<void> {
     const rounds = Math.floor((this.#failures - 1) / this.#options.brokers.length);
     if (rounds < 0) return;

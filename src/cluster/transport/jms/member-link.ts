@@ -18,8 +18,8 @@ import { decodeChunk, encodeChunk, type SessionName } from './messages.ts';
 /**
  * The link between this instance's session and one session of a peer.
  *
- * It is up between two *greetings* and a fault. Every time it goes down, a new *round* begins, in which both ends count their chunks
- * from 1 again. So a receiver notices every chunk that the broker lost, repeated or reordered.
+ * It is up between two *greetings* and a fault. Every time it goes down, a new *round* begins, in which both ends count
+ * their chunks from 1 again. So a receiver notices every chunk that the broker lost, repeated or reordered.
  */
 export class MemberLink {
   readonly session: SessionName;

@@ -17,7 +17,10 @@ export interface IntroductionsHost {
   readonly self: Peer['incarnation'];
   /** The peers connected now. */
   peers(): readonly Peer[];
-  /** Asks whoever listens on this address for its card. Calls `done` once, without a card if nobody of this cluster replied. */
+  /**
+   * Asks whoever listens on this address for its card. Calls `done` once, without a card if nobody of this cluster
+   * replied.
+   */
   greet(host: string, port: number, done: (card: Card | undefined) => void): void;
   /** Tells the operator. */
   warn(message: string): void;
@@ -51,8 +54,9 @@ interface Contact {
 }
 
 /**
- * Finds members by their addresses, where multicast does not reach. It greets every known address that has no linked member: those
- * that the operator gave, and those where members were linked before. The members that it finds then introduce the others.
+ * Finds members by their addresses, where multicast does not reach. It greets every known address that has no linked
+ * member: those that the operator gave, and those where members were linked before. The members that it finds then
+ * introduce the others.
  */
 export class Introductions {
   readonly #host: IntroductionsHost;

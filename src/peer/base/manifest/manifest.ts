@@ -1,5 +1,6 @@
-// A manifest has everything about a shared content that its torrent cannot say: modes, times, folders, links, and an index of
-// chunks. README.md describes the format. Chunks are hints: only the piece hashes of the torrent decide what the bytes are.
+// A manifest has everything about a shared content that its torrent cannot say: modes, times, folders, links, and an
+// index of chunks. README.md describes the format. Chunks are hints: only the piece hashes of the torrent decide what
+// the bytes are.
 
 import type { ContentFile } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
@@ -12,7 +13,9 @@ export const MAX_MANIFEST_BYTES = 48 * 1024 * 1024;
 export const MAX_CHUNKS = 1 << 20;
 /** Folders and links together. */
 export const MAX_TREE_ENTRIES = 200_000;
-/** Their whole paths and their targets together. A manifest lists each name once, so its own size does not bound this. */
+/**
+ * Their whole paths and their targets together. A manifest lists each name once, so its own size does not bound this.
+ */
 export const MAX_TREE_BYTES = 32 * 1024 * 1024;
 /** The sizes of chunks are doubled at most this many times. */
 export const MAX_CHUNK_SCALE = 8;
@@ -70,8 +73,8 @@ export interface Manifest {
   /** By file index, in whole microseconds since 1970; 0 for pad files. */
   readonly mtimesUs: Float64Array;
   /**
-   * All folders, each before those inside it; none for a single file. Names are valid on POSIX systems. The receiver must check
-   * them against the rules of its own disk.
+   * All folders, each before those inside it; none for a single file. Names are valid on POSIX systems. The receiver
+   * must check them against the rules of its own disk.
    */
   readonly folders: readonly ManifestFolder[];
   /** Each is in one of `folders`, and no file or folder has its path. */
@@ -83,7 +86,10 @@ export interface Manifest {
 
 /** Lengths of chunks in bytes. */
 export interface ChunkSizes {
-  /** In a manifest, the shortest run of zeros. Other chunks have at least half of `mean`, unless zeros or the file's end follow. */
+  /**
+   * In a manifest, the shortest run of zeros. Other chunks have at least half of `mean`, unless zeros or the file's end
+   * follow.
+   */
   readonly min: number;
   readonly mean: number;
   readonly max: number;

@@ -17,7 +17,10 @@ const SECRET_BYTES = 32;
 /** Who may get a content. A path has a key for each, so that public versions reveal nothing of the others. */
 export type Audience = 'public' | 'private' | 'sent';
 
-/** Signs publications and versions. The key of a shared path follows from that path and a secret of the user, so that it is the same in every run. */
+/**
+ * Signs publications and versions. The key of a shared path follows from that path and a secret of the user, so that it
+ * is the same in every run.
+ */
 export class PathKeys {
   /** The numbers of the versions. They are kept beside the secret, because they belong to its keys. */
   readonly counter: VersionCounter;
@@ -53,8 +56,9 @@ export class PathKeys {
   }
 
   /**
-   * Returns what makes a content a sent one. The same files get the same secret and sha1 in every run, so that sending them again
-   * continues an interrupted delivery. So the secret gives access to nothing: each run has its own pass for that.
+   * Returns what makes a content a sent one. The same files get the same secret and sha1 in every run, so that sending
+   * them again continues an interrupted delivery. So the secret gives access to nothing: each run has its own pass for
+   * that.
    * @param from the name of this machine
    * @param info the info dictionary without this
    */

@@ -1,5 +1,6 @@
-// Trackers order the contents of a path by the time in their publications (bittorrent/publication.ts), and ignore a time that is more
-// than a day ahead of their own clock. A version's time is the epoch of its path plus its number, so later clocks have no say.
+// Trackers order the contents of a path by the time in their publications (bittorrent/publication.ts), and ignore a
+// time that is more than a day ahead of their own clock. A version's time is the epoch of its path plus its number, so
+// later clocks have no say.
 
 import type { Scope } from '../../../runtime/scope.ts';
 import type { Version } from '../../base/versions/version.ts';
@@ -23,8 +24,9 @@ export function publicationOf(content: SharedContent, pathKeys: PathKeys | undef
 }
 
 /**
- * Returns a publication whose time is only the number. It orders the versions of a path whose epoch came from a clock that was far ahead.
- * A peer cannot know that its clock is wrong, so it sends this for every new share, but not for thousands of contents at each start.
+ * Returns a publication whose time is only the number. It orders the versions of a path whose epoch came from a clock
+ * that was far ahead. A peer cannot know that its clock is wrong, so it sends this for every new share, but not for
+ * thousands of contents at each start.
  */
 export function fallbackPublicationOf(
   content: SharedContent,

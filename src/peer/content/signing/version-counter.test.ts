@@ -52,7 +52,8 @@ test('peers that share at the same time never give one number to two contents', 
 });
 
 test('a counter that was lost, restored or damaged continues above a version that is known', async () => {
-  const [folder, backup] = [temporaryFolder(), temporaryFolder()];
+  const folder = temporaryFolder();
+  const backup = temporaryFolder();
   await next(folder, 'a');
   cpSync(folder, backup, { recursive: true });
   const second = await next(folder, 'b');

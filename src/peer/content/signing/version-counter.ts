@@ -1,5 +1,5 @@
-// Gives each version of a path its number. All peers of a user share these files, without a lock: the last version of each key is in
-// `ab/abcd...ef.NUMBER`. Creating that file fails if another process has taken the number.
+// Gives each version of a path its number. All peers of a user share these files, without a lock: the last version of
+// each key is in `ab/abcd...ef.NUMBER`. Creating that file fails if another process has taken the number.
 
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -21,9 +21,9 @@ import {
 /** The folder in the folder of the user's peers. */
 export const VERSIONS_FOLDER = 'versions';
 /**
- * Trackers order the contents of a path by a time, where release 0.2.0 put that of its clock. Now it is the path's epoch plus the
- * number. The epoch is fixed at the first version, this far ahead, so that it follows whatever a fast clock has published before.
- * Trackers accept twice as much.
+ * Trackers order the contents of a path by a time, where release 0.2.0 put that of its clock. Now it is the path's
+ * epoch plus the number. The epoch is fixed at the first version, this far ahead, so that it follows whatever a fast
+ * clock has published before. Trackers accept twice as much.
  */
 export const EPOCH_LEAD_MS = 12 * 60 * 60 * 1_000;
 /** Each attempt but the last fails only because another process succeeded. */
@@ -47,8 +47,8 @@ export class VersionCounter {
   }
 
   /**
-   * Returns the path's last version if it has this content, and otherwise the next one. If the disk fails, the number is only kept in
-   * memory, and the log says so.
+   * Returns the path's last version if it has this content, and otherwise the next one. If the disk fails, the number
+   * is only kept in memory, and the log says so.
    * @param known a genuine version of the path from elsewhere, in case the files were lost or restored from a backup
    */
   async next(signer: SigningKey, content: VersionedContent, known?: Version): Promise<Version> {
@@ -99,7 +99,8 @@ export class VersionCounter {
     const file = this.#fileOf(key, number);
     const folder = dirname(file);
     for (const each of [this.#folder, folder]) await mkdir(each, PRIVATE_FOLDER).catch(unlessItExists);
-    // Most paths never get a second version, and should not wait for the disk. A lost number is repaired like a lost counter.
+    // Most paths never get a second version, and should not wait for the disk. A lost number is repaired like a lost
+    // counter.
     const isSynced = number > 1;
     const options = { flag: 'wx', mode: PRIVATE_FILE, flush: isSynced };
     const isNew = await writeFile(file, encodeVersion(version), options).then(() => true, unlessItExists);

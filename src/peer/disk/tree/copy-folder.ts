@@ -33,7 +33,10 @@ export interface TreeRoot {
   readonly isOwnFolder: boolean;
   /** See `FolderOwner`. */
   readonly isLent?: boolean | undefined;
-  /** When the download began, as a Unix time. In a folder of the user, only what was created later counts as this peer's. */
+  /**
+   * When the download began, as a Unix time. In a folder of the user, only what was created later counts as this
+   * peer's.
+   */
   readonly sinceMs?: number | undefined;
 }
 
@@ -54,7 +57,10 @@ export class Refusal extends CodedError<'REFUSED'> {
   }
 }
 
-/** Reaches the entries of a copy without passing any link, and tells this peer's from the user's. Paths are inside the copy. */
+/**
+ * Reaches the entries of a copy without passing any link, and tells this peer's from the user's. Paths are inside the
+ * copy.
+ */
 export class CopyFolder {
   /** Absolute, without links before its last name. */
   readonly top: string;

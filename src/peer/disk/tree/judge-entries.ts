@@ -15,7 +15,10 @@ export interface JudgedCopy {
   readonly top: string;
   /** Whether it was new or empty when the download began. */
   readonly allowsHidden: boolean;
-  /** The links that will be created, and the links and folders that will be replaced or removed. For other paths, the disk counts. */
+  /**
+   * The links that will be created, and the links and folders that will be replaced or removed. For other paths, the
+   * disk counts.
+   */
   readonly planned?: Iterable<PlannedEntry>;
 }
 
@@ -23,14 +26,15 @@ export interface JudgedCopy {
 export function judgeNames(names: readonly string[], allowsHidden: boolean): string | undefined {
   if (!names.every((name) => isStorable(name, LOCAL_PATHS))) return 'this system does not allow such a name';
   if (names.some((name) => isOwnName(name) || isLikeWorkFolder(name))) return 'Swarmkeeper needs such names for itself';
-  // Hidden entries can change what programs do, so the user's folder gets none, as it gets no hidden files (`OwnFiles`).
+  // Hidden entries can change what programs do, so the user's folder gets none, as it gets no hidden files
+  // (`OwnFiles`).
   if (allowsHidden || !names.some((name) => name.startsWith('.'))) return undefined;
   return 'it is hidden or leads to something hidden, and this download did not create the folder';
 }
 
 /**
- * Returns the links that a copy must not have, each with the reason in words for the user. The links of a tree stay inside by their
- * form, but those that the user has there may lead anywhere. Run it with `atOnce` or `inSlices`.
+ * Returns the links that a copy must not have, each with the reason in words for the user. The links of a tree stay
+ * inside by their form, but those that the user has there may lead anywhere. Run it with `atOnce` or `inSlices`.
  */
 export function* judgeLinks<Link extends Pick<ManifestLink, 'path' | 'target'>>(
   links: Iterable<Link>,

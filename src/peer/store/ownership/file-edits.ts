@@ -21,7 +21,10 @@ export interface StoreFiles {
   readonly verified: VerifiedFiles;
 }
 
-/** Tells the changes of other programs from those of the store. Methods take a file's index in the torrent, and throw `FileError`. */
+/**
+ * Tells the changes of other programs from those of the store. Methods take a file's index in the torrent, and throw
+ * `FileError`.
+ */
 export class FileEdits {
   readonly #store: StoreFiles;
   /** Files that another program changed after they were verified. */
@@ -62,13 +65,16 @@ export class FileEdits {
   compare(indexes: readonly number[], { isClean, stamps }: KnownFiles, isAsked: boolean): DoubtedChunks {
     const { info, rows, own, verified } = this.#store;
     const { isFinished } = verified;
-    const [torn, changed] = [new Bitfield(info.pieceCount), new Bitfield(info.pieceCount)];
-    const [absent, strange] = [new Bitfield(info.pieceCount), new Bitfield(info.pieceCount)];
+    const torn = new Bitfield(info.pieceCount);
+    const changed = new Bitfield(info.pieceCount);
+    const absent = new Bitfield(info.pieceCount);
+    const strange = new Bitfield(info.pieceCount);
     for (const index of indexes) {
       const { length } = info.files[index];
       const state = verified.stateOf(index);
       const pieces = piecesOf(info, index);
-      // Before an unclean stop, this store may have written to a file after saving its state, but never to a complete file.
+      // Before an unclean stop, this store may have written to a file after saving its state, but never to a complete
+      // file.
       const isComplete = pieces.every((piece) => rows.saved.has(piece));
       const isAsVerified = verified.recall(index, stamps.get(index));
       const wasEdited = verified.isEdited(index);
@@ -112,7 +118,9 @@ export class FileEdits {
     return true;
   }
 
-  /** Call this before asking whose a file is. If its identity is only a number, a replacement shows in its state alone. */
+  /**
+   * Call this before asking whose a file is. If its identity is only a number, a replacement shows in its state alone.
+   */
   lookAtNumbered(index: number): void {
     const { own, verified } = this.#store;
     if (own.hasNumber(index) && this.lookAt(index)) verified.note(index);
@@ -141,7 +149,8 @@ export class FileEdits {
     for (const [index, state] of states) {
       // A chunk that was lost with a taken neighbour has not been hashed.
       if (verified.isFinished && piecesOf(info, index).some((piece) => !rows.have.has(piece))) continue;
-      // The hashes say nothing about bytes that were appended. A state may also be from before the store renamed the file.
+      // The hashes say nothing about bytes that were appended. A state may also be from before the store renamed the
+      // file.
       if (state?.bytes !== info.files[index].length || !verified.hasChangedTo(index, state)) continue;
       own.changed(index, verified.hasSameTimes(index));
       verified.accept(index, state);
@@ -153,7 +162,10 @@ export class FileEdits {
     if (this.#edited.has(index)) this.#spoiled.add(index);
   }
 
-  /** A file turned out to be ours, edited or not. If some of its chunks are suspect, that is decided once they are hashed. */
+  /**
+   * A file turned out to be ours, edited or not. If some of its chunks are suspect, that is decided once they are
+   * hashed.
+   */
   judged(index: number): void {
     if (!this.#store.rows.hasSuspects) this.#store.verified.setEdited(index, false);
   }

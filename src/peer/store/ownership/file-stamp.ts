@@ -1,8 +1,12 @@
-// `FileStamp.changed`: the times of a file when this peer last looked at it, after a mark if another program had changed it by then.
+// `FileStamp.changed`: the times of a file when this peer last looked at it, after a mark if another program had
+// changed it by then.
 
 /** The file of an unfinished download was changed. The mark stays until the store has decided whose the file is. */
 export const EDITED = 'edited ';
-/** The user has moved, deleted or edited a file of a finished download. The mark stays until the file is right again, or asked for. */
+/**
+ * The user has moved, deleted or edited a file of a finished download. The mark stays until the file is right again, or
+ * asked for.
+ */
 export const USER_MODIFIED = 'taken ';
 
 export function markIn(stamp: string | undefined): typeof EDITED | typeof USER_MODIFIED | undefined {

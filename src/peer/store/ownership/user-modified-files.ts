@@ -26,7 +26,10 @@ export function findUserModified(store: StoreParts, wanted: Bitfield): UserModif
   return all.length > 0 || pieces.length === 0 ? { files: all, pieces } : undefined;
 }
 
-/** They have neither chunks nor states. One without a record may not have been created yet, unless other files are taken too. */
+/**
+ * They have neither chunks nor states. One without a record may not have been created yet, unless other files are taken
+ * too.
+ */
 function userModifiedEmptyFiles(
   { info, files, own, isWanted }: StoreParts,
   areOthersTaken: boolean,

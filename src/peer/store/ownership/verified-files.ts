@@ -18,8 +18,8 @@ const AS_HASHED = 'as hashed';
 const NO_STAMPS: FileStamps = new Map();
 
 /**
- * The state of each file when its chunks were verified. It is recorded before hashing a file and after writing to it, never on
- * exit. So if a file has another state later, another program changed it.
+ * The state of each file when its chunks were verified. It is recorded before hashing a file and after writing to it,
+ * never on exit. So if a file has another state later, another program changed it.
  */
 export class VerifiedFiles {
   /** Indexes in the torrent of the files with bytes on disk. */
@@ -177,7 +177,8 @@ export class VerifiedFiles {
 
   /** Returns whether a file has its recorded length and times, whatever its inode. @throws {FileError} */
   hasSameTimes(index: number): boolean {
-    const [state, now] = [this.stateOf(index), this.#stat(index)];
+    const state = this.stateOf(index);
+    const now = this.#stat(index);
     return state?.bytes === now?.bytes && state?.changed === now?.changed;
   }
 

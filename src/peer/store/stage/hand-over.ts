@@ -48,7 +48,9 @@ export function handOverOf(place: Place, { journal, folder, kept, refused }: Swi
   const changed = new Set(changedPaths(change));
   // A second name changes the state of a file too.
   const isTouched = (path: string) => shown !== undefined || changed.has(path) || retouched.has(path);
-  const [foreign, added, partial] = [new Set(stored.foreign), new Set(stored.added), new Set(stored.partial)];
+  const foreign = new Set(stored.foreign);
+  const added = new Set(stored.added);
+  const partial = new Set(stored.partial);
   const seen = stored.marks.map((mark, at) => {
     if (mark === null) return undefined;
     const path = partial.has(at) ? next.partPath(at) : next.paths[at];

@@ -85,7 +85,8 @@ export class LiveVersion extends LocalVersion {
   /** Judges what is at the path of a file. Only a file with other times than those that were recorded is read. */
   ownerOf(index: number, seen: Seen): Owner {
     if (this.isAdded(this.paths[index])) return 'user';
-    const [made, { length }] = [this.record.made[index], this.info.files[index]];
+    const made = this.record.made[index];
+    const { length } = this.info.files[index];
     const isUntouched = this.#isAsVerified(index, seen);
     return ownerOf({
       record: made === undefined ? undefined : recognized(parseRecord(made), seen.identity, isUntouched),
@@ -129,7 +130,9 @@ export class LiveVersion extends LocalVersion {
     );
   }
 
-  /** Some disks find `readme` as `README`. It would pass for a file of the next version, and then leave with this one. */
+  /**
+   * Some disks find `readme` as `README`. It would pass for a file of the next version, and then leave with this one.
+   */
   #isRespelled(path: string): boolean {
     if (path === '' || path === this.savedAs || this.indexOf(path) !== undefined) return false;
     this.#tree ??= this.tree;
@@ -146,10 +149,14 @@ export class LiveVersion extends LocalVersion {
     return isSame && seen.bytes === this.info.files[index].length;
   }
 
-  /** The old bytes are gone, so only the manifests can tell. A mistake costs no data: the edit stays, or is kept under another name. */
+  /**
+   * The old bytes are gone, so only the manifests can tell. A mistake costs no data: the edit stays, or is kept under
+   * another name.
+   */
   #isRepublished(own: number, next: LocalVersion, index: number): boolean {
     if (this.sha1 === next.sha1) return true;
-    const [before, after] = [this.manifest, next.manifest];
+    const before = this.manifest;
+    const after = next.manifest;
     if (!before || !after || this.info.files[own].length !== next.info.files[index].length) return false;
     const ours = before.chunks.hashes.subarray(before.chunks.first[own], before.chunks.first[own + 1]);
     const theirs = after.chunks.hashes.subarray(after.chunks.first[index], after.chunks.first[index + 1]);

@@ -10,7 +10,10 @@ export interface UpdateStatus {
   readonly state: 'updating' | 'updated' | 'unchanged';
   /** What the user had edited or added where the new version needs the name. The paths are absolute. */
   readonly kept: KeptFile[];
-  /** Only after a repeated `send`: the visible folder that has the files that the update replaced or deleted, and their number. */
+  /**
+   * Only after a repeated `send`: the visible folder that has the files that the update replaced or deleted, and their
+   * number.
+   */
   readonly replaced?: { readonly folder: string; readonly files: number } | undefined;
 }
 

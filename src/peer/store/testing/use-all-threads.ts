@@ -3,7 +3,8 @@ import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { isMainThread } from 'node:worker_threads';
 
-// A program for test/peer/address-space.test.ts. It runs as many threads at the same time as a peer on a large machine can.
+// A program for test/peer/address-space.test.ts. It runs as many threads at the same time as a peer on a large machine
+// can.
 
 if (isMainThread) {
   os.availableParallelism = () => 64;

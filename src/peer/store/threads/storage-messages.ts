@@ -100,8 +100,8 @@ export interface PlacedContent extends Content, Pick<ContentToOpen, 'copies'> {
 }
 
 /**
- * Why a content is opened. With `share`, its torrent was just made from the files. With `get`, the user has asked for its files.
- * With `resume`, the peer continues by itself.
+ * Why a content is opened. With `share`, its torrent was just made from the files. With `get`, the user has asked for
+ * its files. With `resume`, the peer continues by itself.
  */
 export type Purpose = 'share' | 'get' | 'resume';
 
@@ -135,7 +135,9 @@ export interface FoundChunks {
 export interface FileNews {
   /** The states in which files were verified or written. */
   readonly states: FileStates;
-  /** Indexes of the files that another program had changed before a write. Their new states do not prove their chunks. */
+  /**
+   * Indexes of the files that another program had changed before a write. Their new states do not prove their chunks.
+   */
   readonly edited: readonly number[];
 }
 

@@ -7,9 +7,9 @@ const SHARE_TOLD = 1 / 4;
 export const WRITES_PER_PIECE = 3;
 
 /**
- * Decides when each peer is told of our new pieces. A HAVE in a packet of its own costs both sides as much processor time as a packet
- * of data, and with thirty peers, most packets would be such. So while pieces arrive quickly, the peers take turns, and each gets all
- * that it has missed in one write.
+ * Decides when each peer is told of our new pieces. A HAVE in a packet of its own costs both sides as much processor
+ * time as a packet of data, and with thirty peers, most packets would be such. So while pieces arrive quickly, the
+ * peers take turns, and each gets all that it has missed in one write.
  */
 export class HaveQueue<Peer> {
   readonly #tell: (peer: Peer, piece: number) => void;

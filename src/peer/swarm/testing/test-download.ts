@@ -37,7 +37,10 @@ export interface Scene {
   readonly events: DownloadEvent[];
   /** Replies as an honest peer does. */
   honest(peer: TestPeer, block: Block): void;
-  /** Adds a peer at `host` to the download that answers requests with `act`. @param pieces that it has; by default all */
+  /**
+   * Adds a peer at `host` to the download that answers requests with `act`.
+   * @param pieces that it has; by default all
+   */
   enter(
     host: string,
     act: (peer: TestPeer, block: Block) => void,

@@ -7,8 +7,8 @@ export const PUBLISHER_WAIT_MS = 10_000;
 export const PUBLISHER_VERDICT_MS = 2 * PUBLISHER_WAIT_MS;
 
 /**
- * Keeps a download from requesting pieces until it has a version with the key that the user has named. That version is signed and
- * contains the sha1, so from then on every verified piece is the publisher's, whoever sends it.
+ * Keeps a download from requesting pieces until it has a version with the key that the user has named. That version is
+ * signed and contains the sha1, so from then on every verified piece is the publisher's, whoever sends it.
  */
 export class PublisherCheck {
   readonly #content: DownloadOwner;
@@ -20,7 +20,9 @@ export class PublisherCheck {
     this.#savedAs = savedAs;
   }
 
-  /** Call this when data could be requested, or all of it is there. If it returns true for too long, the content fails. */
+  /**
+   * Call this when data could be requested, or all of it is there. If it returns true for too long, the content fails.
+   */
   holds(): boolean {
     const key = this.#content.unprovenKey;
     if (key === undefined) return false;

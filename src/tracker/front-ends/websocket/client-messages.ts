@@ -1,8 +1,8 @@
 import { CodedError } from '../../../runtime/coded-error.ts';
 
 /**
- * The messages between WebTorrent clients and a tracker: JSON in which info-hashes and IDs are strings with one character for each
- * byte. README.md lists them.
+ * The messages between WebTorrent clients and a tracker: JSON in which info-hashes and IDs are strings with one
+ * character for each byte. README.md lists them.
  */
 
 /** An info-hash or a peer ID: 20 characters from U+0000 to U+00FF. */
@@ -65,7 +65,8 @@ const MAX_OFFER_ID_LENGTH = 64;
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * Reads a message of a client. Only the ID and the SDP of an offer or an answer are passed on, so a peer cannot forge other fields.
+ * Reads a message of a client. Only the ID and the SDP of an offer or an answer are passed on, so a peer cannot forge
+ * other fields.
  * @throws {ClientMessageError}
  */
 export function parseClientMessage(text: string): ClientMessage {

@@ -4,7 +4,10 @@ export class CursorError extends CodedError<'BAD_CURSOR' | 'FOREIGN_CURSOR'> {
   override readonly name = 'CursorError';
 }
 
-/** The ID of the feed, and the number of the last operation that the reader has seen. `0` is the beginning of every feed. */
+/**
+ * The ID of the feed, and the number of the last operation that the reader has seen. `0` is the beginning of every
+ * feed.
+ */
 const CURSOR = /^(?:0|([0-9a-f]{16})-([1-9][0-9]{0,14}))$/;
 
 /** Returns the number of the last operation that the owner of a cursor has seen. @throws {CursorError} */

@@ -49,7 +49,9 @@ export interface ClientsPage {
 }
 
 export interface ClientsFeedPage {
-  /** Users who were removed with all their clients. Apply this first: a user with the same ID may have been added since. */
+  /**
+   * Users who were removed with all their clients. Apply this first: a user with the same ID may have been added since.
+   */
   readonly removedUsers: string[];
   /** The pairs whose clients may have changed since the cursor, each with all that are present now. */
   readonly pairs: Presence[];
@@ -75,7 +77,10 @@ const TOTALS_WITH_USER = `${TOTALS_WITH_SHA1} CROSS JOIN USERS ON USERS.number =
 const OF_USER_AFTER = `key BETWEEN (?1 << 32 | (SELECT ifnull(max(number), 0) FROM SITE_CONTENTS WHERE sha1 = ?2)) + 1
   AND (?1 << 32 | 0xffffffff)`;
 
-/** Reads the tables of a private tracker for the API. Use it on the thread that writes them, so that each result is consistent. */
+/**
+ * Reads the tables of a private tracker for the API. Use it on the thread that writes them, so that each result is
+ * consistent.
+ */
 export class PrivateReader {
   readonly #db: DatabaseSync;
 
@@ -135,7 +140,10 @@ export class PrivateReader {
     };
   }
 
-  /** Returns the present clients of a user, oldest content first, or undefined if there is no such user. `after` is a sha1. */
+  /**
+   * Returns the present clients of a user, oldest content first, or undefined if there is no such user. `after` is a
+   * sha1.
+   */
   clientsOfUser(id: string, { after = '', limit }: PageQuery): ClientsPage | undefined {
     const [user] = this.#all<{ number: number }>('SELECT number FROM USERS WHERE id = ?', id);
     if (user === undefined) return undefined;
@@ -145,7 +153,9 @@ export class PrivateReader {
     return clientsPage(rows, limit, ({ sha1 }) => sha1);
   }
 
-  /** Returns the present clients of a content by either of its hashes, oldest user first. `after` is a decimal number. */
+  /**
+   * Returns the present clients of a content by either of its hashes, oldest user first. `after` is a decimal number.
+   */
   clientsOfContent(sha1: string, { after = '0', limit }: PageQuery): ClientsPage {
     const numberBy = (column: string) => `(SELECT number FROM SITE_CONTENTS WHERE ${column} = ?1)`;
     const content = `ifnull(${numberBy('second_hash')}, ${numberBy('sha1')}) << 32`;

@@ -2,7 +2,6 @@ import { availableParallelism } from 'node:os';
 import type { Transferable, WorkerOptions } from 'node:worker_threads';
 import { boundByAddressSpace } from './address-space.ts';
 import { type Clock, SYSTEM_CLOCK } from './clock.ts';
-import type { Scope } from './scope.ts';
 import { startThread } from './start-thread.ts';
 
 /** What `ThreadCalls` needs of a `Worker`. */
@@ -34,6 +33,6 @@ export const THIS_MACHINE: Machine = {
   startThread,
 };
 
-export function machineOf(scope: Scope): Machine {
+export function machineOf(scope: { readonly environment: { readonly machine?: Machine | undefined } }): Machine {
   return scope.environment.machine ?? THIS_MACHINE;
 }

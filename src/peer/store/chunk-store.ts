@@ -313,7 +313,7 @@ export class ChunkStore {
   /**
    * Creates the empty files, which belong to no chunk. Leaves existing files alone, even if the user has written to
    * them.
-   * @param taken these files stay away
+   * @param userModified these files stay away
    * @throws {FileError}
    */
   makeEmptyFiles(userModified?: UserModified): void {

@@ -1,20 +1,29 @@
 import { HEARTBEAT_TICKS, Liveness } from './liveness.ts';
-import type { PeerSession } from './peer-session.ts';
+import type { SessionExtensions } from './session-extensions.ts';
 
 /** A peer that sends nothing for this long is gone, even if there is no other way to it. */
 export const SILENCE_MS = 150_000;
 export const KEEP_ALIVE_MS = 90_000;
 
+interface WatchedSession {
+  readonly link: { readonly incoming: boolean };
+  readonly isIntroducing: boolean;
+  readonly out: { keepAlive(): void };
+  readonly extensions: Pick<SessionExtensions, 'hearsUs' | 'hasHeartbeats' | 'isVisit' | 'blobs' | 'sendHeartbeat'>;
+  readonly requests: { readonly pipeline: { readonly requests: number } };
+  readonly uploads: { readonly isInterested: boolean; readonly amChoking: boolean };
+}
+
 /** Knows what the peer of an established session should send, and shows that peer that we are alive. */
 export class SessionHealth {
   readonly liveness = new Liveness();
-  readonly #session: PeerSession;
+  readonly #session: WatchedSession;
   #heardBytes = 0;
   #heardMs: number;
   #keptAliveMs: number;
   #isStalled = false;
 
-  constructor(session: PeerSession, nowMs: number) {
+  constructor(session: WatchedSession, nowMs: number) {
     this.#session = session;
     this.#heardMs = nowMs;
     this.#keptAliveMs = nowMs;

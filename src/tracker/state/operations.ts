@@ -5,23 +5,23 @@
  * It holds everything a replica needs, so applying the same batches gives the same state on every instance. All
  * integers are little-endian; addresses stay in network order.
  *
- * | code            | fields after the code                             | effect
- * |
- * |-----------------|---------------------------------------------------|---------------------------------------------------|
- * | ANNOUNCE        | flags 1, info-hash 20, address 6 or 18, left 8     | adds the peer or changes its state
- * | | TOUCH           | flags 1, info-hash 20, address 6 or 18, left 8     | marks an existing peer as seen; never adds
- * one    | | STOP            | flags 1, info-hash 20, address 6 or 18             | removes the peer
- * | | EXPIRE          | flags 1, info-hash 20, address 6 or 18, cutoff 4   | removes the peer if it was last seen by
- * `cutoff`  | | CONTENT         | info-hash 20, size 8, name length 1, name          | names the content if it has no
- * name yet           | | FORGET          | info-hash 20                                      | drops a swarm without
- * peers                       | | ADMISSION_MODE  | mode 1                                            | open,
- * allow-list or deny-list                     | | ADMISSION_ADD   | list 1, info-hash 20                              |
- * puts the info-hash on the list                    | | ADMISSION_REMOVE| list 1, info-hash 20
- * | removes it from the list                          | | DOWNLOADS       | info-hash 20, count 4
- * | adds the content, and raises its downloads to this | | SECRET          | key 16
- * | the key of connection IDs                         | | SHARED          | info-hash 20, flags 1, then if published:
- * place 32, time 8 | the date of the content, and the place where it is shared (tables/sharing-dates.ts) | | PRIVATE
- * | kind 1, length 4, the rest                        | users and their traffic (users/private-operations.ts) |
+ * ```
+ * code             fields after the code                            effect
+ * ANNOUNCE         flags 1, info-hash 20, address 6 or 18, left 8   adds the peer or changes its state
+ * TOUCH            flags 1, info-hash 20, address 6 or 18, left 8   marks an existing peer as seen; never adds one
+ * STOP             flags 1, info-hash 20, address 6 or 18           removes the peer
+ * EXPIRE           flags 1, info-hash 20, address 6 or 18, cutoff 4 removes the peer if it was last seen by `cutoff`
+ * CONTENT          info-hash 20, size 8, name length 1, name        names the content if it has no name yet
+ * FORGET           info-hash 20                                     drops a swarm without peers
+ * ADMISSION_MODE   mode 1                                           open, allow-list or deny-list
+ * ADMISSION_ADD    list 1, info-hash 20                             puts the info-hash on the list
+ * ADMISSION_REMOVE list 1, info-hash 20                             removes it from the list
+ * DOWNLOADS        info-hash 20, count 4                            adds the content; raises its downloads to this
+ * SECRET           key 16                                           the key of connection IDs
+ * SHARED           info-hash 20, flags 1,                           the date of the content, and the place where it
+ *                  then if published: place 32, time 8              is shared (tables/sharing-dates.ts)
+ * PRIVATE          kind 1, length 4, the rest                       users and traffic (users/private-operations.ts)
+ * ```
  *
  * Release 0.1.0 stops when it reads SHARED or an operation that is not in this list. Write a new one only from a new
  * feature level on, see feature-levels.ts.

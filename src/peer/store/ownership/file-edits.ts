@@ -147,7 +147,7 @@ export class FileEdits {
   accept(states: FileStates): void {
     const { info, rows, own, verified } = this.#store;
     for (const [index, state] of states) {
-      // A chunk that was lost with a taken neighbour has not been hashed.
+      // A chunk that was lost with a user-modified neighbour has not been hashed.
       if (verified.isFinished && piecesOf(info, index).some((piece) => !rows.have.has(piece))) continue;
       // The hashes say nothing about bytes that were appended. A state may also be from before the store renamed the
       // file.

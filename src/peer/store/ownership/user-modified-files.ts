@@ -6,7 +6,7 @@ import type { UserModified, UserModifiedFile } from '../threads/storage-messages
 // A finished download belongs to the user. What the user moves, deletes or edits is neither offered nor wanted.
 
 /**
- * Finds what the user has taken, once no chunk is doubtful.
+ * Finds what the user has moved, deleted or edited, once no chunk is doubtful.
  * @returns undefined if the download is unfinished, or lacks chunks for another reason
  * @throws {FileError}
  */
@@ -27,8 +27,8 @@ export function findUserModified(store: StoreParts, wanted: Bitfield): UserModif
 }
 
 /**
- * They have neither chunks nor states. One without a record may not have been created yet, unless other files are taken
- * too.
+ * They have neither chunks nor states. One without a record may not have been created yet, unless other files are
+ * modified too.
  */
 function userModifiedEmptyFiles(
   { info, files, own, isWanted }: StoreParts,

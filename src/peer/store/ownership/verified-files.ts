@@ -36,8 +36,8 @@ export class VerifiedFiles {
   readonly #unreported = new LazySet<number>();
   /** Indexes of files that another program changed, until the store has decided whether they belong to the user now. */
   readonly #edited = new LazySet<number>();
-  /** Those of `#edited` that the database had as taken. */
-  readonly #takenBefore = new LazySet<number>();
+  /** Those of `#edited` that the database had as user-modified. */
+  readonly #modifiedBefore = new LazySet<number>();
   #isFinished = false;
 
   constructor(
@@ -54,7 +54,10 @@ export class VerifiedFiles {
     this.indexes = [...all.keys()].filter((index) => all[index].kind === 'file' && all[index].length > 0);
   }
 
-  /** True from the end of a download until something is downloaded again. Edited files are saved as taken meanwhile. */
+  /**
+   * True from the end of a download until something is downloaded again. Edited files are saved as user-modified
+   * meanwhile.
+   */
   get isFinished(): boolean {
     return this.#isFinished;
   }
@@ -141,7 +144,7 @@ export class VerifiedFiles {
   recall(index: number, saved: FileStamp | undefined): boolean {
     const mark = markIn(saved?.changed);
     if (mark) this.#edited.add(index);
-    if (mark === USER_MODIFIED) this.#takenBefore.add(index);
+    if (mark === USER_MODIFIED) this.#modifiedBefore.add(index);
     if (compareStamp(saved?.changed, this.stateOf(index)?.changed) === 'changed') return false;
     if (mark === EDITED && this.#isFinished) this.#unsaved.add(index);
     else this.#unsaved.delete(index);
@@ -149,7 +152,7 @@ export class VerifiedFiles {
   }
 
   wasTaken(index: number): boolean {
-    return this.#takenBefore.has(index);
+    return this.#modifiedBefore.has(index);
   }
 
   isEdited(index: number): boolean {
@@ -160,7 +163,7 @@ export class VerifiedFiles {
   setEdited(index: number, isEdited: boolean): void {
     if (isEdited === this.#edited.has(index)) return;
     if (isEdited) this.#edited.add(index);
-    else for (const set of [this.#edited, this.#takenBefore]) set.delete(index);
+    else for (const set of [this.#edited, this.#modifiedBefore]) set.delete(index);
     this.#unsaved.add(index);
   }
 

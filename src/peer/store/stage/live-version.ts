@@ -111,7 +111,7 @@ export class LiveVersion extends LocalVersion {
     if (!Number.isInteger(own) || own < 0 || own >= this.info.pieceCount) return false;
     if (Buffer.compare(hashOfPiece(this.info, own), hashOfPiece(next.info, piece)) !== 0) return false;
     const ownSpans = spansOf(this.info, own);
-    // A piece that the user has taken was verified before, and the untouched files in it still are.
+    // A piece that the user has modified was verified before, and the untouched files in it still are.
     const isTaken = () => ownSpans.some(({ file }) => markIn(this.record.stamps[file]) === USER_MODIFIED);
     if (!this.#have.has(own) && !(isIgnored && isTaken())) return false;
     return (

@@ -9,14 +9,14 @@ import {
   rmdirSync,
   writeFileSync,
 } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, posix } from 'node:path';
 import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
 import { removeFile } from '../../../runtime/remove-file.ts';
 import { replaceFileSync } from '../../../runtime/replace-file.ts';
 import { leadsElsewhere } from '../disk-errors.ts';
 import { FileError } from '../file-layer.ts';
 import { isMountPoint, mountTable } from '../mount-points.ts';
-import { codeOf } from '../system-errors.ts';
+import { codeOf, orNothing } from '../system-errors.ts';
 import { attributesOf, look, OWNER_BITS, RealTree, setAttributes, whileUnlocked, whileWritable } from './entries.ts';
 import { parentOf } from './paths.ts';
 import { hiddenName, type Place, pathOfPlace, workFoldersOf } from './place.ts';
@@ -147,8 +147,25 @@ export class WorkDisks {
       removeFile(join(at, hiddenName(this.#place, 'new')));
       if (folder !== '' && attributesOf(look(at)!).mode === (mode | OWNER_BITS)) setAttributes(at, { mode });
     }
+    // The note is not synced, because that would cost a sync for each folder. So a power cut may have falsified it.
+    if (this.#creating === undefined) this.#removeLeftovers();
     removeFile(note);
     this.#creating = undefined;
+  }
+
+  /** Removes the temporary name of `create` from the download folder, and from each folder of the live tree. */
+  #removeLeftovers(): void {
+    const name = hiddenName(this.#place, 'new');
+    const folders = [''];
+    for (const folder of folders) {
+      const at = this.#live.at(folder);
+      // A folder that cannot be listed must not prevent the update.
+      for (const entry of orNothing(() => readdirSync(at, { withFileTypes: true })) ?? []) {
+        const isInside = folder !== '' || entry.name === this.#place.savedAs;
+        if (entry.isDirectory() && isInside) folders.push(posix.join(folder, entry.name));
+        else if (entry.name === name && !entry.isDirectory()) removeFile(join(at, name));
+      }
+    }
   }
 
   /**

@@ -36,6 +36,8 @@ interface ContentJob {
   readonly isPaused: boolean;
   /** The key that the user has named for an unfinished download. */
   readonly publisher?: string | undefined;
+  /** A paused content of `send` may have nothing but this job, until its sender offers it again. */
+  readonly isSent?: boolean | undefined;
   /** Until it has a torrent file. */
   readonly link?: (Pick<PeerContentOptions, 'folder' | 'saveAs' | 'offered'> & { readonly magnet: string }) | undefined;
 }
@@ -52,6 +54,8 @@ export class ContentList {
   readonly #changes = new Emitter<string>();
   /** The tasks of `replacing`, by sha1. */
   readonly #replacing = new KeyedQueue<string>();
+  /** Sent contents that the user has paused in an earlier run, and that have not been offered again. */
+  readonly #pausedDeliveries = new Set<string>();
   /** Owns the farewells of retired contents. */
   readonly #scope: Scope;
   /** Undefined unless contents resume automatically. `saved` has the JSON of each job. */
@@ -109,14 +113,17 @@ export class ContentList {
     await Promise.all(Array.from({ length: RESTORED_TOGETHER }, startNext));
     await resume(isPaused);
     this.#stored = { jobs, saved: new Map(savedJobs.entries().map(([sha1, job]) => [sha1, JSON.stringify(job)])) };
-    await Promise.all([...savedJobs.keys()].map((sha1) => this.#save(sha1).catch(() => {})));
+    for (const [sha1, { isSent }] of savedJobs) if (isSent && !this.get(sha1)) this.#pausedDeliveries.add(sha1);
+    const others = savedJobs.keys().filter((sha1) => !this.#pausedDeliveries.has(sha1));
+    await Promise.all(others.map((sha1) => this.#save(sha1).catch(() => {})));
     restored.resolve();
   }
 
   /** Starts a content, or returns the existing one. */
   async add(options: PeerContentOptions, start?: StartMode): Promise<PeerContent> {
     if (this.#scope.isClosed) throw toStoreError();
-    const content = await this.#manager.enter(options, this.#sources, start);
+    const wasPaused = this.#pausedDeliveries.delete(formatInfoHash(options.infoHash));
+    const content = await this.#manager.enter(options, this.#sources, wasPaused ? 'paused' : start);
     await this.#save(content.sha1).finally(() => this.tell(content.sha1));
     return content;
   }
@@ -247,6 +254,7 @@ export class ContentList {
 function jobOf(content: PeerContent): ContentJob | undefined {
   const { infoHash, name, tiers, folder, saveAs, offered, isPausedByHand: isPaused } = content;
   const publisher = content.state === 'seeding' ? undefined : content.versions.namedKey;
+  if (isPaused && content.sent) return { isPaused, publisher, isSent: true };
   // As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead.
   if (content.download || content.sent || content.isStaged || content.wanted.metainfo)
     return isPaused || publisher !== undefined ? { isPaused, publisher } : undefined;

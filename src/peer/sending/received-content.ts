@@ -75,6 +75,8 @@ async function check(content: PeerContent, mayDownload: boolean): Promise<Checke
   if (missing !== undefined && download?.isShared) {
     return { failure: `its user shares the same content, but ${missing} no longer exists there` };
   }
+  // The user may have paused it during the survey, and `resume` would undo that.
+  if (content.isPausedByHand) return 'checked';
   const isStopped = content.state === 'paused';
   if (!mayDownload && (isStopped || (missing !== undefined && content.state === 'seeding'))) return 'needs consent';
   await (isStopped ? content.resume() : content.verify());

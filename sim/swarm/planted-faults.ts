@@ -33,6 +33,8 @@ export const FAULTS = {
         right: "{ name: 'hashing' }, because: state.name === 'opening'",
         wrong: "{ name: state.name === 'paused' ? 'claiming' : 'hashing' }, because: state.name === 'opening'",
       },
+      { right: '{ picker, manifest }: Download, shown', wrong: '{ picker, manifest, doubtful }: Download, shown' },
+      { right: 'if (!picker.isDone || ', wrong: 'if (!picker.isDone || doubtful.pieces.count > 0 || ' },
     ],
     checks: ['unfinished', 'recovery', 'hang'],
   },
@@ -56,10 +58,10 @@ export const FAULTS = {
     ],
     checks: ['left-running'],
   },
-  'update-overtakes-download': {
-    file: 'paths/versioned-path.ts',
-    edits: [{ right: 'await content.stopped();', wrong: ';' }],
-    checks: ['files', 'chunk-row'],
+  'version-overtakes-switch': {
+    file: 'paths/following/follower.ts',
+    edits: [{ right: 'overtaken?.update?.kept.length && !this.#hasArrived(overtaken)', wrong: 'false' }],
+    checks: ['lost-edit'],
   },
 } satisfies Record<string, PlantedFault>;
 

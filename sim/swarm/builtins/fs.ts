@@ -307,8 +307,10 @@ function encoded(data: string | Buffer, options: ReadOptions | undefined, usual:
 
 /** Adds a line of a peer's log to the trace. */
 function writeLog(line: Uint8Array): number {
-  const { machine, isAlive } = currentProcess();
+  const { machine, isAlive, logged } = currentProcess();
   const { scope, msg, err } = JSON.parse(Buffer.from(line).toString());
-  if (isAlive) machine.log(`  ${[scope, msg, err?.message].filter(Boolean).join(': ')}`);
+  if (!isAlive) return line.length;
+  logged.emit(msg);
+  machine.log(`  ${[scope, msg, err?.message].filter(Boolean).join(': ')}`);
   return line.length;
 }

@@ -48,6 +48,7 @@ export class Chaos {
   #actions(): Action[] {
     const story = this.#story;
     const close: Action = ({ program }) => program.stop().then(() => this.#restart(program));
+    const remove: Action = (user) => user.order('remove');
     return [
       (user) => user.order('pause'),
       (user) => user.order('resume'),
@@ -56,7 +57,7 @@ export class Chaos {
           ...this.#random.shuffled([() => user.order('pause'), () => user.recheck()]),
           () => user.order('resume'),
         ]),
-      (user) => user.order('remove'),
+      remove,
       (user) => user.recheck(),
       (user) => story.name === 'get' && user !== story.publisher && user.choose(),
       (user) => user.changeFile('touch'),
@@ -65,7 +66,8 @@ export class Chaos {
       () => story.nextVersion().then(() => Promise.all(story.receivers.map((user) => story.fetch(user)))),
       close,
       (user) => this.#inSequence(user, [() => story.ask(user), close]),
-      (user) => story.nextVersion().then(() => this.#inSequence(user, [() => story.ask(user), close])),
+      (user) => this.#duringUpdate(user, this.#random.pick([close, remove])),
+      (user) => this.#duringUpdate(user, () => story.nextVersion()),
       ({ program }) => this.#kill(program),
       ({ program }) => this.#breakDisk(program),
       ({ program }) => this.#disturbNetwork(program),
@@ -87,20 +89,40 @@ export class Chaos {
     }
   }
 
+  /** Acts while the user's peer gets a new version, often of files that the user has edited. */
+  async #duringUpdate(user: User, action: Action): Promise<void> {
+    const { program } = user;
+    const story = this.#story;
+    await this.#world.until(() => program.contents.some(({ state }) => state === 'seeding'), LONGEST_PAUSE_MS);
+    if (this.#random.chance(0.5)) user.changeFile('edit');
+    await story.nextVersion();
+    if (story.name !== 'follow') this.#begin(() => story.ask(user), user);
+    await this.#atActivity(program, 'state', () => {});
+    await this.#atActivity(program, this.#random.pick(['state', 'sync']), () => this.#freeze(program));
+    await action(user);
+  }
+
   /** Waits for no time, for any time, or until the peer is in the middle of something. */
   async #anyMoment(program: Program): Promise<void> {
     const world = this.#world;
-    const kind = this.#random.pick(['now', 'later', 'later', 'state', 'disk']);
+    const kind = this.#random.pick(['now', 'later', 'later', 'state', 'state', 'disk']);
     if (kind === 'now') return await world.sleep(0);
     if (kind === 'later') return await world.sleep(world.anyMs(1, LONGEST_PAUSE_MS));
-    await this.#atActivity(program, kind === 'state' ? 'state' : this.#anyAccess(), () => {});
-    await world.sleep(this.#random.chance(0.5) ? 0 : program.machine.workMs());
+    await this.#atActivity(program, kind === 'state' ? 'state' : this.#anyAccess(), () => this.#random.chance(0.3) && this.#freeze(program));
+    await world.sleep(this.#random.pick([0, world.anyMs(0.05, program.machine.slowestWorkMs)]));
+  }
+
+  /** Holds back the pending work of a peer, so that commands and packets overtake it. */
+  #freeze({ machine }: Program): void {
+    const ms = this.#random.between(0, LONGEST_PAUSE_MS);
+    machine.log(`waits ${Math.round(ms)} ms for its disk`);
+    machine.frozenUntilMs = Math.max(machine.frozenUntilMs, this.#world.now + ms);
   }
 
   /** Calls back in the middle of one of the peer's next activities of a kind, or after a while without them. */
   async #atActivity(program: Program, kind: 'state' | Access, callback: () => void): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    let left = this.#random.integer(1, 3);
+    let left = this.#random.integer(1, kind === 'state' ? 8 : 3);
     const strike = () => {
       left = 0;
       callback();

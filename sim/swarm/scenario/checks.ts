@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ContentStatus } from '../../../src/peer/control/peer-control.ts';
 import { Violation, type World } from '../world/world.ts';
 import { describe, type Program } from './program.ts';
-import { readTree, SOURCE_PATH } from './source.ts';
+import { NAME, readTree, SOURCE_PATH } from './source.ts';
 import type { Story } from './story.ts';
 import type { User } from './user.ts';
 
@@ -22,6 +22,7 @@ export async function checkRest(world: World, story: Story): Promise<void> {
       const { name } = user.machine;
       user.checkOrders();
       if (user.lostAddition) yield ['last-command', `after "${user.lostAddition}", ${name} has nothing`];
+      if (user.unreportedEdit) yield ['lost-edit', `${name} has renamed ${user.unreportedEdit} in silence`];
       for (const content of user.program.contents) {
         const check = faultAtRest(story, user, content);
         if (check) yield [check, `${name} stays at ${describe(content)}`];
@@ -79,7 +80,10 @@ export async function checkRecovery(world: World, story: Story): Promise<void> {
   const sha1 = await story.publish();
   if (!sha1) throw new Violation('recovery', 'the source cannot be published again');
   for (const user of receivers) {
-    if (!user.program.contents.some(({ following }) => following?.key)) await story.fetch(user, sha1);
+    const { contents } = user.program;
+    // Versions that differ only in a link have the same sha1.
+    const needsName = story.name === 'update' && contents.some((content) => content.sha1 === sha1);
+    if (!contents.some(({ following }) => following?.key)) await story.fetch(user, needsName ? NAME : sha1);
     if (story.name === 'get') await user.give('want all files', (peer) => peer.choose(sha1, [''], true));
   }
   const wanted = readTree(publisher.machine.disk, SOURCE_PATH);
@@ -100,7 +104,8 @@ export async function checkRecovery(world: World, story: Story): Promise<void> {
 /** Returns the name of the check that a content fails if it stays as it is. */
 function faultAtRest(story: Story, user: User, content: ContentStatus): string | undefined {
   const { state, following, reason, sha1 } = content;
-  const hasExcuse = user.hasOwnFiles || user.program.hadDiskError;
+  const isReplaced = user.program.contents.some(({ update }) => update?.from === sha1 && update.state === 'updating');
+  const hasExcuse = user.hasOwnFiles || user.program.hadDiskError || isReplaced;
   const seeds = story.users.flatMap(({ program }) => program.contents).filter(isPublicSeed);
   if (state === 'paused') return reason === null || hasExcuse ? undefined : 'false-reason';
   if (state === 'checking' || (isWorking(content) && seeds.some((seed) => seed.sha1 === sha1))) return 'unfinished';

@@ -15,7 +15,7 @@ type Rows = { sha1: string; folder: string; name: string; metainfo: Uint8Array |
 
 /** Compares the rows of `CHUNK` with the bytes that the worst power cut would leave. It reads both without the store. */
 export class ChunkCheck {
-  /** Paths that the user has changed. The peer cannot know that at once, so rows at or below them prove nothing. */
+  /** Paths that the user has changed. The peer cannot know that immediately, so rows at or below them prove nothing. */
   readonly userModified = new Set<string>();
   readonly #machine: Machine;
   readonly #infos = new Map<string, TorrentInfo>();

@@ -21,11 +21,12 @@ type State =
 export class Program {
   readonly machine: Machine;
   readonly chunks: ChunkCheck;
-  /** Emits when a content changes its state, and when the peer changes the disk. Races are near these moments. */
+  /** Emits when the peer logs a change of state, and when it uses the disk. Races are near these moments. */
   readonly activity = new Emitter<'state' | Access>();
   /** Returns the code of an error if an access must fail. */
   diskFault: ((access: Access) => string | undefined) | undefined;
   hadDiskError = false;
+  starts = 0;
   /** Counts its starts, and the changes of state of its contents. */
   changes = 0;
   readonly #settings: PeerSettings;
@@ -67,8 +68,10 @@ export class Program {
     const process = new Process(machine);
     this.#state = { name: 'starting', process };
     this.changes++;
+    this.starts++;
     machine.log('starts');
     process.settled.on(() => this.#checkCommits());
+    process.logged.on((line) => !/connect|announces/.test(line) && this.activity.emit('state'));
     try {
       const peer = await openPeerIn(process, this.#settings);
       await process.call(() => peer.serve({ uploadFolder: '/uploads', machine: { name: machine.name, labels: [] } }));
@@ -77,7 +80,6 @@ export class Program {
         if (event.type !== 'state' || !process.isAlive) return;
         machine.log(`shows ${describe(event.content)}`);
         this.changes++;
-        this.activity.emit('state');
       });
       this.#state = { name: 'running', process, peer };
     } catch (error) {
@@ -101,7 +103,9 @@ export class Program {
       .then(() => (isClosed = true));
     if (!(await world.until(() => isClosed, CLOSE_LIMIT_MS))) throw new Violation('hang', `${name} never closes`);
     const isLingering = () => process.handles.values().some(({ what }) => what.includes('UDP'));
-    await world.sleep(4 * this.machine.slowestWorkMs);
+    // The answers of threads may still be on their way.
+    do await world.sleep(4 * this.machine.slowestWorkMs);
+    while (world.now < this.machine.frozenUntilMs + 4 * this.machine.slowestWorkMs);
     if (this.#settings.transport !== 'tcp') await world.until(() => !isLingering(), LINGER_MS);
     if (!process.isAlive) return;
     const left = [...process.handles].flatMap(({ what, isIdle }) => (isIdle ? [] : what)).join(', ');

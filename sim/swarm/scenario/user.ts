@@ -39,6 +39,7 @@ export class User {
   /** The last command that added a content, unless a removal may have come later. */
   #addition: Command | undefined;
   #edits: Edit[] = [];
+  #hasRemoved = false;
 
   constructor(program: Program) {
     this.program = program;
@@ -73,6 +74,7 @@ export class User {
     if (!mayBeOvertaken) this.#orders.set(keyOf(content), command);
     if (kind === 'remove') {
       this.#addition = undefined;
+      this.#hasRemoved = true;
       this.hasOwnFiles = true;
     }
     await this.#run(command, (peer) => (kind === 'remove' ? peer.remove(sha1, { deleteFiles }) : peer[kind](sha1)));
@@ -146,6 +148,16 @@ export class User {
     }
   }
 
+  /** The path of an edited file that a follower has renamed without saying so. Only an undisturbed run must remember. */
+  get unreportedEdit(): string | undefined {
+    const { starts, hadDiskError, contents } = this.program;
+    const following = contents.find((content) => content.following?.state === 'current')?.following;
+    if (!following || starts > 1 || hadDiskError || this.#hasRemoved) return undefined;
+    const { disk } = this.machine;
+    const known = following.kept.map(({ keptAs }) => disk.find(keptAs));
+    return this.#edits.find(({ path, inode }) => disk.find(path) !== inode && !known.includes(inode))?.path;
+  }
+
   get #isWaitingForName(): boolean {
     return this.program.peek((peer) => peer.awaited.all.length > 0) ?? false;
   }
@@ -184,8 +196,10 @@ function keyOf({ following, sha1 }: ContentStatus): string {
   return following?.id ?? sha1;
 }
 
-function obeys({ state, reason }: ContentStatus, { kind }: Command): boolean {
+function obeys({ state, reason, sha1, following }: ContentStatus, { kind }: Command): boolean {
   // The user may have a paused content checked.
   if (kind === 'pause') return state === 'paused' || state === 'checking';
-  return kind === 'resume' && (state !== 'paused' || reason !== null);
+  // An unfinished version that an update replaces must not be written any more.
+  const isReplaced = following !== undefined && following.sha1 !== sha1;
+  return kind === 'resume' && (state !== 'paused' || reason !== null || isReplaced);
 }

@@ -17,7 +17,7 @@ interface Location {
   readonly realPath: string;
 }
 
-/** A POSIX file system in memory. Its methods throw the errors of Linux. Names are durable at once, and bytes after a sync. */
+/** A POSIX file system in memory. Its methods throw the errors of Linux. Names are durable immediately, and bytes after a sync. */
 export class Disk {
   readonly root: Inode;
   /** Called before each access by a process. It may kill the process, or return the code of an error. */

@@ -25,6 +25,8 @@ export class Machine {
   readonly tcp = new Map<number, TcpListener>();
   /** The longest time for a message between threads, or for an asynchronous call to the disk. */
   slowestWorkMs = 0.5;
+  /** Work that begins before this time ends after it, as on a disk that hangs. */
+  frozenUntilMs = 0;
   #nextPort = FIRST_FREE_PORT;
 
   constructor(network: Network, name: string, bytesPerSecond: number) {
@@ -40,7 +42,7 @@ export class Machine {
 
   /** Chooses how long a piece of pending work takes. That decides the order in which all of it completes. */
   workMs(): number {
-    return this.world.anyMs(QUICKEST_WORK_MS, this.slowestWorkMs);
+    return Math.max(0, this.frozenUntilMs - this.world.now) + this.world.anyMs(QUICKEST_WORK_MS, this.slowestWorkMs);
   }
 
   freePort(): number {

@@ -42,6 +42,8 @@ export class Process {
   readonly ended = new Emitter();
   /** Emits after each of its events. */
   readonly settled = new Emitter();
+  /** Emits each line of its log. */
+  readonly logged = new Emitter<string>();
   isAlive = true;
 
   constructor(machine: Machine) {

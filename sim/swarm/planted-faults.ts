@@ -1,11 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
+import type { StoryName } from './scenario/story-names.ts';
 
 interface PlantedFault {
   /** Below `src/peer/`. */
   readonly file: string;
   /** Each `right` text must occur exactly once in the file. */
   readonly edits: readonly { readonly right: string; readonly wrong: string }[];
+  /** The story in which a test searches for it. */
+  readonly story: StoryName;
   /** The checks that may find it. */
   readonly checks: readonly string[];
 }
@@ -13,6 +16,7 @@ interface PlantedFault {
 /** Faults of kinds that the peer once had. They show that the simulation would find the next one. */
 export const FAULTS = {
   'hashing-unguarded': {
+    story: 'get',
     file: 'content/content-loop.ts',
     edits: [
       {
@@ -23,6 +27,7 @@ export const FAULTS = {
     checks: ['crash', 'hang'],
   },
   'claim-ends-hashing': {
+    story: 'get',
     file: 'content/next-state.ts',
     edits: [
       {
@@ -39,6 +44,7 @@ export const FAULTS = {
     checks: ['unfinished', 'recovery', 'hang'],
   },
   'thread-after-close': {
+    story: 'copies',
     file: 'store/reuse/earlier-versions.ts',
     edits: [
       { right: 'import type { Scope }', wrong: 'import { Scope }' },
@@ -48,6 +54,7 @@ export const FAULTS = {
     checks: ['left-running'],
   },
   'wait-after-close': {
+    story: 'follow',
     file: 'control/awaited-names.ts',
     edits: [
       { right: 'import type { Scope }', wrong: 'import { Scope }' },
@@ -59,6 +66,7 @@ export const FAULTS = {
     checks: ['left-running'],
   },
   'version-overtakes-switch': {
+    story: 'follow',
     file: 'paths/following/follower.ts',
     edits: [{ right: 'overtaken?.update?.kept.length && !this.#hasArrived(overtaken)', wrong: 'false' }],
     checks: ['lost-edit'],

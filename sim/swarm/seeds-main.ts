@@ -24,7 +24,8 @@ const { values } = parseArgs({
     help: { type: 'boolean', default: false },
   },
 });
-const seeds = values.seed?.map(Number) ?? Array.from({ length: Number(values.seeds) }, (_, at) => Number(values.from) + at);
+const seeds =
+  values.seed?.map(Number) ?? Array.from({ length: Number(values.seeds) }, (_, at) => Number(values.from) + at);
 const fault = values.fault as FaultName | undefined;
 const isValid = seeds.length > 0 && seeds.every((seed) => Number.isInteger(seed) && seed >= 0);
 

@@ -13,7 +13,10 @@ export interface SimulatorOptions {
 
 export type Job = { readonly seed: number } | { readonly swarm: SwarmOptions };
 
-/** Runs one simulation at a time. It loads the peer in a thread of its own, because module hooks apply to a whole thread. */
+/**
+ * Runs one simulation at a time. It loads the peer in a thread of its own, because module hooks apply to a whole
+ * thread.
+ */
 export class Simulator implements AsyncDisposable {
   readonly #worker: Worker;
 

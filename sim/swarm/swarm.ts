@@ -39,14 +39,19 @@ export interface SwarmOptions {
   readonly isSent?: boolean;
   /** The bandwidth of the seeder, relative to the others. Below 1, its link sets the bound. Default: 1. */
   readonly seederShare?: number;
-  /** Makes it an update, in which the machines lack only one of this many pieces. The outcome is relative to those pieces. */
+  /**
+   * Makes it an update, in which the machines lack only one of this many pieces. The outcome is relative to those
+   * pieces.
+   */
   readonly changedOneIn?: number | undefined;
 }
 
 export interface SwarmOutcome {
   /**
-   * For each machine: the time from its start until it had everything, relative to the bound, which is the time that a link needs
-   * for the content. Slow machines are last. Infinity if it never had everything; the simulation does not wait for slow ones.
+   * For each machine: the time from its start until it had everything, relative to the bound, which is the time that
+   * a link needs
+   * for the content. Slow machines are last. Infinity if it never had everything; the simulation does not wait for
+   * slow ones.
    */
   readonly times: readonly number[];
   /** Bytes that the seeder sent, with all headers, relative to the content. */

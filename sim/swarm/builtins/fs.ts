@@ -1,4 +1,5 @@
-// `node:fs` on the disk of the running process. It has only what the peer uses: importing anything else fails at the start.
+// `node:fs` on the disk of the running process. It has only what the peer uses: importing anything else fails at the
+// start.
 
 import { EventEmitter } from 'node:events';
 import { constants, readFileSync as readRealFile } from 'node:fs';

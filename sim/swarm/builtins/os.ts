@@ -20,7 +20,16 @@ export function networkInterfaces(): Record<string, NetworkInterfaceInfo[]> {
   const mac = `02:00:00:00:00:${Number(host.split('.')[3]).toString(16).padStart(2, '0')}`;
   const family = 'IPv4';
   return {
-    lo: [{ address: LOOPBACK, netmask: '255.0.0.0', family, mac: '00:00:00:00:00:00', internal: true, cidr: `${LOOPBACK}/8` }],
+    lo: [
+      {
+        address: LOOPBACK,
+        netmask: '255.0.0.0',
+        family,
+        mac: '00:00:00:00:00:00',
+        internal: true,
+        cidr: `${LOOPBACK}/8`,
+      },
+    ],
     eth0: [{ address: host, netmask: '255.255.255.0', family, mac, internal: false, cidr: `${host}/24` }],
   };
 }

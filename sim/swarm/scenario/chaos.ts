@@ -6,6 +6,9 @@ import type { Story } from './story.ts';
 import type { User } from './user.ts';
 
 const LONGEST_PAUSE_MS = 3_000;
+/** These match lines of the debug log. */
+const CHANGE_OF_STATE = / -> |^(path|follow|watch|the offer|manifest) /;
+const STAGES = [/-> (opening|claiming)/, /manifest \w+ has arrived/, /-> finishing/, /: switched: /];
 
 type Action = (user: User) => unknown;
 
@@ -37,7 +40,8 @@ export class Chaos {
     if (random.chance(0.9)) await story.publish();
     for (const user of story.receivers) this.#begin(ask, user);
     let user = random.pick(story.receivers);
-    for (let left = random.pick([3, 5, 7, 10, 20]); left > 0; left--) {
+    if (random.chance(0.5)) await this.#overtakeUpdate(user);
+    for (let left = random.pick([1, 3, 5, 7, 10, 20]); left > 0; left--) {
       if (random.chance(0.25)) user = random.pick(story.users);
       await this.#anyMoment(user.program);
       user.checkOrders();
@@ -47,8 +51,7 @@ export class Chaos {
 
   #actions(): Action[] {
     const story = this.#story;
-    const close: Action = ({ program }) => program.stop().then(() => this.#restart(program));
-    const remove: Action = (user) => user.order('remove');
+    const close: Action = ({ program }) => this.#close(program);
     return [
       (user) => user.order('pause'),
       (user) => user.order('resume'),
@@ -57,7 +60,7 @@ export class Chaos {
           ...this.#random.shuffled([() => user.order('pause'), () => user.recheck()]),
           () => user.order('resume'),
         ]),
-      remove,
+      (user) => user.order('remove'),
       (user) => user.recheck(),
       (user) => story.name === 'get' && user !== story.publisher && user.choose(),
       (user) => user.changeFile('touch'),
@@ -66,8 +69,7 @@ export class Chaos {
       () => story.nextVersion().then(() => Promise.all(story.receivers.map((user) => story.fetch(user)))),
       close,
       (user) => this.#inSequence(user, [() => story.ask(user), close]),
-      (user) => this.#duringUpdate(user, this.#random.pick([close, remove])),
-      (user) => this.#duringUpdate(user, () => story.nextVersion()),
+      (user) => this.#overtakeUpdate(user),
       ({ program }) => this.#kill(program),
       ({ program }) => this.#breakDisk(program),
       ({ program }) => this.#disturbNetwork(program),
@@ -89,17 +91,26 @@ export class Chaos {
     }
   }
 
-  /** Acts while the user's peer gets a new version, often of files that the user has edited. */
-  async #duringUpdate(user: User, action: Action): Promise<void> {
+  /**
+   * Holds a peer at one stage of getting a new version, and lets a close, a removal or the next version overtake it.
+   */
+  async #overtakeUpdate(user: User): Promise<void> {
     const { program } = user;
     const story = this.#story;
+    const random = this.#random;
+    if (story.name === 'get' || user === story.publisher) return;
     await this.#world.until(() => program.contents.some(({ state }) => state === 'seeding'), LONGEST_PAUSE_MS);
-    if (this.#random.chance(0.5)) user.changeFile('edit');
+    for (let edits = random.pick([0, 1, 3]); edits > 0; edits--) user.changeFile('edit');
     await story.nextVersion();
     if (story.name !== 'follow') this.#begin(() => story.ask(user), user);
-    await this.#atActivity(program, 'state', () => {});
-    await this.#atActivity(program, this.#random.pick(['state', 'sync']), () => this.#freeze(program));
-    await action(user);
+    await this.#atActivity(program, random.pick(STAGES), 1, () => this.#freeze(program));
+    if (random.chance(0.5)) await story.nextVersion();
+    else await (random.chance(0.5) ? this.#close(program) : user.order('remove'));
+  }
+
+  async #close(program: Program): Promise<void> {
+    await program.stop();
+    await this.#restart(program);
   }
 
   /** Waits for no time, for any time, or until the peer is in the middle of something. */
@@ -108,7 +119,9 @@ export class Chaos {
     const kind = this.#random.pick(['now', 'later', 'later', 'state', 'state', 'disk']);
     if (kind === 'now') return await world.sleep(0);
     if (kind === 'later') return await world.sleep(world.anyMs(1, LONGEST_PAUSE_MS));
-    await this.#atActivity(program, kind === 'state' ? 'state' : this.#anyAccess(), () => this.#random.chance(0.3) && this.#freeze(program));
+    const mayFreeze = () => this.#random.chance(0.3) && this.#freeze(program);
+    if (kind === 'state') await this.#atActivity(program, CHANGE_OF_STATE, 8, mayFreeze);
+    else await this.#atAnyAccess(program, mayFreeze);
     await world.sleep(this.#random.pick([0, world.anyMs(0.05, program.machine.slowestWorkMs)]));
   }
 
@@ -119,18 +132,22 @@ export class Chaos {
     machine.frozenUntilMs = Math.max(machine.frozenUntilMs, this.#world.now + ms);
   }
 
-  /** Calls back in the middle of one of the peer's next activities of a kind, or after a while without them. */
-  async #atActivity(program: Program, kind: 'state' | Access, callback: () => void): Promise<void> {
+  /** Calls back in the middle of one of the peer's next `among` activities of a kind, or after a while. */
+  async #atActivity(program: Program, kind: RegExp, among: number, callback: () => void): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    let left = this.#random.integer(1, kind === 'state' ? 8 : 3);
+    let left = this.#random.integer(1, among);
     const strike = () => {
       left = 0;
       callback();
       resolve();
     };
-    const remove = program.activity.on((activity) => activity === kind && --left === 0 && strike());
+    const remove = program.activity.on((activity) => kind.test(activity) && --left === 0 && strike());
     void this.#world.sleep(LONGEST_PAUSE_MS).then(() => left > 0 && strike());
     await promise.finally(remove);
+  }
+
+  #atAnyAccess(program: Program, callback: () => void): Promise<void> {
+    return this.#atActivity(program, new RegExp(`^${this.#anyAccess()}$`), 3, callback);
   }
 
   #anyAccess(): Access {
@@ -144,7 +161,7 @@ export class Chaos {
       if (isPowerCut) program.machine.disk.root.cutPower(this.#random);
     };
     if (this.#random.chance(0.3)) kill();
-    else await this.#atActivity(program, this.#anyAccess(), kill);
+    else await this.#atAnyAccess(program, kill);
     await this.#restart(program);
   }
 

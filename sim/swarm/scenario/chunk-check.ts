@@ -13,7 +13,9 @@ const ROWS = `SELECT sha1, folder, name, metainfo, json_group_array(offset) AS o
 
 type Rows = { sha1: string; folder: string; name: string; metainfo: Uint8Array | null; offsets: string };
 
-/** Compares the rows of `CHUNK` with the bytes that the worst power cut would leave. It reads both without the store. */
+/**
+ * Compares the rows of `CHUNK` with the bytes that the worst power cut would leave. It reads both without the store.
+ */
 export class ChunkCheck {
   /** Paths that the user has changed. The peer cannot know that immediately, so rows at or below them prove nothing. */
   readonly userModified = new Set<string>();

@@ -17,12 +17,15 @@ type State =
   | { readonly name: 'starting' | 'stopping'; readonly process: Process }
   | { readonly name: 'running'; readonly process: Process; readonly peer: LocalPeer };
 
-/** The peer of one machine, through all its runs. It checks the rows after each commit, and what each run leaves behind. */
+/**
+ * The peer of one machine, through all its runs. It checks the rows after each commit, and what each run leaves
+ * behind.
+ */
 export class Program {
   readonly machine: Machine;
   readonly chunks: ChunkCheck;
-  /** Emits when the peer logs a change of state, and when it uses the disk. Races are near these moments. */
-  readonly activity = new Emitter<'state' | Access>();
+  /** Emits each line of the peer's log, and each `Access` to its disk. Races are near these moments. */
+  readonly activity = new Emitter<string>();
   /** Returns the code of an error if an access must fail. */
   diskFault: ((access: Access) => string | undefined) | undefined;
   hadDiskError = false;
@@ -71,7 +74,7 @@ export class Program {
     this.starts++;
     machine.log('starts');
     process.settled.on(() => this.#checkCommits());
-    process.logged.on((line) => !/connect|announces/.test(line) && this.activity.emit('state'));
+    process.logged.on((line) => this.activity.emit(line));
     try {
       const peer = await openPeerIn(process, this.#settings);
       await process.call(() => peer.serve({ uploadFolder: '/uploads', machine: { name: machine.name, labels: [] } }));

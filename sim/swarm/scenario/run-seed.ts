@@ -5,7 +5,8 @@ import { Violation, World } from '../world/world.ts';
 import { Chaos } from './chaos.ts';
 import { checkRecovery, checkRest, checkSeeders, PATIENCE_MS, silenceCheck } from './checks.ts';
 import { Program } from './program.ts';
-import { STORIES, Story, type StoryName } from './story.ts';
+import { Story } from './story.ts';
+import { type StoryName, storyOf } from './story-names.ts';
 import { User } from './user.ts';
 
 const LONGEST_RUN_MS = 8 * PATIENCE_MS;
@@ -20,10 +21,13 @@ export interface SeedOutcome {
   readonly simulatedMs: number;
 }
 
-/** Runs a few whole peers through the commands and faults of a seed. @param print gets the trace, with the peers' debug logs */
+/**
+ * Runs a few whole peers through the commands and faults of a seed.
+ * @param print gets the trace, with the peers' debug logs
+ */
 export async function runSeed(seed: number, print?: (line: string) => void): Promise<SeedOutcome> {
   const world = new World(seed, print);
-  const story = STORIES[seed % STORIES.length];
+  const story = storyOf(seed);
   let violation: SeedOutcome['violation'];
   try {
     await world.run(() => play(world, story));

@@ -2,17 +2,8 @@ import type { GetOptions } from '../../../src/peer/control/peer-control.ts';
 import type { Random } from '../../random.ts';
 import { DOWNLOADS } from '../peer-process.ts';
 import { NAME, SOURCE_PATH, Source } from './source.ts';
+import type { StoryName } from './story-names.ts';
 import type { User } from './user.ts';
-
-/**
- * How the content gets from the publisher to the others.
- * - `get`: one version, which they fetch.
- * - `copies`: they fetch each version beside the earlier ones.
- * - `update`, `follow`: `get --update`; `share --watch` with `get --follow`.
- * - `offer`, `send`: `share --to`; `send`.
- */
-export const STORIES = ['get', 'copies', 'update', 'follow', 'offer', 'send'] as const;
-export type StoryName = (typeof STORIES)[number];
 
 /** What the users of one run want to achieve. */
 export class Story {

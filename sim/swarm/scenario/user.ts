@@ -148,7 +148,9 @@ export class User {
     }
   }
 
-  /** The path of an edited file that a follower has renamed without saying so. Only an undisturbed run must remember. */
+  /**
+   * The path of an edited file that a follower has renamed without saying so. Only an undisturbed run must remember.
+   */
   get unreportedEdit(): string | undefined {
     const { starts, hadDiskError, contents } = this.program;
     const following = contents.find((content) => content.following?.state === 'current')?.following;

@@ -17,7 +17,10 @@ interface Location {
   readonly realPath: string;
 }
 
-/** A POSIX file system in memory. Its methods throw the errors of Linux. Names are durable immediately, and bytes after a sync. */
+/**
+ * A POSIX file system in memory. Its methods throw the errors of Linux. Names are durable immediately, and bytes after
+ * a sync.
+ */
 export class Disk {
   readonly root: Inode;
   /** Called before each access by a process. It may kill the process, or return the code of an error. */
@@ -32,7 +35,10 @@ export class Disk {
     this.makeFolders('/tmp');
   }
 
-  /** @param follows whether a link at the end of the path is followed @returns the code of an error if its folder is missing */
+  /**
+   * @param follows whether a link at the end of the path is followed
+   * @returns the code of an error if its folder is missing
+   */
   #locate(path: string, follows: boolean): Location | string {
     const left = path.split('/').reverse();
     const folders = [this.root];

@@ -141,7 +141,8 @@ export class Paths {
     const beforeOpening = async (metainfo: Uint8Array) => {
       const path = this.at({ folder, savedAs: wanted.saveAs ?? visibleName(readMetainfo(metainfo).info.name) });
       await options.onPlace?.(path.place);
-      if (options.isAtomic || (await path.record())) await path.takeOver({ ...wanted, metainfo }, options);
+      if (!options.isAtomic && !(await path.record())) return this.#endJobWhenOpen(folder, sha1);
+      await path.takeOver({ ...wanted, metainfo }, options);
       await updates.save(join(folder, sha1), undefined);
     };
     try {
@@ -341,6 +342,18 @@ export class Paths {
     // The last run may have ended in the middle of a pause or a resume.
     const isAnyRunning = policy.sha1s.some((sha1) => contents.get(sha1)?.isPausedByHand === false);
     if (isPaused && isAnyRunning) await loop.pause().catch(this.#jobs.warn);
+  }
+
+  /** Until the store has opened a plain download of `updateIn`, the next run knows of it only through its job. */
+  #endJobWhenOpen(folder: string, sha1: string): void {
+    const { contents, updates } = this.#parts;
+    const content = contents.get(sha1);
+    if (!content) return;
+    const forget = content.on(() => {
+      if (content.isOpening || content.scope.isClosed) return;
+      forget();
+      updates.save(join(folder, sha1), undefined).catch(this.#jobs.warn);
+    });
   }
 
   #watcher(saved: SavedWatch, first: WatchOptions) {

@@ -36,6 +36,21 @@ for (const [what, end] of Object.entries(ENDS)) {
   }
 }
 
+test('a first download by its sha1 resumes if the peer stops just before its files are opened', async (t) => {
+  const machine = testMachines(t);
+  const [teacher, student] = await Promise.all([machine(), machine()]);
+  const sha1 = await teacher.publish({ task: 'one' });
+  const stopping = Promise.withResolvers();
+  const { record } = VersionedPath.prototype;
+  t.mock.method(VersionedPath.prototype, 'record').mock.mockImplementationOnce(function () {
+    stopping.resolve(student.restart());
+    return record.call(this);
+  });
+  await student.start(sha1, teacher, UPDATE);
+  await stopping.promise;
+  assert.deepEqual(student.listed(), [sha1]);
+});
+
 const LATER = { 'other bytes': { task: 'three' }, 'only another link': { task: 'two', link: '-> task' } };
 
 for (const [what, entries] of Object.entries(LATER)) {

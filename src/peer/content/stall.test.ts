@@ -172,3 +172,13 @@ test('says what else a content is waiting for', () => {
     assert.match(`${code} ${message}`, reason);
   }
 });
+
+test('a search of earlier versions that finds nothing is no progress', async (t) => {
+  const { clock, content, download } = await downloading(t);
+  await clock.advance(STALL_MS / 2);
+  const { mock } = t.mock.getter(download.filler, 'isPreparing', () => true);
+  await clock.advance(TICK_MS);
+  mock.restore();
+  await clock.advance(STALL_MS / 2);
+  assert.equal(content.stall?.code, 'NO_PEERS');
+});

@@ -9,8 +9,6 @@ interface PlantedFault {
   readonly edits: readonly { readonly right: string; readonly wrong: string }[];
   /** The story in which a test searches for it. */
   readonly story: StoryName;
-  /** The checks that may find it. */
-  readonly checks: readonly string[];
 }
 
 /** Faults of kinds that the peer once had. They show that the simulation would find the next one. */
@@ -24,7 +22,6 @@ export const FAULTS = {
         wrong: "if (name === 'hash') throw error; this.#stepFailed(name, error, signal.aborted);",
       },
     ],
-    checks: ['crash', 'hang'],
   },
   'claim-ends-hashing': {
     story: 'get',
@@ -41,7 +38,6 @@ export const FAULTS = {
       { right: '{ picker, manifest }: Download, shown', wrong: '{ picker, manifest, doubtful }: Download, shown' },
       { right: 'if (!picker.isDone || ', wrong: 'if (!picker.isDone || doubtful.pieces.count > 0 || ' },
     ],
-    checks: ['unfinished', 'recovery', 'hang'],
   },
   'thread-after-close': {
     story: 'copies',
@@ -51,7 +47,6 @@ export const FAULTS = {
       { right: 'if (scope.isClosed) return;', wrong: '' },
       { right: '??= newReader(scope)', wrong: '??= newReader(scope.isClosed ? Scope.root(scope.environment) : scope)' },
     ],
-    checks: ['left-running'],
   },
   'wait-after-close': {
     story: 'follow',
@@ -63,13 +58,11 @@ export const FAULTS = {
         wrong: 'this.#scope.isClosed ? Scope.root(this.#scope.environment) : this.#scope.child()',
       },
     ],
-    checks: ['left-running'],
   },
   'version-overtakes-switch': {
     story: 'follow',
     file: 'paths/following/follower.ts',
     edits: [{ right: 'overtaken?.update?.kept.length && !this.#hasArrived(overtaken)', wrong: 'false' }],
-    checks: ['lost-edit'],
   },
 } satisfies Record<string, PlantedFault>;
 

@@ -72,6 +72,7 @@ export class Chaos {
       (user) => this.#overtakeUpdate(user),
       ({ program }) => this.#kill(program),
       ({ program }) => this.#breakDisk(program),
+      (user) => Promise.all([this.#breakDisk(user.program), user.recheck()]),
       ({ program }) => this.#disturbNetwork(program),
     ];
   }

@@ -198,10 +198,12 @@ function keyOf({ following, sha1 }: ContentStatus): string {
   return following?.id ?? sha1;
 }
 
-function obeys({ state, reason, sha1, following }: ContentStatus, { kind }: Command): boolean {
+function obeys({ state, reason, sha1, following, taken, bytesDone }: ContentStatus, { kind }: Command): boolean {
   // The user may have a paused content checked.
   if (kind === 'pause') return state === 'paused' || state === 'checking';
   // An unfinished version that an update replaces must not be written any more.
   const isReplaced = following !== undefined && following.sha1 !== sha1;
-  return kind === 'resume' && (state !== 'paused' || reason !== null || isReplaced);
+  // The user has moved or deleted all its files, and the status lists them.
+  const isGone = taken !== undefined && bytesDone === 0;
+  return kind === 'resume' && (state !== 'paused' || reason !== null || isReplaced || isGone);
 }

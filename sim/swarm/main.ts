@@ -3,7 +3,7 @@ import { Simulator } from './simulator.ts';
 
 const USAGE = `Simulate one seeder that hands a file to many machines, with whole peers in virtual time.
 
-  npm run sim:swarm -- --machines 30 --mib 60     about 15 seconds of processor time
+  npm run sim:swarm -- --machines 30     about 20 seconds of processor time; each copy of the file stays in memory
 
   --machines N   machines that fetch the file (default 12)
   --mib N        size of the file (default 16)

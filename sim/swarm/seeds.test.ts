@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { FAULTS, faultyModule } from './planted-faults.ts';
+import { FAULTS, faultyModules } from './planted-faults.ts';
 import { Simulator } from './simulator.ts';
 
 /** One for each story. */
@@ -18,5 +18,5 @@ it('finds no fault in whole peers, and gives each seed the same trace whatever h
 });
 
 it('has planted faults that still fit the code', () => {
-  for (const name of Object.keys(FAULTS)) faultyModule(name);
+  for (const name of Object.keys(FAULTS)) faultyModules(name);
 });

@@ -19,6 +19,11 @@ type Rows = { sha1: string; folder: string; name: string; metainfo: Uint8Array |
 export class ChunkCheck {
   /** Paths that the user has changed. The peer cannot know that immediately, so rows at or below them prove nothing. */
   readonly userModified = new Set<string>();
+  /**
+   * Removals with files that have not succeeded. They delete the files before the rows, so that they work on a full
+   * disk. In between, a file is missing as if the user had deleted it.
+   */
+  unfinishedRemovals = 0;
   readonly #machine: Machine;
   readonly #infos = new Map<string, TorrentInfo>();
   /** The rows and the states of their files that were found true, so that they need no second hashing. */
@@ -56,7 +61,7 @@ export class ChunkCheck {
       if (this.userModified.has(`${folder}/${name}`) || this.userModified.has(names.join('/'))) return true;
       const temporary = names.with(-1, partName(names.at(-1)!, partTag(info.files, sha1), index));
       const inode = disk.find(temporary.join('/')) ?? disk.find(names.join('/'));
-      if (!inode) return false;
+      if (!inode) return this.unfinishedRemovals > 0;
       parts.push({ inode, start, length });
     }
     const key = `${sha1} ${offset} ${parts.map(({ inode }) => inode.ctimeNs)}`;

@@ -77,7 +77,9 @@ export class User {
       this.#hasRemoved = true;
       this.hasOwnFiles = true;
     }
+    if (deleteFiles) this.program.chunks.unfinishedRemovals++;
     await this.#run(command, (peer) => (kind === 'remove' ? peer.remove(sha1, { deleteFiles }) : peer[kind](sha1)));
+    if (deleteFiles && command.hasSucceeded) this.program.chunks.unfinishedRemovals--;
   }
 
   async recheck(): Promise<void> {

@@ -21,7 +21,8 @@ export type StallCode =
   | 'NO_MANIFEST'
   | 'NO_PUBLISHER'
   | 'DISK'
-  | 'PREPARING';
+  | 'PREPARING'
+  | 'FINISHING';
 
 export interface StallReason {
   readonly code: StallCode;
@@ -59,7 +60,8 @@ function localReason({ state, isOpening, isStaged, download, unprovenKey }: Stal
   if (state === 'checking') return { code: 'DISK', message: 'waiting for the disk while the files are checked' };
   if (!download) return undefined;
   const isFinishing = download.picker.isDone && !download.manifest.isAwaited && unprovenKey === undefined;
-  if (download.isWriting || isFinishing) return { code: 'DISK', message: 'waiting for the disk to write the data' };
+  if (isFinishing) return { code: 'FINISHING', message: 'all data is there; waiting for the disk to finish the files' };
+  if (download.isWriting) return { code: 'DISK', message: 'waiting for the disk to write the data' };
   return undefined;
 }
 

@@ -159,7 +159,7 @@ test('says what else a content is waiting for', () => {
   const cases: [facts: object, reason: RegExp][] = [
     [{ search: { connectedPeers: 1 } }, /^NO_METADATA/],
     [{ isOpening: true }, /^DISK/],
-    [{ download: complete }, /^DISK/],
+    [{ download: complete }, /^FINISHING/],
     [{ download: { ...complete, filler: { isPreparing: true } } }, /^PREPARING/],
     [{ download: { ...complete, manifest: { isAwaited: true } } }, /^NO_MANIFEST/],
     [{ download: complete, unprovenKey: 'a' }, /^NO_PUBLISHER/],

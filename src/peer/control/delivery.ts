@@ -5,6 +5,7 @@ import { shownName, withoutCodes } from '../../runtime/visible-text.ts';
 import { STALL_MS } from '../content/stall.ts';
 import type { Delivery, MachineStatus, WaitOptions } from './peer-control.ts';
 import { PeerError, timedOut } from './peer-error.ts';
+import { isUncountedWork } from './progress-timeout.ts';
 
 const LOOK_MS = 200;
 /** How long to wait for a machine from the moment that it counts as silent. */
@@ -106,7 +107,7 @@ class DeliveryTimeout {
     // A speed is an average that outlasts the data, so only a limit that cannot wait for a stall relies on it.
     const isShort = this.#timeoutMs < STALL_MS;
     const isBusy = downloading.some(({ stall, bytesPerSecond }) =>
-      stall ? stall.code === 'PREPARING' : isShort && bytesPerSecond > 0,
+      stall ? isUncountedWork(stall) : isShort && bytesPerSecond > 0,
     );
     if (isBusy || bytesDone !== this.#bytesDone || accepted > this.#accepted) this.#progressedAtMs = nowMs;
     this.#bytesDone = bytesDone;

@@ -25,7 +25,7 @@ test('a download that was stalled before the wait gets the whole time', async ()
 });
 
 test('work that completes no piece may take any time, and a pause then gets the whole time', async () => {
-  for (const code of [undefined, 'PREPARING']) {
+  for (const code of [undefined, 'PREPARING', 'FINISHING']) {
     const lookAfter = await waiting(code);
     await lookAfter(10 * TIMEOUT_MS);
     await lookAfter(1, { state: 'paused' });

@@ -36,9 +36,13 @@ export class ProgressTimeout {
     if (state === 'seeding') return following?.state === 'waiting' ? following.problem?.message : undefined;
     // Only the peer sees progress that completes no piece.
     const stall = await this.#stallAfter(sha1, this.#timeoutMs);
-    // Reading a large earlier version is work that no counter shows. Each new attempt would fail at the same point.
-    return stall?.code === 'PREPARING' ? undefined : stall?.message;
+    return stall && isUncountedWork(stall) ? undefined : stall?.message;
   }
+}
+
+/** No counter shows this work, and it may take long. After a timeout, each new attempt would fail at the same point. */
+export function isUncountedWork({ code }: Pick<Stall, 'code'>): boolean {
+  return code === 'PREPARING' || code === 'FINISHING';
 }
 
 function isPausedByUser({ state, reason }: ContentStatus): boolean {

@@ -95,6 +95,22 @@ describe('The loop of a content', () => {
     }
   });
 
+  it('keeps the pieces that it has hashed if hashing another one fails', async (t) => {
+    const { manager, content, hooks } = await complete(t);
+    hooks.set('check', () => assert.fail('unreadable'));
+    await assert.rejects(content.recheck(), /unreadable/);
+    const before = manager.storage.check.mock.callCount();
+    await content.resume();
+    assert.deepEqual([content.state, manager.storage.check.mock.callCount() - before], ['seeding', 1]);
+  });
+
+  it('continues with its former choice of files if a new one cannot be saved', async (t) => {
+    const { content, download, hooks } = await complete(t);
+    hooks.set('choose', () => assert.fail('unwritable'));
+    await assert.rejects(content.choose(Bitfield.full(2)), /unwritable/);
+    assert.deepEqual([content.state, download.unwanted.count], ['seeding', 0]);
+  });
+
   it('hashes a paused content on request, and neither announces it nor leaves it running', async (t) => {
     const { content, download, folder } = await complete(t);
     content.pause();

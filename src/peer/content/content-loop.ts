@@ -27,6 +27,8 @@ interface RunningStep {
  * what to do.
  */
 const REJECTING_STEPS: ReadonlySet<StepName> = new Set(['open', 'choose', 'doubt', 'hash', 'verify']);
+/** Only a failure of these may affect pieces that were verified before. */
+const WRITING_STEPS: ReadonlySet<StepName> = new Set(['claim', 'finish', 'verify']);
 
 /**
  * The only owner of a content's state. Others change `desired` and call `update`. The loop then aborts its step if that
@@ -96,11 +98,13 @@ export class ContentLoop {
   noteFailure(error: StoreError): void {
     // An update reads unchanged files where they are, and the user may edit them at any time.
     if (error.code === 'LOST_PIECES') this.desired.doubt(error.pieces);
-    else this.#stopFor(error);
+    else {
+      this.desired.distrust(error);
+      this.#stopFor(error);
+    }
   }
 
   #stopFor(error: StoreError): void {
-    if (this.#content.download) this.desired.distrust(error);
     // Work from before a stop may fail because of the problem that the user has solved since.
     if (!isStopped(this.#state)) this.desired.obstacle ??= { name: 'failed', problem: error };
   }
@@ -184,7 +188,9 @@ export class ContentLoop {
       this.noteFailure(error);
       return;
     }
-    this.#stopFor(error);
+    if (WRITING_STEPS.has(name)) this.desired.distrust(error);
+    // A choice that cannot be saved is dropped, and the former one holds.
+    if (name !== 'choose') this.#stopFor(error);
     // Only the error of `open` explains why there is no download.
     const isOfInterest = !wasAborted || name === 'open';
     if (isOfInterest && REJECTING_STEPS.has(name)) this.#updates.emit(error);

@@ -63,10 +63,11 @@ async function open(content: SteppedContent): Promise<Transition | undefined> {
 async function choose(state: LoopState, desired: DesiredState, download: Download): Promise<Transition | undefined> {
   const { wantsMore } = desired.choice!;
   desired.choice = undefined;
+  desired.wantsClaim ||= wantsMore;
   const isRequesting = shownState(state) === 'downloading' && state.name !== 'unproven';
   await download.files.saveChoice(wantsMore);
   // Files of the user may be in the way of the new ones. That stops the content, but the choice holds.
-  if (isRequesting) await download.files.claim().catch((error) => download.filesFailed(error));
+  if (isRequesting) await claimAgain(desired, download).catch((error) => download.filesFailed(error));
   download.files.wantPieces();
   download.wantedChanged();
   // Even if their pieces are there, more files may need their names, links or folders.

@@ -25,7 +25,7 @@ export class DesiredState {
   wantsCheck = false;
   /** The user has chosen other files. */
   choice: { readonly wantsMore: boolean } | undefined;
-  /** A running download must claim its files again. */
+  /** The files must be claimed again before more pieces are requested. */
   wantsClaim = false;
   /** A complete content must look for changed files. */
   wantsVerifying = false;

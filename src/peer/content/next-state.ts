@@ -32,7 +32,7 @@ export function interruptionOf(state: LoopState, desired: DesiredState, download
     return { to: { name: 'hashing' }, because: 'pieces are doubtful' };
   }
   if (desired.wantsManifest && shownState(state) === 'seeding') {
-    return { to: { name: 'downloading' }, because: 'it lacks its manifest' };
+    return { to: { name: desired.wantsClaim ? 'claiming' : 'downloading' }, because: 'it lacks its manifest' };
   }
   return undefined;
 }

@@ -104,8 +104,14 @@ export class DownloadFiles {
   /** The picker learns of the choice with `wantPieces`. */
   async saveChoice(wantsMore: boolean): Promise<void> {
     const unwanted = this.#unwanted;
+    try {
+      await this.#storage.choose(this.#owner.sha1, unwanted);
+    } catch (error) {
+      // A later choice gets an attempt of its own.
+      if (this.#unwanted === unwanted) this.#unwanted = this.#savedUnwanted;
+      throw error;
+    }
     if (wantsMore) this.#isAsked = true;
-    await this.#storage.choose(this.#owner.sha1, unwanted);
     this.#savedUnwanted = unwanted;
   }
 

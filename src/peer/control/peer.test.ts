@@ -142,6 +142,24 @@ describe('A peer', () => {
     });
   }
 
+  it('cancels a share without waiting for the check of its files', async (t) => {
+    const { peer, folder } = await lonePeer(t);
+    const path = join(folder, 'film');
+    writeFileSync(path, 'bytes');
+    const { content } = await peer.paths.share(path);
+    const verdict = Promise.withResolvers<boolean>();
+    t.mock.method(Storage.prototype, 'check', () => verdict.promise);
+    const checked = content.recheck();
+    const waits = t.mock.method(content.download!, 'settled');
+    const cancel = new AbortController();
+    const failed = assert.rejects(peer.paths.share(path, { signal: cancel.signal }), { code: 'ABORTED' });
+    await waitFor('the share to wait', () => waits.mock.callCount() > 0);
+    cancel.abort();
+    await failed;
+    verdict.resolve(true);
+    await checked;
+  });
+
   it('opens the files of a content once, although it is paused and resumed meanwhile', async (t) => {
     const { peer, gate, opens, shared } = await sharingHeldUp(t);
     const [content] = peer.contents.all;

@@ -104,8 +104,9 @@ export class PathLoop {
   }
 
   /** Lets the policy try again now. A paused path stays paused. */
-  restart(): Promise<void> {
-    return this.#ask({ name: 'restarting' });
+  async restart(): Promise<void> {
+    // A resume may hash for a long time, and then starts the policy anyway.
+    if (this.#state.name !== 'resuming') await this.#ask({ name: 'restarting' });
   }
 
   /**

@@ -4,6 +4,7 @@ import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { inSlices } from '../../runtime/steps.ts';
+import { untilAborted } from '../../runtime/until-aborted.ts';
 import { haveSameChunks } from '../base/manifest/compare-manifests.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
 import type { Version } from '../base/versions/version.ts';
@@ -71,7 +72,7 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
   const { infoHash } = info;
   // The user may have moved a download here. It could not supply the files.
   const listed = manager.contents.get(formatInfoHash(infoHash));
-  if (listed?.download?.isShared === false) await listed.verify();
+  if (listed?.download?.isShared === false) await unlessCancelled(listed.verify(), path, options.signal);
   if (listed?.download?.userModified.length) await peer.remove(listed.sha1);
   const { areCopies } = options;
   const audience = sent ? 'sent' : info.isPrivate ? 'private' : 'public';
@@ -98,12 +99,9 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
   };
   const content = await peer.add(made);
   if (isNew && copies) copiesOf.set(content, copies);
-  if (!(await content.settled())) {
-    throw new SourceError(
-      'ABORTED',
-      `sharing ${path} was cancelled, because its content was removed or the peer stopped`,
-    );
-  }
+  // A content that was there before may be in a long re-check. A new one must not stay behind unpublished.
+  const isOpen = await unlessCancelled(content.settled(), path, isNew ? undefined : options.signal);
+  if (!isOpen) throw cancelled(path, ', because its content was removed or the peer stopped');
   if (isNew && content.state === 'downloading') {
     await peer.remove(content.sha1);
     throw changedMeanwhile(path);
@@ -145,4 +143,18 @@ async function hasSameFiles(
 
 function hasKeyOf(content: PeerContent, version: Version | undefined): boolean {
   return version !== undefined && content.version?.key === version.key;
+}
+
+async function unlessCancelled<Result>(
+  work: Promise<Result>,
+  path: string,
+  signal: AbortSignal | undefined,
+): Promise<Result> {
+  return await untilAborted(work, signal).catch((error) => {
+    throw signal?.aborted ? cancelled(path) : error;
+  });
+}
+
+function cancelled(path: string, why = ''): SourceError {
+  return new SourceError('ABORTED', `sharing ${path} was cancelled${why}`);
 }

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { Emitter } from '../../../../runtime/emitter.ts';
 import { machineOf } from '../../../../runtime/machine.ts';
 import type { Scope } from '../../../../runtime/scope.ts';
+import { untilAborted } from '../../../../runtime/until-aborted.ts';
 import type { PeerContent } from '../../../content/peer-content.ts';
 import type { OwnData } from '../../../disk/tree/own-data.ts';
 import { fileIn } from '../../../disk/tree/packed-files.ts';
@@ -249,8 +250,8 @@ export class WatchedSource implements Policy {
       this.#adopt();
       // An edit pauses a content. If the edit was undone, this is the same content.
       const content = this.#parts.content(sha1);
-      if (content?.state === 'paused') await content.resume();
-      if (content?.state === 'downloading') await content.recheck();
+      if (content?.state === 'paused') await untilAborted(content.resume(), stop);
+      if (content?.state === 'downloading') await untilAborted(content.recheck(), stop);
       if (content && isBroken(content)) throw new SourceError('CHANGED', content.reason ?? `${this.path} has changed`);
       const waitMs = this.#settle(source, scannedMs);
       await this.#copies?.keepOnly([...(source.copies?.values() ?? [])]);

@@ -6,6 +6,7 @@ import {
   LONGEST_RETRY_MS,
   MAX_ALTERNATIVES,
   MAX_CANDIDATES,
+  MAX_EARLY_TRIES,
   MAX_FAILURES,
   MAX_HEARSAY,
   RETRY_MS,
@@ -96,9 +97,24 @@ it('A failing connection makes only a few likely addresses due', () => {
       candidates.failed(0, candidates.next(0)!, new Error('gone'));
     }
   }
-  candidates.retryAlternatives({ host: '10.0.0.100', port: 6881 });
+  candidates.retryAlternatives(0, { host: '10.0.0.100', port: 6881 });
   const due: string[] = [];
   for (let next = candidates.next(0); next; next = candidates.next(0)) due.push(next.host);
   assert.equal(due.length, MAX_ALTERNATIVES);
   assert.ok(due.includes('10.0.0.100') && due.every((host) => host.startsWith('10.')));
+});
+
+it('A peer that fakes failures does not get us to connect again and again', () => {
+  const candidates = new Candidates();
+  const endpoint = { host: '10.0.0.1', port: 6881 };
+  candidates.add(endpoint);
+  let tries = 0;
+  for (let nowMs = 0; nowMs < 10_000; nowMs += 100) {
+    if (candidates.next(nowMs)) {
+      tries++;
+      candidates.ended(nowMs, endpoint, true);
+    }
+    candidates.retryAlternatives(nowMs, endpoint);
+  }
+  assert.equal(tries, 1 + MAX_EARLY_TRIES);
 });

@@ -25,6 +25,8 @@ export const AFTER_USE_MS = 15_000;
 const MAX_RESERVE = 64;
 /** Addresses that are tried early because one connection has failed. */
 export const MAX_ALTERNATIVES = 16;
+/** A peer can fake failures. So after this many early tries, an address gets only one in each AFTER_USE_MS. */
+export const MAX_EARLY_TRIES = 4;
 const RETRIES = { firstMs: RETRY_MS, longestMs: LONGEST_RETRY_MS };
 
 export interface PeerFailure {
@@ -55,6 +57,8 @@ interface Candidate {
   /** True if the last attempt reached a peer, even one that refused us. */
   wasReached: boolean;
   wasRestarted: boolean;
+  /** When all its early tries are available again. */
+  restedAtMs: number;
 }
 
 /**
@@ -108,6 +112,7 @@ export class Candidates {
       busy: false,
       wasReached: false,
       wasRestarted: false,
+      restedAtMs: 0,
     });
     return true;
   }
@@ -148,7 +153,7 @@ export class Candidates {
    * another transport or route may work. A peer that refuses us does not say who it is, so the others are a guess.
    * @returns those at which the last attempt reached a peer
    */
-  retryAlternatives(failing: PeerEndpoint): PeerEndpoint[] {
+  retryAlternatives(nowMs: number, failing: PeerEndpoint): PeerEndpoint[] {
     const own = this.#byName.get(formatEndpoint(failing));
     if (own) own.busy = false;
     const alternatives = [...this.#byName.values(), ...(this.#reserve?.values() ?? [])]
@@ -158,6 +163,7 @@ export class Candidates {
       .slice(0, MAX_ALTERNATIVES)
       .map(({ candidate }) => candidate);
     for (const candidate of alternatives) {
+      if (!takeEarlyTry(nowMs, candidate)) continue;
       candidate.failures = 0;
       this.add({ ...candidate.endpoint, isHearsay: candidate.isHearsay, isWaiting: true });
     }
@@ -213,6 +219,15 @@ export class Candidates {
     this.#reserve ??= new RecentMap(MAX_RESERVE);
     this.#reserve.set(name, candidate);
   }
+}
+
+function takeEarlyTry(nowMs: number, candidate: Candidate): boolean {
+  // When a network fails, many connections ask for the same try.
+  if (candidate.failures === 0 && candidate.nextTryMs <= nowMs) return true;
+  const restedAtMs = Math.max(nowMs, candidate.restedAtMs) + AFTER_USE_MS;
+  if (restedAtMs > nowMs + MAX_EARLY_TRIES * AFTER_USE_MS) return false;
+  candidate.restedAtMs = restedAtMs;
+  return true;
 }
 
 /** One sign is too little: in a public swarm, hundreds of dead addresses have the same port. */

@@ -310,7 +310,7 @@ export class Connections implements SessionOwner {
   }
 
   stalled({ link, endpoint = link.remote, health }: PeerSession): void {
-    this.#failover.stalled(link, endpoint, health.liveness);
+    this.#failover.stalled(this.download.now(), link, endpoint, health.liveness);
   }
 
   piecesChanged(session: PeerSession): void {
@@ -389,7 +389,8 @@ export class Connections implements SessionOwner {
     this.#failover.ended(link, endpoint, session.endReason!, cause);
     // A lost network may also end a connection with an error, before it has been silent for long.
     const isCutOff = cause === 'broken' && downMeter.total > 0 && this.download.state === 'downloading';
-    if (isCutOff || (health.isStalled && cause !== 'us')) this.candidates.retryAlternatives(endpoint);
+    if (isCutOff || (health.isStalled && cause !== 'us'))
+      this.candidates.retryAlternatives(this.download.now(), endpoint);
   }
 
   #mayCarryManifest({ peerId, isIntroducing, extensions: { blobs } }: PeerSession): boolean {

@@ -21,9 +21,9 @@ export class Failover {
   }
 
   /** The link delivers nothing. @param endpoint on which its peer listens */
-  stalled(link: PeerLink, endpoint: PeerEndpoint, { ageTicks }: Liveness): void {
+  stalled(nowMs: number, link: PeerLink, endpoint: PeerEndpoint, { ageTicks }: Liveness): void {
     this.#transport?.avoid?.(endpoint, link.transport);
-    const reached = this.#candidates.retryAlternatives(endpoint);
+    const reached = this.#candidates.retryAlternatives(nowMs, endpoint);
     if (ageTicks >= YOUNG_TICKS) return;
     // The transport is the likely cause. At another address of the peer, it would connect and keep the other one out.
     for (const other of reached) if (other.port === endpoint.port) this.#transport?.avoid?.(other, link.transport);

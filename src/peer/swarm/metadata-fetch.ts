@@ -263,7 +263,7 @@ export class MetadataFetch implements BlobHolder {
     const ofHost = [...this.#conversations].filter((each) => each.link.remote.host === host);
     if (!port || ofHost.length >= MAX_TWINS) return;
     this.#scope.logger.debug(`${describeLink(link)} delivers nothing; trying other addresses and transports`);
-    this.#failover.stalled(link, { host, port }, liveness);
+    this.#failover.stalled(this.#scope.clock.now(), link, { host, port }, liveness);
   }
 
   /** Ends the fetch. Other seekers stay connected until they have the metadata too. */

@@ -3,14 +3,16 @@ import { orNothing } from './system-errors.ts';
 
 /** The unit of `Stats.blocks`. */
 const BLOCK_BYTES = 512;
-/** It compresses by default, so it holds more than it has free. */
 const ZFS = 0x2fc12fc1;
+const BTRFS = 0x9123683e;
+/** These often compress, and then hold more than they have free. */
+const COMPRESSING: ReadonlySet<number> = new Set([ZFS, BTRFS]);
 
 /** Returns how many bytes this user may still write to the disk of an existing path; Infinity if that is unknown. */
 export function freeBytes(path: string): number {
   const disk = orNothing(() => statfsSync(path));
   // Some network drives, and a tmpfs without a limit, report no size.
-  if (!disk || disk.blocks === 0 || disk.type === ZFS) return Number.POSITIVE_INFINITY;
+  if (!disk || disk.blocks === 0 || COMPRESSING.has(disk.type)) return Number.POSITIVE_INFINITY;
   return disk.bsize * (process.geteuid?.() === 0 ? disk.bfree : disk.bavail);
 }
 

@@ -68,8 +68,9 @@ export class LockedPlace {
     return switched && handOverOf(this.#place, switched);
   }
 
-  open(old: LiveRecord | undefined, next: StagedUpdateOptions['next']): OpenedUpdate {
-    const update = this.#begin(old, next);
+  async open(old: LiveRecord | undefined, next: StagedUpdateOptions['next']): Promise<OpenedUpdate> {
+    // Choosing names may create trial files.
+    const update = await this.#withRoom(() => this.#begin(old, next));
     const doubtful = update.survey().bytes;
     const { renamed, unwanted } = update.next;
     return { renamed, fileCount: unwanted.size, unwanted: unwanted.bytes, have: update.files.have.bytes, doubtful };

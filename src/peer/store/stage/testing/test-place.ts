@@ -56,7 +56,7 @@ export class TestPlace {
   update({ info, metainfo, data, ...tree }: TestTree, manifest: Uint8Array | null = tree.manifest.bytes) {
     return this.#locked(async (locked) => {
       const next = { sha1: formatInfoHash(info.infoHash), metainfo, manifest: undefined, unwanted: undefined };
-      const opened = locked.open(this.record, { ...next, ...this.style });
+      const opened = await locked.open(this.record, { ...next, ...this.style });
       if (manifest) locked.saveManifest(manifest);
       const [have, doubtful] = [opened.have, opened.doubtful].map((bits) => Bitfield.fromWire(bits, info.pieceCount));
       const spared = new Set(this.style.leavesEdits ? locked.userModified().pieces : []);
@@ -83,7 +83,7 @@ export class TestPlace {
     look = (_: LockedPlace) => {},
   ): Promise<void> {
     return this.#locked(async (locked) => {
-      locked.open(this.record, {
+      await locked.open(this.record, {
         sha1: formatInfoHash(info.infoHash),
         metainfo,
         manifest: undefined,

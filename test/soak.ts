@@ -16,6 +16,7 @@ const FULL_LOAD = { SOAK_FULL_LOAD: '1' };
 const sourceOf = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 const importing = (tier: Tier, module: string) =>
   testFiles(tier).filter((path) => sourceOf(path).includes(`${module}';`));
+const isOfPeer = (path: string) => path.startsWith('src/peer/');
 const underLoad = [...testFiles('system'), ...testFiles('timing')].filter((path) =>
   helpersOf(path).has('test/faults/load-level.ts'),
 );
@@ -25,6 +26,8 @@ const PARTS: Record<string, (seed: number) => boolean | Promise<boolean>> = {
   simulation: (seed) => run('sim/main.ts', '--from', seed, '--seeds', SIMULATIONS_A_ROUND),
   fuzzing: (seed) => run('fuzz/main.ts', '--seed', seed, '--minutes', FUZZ_MINUTES_A_ROUND),
   properties: (seed) => runFiles(importing('quick', 'fast-check'), 2, { FAST_CHECK_SEED: String(seed) }),
+  discovery: (seed) =>
+    runFiles(importing('quick', '/testing/test-network.ts').filter(isOfPeer), 2, { SEED: String(seed) }),
   // These kill real processes, so no seed can repeat them exactly.
   kills: () =>
     runFiles(importing('system', '/rounds.ts'), 1, { ...FULL_LOAD, SOAK_ROUNDS_FACTOR: String(FAULTS_FACTOR) }),

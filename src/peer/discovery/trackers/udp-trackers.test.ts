@@ -216,8 +216,8 @@ test('returns IPv6 peers over IPv6', async () => {
 
 test('fails immediately if nothing can be sent to the address', async () => {
   await using udp = open();
-  // The kernel refuses to send to the broadcast address from this socket.
-  const address: UdpTrackerAddress = { endpoint: { host: '255.255.255.255', port: 9 }, family: 4, path: '' };
+  // The kernel refuses to send to the broadcast address of loopback from this socket.
+  const address: UdpTrackerAddress = { endpoint: { host: '127.255.255.255', port: 9 }, family: 4, path: '' };
   await assert.rejects(udp.announce(address, fields(), PATIENT, NEVER), { code: 'UNREACHABLE' });
 });
 

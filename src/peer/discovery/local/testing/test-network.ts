@@ -1,4 +1,4 @@
-import { createHash, randomInt } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import type { TestContext } from 'node:test';
 import { setImmediate as settle } from 'node:timers/promises';
 import { parseInfoHash } from '../../../../bittorrent/info-hash.ts';
@@ -47,9 +47,8 @@ export class TestNetwork {
   #ports = 40_000;
 
   constructor(t: TestContext) {
-    // The tests must hold for every seed.
-    const seed = Number(process.env.SEED ?? randomInt(2 ** 31));
-    t.diagnostic(`SEED=${seed}`);
+    // The tests must hold for every seed. `npm run test:soak` tries new ones.
+    const seed = Number(process.env.SEED ?? 1);
     const { scope, clock } = testScope(t, seed);
     this.scope = scope;
     this.clock = clock;

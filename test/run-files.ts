@@ -12,13 +12,13 @@ import { ROOT } from './tiers.ts';
 const TEST_TIMEOUT_MS = 300_000;
 const SLOWEST_SHOWN = Number(process.env.SLOWEST_FILES ?? 10);
 /** Each file and each program that it starts would otherwise compile the same source again. */
-const ENV = { NODE_COMPILE_CACHE: join(ROOT, 'node_modules/.cache/compiled'), ...process.env };
+const NODE_COMPILE_CACHE = join(ROOT, 'node_modules/.cache/compiled');
 
 /** Compiles the source and these test files in one process. If one is broken, its tests will say why. */
 export function fillCompileCache(files: readonly string[]): void {
   const source = globSync('src/**/*.ts', { cwd: ROOT }).filter((path) => !path.endsWith('.test.ts'));
   const args = ['test/harness/fill-compile-cache.ts', ...source, ...files];
-  spawnSync(process.execPath, args, { cwd: ROOT, env: ENV, stdio: 'ignore' });
+  spawnSync(process.execPath, args, { cwd: ROOT, env: { NODE_COMPILE_CACHE, ...process.env }, stdio: 'ignore' });
 }
 
 /** Like `runFiles`, but several files share a process. */
@@ -52,7 +52,7 @@ export async function runFiles(
     files: mixed(files),
     cwd: ROOT,
     concurrency,
-    env: { ...ENV, ...env },
+    env: { NODE_COMPILE_CACHE, ...process.env, ...env },
     execArgv: [
       `--test-timeout=${TEST_TIMEOUT_MS}`,
       '--import=./test/harness/file-deadline.ts',
@@ -68,6 +68,10 @@ export async function runFiles(
   // In a group, each file is a suite.
   events.on('test:pass', ({ name, nesting, details }) => {
     if (nesting === 0 && name.endsWith('.test.ts')) times.push({ file: name, ms: details.duration_ms });
+  });
+  // The reporter explains failures only at the end, which may be most of an hour later.
+  events.on('test:fail', ({ name, details: { error } }) => {
+    if (error.failureType !== 'subtestsFailed') console.error(`FAILED ${name}: ${error.cause?.stack ?? error.message}`);
   });
   await pipeline(events, new spec(), process.stdout, { end: false });
   console.log('\nslowest files:');

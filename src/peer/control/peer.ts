@@ -13,6 +13,7 @@ import { Paths } from '../paths/paths.ts';
 import { Publisher, type PublisherWarning } from '../paths/versions/publisher.ts';
 import { VersionNetwork } from '../paths/versions/version-network.ts';
 import type { HashMemory } from '../store/create-torrent/hash-memory.ts';
+import { poolOf } from '../store/threads/thread-pool.ts';
 
 /**
  * What changed around the peer. After an outage or a move, it has told the trackers immediately, or will when one
@@ -181,6 +182,8 @@ export class Peer {
       () => this.discovery.close(),
       () => this.manager.close(),
       () => this.scope.close(),
+      // A share has kept its thread until now.
+      () => poolOf(this.scope).endIdleThreads(),
     ];
     const errors: unknown[] = [];
     for (const close of inOrder) await Promise.try(close).catch((error) => errors.push(error));

@@ -126,6 +126,7 @@ class ThreadPool {
   keepers = 0;
   readonly #machine: Machine;
   readonly #threads = new Set<Thread>();
+  readonly #endings = new Set<Promise<void>>();
   #lastNumber = 0;
 
   constructor(machine: Machine) {
@@ -143,10 +144,10 @@ class ThreadPool {
     if (this.#threads.has(thread)) await thread.calls.call('run', ...call).finally(this.hold(thread));
   }
 
-  /** Frees the memory of the idle threads now. */
+  /** Frees the memory of the idle threads now, and waits for all threads that are ending. */
   async endIdleThreads(): Promise<void> {
     const idle = [...this.#threads].filter(({ leases }) => leases === 0);
-    await Promise.all(idle.map((thread) => this.#end(thread)));
+    await Promise.all([...this.#endings, ...idle.map((thread) => this.#end(thread))]);
   }
 
   choose(kind: WorkKind, spread: Spread): Thread {
@@ -188,7 +189,9 @@ class ThreadPool {
     this.#threads.delete(thread);
     thread.timer?.cancel();
     thread.calls.keepAlive(true);
-    return thread.calls.end();
+    const ending = thread.calls.end().finally(() => this.#endings.delete(ending));
+    this.#endings.add(ending);
+    return ending;
   }
 }
 

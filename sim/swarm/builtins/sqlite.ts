@@ -8,7 +8,8 @@ const IO_ERROR = { errcode: 10, errstr: 'disk I/O error' };
 const CANNOT_OPEN = { errcode: 14, errstr: 'unable to open database file' };
 
 export class DatabaseSync extends RealDatabase {
-  readonly #process = currentProcess();
+  /** Node keeps a database while any of its statements can be reached, and the process reaches them. */
+  readonly #process = new WeakRef(currentProcess());
   readonly #path: string;
   readonly #handle: Handle;
 
@@ -16,7 +17,7 @@ export class DatabaseSync extends RealDatabase {
     super(uriOf(path), options);
     this.#path = path;
     this.#handle = { what: `the open database ${path}`, release: () => this.close() };
-    this.#process.handles.add(this.#handle);
+    currentProcess().handles.add(this.#handle);
   }
 
   override exec(sql: string): void {
@@ -35,12 +36,12 @@ export class DatabaseSync extends RealDatabase {
   }
 
   override close(): void {
-    this.#process.handles.delete(this.#handle);
+    this.#process.deref()?.handles.delete(this.#handle);
     super.close();
   }
 
   #beforeCommit(): void {
-    const code = this.#process.machine.disk.beforeAccess('commit', this.#path);
+    const code = this.#process.deref()?.machine.disk.beforeAccess('commit', this.#path);
     if (!code) return;
     if (this.isTransaction) super.exec('ROLLBACK');
     throw sqliteError(code === 'ENOSPC' ? FULL : IO_ERROR);

@@ -1,5 +1,6 @@
 import { parseArgs } from 'node:util';
 import { FAULTS, type FaultName } from './planted-faults.ts';
+import type { SeedOutcome } from './scenario/run-seed.ts';
 import { Simulator } from './simulator.ts';
 
 const USAGE = `Run whole peers through the commands and faults that seeds choose, and check what they promise.
@@ -13,6 +14,9 @@ const USAGE = `Run whole peers through the commands and faults that seeds choose
   --trace        print the commands, the faults and the debug log of each peer
   --fault NAME   plant a fault, and stop when it is found: ${Object.keys(FAULTS).join(', ')}
 `;
+
+/** Node keeps the combined signals that a killed peer was listening to, and with them its whole world. */
+const SEEDS_PER_THREAD = 500;
 
 const { values } = parseArgs({
   options: {
@@ -35,11 +39,16 @@ else if (!isValid || (fault !== undefined && !Object.hasOwn(FAULTS, fault))) {
   process.exitCode = 2;
 } else await run();
 
+async function* outcomes(): AsyncGenerator<SeedOutcome & { readonly seed: number }> {
+  for (let at = 0; at < seeds.length; at += SEEDS_PER_THREAD) {
+    await using simulator = new Simulator({ fault, isTraced: values.trace });
+    for (const seed of seeds.slice(at, at + SEEDS_PER_THREAD)) yield { seed, ...(await simulator.runSeed(seed)) };
+  }
+}
+
 async function run(): Promise<void> {
-  await using simulator = new Simulator({ fault, isTraced: values.trace });
   const total = { seeds: 0, failed: 0, events: 0, simulatedMs: 0 };
-  for (const seed of seeds) {
-    const { story, violation, events, simulatedMs } = await simulator.runSeed(seed);
+  for await (const { seed, story, violation, events, simulatedMs } of outcomes()) {
     total.seeds++;
     total.events += events;
     total.simulatedMs += simulatedMs;

@@ -7,12 +7,15 @@ interface PlantedFault {
   readonly edits: Readonly<Record<string, readonly { readonly right: string; readonly wrong: string }[]>>;
   /** The story in which a test searches for it. */
   readonly story: StoryName;
+  /** Where that search begins. Set it to the seed that the test reports, so that the next search is short. */
+  readonly firstSeed: number;
 }
 
 /** Faults of kinds that the peer once had. They show that the simulation would find the next one. */
 export const FAULTS = {
   'hashing-unguarded': {
     story: 'get',
+    firstSeed: 228,
     edits: {
       'content/content-loop.ts': [
         {
@@ -24,6 +27,7 @@ export const FAULTS = {
   },
   'claim-ends-hashing': {
     story: 'get',
+    firstSeed: 18,
     edits: {
       'content/next-state.ts': [
         {
@@ -41,6 +45,7 @@ export const FAULTS = {
   },
   'thread-after-close': {
     story: 'copies',
+    firstSeed: 199,
     edits: {
       'swarm/piece-filler.ts': [{ right: 'signal.throwIfAborted();', wrong: '' }],
       'store/reuse/earlier-versions.ts': [
@@ -55,6 +60,7 @@ export const FAULTS = {
   },
   'wait-after-close': {
     story: 'follow',
+    firstSeed: 87,
     edits: {
       'control/awaited-names.ts': [
         { right: 'import type { Scope }', wrong: 'import { Scope }' },
@@ -67,6 +73,7 @@ export const FAULTS = {
   },
   'version-overtakes-switch': {
     story: 'follow',
+    firstSeed: 1407,
     edits: {
       'paths/following/follower.ts': [
         { right: 'overtaken?.update?.kept.length && !this.#hasArrived(overtaken)', wrong: 'false' },

@@ -16,7 +16,8 @@ const { engines } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 const [major, minor = 0, patch = 0] = engines.node.match(/\d+/g);
 const OLDEST = `${major}.${minor}.${patch}`;
 
-test(`the package under Node ${OLDEST}`, async (t) => {
+// It downloads a Node, builds the package and installs it before the commands begin.
+test(`the package under Node ${OLDEST}`, { timeout: 450_000 }, async (t) => {
   await using prefix = await userWith(t, { node: OLDEST });
   await prefix.install((await packTarball(prefix.folder)).tarball);
   assert.ok(!existsSync(join(prefix.root, 'runtime')), 'it has fetched another Node');

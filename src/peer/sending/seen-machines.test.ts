@@ -24,7 +24,8 @@ test('a missing clone is absent; a machine with a new address or data folder is 
 
 test('machines are remembered for each key, until they are forgotten or too old', () => {
   const path = join(temporaryFolder(), 'data', 'machines.json');
-  const [own, other] = ['own', 'other'].map((circle) => new SeenMachines(path, circle, Scope.root()));
+  const own = new SeenMachines(path, 'own', Scope.root());
+  const other = new SeenMachines(path, 'other', Scope.root());
   own.add([
     seen('a', '1', { labels: ['lab'] }),
     seen('b', '2'),

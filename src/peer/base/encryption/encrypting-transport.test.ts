@@ -49,7 +49,8 @@ for (const requiresRc4 of [true, false]) {
   });
   for (const mode of ['tcp', 'utp'] as const) {
     peerTransportConformance(`Peers over ${mode} with an encrypted handshake and ${after}`, () => {
-      const [near, far] = [1, 2].map(() => new TestInitiator(openPeerTransport(mode, scope), requiresRc4));
+      const near = new TestInitiator(openPeerTransport(mode, scope), requiresRc4);
+      const far = new TestInitiator(openPeerTransport(mode, scope), requiresRc4);
       return { near, far, host: '127.0.0.1' };
     });
   }

@@ -95,6 +95,25 @@ describe('The loop of a content', () => {
     }
   });
 
+  it('touches no file while an update replaces it unfinished, whatever the command', async (t) => {
+    const { manager, content, download, hooks } = await complete(t);
+    download.files.askForAll(false);
+    hooks.set('finish', () => assert.fail('unwritable'));
+    await content.recheck();
+    assert.deepEqual([content.reason, download.have.isFull], ['unwritable', true]);
+    const writes = () => manager.storage.claim.mock.callCount() + manager.storage.finish.mock.callCount();
+    const before = writes();
+
+    content.setReplaced(true);
+    for (const [name, command] of Object.entries(COMMANDS)) {
+      await command(content);
+      assert.deepEqual([content.state, writes()], ['paused', before], name);
+    }
+    content.setReplaced(false);
+    await content.settled();
+    assert.equal(content.state, 'seeding');
+  });
+
   it('keeps the pieces that it has hashed if hashing another one fails', async (t) => {
     const { manager, content, hooks } = await complete(t);
     hooks.set('check', () => assert.fail('unreadable'));

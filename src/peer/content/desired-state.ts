@@ -14,6 +14,8 @@ export class DesiredState {
   mode: StartMode = 'run';
   /** Stops the content in any mode. */
   obstacle: Obstacle | undefined;
+  /** An update has noted which files the content has, and would leave later ones behind. No command clears this. */
+  isReplaced = false;
   /** When all pieces must be marked as doubtful. */
   doubtsAll: 'now' | 'at the resume' | undefined;
   /** Single pieces that must be marked so. */

@@ -4,6 +4,8 @@ import type { Download } from '../swarm/download.ts';
 import { type LoopState, shownState } from './content-state.ts';
 import type { DesiredState } from './desired-state.ts';
 
+const REPLACED: LoopState = { name: 'failed', problem: { code: 'UPDATING', message: 'an update replaces it' } };
+
 export interface Transition {
   readonly to: LoopState;
   /** For the log. */
@@ -23,7 +25,13 @@ export function stopOf(desired: DesiredState, { hasTorrent, download }: ContentF
   if (obstacle) return { to: obstacle, because: 'all its files were moved or deleted' };
   // A paused content opens its files, so that the user sees them. A preview also searches for them.
   const isPaused = download ? mode !== 'run' && !desired.wantsCheck : mode === 'paused' && !hasTorrent;
-  return isPaused ? { to: { name: 'paused' }, because: 'the user wants it so' } : undefined;
+  if (isPaused) return { to: { name: 'paused' }, because: 'the user wants it so' };
+  return isHeldByUpdate(desired, download) ? { to: REPLACED, because: 'an update replaces it' } : undefined;
+}
+
+/** A finished download keeps seeding while it is being replaced. */
+export function isHeldByUpdate(desired: DesiredState, download: Download | undefined): boolean {
+  return desired.isReplaced && download?.files.mayGrow === true;
 }
 
 /** Returns a change that cannot wait for the step under way, because the present state would say something false. */

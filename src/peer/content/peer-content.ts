@@ -24,7 +24,7 @@ import { ContentAnnounces, type PeerSources } from './content-announces.ts';
 import { ContentLoop, type LoopedContent } from './content-loop.ts';
 import type { AddOptions, PeerContentOptions, StartMode } from './content-options.ts';
 import { type ContentState, isStopped, problemOf, shownState } from './content-state.ts';
-import { stopOf } from './next-state.ts';
+import { isHeldByUpdate, stopOf } from './next-state.ts';
 import { type OfferedAs, requireAsOffered } from './offered-as.ts';
 import { fallbackPublicationOf, publicationOf } from './signing/publications.ts';
 import { type Stall, StallWatch } from './stall.ts';
@@ -166,6 +166,11 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   /** Whether it has begun as an update, whose job resumes it after a restart. */
   get isStaged(): boolean {
     return this.#options.beforeOpening !== undefined;
+  }
+
+  /** Whether it must stay stopped, because it is unfinished and an update replaces it. */
+  get isHeldByUpdate(): boolean {
+    return isHeldByUpdate(this.#loop.desired, this.#download);
   }
 
   /** Whether an update is putting its files in place. */
@@ -335,6 +340,12 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   fail(problem: Problem): void {
     const { desired } = this.#loop;
     if (!stopOf(desired, this)) desired.obstacle = { name: 'failed', problem };
+    this.#loop.update();
+  }
+
+  /** While an update replaces the content, it creates no files, whatever commands it gets. */
+  setReplaced(isReplaced: boolean): void {
+    this.#loop.desired.isReplaced = isReplaced;
     this.#loop.update();
   }
 

@@ -392,10 +392,8 @@ export class LocalPeer implements PeerControl {
     const stopped = this.#scope.close(closedError());
     this.#events.close();
     try {
-      await Promise.all([this.#service?.close(), this.sentOffers.close(), stopped]);
-      await this.#peer.close();
+      await Promise.all([this.#service?.close(), this.sentOffers.close(), stopped]).finally(() => this.#peer.close());
     } finally {
-      await this.#peer.paths.sharesEnded();
       this.#memory?.release();
       await this.#options.release?.();
     }

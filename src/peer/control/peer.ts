@@ -63,8 +63,9 @@ export interface PeerOptions
  * ```ts
  * const peer = await Peer.open({ dataFolder, cluster: { group: { host: '239.255.77.69', port: 6969 } } });
  * const shared = await peer.paths.share('/srv/big.iso');
- * const wanted = await peer.contents.download(await findWanted('other.iso', peer.discovery.directory), { folder: '/srv'
- * }); await peer.close();
+ * const wanted = await findWanted('other.iso', peer.discovery.directory);
+ * await peer.contents.download(wanted, { folder: '/srv' });
+ * await peer.close();
  * ```
  */
 export class Peer {

@@ -220,8 +220,7 @@ export class PathLoop {
   async #resumeContents(options: ResumeOptions, signal: AbortSignal): Promise<void> {
     if (!this.isEnding && (await this.#policy.restore?.(signal))) return;
     this.#scope.signal.throwIfAborted();
-    const sha1s = this.#policy.sha1s.filter((sha1) => !this.#path?.forbidsWriting(sha1));
-    const resumed = Promise.all(sha1s.map((sha1) => this.#parts.contents.resume(sha1, options)));
+    const resumed = Promise.all(this.#policy.sha1s.map((sha1) => this.#parts.contents.resume(sha1, options)));
     // A pause must not wait for hashing. It must wait for a move, during which the content is not in the list.
     const isMove = (options.folder ?? options.saveAs) !== undefined;
     await untilAborted(resumed, isMove ? undefined : signal).catch((error) => {

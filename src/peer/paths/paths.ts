@@ -214,7 +214,7 @@ export class Paths {
     const { contents } = this.#parts;
     const loop = this.#loopOf(sha1);
     if (loop) return await loop.resume(options);
-    const replaced = this.#byPath.values().find((path) => path.forbidsWriting(sha1));
+    const replaced = contents.get(sha1)?.isHeldByUpdate && this.#replacing(sha1);
     if (replaced) {
       throw new UpdateError('IN_USE', `an update replaces ${replaced.path}; wait for it, or remove ${replaced.next}`);
     }
@@ -259,20 +259,19 @@ export class Paths {
     return this.#parts.scope.close(toStoreError());
   }
 
-  /** Aborts the shares under way, and waits for them. Closing the peer's scope does the same. */
-  sharesEnded(): Promise<void> {
-    return this.#shares.close();
-  }
-
   readonly #remove = async (sha1: string, deletesFiles = false): Promise<void> => {
     const { contents, versions, updates } = this.#parts;
     const content = contents.get(sha1);
     if (!content) return;
     const { version, folder, savedAs, isStaged } = content;
     if (version) versions.withdraw(version);
-    const updating = this.#byPath.values().find(({ next, present }) => next && (next === sha1 || present === sha1));
-    const isLive = !updating || updating.present === sha1;
+    const replacing = this.#replacing(sha1);
+    const updating = replacing ?? this.#updating(sha1);
+    const isLive = !updating || replacing !== undefined;
     await updating?.cancel();
+    // A switch under way has finished, so the path that the user means has another sha1 now.
+    const present = replacing?.present ?? sha1;
+    if (present !== sha1) return await this.#remove(present, deletesFiles);
     await contents.remove(sha1, deletesFiles);
     if (isStaged) await updates.save(join(folder, sha1), undefined);
     const path = updating ?? (deletesFiles && savedAs !== undefined ? this.at({ folder, savedAs }) : undefined);
@@ -297,6 +296,11 @@ export class Paths {
 
   #updating(sha1: string): VersionedPath | undefined {
     return this.#byPath.values().find(({ next }) => next === sha1);
+  }
+
+  /** Returns the path whose update replaces this content. */
+  #replacing(sha1: string): VersionedPath | undefined {
+    return this.#byPath.values().find(({ next, present }) => next !== undefined && present === sha1);
   }
 
   #pathOf({ sha1, folder, savedAs }: PeerContent): VersionedPath | undefined {

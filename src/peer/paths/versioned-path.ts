@@ -85,12 +85,6 @@ export class VersionedPath {
     if (this.next !== sha1) this.#present = sha1;
   }
 
-  /** Returns whether this is an unfinished download that an update replaces. The update would miss its new files. */
-  forbidsWriting(sha1: string): boolean {
-    const isReplaced = sha1 === this.#present && this.next !== undefined && this.next !== sha1;
-    return isReplaced && this.#listed(sha1)?.download?.picker.isDone === false;
-  }
-
   /**
    * Returns the content that is there, which may be one of an earlier run; undefined if there is none, or if its files
    * are gone.
@@ -204,11 +198,13 @@ export class VersionedPath {
     if (await this.#hasHiddenFolder()) await this.#whileLocked('nothing', async () => {});
   }
 
-  /** Deletes the previous version, and all versions of `--atomic`. */
+  /** Deletes the previous version, and all versions of `--atomic`, unless another content has the path. */
   deleteVersions(): Promise<void> {
     return this.enqueue(async () => {
-      if (!(await this.#hasHiddenFolder())) return;
-      const stage = await this.#parts.manager.storage.stage(this.place, async () => {});
+      const { storage } = this.#parts.manager;
+      const isInUse = this.#state.name !== 'idle' || (await storage.recordAt(this.place)) !== undefined;
+      if (isInUse || !(await this.#hasHiddenFolder())) return;
+      const stage = await storage.stage(this.place, async () => {});
       await stage.release('all');
     });
   }
@@ -342,6 +338,7 @@ export class VersionedPath {
 
   async #unlock(stage: Stage, drops: Dropped): Promise<void> {
     const hasJournal = await stage.release(drops);
+    if (!hasJournal) this.#listed(this.#present)?.setReplaced(false);
     await this.#parts.updates.save(this.path, hasJournal ? this.place : undefined, hasJournal);
   }
 
@@ -367,10 +364,11 @@ export class VersionedPath {
   }
 
   async #stopWriting(): Promise<void> {
+    // The download that a repair replaces has left the list.
+    if (this.next === this.#present) return;
     const content = this.#listed(this.#present);
-    if (!content?.download) return;
-    if (content.state !== 'seeding') content.fail({ code: 'UPDATING', message: 'an update replaces it' });
-    if (content.state === 'paused') await content.stopped();
+    content?.setReplaced(true);
+    if (content?.state === 'paused') await content.stopped();
   }
 
   /** A download that merely lacks pieces resumes. One with edits needs an update, which keeps them. */

@@ -65,6 +65,11 @@ export class DownloadFiles {
     return this.#userModified !== undefined;
   }
 
+  /** False once the download is finished, until the user asks for more. Having all pieces is not enough for that. */
+  get mayGrow(): boolean {
+    return this.#isAsked || !this.areLeftToUser;
+  }
+
   /** True if the user has moved or deleted all files, so that nothing is left to announce. */
   get areGone(): boolean {
     const missing = new Set(this.userModified.flatMap(({ index, isMissing }) => (isMissing ? index : [])));

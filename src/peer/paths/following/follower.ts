@@ -197,7 +197,7 @@ export class Follower implements Policy {
     const isBehind = content?.version?.key !== newest?.key || (content?.version?.number ?? 0) < (newest?.number ?? 0);
     if (newest && (isBehind || this.#progress.name === 'repairing')) {
       await this.#fetch(newest, signal);
-    } else if (content && this.#path?.forbidsWriting(content.sha1)) {
+    } else if (content?.isHeldByUpdate) {
       // The user has begun another update, whose end wakes the loop.
     } else if (content?.isPausedByHand) {
       // An earlier run has ended in the middle of a pause or a resume.

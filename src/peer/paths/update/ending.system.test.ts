@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
@@ -89,7 +89,7 @@ test('an update leaves nothing of the pieces that the download before it was abo
   const machine = testMachines(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const arrived = Promise.withResolvers();
-  const paused = nextCall(t, PeerContent.prototype, 'fail');
+  const paused = nextCall(t, PeerContent.prototype, 'setReplaced');
   const { put } = Storage.prototype;
   t.mock.method(Storage.prototype, 'put', async function (...values) {
     arrived.resolve();
@@ -124,17 +124,60 @@ for (const follow of [false, true]) {
   test(`a resume never restarts the ${follow ? 'followed' : 'plain'} download that an update replaces`, async (t) => {
     const machine = testMachines(t);
     const [teacher, student] = await Promise.all([machine(), machine()]);
-    const torrentOf = async (task) => ({
-      bytes: await teacher.peer.torrent(await teacher.publish({ task })),
-      called: task,
-    });
-    const { sha1 } = await student.start(await torrentOf('one'), undefined, { follow });
-    await student.start(await torrentOf('two'), undefined, UPDATE);
+    const { sha1 } = await student.start(await torrentOf(teacher, 'one'), undefined, { follow });
+    await student.start(await torrentOf(teacher, 'two'), undefined, UPDATE);
     await student.peer.pause(sha1);
     if (follow) await student.peer.resume(sha1);
     else await assert.rejects(student.peer.resume(sha1), { code: 'IN_USE' });
     assert.equal(student.peer.contents.find((each) => each.sha1 === sha1).state, 'paused');
   });
+}
+
+test('an unfinished download continues when the update that replaces it is removed', async (t) => {
+  const machine = testMachines(t);
+  const [teacher, student] = await Promise.all([machine(), machine()]);
+  const one = await student.start(await torrentOf(teacher, 'one'));
+  const two = await student.start(await torrentOf(teacher, 'two'), undefined, UPDATE);
+  assert.equal((await student.peer.status(one.sha1)).reason, 'an update replaces it');
+  await student.peer.remove(two.sha1);
+  assert.notEqual((await student.peer.status(one.sha1)).state, 'paused');
+});
+
+for (const atomic of [false, true]) {
+  for (const deleteFiles of [false, true]) {
+    const removal = `a removal ${deleteFiles ? 'with' : 'without'} files`;
+    test(`${removal} during ${atomic ? 'an atomic' : 'a'} switch applies to the new version`, async (t) => {
+      const machine = testMachines(t);
+      const [teacher, student] = await Promise.all([machine(), machine()]);
+      const { sha1 } = await student.get(await teacher.publish({ task: 'one' }), teacher, { ...UPDATE, atomic });
+      const isHeld = hold(t, 'finish', nextCall(t, Stage.prototype, 'end'));
+      await student.start(await teacher.publish({ task: 'two' }), teacher, { ...UPDATE, atomic });
+      await isHeld;
+
+      await student.peer.remove(sha1, { deleteFiles });
+      assert.deepEqual(student.listed(), []);
+      if (deleteFiles) assert.deepEqual(readdirSync(student.downloads), []);
+      else assert.deepEqual(student.entries(), { task: 'two' });
+    });
+  }
+}
+
+test('a removal that waits for its trackers deletes no version that has arrived meanwhile', async (t) => {
+  const machine = testMachines(t);
+  const [teacher, student] = await Promise.all([machine(), machine()]);
+  const getVersion = async (task) => student.get(await teacher.publish({ task }), teacher, { ...UPDATE, atomic: true });
+  const { sha1 } = await getVersion('one');
+  const { deleteVersions } = VersionedPath.prototype;
+  t.mock.method(VersionedPath.prototype, 'deleteVersions', async function () {
+    await getVersion('two');
+    await deleteVersions.call(this);
+  });
+  await student.peer.remove(sha1, { deleteFiles: true });
+  assert.deepEqual(student.entries(), { task: 'two' });
+});
+
+async function torrentOf(teacher, task) {
+  return { bytes: await teacher.peer.torrent(await teacher.publish({ task })), called: task };
 }
 
 /** Collects the reasons for which downloads are paused. */

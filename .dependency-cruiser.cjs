@@ -13,7 +13,7 @@ const EVENT_LIMITS = '^src/api/event-limits\\.ts$';
 /** The types of the library. It imports nothing, so that the package needs no other declarations. */
 const PEER_CONTROL = '^src/peer/control/peer-control\\.ts$';
 /** Makes untrusted text harmless, wherever it is shown. */
-const VISIBLE_TEXT = '^src/runtime/visible-text\\.ts$';
+const VISIBLE_TEXT = '^src/runtime/text/visible-text\\.ts$';
 /** Parses and formats addresses, without I/O. */
 const ADDRESS = '^src/net/address\\.ts$';
 /** The warnings that `status` and the pages share. */

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { parseInfoHashList } from '../../src/cli/admin/info-hash-list.ts';
-import { decodeUserText } from '../../src/runtime/user-text.ts';
+import { decodeUserText } from '../../src/runtime/files/user-text.ts';
 import { anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
 /** A file with info-hashes that an administrator imports. */
 export const infoHashLists: Target = {
   name: 'info-hash-lists',
-  covers: ['cli/admin/info-hash-list.ts', 'runtime/user-text.ts'],
+  covers: ['cli/admin/info-hash-list.ts', 'runtime/files/user-text.ts'],
   refusals: [],
   tokens: ['\n', '\r', '\0', '\r\n', '#', '"', ',', '\ufeff'],
   sample: (random) =>

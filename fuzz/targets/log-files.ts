@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LogFailedError } from '../../src/cluster/replicated-log.ts';
 import { LOG_FILE, LogStore } from '../../src/cluster/storage/log-store.ts';
-import { StorageError } from '../../src/runtime/sqlite-file.ts';
+import { StorageError } from '../../src/runtime/files/sqlite-file.ts';
 import { anyBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
 /** A log file that was damaged on the disk. */
 export const logFiles: Target = {
   name: 'log-files',
-  covers: ['cluster/storage/log-store.ts', 'cluster/storage/packed-entries.ts', 'runtime/sqlite-file.ts'],
+  covers: ['cluster/storage/log-store.ts', 'cluster/storage/packed-entries.ts', 'runtime/files/sqlite-file.ts'],
   refusals: [StorageError, LogFailedError],
   quickInputs: 10,
   sample: (random) =>

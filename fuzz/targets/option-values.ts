@@ -3,7 +3,7 @@ import { InvalidArgumentError } from 'commander';
 import { websocketOrigins } from '../../src/cli/instance/websocket-options.ts';
 import * as values from '../../src/cli/options/option-values.ts';
 import { trackerUrls } from '../../src/cli/peer/peer-options.ts';
-import { visibleText } from '../../src/runtime/visible-text.ts';
+import { visibleText } from '../../src/runtime/text/visible-text.ts';
 import { anyHost, anyNumber, anyText } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 

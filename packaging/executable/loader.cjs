@@ -56,7 +56,7 @@ class IndexedProvider extends ZipProvider {
 }
 
 const root = create(new IndexedProvider(archive)).mount();
-// src/runtime/start-thread.ts passes the URL of the thread's module. Every thread mounts the archive at the same place.
+// src/runtime/threads/start-thread.ts passes the URL of the thread's module. Every thread mounts the archive at the same place.
 const entry = isMainThread ? pathToFileURL(`${root}/dist/cli/main.js`).href : process.argv.at(-1);
 // A direct import() in an executable finds only the modules of Node itself.
 const load = new Script('(url) => import(url)', { importModuleDynamically: constants.USE_MAIN_CONTEXT_DEFAULT_LOADER });

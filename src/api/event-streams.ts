@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http';
-import { escapeJson } from '../runtime/visible-text.ts';
+import { escapeJson } from '../runtime/text/visible-text.ts';
 import { LOCAL } from './access/request-limits.ts';
 import { ApiError } from './api-errors.ts';
 

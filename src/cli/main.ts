@@ -1,5 +1,5 @@
 import { CommanderError, type CommandUnknownOpts } from '@commander-js/extra-typings';
-import { fileProblem } from '../runtime/file-problem.ts';
+import { fileProblem } from '../runtime/files/file-problem.ts';
 import { CommandError, EXIT_DONE, EXIT_FAILED, EXIT_WRONG_USAGE } from './command-error.ts';
 import { allArguments, CONFIG_VARIABLE, variableOf } from './options/configuration.ts';
 import { calledCommand, createProgram } from './program.ts';

@@ -1,7 +1,7 @@
 import { writeSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { localTime } from './local-time.ts';
-import { escapeJson, visibleText } from './visible-text.ts';
+import { localTime } from './text/local-time.ts';
+import { escapeJson, visibleText } from './text/visible-text.ts';
 
 /** The levels and their numbers in JSON, which are those of pino, so that its tools can read the log. */
 const LEVELS = { trace: 10, debug: 20, info: 30, warn: 40, error: 50, fatal: 60, silent: 1_000 };

@@ -2,8 +2,8 @@ import { setMaxListeners } from 'node:events';
 import { type Clock, SYSTEM_CLOCK, type Timer } from './clock.ts';
 import { CodedError } from './coded-error.ts';
 import { Logger, SILENT } from './logger.ts';
-import type { Machine } from './machine.ts';
 import { type RandomSource, SYSTEM_RANDOM } from './random-source.ts';
+import type { Machine } from './threads/machine.ts';
 
 /** What a scope passes on to all below it. */
 export interface Environment {

@@ -1,7 +1,7 @@
 import type { TargetParser } from '../bittorrent/tracker-target.ts';
 import type { MemberId, ReplicatedLog } from '../cluster/replicated-log.ts';
 import type { UdpSocket } from '../net/udp/udp-socket.ts';
-import { type SharedStall, StallWatch } from '../runtime/stall-watch.ts';
+import { type SharedStall, StallWatch } from '../runtime/threads/stall-watch.ts';
 import { LocalPeers } from './answering/local-peers.ts';
 import { LogGroups } from './answering/log-group.ts';
 import { PeerInfoSender, type PeerInfoSenderOptions } from './answering/peer-info-sender.ts';

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
-import { closeQuietly, corruption, openSqliteFile, StorageError, storageError } from '../runtime/sqlite-file.ts';
+import { closeQuietly, corruption, openSqliteFile, StorageError, storageError } from '../runtime/files/sqlite-file.ts';
 import { NEWEST_LEVEL } from './feature-levels.ts';
 import { BatchError } from './state/operations.ts';
 import { createNameIndex } from './tables/contents-by-name.ts';

@@ -164,7 +164,8 @@ test('a private cluster of 0.3.0 is upgraded one instance at a time, and no byte
   await assertMixed();
 
   t.diagnostic('the last instance is upgraded, and half of the clients change their key at that moment');
-  const [keeping, changing] = [0, 1].map((half) => clients.filter((_, at) => at % 2 === half));
+  const keeping = clients.filter((_, at) => at % 2 === 0);
+  const changing = clients.filter((_, at) => at % 2 === 1);
   const upgrade = async () => {
     await restart(old, SWARMKEEPER);
     await reachNewestLevel(all);
@@ -219,7 +220,8 @@ async function opensWhole(release: Release): Promise<void> {
   await community.announce([member]);
   await community.assertTotals([member]);
   const records = await recordsAt(member);
-  const [backup, dataDir] = ['backup', 'restored'].map((name) => stage.folderOf(name));
+  const backup = stage.folderOf('backup');
+  const dataDir = stage.folderOf('restored');
   const saved = await runSwarmkeeper(['backup', backup, '--tracker', `127.0.0.1:${member.clientPort}`], { program });
   assert.equal(saved.code, 0, saved.stderr);
   // After a kill, the new release must apply the old one's log to its tables.

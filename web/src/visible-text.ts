@@ -1,5 +1,5 @@
 import { options } from 'preact';
-import { visibleText } from '../../src/runtime/visible-text.ts';
+import { visibleText } from '../../src/runtime/text/visible-text.ts';
 
 /** Attributes that people read or hear. Addresses and the values of fields must stay exact. */
 const READ = ['title', 'alt', 'placeholder', 'aria-label', 'aria-valuetext'];

@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify';
-import { escapeJson } from '../../runtime/visible-text.ts';
+import { escapeJson } from '../../runtime/text/visible-text.ts';
 
 /**
  * Escapes characters in JSON replies that could control a terminal, for people who use `curl`. Programs still get the exact

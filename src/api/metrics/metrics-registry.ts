@@ -1,7 +1,7 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { ClusterStatus, MemberProblem, MemberStatus } from '../../cluster/replicated-log.ts';
 import { programVersion } from '../../runtime/program-version.ts';
-import { visibleText } from '../../runtime/visible-text.ts';
+import { visibleText } from '../../runtime/text/visible-text.ts';
 import { COUNTERS, type CounterName, type Tracker, type TrackerMetrics } from '../../tracker/tracker.ts';
 import { safeNumber } from '../safe-number.ts';
 import { RoleSchema } from '../schemas.ts';

@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { Counter, Gauge, type Registry } from 'prom-client';
-import { threadSeconds } from '../../runtime/thread-seconds.ts';
+import { threadSeconds } from '../../runtime/threads/thread-seconds.ts';
 
 /**
  * Registers the usual metrics of a process, under the names that Prometheus libraries give them, so that ready-made dashboards work.

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
-import { escapeJson } from '../../runtime/visible-text.ts';
+import { escapeJson } from '../../runtime/text/visible-text.ts';
 import { ApiError } from '../api-errors.ts';
 
 /** Maximum number of open streams of all kinds. */

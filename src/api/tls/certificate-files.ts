@@ -4,8 +4,8 @@ import { createSecureContext } from 'node:tls';
 import type { FastifyBaseLogger } from 'fastify';
 import { formatIp, parseIp } from '../../net/address.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
-import { fileProblem } from '../../runtime/file-problem.ts';
-import { readUserText } from '../../runtime/user-text.ts';
+import { fileProblem } from '../../runtime/files/file-problem.ts';
+import { readUserText } from '../../runtime/files/user-text.ts';
 
 /** A certificate with its chain, and its private key, both in PEM. */
 export interface Certificate {

@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { replaceFileSync } from '../../runtime/replace-file.ts';
+import { replaceFileSync } from '../../runtime/files/replace-file.ts';
 import { CertificateFiles } from './certificate-files.ts';
 import { createSelfSigned } from './self-signed.ts';
 

@@ -1,5 +1,5 @@
 import { latencyPercentile } from '../../runtime/latency.ts';
-import { threadSeconds } from '../../runtime/thread-seconds.ts';
+import { threadSeconds } from '../../runtime/threads/thread-seconds.ts';
 import type { CounterName, Tracker, TrackerMetrics } from '../../tracker/tracker.ts';
 import { MAX_SAMPLES } from '../event-limits.ts';
 import type { Sample } from '../event-schemas.ts';

@@ -1,4 +1,4 @@
-import { localTime } from '../../runtime/local-time.ts';
+import { localTime } from '../../runtime/text/local-time.ts';
 import { trackerClientCommand, trackerToAsk } from '../instance/tracker-options.ts';
 import { printJson, printLine } from '../terminal/output.ts';
 import { clusterEvents, streamEnded } from './cluster-events.ts';

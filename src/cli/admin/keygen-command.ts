@@ -2,7 +2,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { Command } from '@commander-js/extra-typings';
 import { formatMemberKey, generateMemberKey } from '../../cluster/transport/member-key.ts';
-import { newFileProblem } from '../../runtime/file-problem.ts';
+import { newFileProblem } from '../../runtime/files/file-problem.ts';
 import { CommandError } from '../command-error.ts';
 import { printJson, printLine } from '../terminal/output.ts';
 

@@ -1,5 +1,5 @@
-import { fileProblem } from '../../runtime/file-problem.ts';
-import { readUserText, receiveUserText } from '../../runtime/user-text.ts';
+import { fileProblem } from '../../runtime/files/file-problem.ts';
+import { readUserText, receiveUserText } from '../../runtime/files/user-text.ts';
 import { CommandError } from '../command-error.ts';
 import { expandHome } from '../options/home-paths.ts';
 

@@ -4,8 +4,8 @@ import { link, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Readable } from 'node:stream';
 import { finished, pipeline } from 'node:stream/promises';
-import { newFileProblem } from '../../runtime/file-problem.ts';
-import { PRIVATE_FILE } from '../../runtime/private-files.ts';
+import { newFileProblem } from '../../runtime/files/file-problem.ts';
+import { PRIVATE_FILE } from '../../runtime/files/private-files.ts';
 import { CommandError } from '../command-error.ts';
 
 /** Errors of file systems without hard links. On Windows, it is EISDIR. */

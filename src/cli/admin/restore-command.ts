@@ -1,7 +1,7 @@
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { Command } from '@commander-js/extra-typings';
-import { localTime } from '../../runtime/local-time.ts';
+import { localTime } from '../../runtime/text/local-time.ts';
 import { formatCommand } from '../instance/child-command.ts';
 import { folderOfTracker } from '../instance/instance-folders.ts';
 import { dataFolderOf, instanceCommand } from '../instance/instance-options.ts';

@@ -1,5 +1,5 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
-import { nearestName } from '../../runtime/nearest-name.ts';
+import { nearestName } from '../../runtime/text/nearest-name.ts';
 import { COMMAND_NAMES, type CommandName, isCommandName } from '../command-names.ts';
 
 /** What other programs call our commands. */

@@ -1,7 +1,7 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { EtcdAccess, EtcdLogin } from '../../cluster/etcd/etcd.ts';
-import { fileProblem } from '../../runtime/file-problem.ts';
-import { readUserText } from '../../runtime/user-text.ts';
+import { fileProblem } from '../../runtime/files/file-problem.ts';
+import { readUserText } from '../../runtime/files/user-text.ts';
 import { CommandError } from '../command-error.ts';
 
 export const ETCD_LOGIN_VARIABLE = 'SWARMKEEPER_ETCD_LOGIN';

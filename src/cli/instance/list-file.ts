@@ -1,8 +1,8 @@
 import { statSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { fileProblem } from '../../runtime/file-problem.ts';
+import { fileProblem } from '../../runtime/files/file-problem.ts';
+import { readUserText } from '../../runtime/files/user-text.ts';
 import type { Logger } from '../../runtime/logger.ts';
-import { readUserText } from '../../runtime/user-text.ts';
 import { MAX_LISTED } from '../../tracker/state/content-admission.ts';
 import type { AdmissionList, Tracker } from '../../tracker/tracker.ts';
 import { badLinesText, type InfoHashList, MAX_LIST_FILE_BYTES, parseInfoHashList } from '../admin/info-hash-list.ts';

@@ -1,5 +1,5 @@
-import { fileProblem } from '../../runtime/file-problem.ts';
-import { readUserText } from '../../runtime/user-text.ts';
+import { fileProblem } from '../../runtime/files/file-problem.ts';
+import { readUserText } from '../../runtime/files/user-text.ts';
 import { CommandError } from '../command-error.ts';
 
 export const ADMIN_TOKEN_VARIABLE = 'SWARMKEEPER_ADMIN_TOKEN';

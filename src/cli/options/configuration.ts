@@ -1,5 +1,5 @@
 import { type CommandUnknownOpts, InvalidArgumentError, type Option } from '@commander-js/extra-typings';
-import { nearestName } from '../../runtime/nearest-name.ts';
+import { nearestName } from '../../runtime/text/nearest-name.ts';
 import type { CommandName } from '../command-names.ts';
 import { START_ENVIRONMENT } from '../start-environment.ts';
 import { badConfig, misreadValue, readConfigurationFile } from './configuration-file.ts';

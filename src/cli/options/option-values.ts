@@ -13,7 +13,7 @@ import { formatIp, isLoopback, isWildcard, parseIp } from '../../net/address.ts'
 import { isMulticast } from '../../net/discovery/multicast-interface.ts';
 import { isNetwork } from '../../net/proxies/network-list.ts';
 import type { LogLevel } from '../../runtime/logger.ts';
-import { visibleText } from '../../runtime/visible-text.ts';
+import { visibleText } from '../../runtime/text/visible-text.ts';
 import type { ListenAddress } from '../../tracker/listen-address.ts';
 import { MOST_SERVE_THREADS } from '../../tracker/threads/thread-count.ts';
 import type { MulticastGroup } from '../../tracker/tracker.ts';

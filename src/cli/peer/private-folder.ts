@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { systemReason } from '../../runtime/file-problem.ts';
+import { systemReason } from '../../runtime/files/file-problem.ts';
 import { CommandError } from '../command-error.ts';
 
 /** Follows the reason why a temporary file cannot be written. */

@@ -2,8 +2,8 @@ import { createReadStream, createWriteStream, fstatSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { systemReason } from '../../runtime/file-problem.ts';
-import { PRIVATE_FILE } from '../../runtime/private-files.ts';
+import { systemReason } from '../../runtime/files/file-problem.ts';
+import { PRIVATE_FILE } from '../../runtime/files/private-files.ts';
 import { CommandError } from '../command-error.ts';
 import { TEMPORARY_ADVICE } from './private-folder.ts';
 

@@ -1,6 +1,6 @@
 import { relative } from 'node:path';
 import type { Writable } from 'node:stream';
-import { escapeJson, visibleText } from '../../runtime/visible-text.ts';
+import { escapeJson, visibleText } from '../../runtime/text/visible-text.ts';
 
 // Commands print only through these functions, and log only through `Logger`, so that untrusted text cannot control the terminal.
 

@@ -133,4 +133,4 @@ function indented(text: string, room: number): string[] {
   return wrapped(text, room - GAP.length).map((line) => GAP + line);
 }
 
-export { formatBytes } from '../../runtime/format-bytes.ts';
+export { formatBytes } from '../../runtime/text/format-bytes.ts';

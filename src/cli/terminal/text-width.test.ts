@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { visibleText } from '../../runtime/visible-text.ts';
+import { visibleText } from '../../runtime/text/visible-text.ts';
 import { textWidth, toWidth } from './text-width.ts';
 
 test('counts two columns for wide characters and none for combining marks', () => {

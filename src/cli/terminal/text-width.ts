@@ -1,4 +1,4 @@
-import { visibleText } from '../../runtime/visible-text.ts';
+import { visibleText } from '../../runtime/text/visible-text.ts';
 
 /** Returns how many terminal columns a printed text occupies: two for a wide character, none for a combining one. */
 export function textWidth(text: string): number {

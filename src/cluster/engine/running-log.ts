@@ -1,5 +1,5 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
-import { ThreadCalls } from '../../runtime/thread-calls.ts';
+import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 import { LogFailedError } from '../replicated-log.ts';
 import type { Identity } from '../storage/log-store.ts';
 import type { LogThreadCalls, OpenedLog } from './log-messages.ts';

@@ -2,18 +2,18 @@ import { createReadStream, createWriteStream, existsSync, readdirSync, rmSync } 
 import { type FileHandle, open, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { makeFolder } from '../../runtime/make-folder.ts';
-import { isIntact, LARGE_READS, packed, unpackFile } from '../../runtime/packed-file.ts';
-import { makePrivate, PRIVATE_FILE, PRIVATE_FOLDER } from '../../runtime/private-files.ts';
-import { replaceFile } from '../../runtime/replace-file.ts';
-import { syncFolderAsync } from '../../runtime/sync-to-disk.ts';
+import { makeFolder } from '../../runtime/files/make-folder.ts';
+import { isIntact, LARGE_READS, packed, unpackFile } from '../../runtime/files/packed-file.ts';
+import { makePrivate, PRIVATE_FILE, PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
+import { replaceFile } from '../../runtime/files/replace-file.ts';
+import { syncFolderAsync } from '../../runtime/files/sync-to-disk.ts';
 import type { StageOutcome } from '../consensus/events.ts';
 import type { RestoredSnapshot } from './log-engine.ts';
 
 /**
  * Snapshots of the state machine as files in the data folder: made here for others, or received from the master.
  *
- * A transfer carries the state machine's own file, packed (runtime/packed-file.ts). A piece is any range of these bytes, so an
+ * A transfer carries the state machine's own file, packed (runtime/files/packed-file.ts). A piece is any range of these bytes, so an
  * interrupted transfer can resume.
  *
  * | file                | content                                                     |

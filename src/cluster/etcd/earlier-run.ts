@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { StorageError } from '../../runtime/files/sqlite-file.ts';
 import type { Logger } from '../../runtime/logger.ts';
-import { StorageError } from '../../runtime/sqlite-file.ts';
 import { type EtcdClient, now } from './etcd-client.ts';
 import { read, transaction } from './key-value.ts';
 import type { Keys } from './keys.ts';

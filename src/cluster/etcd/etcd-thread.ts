@@ -1,8 +1,8 @@
 import { randomInt } from 'node:crypto';
 import { workerData } from 'node:worker_threads';
-import { answerCalls } from '../../runtime/answer-calls.ts';
 import { keepCompiledCode } from '../../runtime/compiled-code.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
+import { answerCalls } from '../../runtime/threads/answer-calls.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_LIMITS, DEFAULT_TIMING } from '../consensus/config.ts';
 import { FIRST_LEVEL } from '../consensus/membership.ts';
 import type { LogThreadCalls } from '../engine/log-messages.ts';

@@ -1,5 +1,5 @@
 import type { LogSettings } from '../../runtime/logger.ts';
-import { workerUrl } from '../../runtime/worker-url.ts';
+import { workerUrl } from '../../runtime/threads/worker-url.ts';
 import { RunningLog } from '../engine/running-log.ts';
 import type { MemberKey } from '../transport/member-key.ts';
 import type { MemberNetwork } from '../transport/open-transport.ts';

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { StorageError } from '../../runtime/files/sqlite-file.ts';
 import type { Logger } from '../../runtime/logger.ts';
-import { StorageError } from '../../runtime/sqlite-file.ts';
 import { newClusterId } from '../engine/cluster-uuid.ts';
 import { awaitEarlierRun } from './earlier-run.ts';
 import type { EtcdClient } from './etcd-client.ts';

@@ -10,7 +10,7 @@ import {
   type SqliteFormat,
   StorageError,
   storageError,
-} from '../../runtime/sqlite-file.ts';
+} from '../../runtime/files/sqlite-file.ts';
 import { ETCD_FILE, type Identity, LOG_FILE } from '../storage/log-store.ts';
 
 /**

@@ -1,9 +1,9 @@
 import { workerData } from 'node:worker_threads';
-import { answerCalls, notify, reportFailure } from '../../runtime/answer-calls.ts';
 import { keepCompiledCode } from '../../runtime/compiled-code.ts';
 import { freeBuffer } from '../../runtime/free-buffer.ts';
 import { latencyBucket } from '../../runtime/latency.ts';
 import { Logger } from '../../runtime/logger.ts';
+import { answerCalls, notify, reportFailure } from '../../runtime/threads/answer-calls.ts';
 import { takePrecedence } from '../engine/precedence.ts';
 import { LogStore } from '../storage/log-store.ts';
 import { buffersOf, type PackedEntries } from '../storage/packed-entries.ts';

@@ -1,9 +1,9 @@
 import { randomInt } from 'node:crypto';
 import { workerData } from 'node:worker_threads';
-import { answerCalls } from '../../runtime/answer-calls.ts';
 import { keepCompiledCode } from '../../runtime/compiled-code.ts';
 import { newLatencies } from '../../runtime/latency.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
+import { answerCalls } from '../../runtime/threads/answer-calls.ts';
 import { FIRST_LEVEL } from '../consensus/membership.ts';
 import type { LogThreadCalls } from '../engine/log-messages.ts';
 import { LogServer } from '../engine/log-server.ts';

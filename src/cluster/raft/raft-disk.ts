@@ -1,6 +1,6 @@
-import { ThreadCalls } from '../../runtime/thread-calls.ts';
-import type { ParametersOf, ThrownError } from '../../runtime/thread-messages.ts';
-import { workerUrl } from '../../runtime/worker-url.ts';
+import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
+import type { ParametersOf, ThrownError } from '../../runtime/threads/thread-messages.ts';
+import { workerUrl } from '../../runtime/threads/worker-url.ts';
 import type { Entry } from '../consensus/entry.ts';
 import { LogFailedError } from '../replicated-log.ts';
 import type { PackedEntries } from '../storage/packed-entries.ts';

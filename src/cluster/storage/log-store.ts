@@ -9,7 +9,7 @@ import {
   type SqliteFormat,
   StorageError,
   storageError,
-} from '../../runtime/sqlite-file.ts';
+} from '../../runtime/files/sqlite-file.ts';
 import { LogFailedError, type MemberId } from '../replicated-log.ts';
 import { entryChecksum } from './entry-checksum.ts';
 import type { LogEntry } from './log-entry.ts';

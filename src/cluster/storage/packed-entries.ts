@@ -1,5 +1,5 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
-import { corruption } from '../../runtime/sqlite-file.ts';
+import { corruption } from '../../runtime/files/sqlite-file.ts';
 import { entryChecksum } from './entry-checksum.ts';
 import type { LogEntry } from './log-entry.ts';
 

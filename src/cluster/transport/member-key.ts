@@ -1,7 +1,7 @@
 import { createSecretKey, hkdfSync, type KeyObject, randomBytes } from 'node:crypto';
 import { CodedError } from '../../runtime/coded-error.ts';
-import { fileProblem } from '../../runtime/file-problem.ts';
-import { readUserText, type UserText } from '../../runtime/user-text.ts';
+import { fileProblem } from '../../runtime/files/file-problem.ts';
+import { readUserText, type UserText } from '../../runtime/files/user-text.ts';
 
 /**
  * The secret that the members of one cluster share. As a KeyObject it can be passed to a worker and is not printed by

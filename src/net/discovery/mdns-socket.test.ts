@@ -67,7 +67,9 @@ function playedLink(t: TestContext, address: string, failure?: { code: string | 
 }
 
 test('a notice that a router reflects from another network is ignored', async (t) => {
-  const [here, near, far] = ['192.0.2.1', '192.0.2.2', '198.51.100.2'].map((address) => playedLink(t, address));
+  const here = playedLink(t, '192.0.2.1');
+  const near = playedLink(t, '192.0.2.2');
+  const far = playedLink(t, '198.51.100.2');
   const heard: string[] = [];
   here.mdns.on('hello', ({ host }) => heard.push(host));
   for (const { mdns } of [near, far]) mdns.ask('hello', new Uint8Array());

@@ -2,7 +2,7 @@ import type { Scope } from '../../runtime/scope.ts';
 import type { AnnouncedContent, AnnouncingStatus } from '../discovery/announcement.ts';
 import { type AnnounceTargets, ContentPresence } from '../discovery/content-presence.ts';
 import { refusalOf } from '../discovery/trackers/tracker-error.ts';
-import type { KnownPeer } from '../swarm/candidates.ts';
+import type { KnownPeer } from '../swarm/connecting/candidates.ts';
 import type { Download } from '../swarm/download.ts';
 import { HeadStart } from '../swarm/head-start.ts';
 import type { MetadataFetch } from '../swarm/metadata-fetch.ts';

@@ -1,7 +1,7 @@
 import type { Sent } from '../../bittorrent/metainfo.ts';
 import type { FileCopies, FollowedLinks } from '../disk/file-layer.ts';
 import type { StateList } from '../store/ownership/state-list.ts';
-import type { KnownPeer } from '../swarm/candidates.ts';
+import type { KnownPeer } from '../swarm/connecting/candidates.ts';
 import type { DownloadChoices } from '../swarm/download-options.ts';
 import type { VersionOptions } from '../swarm/versions/content-version.ts';
 import type { OfferedAs } from './offered-as.ts';

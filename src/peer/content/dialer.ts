@@ -3,10 +3,10 @@ import { boundByDescriptors } from '../../net/descriptor-limit.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { failureReason } from '../base/transport/failure-reason.ts';
 import type { PeerLink, PeerTransport } from '../base/transport/peer-transport.ts';
+import type { Handshakes } from '../swarm/connecting/handshakes.ts';
+import { ROOM_NEEDED, sessionToEnd } from '../swarm/connecting/make-room.ts';
 import type { Traffic } from '../swarm/connections.ts';
-import type { Handshakes } from '../swarm/handshakes.ts';
-import { ROOM_NEEDED, sessionToEnd } from '../swarm/make-room.ts';
-import type { PeerSession } from '../swarm/peer-session.ts';
+import type { PeerSession } from '../swarm/session/peer-session.ts';
 import type { PeerContent } from './peer-content.ts';
 
 /** Maximum number of connections for all contents together. */

@@ -227,9 +227,8 @@ describe('The download manager', { concurrency: 4 }, () => {
   });
 
   it('uploads several contents to one peer', async (t) => {
-    const [one, two] = [1, 2].map((seed) =>
-      testContent([{ path: [], length: 300_000 }], { pieceLength: 32 * KIB, seed }),
-    );
+    const one = testContent([{ path: [], length: 300_000 }], { pieceLength: 32 * KIB, seed: 1 });
+    const two = testContent([{ path: [], length: 300_000 }], { pieceLength: 32 * KIB, seed: 2 });
     const first = await seeder(t, one);
     const folder = temporaryFolder();
     writeFiles(folder, two);

@@ -6,9 +6,9 @@ import { it, type TestContext } from 'node:test';
 import { testNetwork } from '../../../test/harness/test-network.ts';
 import { waitFor } from '../../../test/harness/wait-for.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { ThreadCalls } from '../../runtime/thread-calls.ts';
+import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 import { Peer } from '../control/peer.ts';
-import { Candidates } from '../swarm/candidates.ts';
+import { Candidates } from '../swarm/connecting/candidates.ts';
 import { PeerContent } from './peer-content.ts';
 
 const COUNT = 60;

@@ -2,9 +2,9 @@
 
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import { DEFAULT_GROUP } from '../../bittorrent/tracker-service.ts';
-import { areSiblings } from '../../runtime/did-you-mean.ts';
-import { nearestName } from '../../runtime/nearest-name.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { areSiblings } from '../../runtime/text/did-you-mean.ts';
+import { nearestName } from '../../runtime/text/nearest-name.ts';
 import type { NameMatch } from '../discovery/cluster/find-content.ts';
 import type { Directory } from '../discovery/directory.ts';
 import type { Network } from '../discovery/network/network.ts';

@@ -14,7 +14,7 @@ import { readMetainfo } from '../store/local-metainfo.ts';
 import type { UpdateStatus } from '../store/stage/update-status.ts';
 import { CHANGES, type Storage } from '../store/storage.ts';
 import type { StoreError } from '../store/threads/storage-messages.ts';
-import { Candidates, type KnownPeer } from '../swarm/candidates.ts';
+import { Candidates, type KnownPeer } from '../swarm/connecting/candidates.ts';
 import type { Download, DownloadEvent } from '../swarm/download.ts';
 import type { DownloadOwner, Problem } from '../swarm/download-status.ts';
 import type { HeadStart } from '../swarm/head-start.ts';

@@ -4,7 +4,7 @@ import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import type { Sent } from '../../bittorrent/metainfo.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { AnnouncingStatus } from '../discovery/announcement.ts';
-import type { Candidates } from '../swarm/candidates.ts';
+import type { Candidates } from '../swarm/connecting/candidates.ts';
 import type { Download } from '../swarm/download.ts';
 import type { DownloadState } from '../swarm/download-status.ts';
 import type { MetadataFetch } from '../swarm/metadata-fetch.ts';

@@ -7,7 +7,7 @@ import { type Magnet, type MagnetError, type PeerEndpoint, parseMagnet } from '.
 import { MAX_METAINFO_BYTES } from '../../bittorrent/metainfo.ts';
 import { checkPath } from '../../bittorrent/torrent-paths.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
-import { fileProblem } from '../../runtime/file-problem.ts';
+import { fileProblem } from '../../runtime/files/file-problem.ts';
 import { Scope } from '../../runtime/scope.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { NameMatch } from '../discovery/cluster/find-content.ts';

@@ -1,7 +1,7 @@
 // What "done" means for contents that were offered to other machines.
 
 import type { Scope } from '../../runtime/scope.ts';
-import { shownName, withoutCodes } from '../../runtime/visible-text.ts';
+import { shownName, withoutCodes } from '../../runtime/text/visible-text.ts';
 import { STALL_MS } from '../content/stall.ts';
 import type { Delivery, MachineStatus, WaitOptions } from './peer-control.ts';
 import { PeerError, timedOut } from './peer-error.ts';

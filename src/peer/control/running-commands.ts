@@ -5,8 +5,8 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
+import { closeQuietly, openSqliteFile, type SqliteFormat, storageError } from '../../runtime/files/sqlite-file.ts';
 import type { RandomSource } from '../../runtime/random-source.ts';
-import { closeQuietly, openSqliteFile, type SqliteFormat, storageError } from '../../runtime/sqlite-file.ts';
 import { FolderInUseError, lockFolder } from '../disk/folder-lock.ts';
 import type { ContentStatus } from './peer-control.ts';
 

@@ -1,5 +1,5 @@
 import { type BigIntStats, fchmodSync, fstatSync, lutimesSync } from 'node:fs';
-import { fileTime } from '../../runtime/file-time.ts';
+import { fileTime } from '../../runtime/files/file-time.ts';
 import type { AttributeName, FileAttributes } from './file-layer.ts';
 import { codeOf } from './system-errors.ts';
 

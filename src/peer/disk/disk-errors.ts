@@ -1,4 +1,4 @@
-import { systemReason } from '../../runtime/file-problem.ts';
+import { systemReason } from '../../runtime/files/file-problem.ts';
 import { FileError, type FileErrorCode } from './file-layer.ts';
 
 /** Says what an error of the file system means for the user, and what to do. */

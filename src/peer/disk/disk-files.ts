@@ -14,9 +14,9 @@ import {
   unlinkSync,
 } from 'node:fs';
 import { join, sep } from 'node:path';
+import { renamePatientlySync } from '../../runtime/files/rename-patiently.ts';
+import { syncFile, syncFolder } from '../../runtime/files/sync-to-disk.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
-import { renamePatientlySync } from '../../runtime/rename-patiently.ts';
-import { syncFile, syncFolder } from '../../runtime/sync-to-disk.ts';
 import { applyAttributes, unlessRefused } from './disk-attributes.ts';
 import { fileError, missing, requireFile, requireFolder } from './disk-errors.ts';
 import { openFolder } from './download-folder.ts';

@@ -2,9 +2,9 @@ import { existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { CodedError } from '../../runtime/coded-error.ts';
-import { makeFolder } from '../../runtime/make-folder.ts';
-import { createPrivateFile, makePrivate, PRIVATE_FOLDER } from '../../runtime/private-files.ts';
-import { closeQuietly, StorageError, storageError } from '../../runtime/sqlite-file.ts';
+import { makeFolder } from '../../runtime/files/make-folder.ts';
+import { createPrivateFile, makePrivate, PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
+import { closeQuietly, StorageError, storageError } from '../../runtime/files/sqlite-file.ts';
 
 export const LOCK_FILE = 'lock.db';
 

@@ -1,5 +1,5 @@
 import { closeSync, constants, fstatSync, ftruncateSync, futimesSync, openSync, unlinkSync } from 'node:fs';
-import { fileTime } from '../../runtime/file-time.ts';
+import { fileTime } from '../../runtime/files/file-time.ts';
 import { missingAttributes, unlessRefused } from './disk-attributes.ts';
 import { identityOf, stateOf } from './file-identity.ts';
 import type { ByteRange, FileAttributes, WrittenFile } from './file-layer.ts';

@@ -1,5 +1,5 @@
 import { linkSync, lstatSync, unlinkSync } from 'node:fs';
-import { renamePatientlySync } from '../../runtime/rename-patiently.ts';
+import { renamePatientlySync } from '../../runtime/files/rename-patiently.ts';
 
 /** Renames a file unless something has the new name. Returns undefined if the system or the disk has no such call. */
 export type RenameCall = (from: string, to: string) => boolean | undefined;

@@ -61,9 +61,11 @@ interface Offered {
  * Offers contents to other machines where a peer runs, for as long as it is open, and collects their reports.
  *
  * ```ts
- * const offers = await ContentOffers.open({ scope: peer.scope, discovery: peer.discovery, key: null, port: peer.port
- * }); const recipients = offers.offer(content, ['lab-a']); recipients.at(peer.scope.clock.now()); // [{ name:
- * 'lab-a-01', state: 'downloading', ... }, ...] ```
+ * const { scope, discovery, port } = peer;
+ * const offers = await ContentOffers.open({ scope, discovery, key: null, port });
+ * const recipients = offers.offer(content, ['lab-a']);
+ * recipients.at(scope.clock.now()); // [{ name: 'lab-a-01', state: 'downloading', ... }, ...]
+ * ```
  */
 export class ContentOffers {
   readonly #options: ContentOffersOptions;

@@ -1,6 +1,6 @@
 import type { Clock } from '../../runtime/clock.ts';
-import { localMinute } from '../../runtime/local-time.ts';
-import { compareNames } from '../../runtime/name-order.ts';
+import { localMinute } from '../../runtime/text/local-time.ts';
+import { compareNames } from '../../runtime/text/name-order.ts';
 import { MAX_MACHINES, MachineIds } from '../discovery/machine-ids.ts';
 import type { FoundMachine, MachineSearch } from './machine-search.ts';
 import type { Report } from './offer-messages.ts';

@@ -1,5 +1,5 @@
 import type { Logger } from '../../runtime/logger.ts';
-import { compareNames } from '../../runtime/name-order.ts';
+import { compareNames } from '../../runtime/text/name-order.ts';
 import { STALL_MS } from '../content/stall.ts';
 import { MachineIds } from '../discovery/machine-ids.ts';
 import type { Report, ReportState } from './offer-messages.ts';

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { codeOf } from '../../runtime/coded-error.ts';
-import { makeFolder } from '../../runtime/make-folder.ts';
-import { PRIVATE_FOLDER } from '../../runtime/private-files.ts';
-import { replaceFileSync } from '../../runtime/replace-file.ts';
+import { makeFolder } from '../../runtime/files/make-folder.ts';
+import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
+import { replaceFileSync } from '../../runtime/files/replace-file.ts';
 import type { Environment } from '../../runtime/scope.ts';
 import { MAX_TEXT_BYTES } from './message-fields.ts';
 import { answersTo, isSameAddress, type Named, sentAs } from './targets.ts';

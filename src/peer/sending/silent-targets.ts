@@ -1,7 +1,7 @@
 // Why no machine answers to a target, and whether it is worth waiting for one.
 
-import { areSiblings } from '../../runtime/did-you-mean.ts';
-import { nearestName } from '../../runtime/nearest-name.ts';
+import { areSiblings } from '../../runtime/text/did-you-mean.ts';
+import { nearestName } from '../../runtime/text/nearest-name.ts';
 import { ALL_MACHINES } from './offer-messages.ts';
 import { answersTo, isAddress, isSameAddress, type Named, sentAs } from './targets.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { DatabaseSync, StatementSync } from 'node:sqlite';
 import { describe, it } from 'node:test';
-import { StorageError } from '../../runtime/sqlite-file.ts';
+import { StorageError } from '../../runtime/files/sqlite-file.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { PEER_FILE, PeerDatabase } from './database.ts';
 

@@ -1,151 +1,15 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
-import { closeQuietly, openSqliteFile, type SqliteFormat, storageError } from '../../runtime/sqlite-file.ts';
+import { closeQuietly, openSqliteFile, storageError } from '../../runtime/files/sqlite-file.ts';
 import type { RenamedPaths } from '../disk/disk-names.ts';
 import type { FollowedLinks } from '../disk/file-layer.ts';
 import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
+import { FILES_PER_ROW, type FileTable, PEER_FORMAT } from './database-format.ts';
 import type { JobKind } from './jobs.ts';
 
 export const PEER_FILE = 'peer.db';
 
-/** How long to wait while another process writes to the database. */
-export const BUSY_MS = 5_000;
-/**
- * The files that one row of FILE or MADE is for. Such a row fits into a page of SQLite. The migration has this number
- * too.
- */
-const FILES_PER_ROW = 64;
-
 type SqlValue = string | number | Uint8Array | null;
-type FileTable = 'FILE' | 'MADE';
-
-/**
- * The peer's database, `peer.db`. Each write is on the disk when its method returns (synchronous = FULL).
- *
- * - CHUNK: the chunks of each content that are on disk, by the offset of their first byte. A column of type STRING(40)
- * would have
- *   numeric affinity and turn a sha1 of digits into a number. The word TEXT in its type prevents that
- * (sqlite.org/datatype3.html,
- *   section 3.1).
- * - TAIL: rows of CHUNK that must be hashed before they are trusted, namely the latest ones, until the peer stops
- * cleanly.
- * - CONTENT: shared and downloaded contents with their folders. `clean` means that the last stop was clean, so that
- * nothing was
- *   written after FILE. `added` is a Unix time in milliseconds, and NULL if an earlier release added the content.
- * `unwanted` is a
- *   bit field of the files that the user does not want, by their index in the torrent; NULL if the user wants all.
- * `renamed` is
- *   `RenamedPaths` as a JSON list of pairs; NULL if only earlier releases have opened the content. `lacks` is a JSON
- * list of
- *   `NotCopiedGroup`; NULL if the copy lacks nothing. `version` is
- *   `ContentVersion.stored`; NULL if the content has no version. `mounts` is a JSON list of the mount points that a
- * download depends on;
- *   NULL if they are not known.
- * - TORRENT: the torrent file of each content. In CONTENT, each change of another column would write it again.
- * - FILE and MADE have a text for each file, by its index in the torrent. Each version of a folder needs all of them,
- * so a row has a
- *   JSON list of 64, from the index `first` on.
- * - FILE: the length and the time of each file when its rows of CHUNK became true. If the file has another state
- *   now, another program changed it. `edited ` before the time marks such a file until its chunks are hashed again,
- * because its new
- *   state may be saved earlier.
- * - SAVED: the name of the content's file or folder, and whether the content was shared from the user's own files.
- * Release 0.1.0
- *   recorded neither. `follows` is `FollowedLinks`, and NULL if the content is read through no link. A download has it
- * with `--atomic`.
- * - MADE: the identities of the files that this peer created. All others belong to the user. Words before an identity
- *   mark files that it may only complete (`MadeRecord`).
- * - APPLIED: how much of which manifest the files of a download have got (`Applied`).
- * - JOB: see `JobKind`.
- * - MANIFEST: the current manifest of a content, if it has one, and its `manifestHash`. It agrees with the content's
- * torrent.
- */
-const PEER_FORMAT: SqliteFormat = {
-  what: "the peer's database",
-  applicationId: 0x53575042, // "SWPB"
-  version: 1,
-  pragmas: `PRAGMA busy_timeout = ${BUSY_MS};
-    PRAGMA synchronous = FULL;
-    PRAGMA temp_store = MEMORY;`,
-  schema: `CREATE TABLE CHUNK (
-      sha1 TEXT STRING(40) NOT NULL,
-      offset INTEGER NOT NULL,
-      PRIMARY KEY (sha1, offset)
-    ) WITHOUT ROWID;
-    CREATE TABLE TAIL (
-      sha1 TEXT STRING(40) NOT NULL,
-      offset INTEGER NOT NULL,
-      PRIMARY KEY (sha1, offset)
-    ) WITHOUT ROWID;
-    CREATE TABLE CONTENT (
-      sha1 TEXT STRING(40) PRIMARY KEY NOT NULL,
-      folder TEXT NOT NULL,
-      metainfo BLOB NOT NULL,
-      clean INTEGER NOT NULL
-    ) WITHOUT ROWID;
-    CREATE TABLE FILE (
-      sha1 TEXT STRING(40) NOT NULL,
-      place INTEGER NOT NULL,
-      bytes INTEGER NOT NULL,
-      changed TEXT NOT NULL,
-      PRIMARY KEY (sha1, place)
-    ) WITHOUT ROWID;`,
-  migrations: [
-    `CREATE TABLE SAVED (
-      sha1 TEXT STRING(40) PRIMARY KEY NOT NULL,
-      name TEXT NOT NULL,
-      shared INTEGER NOT NULL
-    ) WITHOUT ROWID;
-    CREATE TABLE MADE (
-      sha1 TEXT STRING(40) NOT NULL,
-      place INTEGER NOT NULL,
-      identity TEXT NOT NULL,
-      PRIMARY KEY (sha1, place)
-    ) WITHOUT ROWID;`,
-    `ALTER TABLE CONTENT ADD COLUMN added INTEGER;
-    ALTER TABLE CONTENT ADD COLUMN unwanted BLOB;`,
-    // Earlier releases recorded the times of any file that they found, so those times do not prove a file to be theirs.
-    `ALTER TABLE CONTENT ADD COLUMN renamed TEXT;
-    UPDATE MADE SET identity = 'unproven ' || identity WHERE identity LIKE '%inode %';`,
-    `CREATE TABLE MANIFEST (
-      sha1 TEXT STRING(40) PRIMARY KEY NOT NULL,
-      hash TEXT STRING(64) NOT NULL,
-      manifest BLOB NOT NULL
-    );`,
-    'ALTER TABLE CONTENT ADD COLUMN version BLOB;',
-    `CREATE TABLE APPLIED (
-      sha1 TEXT STRING(40) PRIMARY KEY NOT NULL,
-      hash TEXT STRING(64) NOT NULL,
-      done INTEGER NOT NULL
-    ) WITHOUT ROWID;
-    CREATE INDEX SAVED_BY_NAME ON SAVED (name);`,
-    `ALTER TABLE SAVED ADD COLUMN follows TEXT;
-    ALTER TABLE CONTENT ADD COLUMN lacks TEXT;`,
-    'ALTER TABLE CONTENT ADD COLUMN mounts TEXT;',
-    `CREATE TABLE TORRENT (sha1 TEXT STRING(40) PRIMARY KEY NOT NULL, metainfo BLOB NOT NULL);
-    INSERT INTO TORRENT SELECT sha1, metainfo FROM CONTENT;
-    ALTER TABLE CONTENT DROP COLUMN metainfo;
-    ${joinRows('FILE', "bytes || ' ' || changed")}
-    ${joinRows('MADE', 'identity')}`,
-    'CREATE TABLE JOB (kind TEXT NOT NULL, id TEXT NOT NULL, state TEXT NOT NULL, UNIQUE (kind, id));',
-  ],
-};
-
-/** Returns the migration of a table that had a row for each file. @param entry an expression of its former columns */
-function joinRows(table: FileTable, entry: string): string {
-  return `ALTER TABLE ${table} RENAME TO FORMER;
-    CREATE TABLE ${table} (
-      sha1 TEXT STRING(40) NOT NULL,
-      first INTEGER NOT NULL,
-      entries TEXT NOT NULL,
-      PRIMARY KEY (sha1, first)
-    );
-    INSERT INTO ${table} SELECT sha1, first, (
-      WITH RECURSIVE files(n) AS (SELECT first UNION ALL SELECT n + 1 FROM files WHERE n < last)
-      SELECT json_group_array((SELECT ${entry} FROM FORMER WHERE sha1 = joined.sha1 AND place = n) ORDER BY n) FROM files
-    ) FROM (SELECT sha1, place & -64 AS first, max(place) AS last FROM FORMER GROUP BY sha1, first) AS joined;
-    DROP TABLE FORMER;`;
-}
 
 export interface Content {
   /** The info-hash, 40 lowercase hexadecimal digits. */
@@ -235,7 +99,10 @@ export interface ContentChange {
   readonly clean?: boolean;
 }
 
-/** The DB Manager of a peer. It keeps CHUNK, and everything else that must survive a restart, in SQLite. */
+/**
+ * The DB Manager of a peer. It keeps CHUNK, and everything else that must survive a restart, in SQLite. Each write is
+ * on the disk when its method returns (synchronous = FULL).
+ */
 export class PeerDatabase {
   readonly path: string;
   readonly #db: DatabaseSync;

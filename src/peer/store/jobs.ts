@@ -1,4 +1,4 @@
-import type { ThreadCalls } from '../../runtime/thread-calls.ts';
+import type { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 
 /**
  * What a peer must still do in its next run, as JSON in the table JOB. The layers above define the states.

@@ -2,9 +2,10 @@
 
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { closeQuietly, storageError } from '../../runtime/sqlite-file.ts';
+import { closeQuietly, storageError } from '../../runtime/files/sqlite-file.ts';
 import { importJobs } from './compat/json-jobs.ts';
-import { BUSY_MS, PEER_FILE, PeerDatabase } from './database.ts';
+import { PEER_FILE, PeerDatabase } from './database.ts';
+import { BUSY_MS } from './database-format.ts';
 import type { StoredDownload } from './stored-downloads.ts';
 
 /**

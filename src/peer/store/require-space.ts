@@ -1,8 +1,8 @@
 import { join, sep } from 'node:path';
 import { piecesOf } from '../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
-import { formatBytes } from '../../runtime/format-bytes.ts';
 import { endsStep, type Steps } from '../../runtime/steps.ts';
+import { formatBytes } from '../../runtime/text/format-bytes.ts';
 import { type ManifestChunks, ZEROS } from '../base/manifest/manifest.ts';
 import { FileError } from '../disk/file-layer.ts';
 import { allocatedBytes, freeBytes } from '../disk/free-space.ts';

@@ -1,5 +1,5 @@
 import type { ContentLayout } from '../../bittorrent/content-layout.ts';
-import { currentUmask } from '../../runtime/umask.ts';
+import { currentUmask } from '../../runtime/files/umask.ts';
 import { type Manifest, MODE_BITS, sharedPathOf, ZEROS } from '../base/manifest/manifest.ts';
 import type { ByteRange, FileAttributes, NewFile } from '../disk/file-layer.ts';
 

@@ -7,7 +7,7 @@ import { Logger } from '../../runtime/logger.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { TestClock } from '../../runtime/testing/test-clock.ts';
-import { ThreadCalls } from '../../runtime/thread-calls.ts';
+import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 import { PEER_FILE, PeerDatabase } from './database.ts';
 import { hashOfPiece } from './piece-hash.ts';
 import { SMALL_CONTENT_BYTES, Storage } from './storage.ts';

@@ -1,12 +1,12 @@
 import { type ContentLayout, fileAt } from '../../bittorrent/content-layout.ts';
 import { loadNative } from '../../net/platform.ts';
 import type { Clock } from '../../runtime/clock.ts';
-import { machineOf } from '../../runtime/machine.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { inSlices, type Steps } from '../../runtime/steps.ts';
-import { ThreadCalls } from '../../runtime/thread-calls.ts';
-import { moving } from '../../runtime/thread-messages.ts';
-import { workerUrl } from '../../runtime/worker-url.ts';
+import { machineOf } from '../../runtime/threads/machine.ts';
+import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
+import { moving } from '../../runtime/threads/thread-messages.ts';
+import { workerUrl } from '../../runtime/threads/worker-url.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
 import { sentBytes } from '../base/zeros.ts';

@@ -1,9 +1,9 @@
-import type { BlockRequests } from './block-requests.ts';
 import type { SpeedMeter } from './exchange/speed-meter.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import type { PieceRun } from './picking/piece-run.ts';
 import type { RemotePieces } from './picking/remote-pieces.ts';
 import type { JudgedPeer } from './picking/trust.ts';
+import type { BlockRequests } from './session/block-requests.ts';
 
 /**
  * Something that sends us blocks: a peer or a web seed. `RequestPlanner` and `Judge` know no more of it than this.

@@ -2,7 +2,7 @@ import { LazySet } from '../../runtime/lazy-collections.ts';
 import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import type { DownloadStatus } from './download-status.ts';
 import { InitialSeeding } from './exchange/initial-seeding.ts';
-import type { PeerSession } from './peer-session.ts';
+import type { PeerSession } from './session/peer-session.ts';
 
 /** Contents with more pieces are announced as a whole: one message for each piece and peer would be too much. */
 const MOST_PIECES = 65_536;

@@ -21,11 +21,11 @@ import type { PeerLink } from '../base/transport/peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
 import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { testContent } from '../store/testing/test-content.ts';
+import { MAX_INCOMING_HANDSHAKES, MAX_INCOMING_HANDSHAKES_PER_SOURCE } from './connecting/incoming-handshakes.ts';
 import { MAX_SESSIONS } from './connections.ts';
 import type { DownloadEvent } from './download.ts';
 import { FIRST_PIPELINE_BYTES } from './exchange/request-pipeline.ts';
-import { MAX_INCOMING_HANDSHAKES, MAX_INCOMING_HANDSHAKES_PER_SOURCE } from './incoming-handshakes.ts';
-import { HANDSHAKE_MS, MAX_UNREAD_BYTES, MAX_UNWANTED_BYTES } from './peer-session.ts';
+import { HANDSHAKE_MS, MAX_UNREAD_BYTES, MAX_UNWANTED_BYTES } from './session/peer-session.ts';
 import { content, hello, scene, until } from './testing/test-download.ts';
 import { TestPeer } from './testing/test-peer.ts';
 

@@ -1,10 +1,10 @@
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import type { BlockSource } from './block-source.ts';
-import type { PeerSession } from './peer-session.ts';
 import { LOCAL, type PeerNumber } from './picking/active-piece.ts';
 import { Blame } from './picking/blame.ts';
 import { type Fault, type JudgedPeer, Trust } from './picking/trust.ts';
+import type { PeerSession } from './session/peer-session.ts';
 
 /** Sessions whose peers are remembered, even after they end, because their blocks may prove corrupt later. */
 const MAX_REMEMBERED_SESSIONS = 1000;

@@ -25,10 +25,10 @@ import {
   WANTED_UNSENT_BYTES,
 } from '../base/transport/peer-transport.ts';
 import { BlobChannel, type BlobHolder } from './blobs/blob-channel.ts';
-import { type Failover, NO_DATA } from './failover.ts';
-import { Liveness } from './liveness.ts';
-import { MessageWriter } from './message-writer.ts';
-import { CLOSED_BEFORE_HANDSHAKE, CLOSED_BY_PEER, type EndCause } from './peer-session.ts';
+import { type Failover, NO_DATA } from './connecting/failover.ts';
+import { Liveness } from './session/liveness.ts';
+import { MessageWriter } from './session/message-writer.ts';
+import { CLOSED_BEFORE_HANDSHAKE, CLOSED_BY_PEER, type EndCause } from './session/peer-session.ts';
 
 /** A peer that has not sent all of the metadata within this time is replaced by another. */
 export const METADATA_MS = 30_000;

@@ -10,9 +10,9 @@ import { DownloadManager } from '../content/download-manager.ts';
 import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { type TestContent, testContent } from '../store/testing/test-content.ts';
 import { BlobServer } from './blobs/blob-server.ts';
-import { Candidates } from './candidates.ts';
+import { Candidates } from './connecting/candidates.ts';
+import { Handshakes } from './connecting/handshakes.ts';
 import { RateLimiter } from './exchange/rate-limiter.ts';
-import { Handshakes } from './handshakes.ts';
 import { MAX_ASKED, MetadataFetch } from './metadata-fetch.ts';
 import { MetadataPeer } from './testing/test-metadata-peer.ts';
 

@@ -16,11 +16,11 @@ import type { BlobChannel, BlobHolder } from './blobs/blob-channel.ts';
 import { BlobSearch } from './blobs/blob-search.ts';
 import type { BlobServer, HeldBlob } from './blobs/blob-server.ts';
 import { TOP_BYTES } from './blobs/block-tree.ts';
-import type { Candidates } from './candidates.ts';
-import { Failover } from './failover.ts';
-import type { Handshakes } from './handshakes.ts';
+import type { Candidates } from './connecting/candidates.ts';
+import { Failover } from './connecting/failover.ts';
+import type { Handshakes } from './connecting/handshakes.ts';
+import { MAX_TWINS } from './connecting/twin-connections.ts';
 import { MetadataConversation } from './metadata-conversation.ts';
-import { MAX_TWINS } from './twin-connections.ts';
 
 /**
  * Peers asked at the same time. Each of the other clients is asked for all of the metadata; the first correct copy

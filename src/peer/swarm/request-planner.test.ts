@@ -3,8 +3,6 @@ import { describe, it } from 'node:test';
 import { BLOCK_BYTES } from '../../bittorrent/peer-wire.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { testContent } from '../store/testing/test-content.ts';
-import { SLOW_BLOCK_MS } from './block-arrival.ts';
-import { BlockRequests } from './block-requests.ts';
 import type { BlockSource } from './block-source.ts';
 import type { DownloadStatus } from './download-status.ts';
 import { LEAST_BUDGET_BYTES } from './exchange/request-budget.ts';
@@ -13,6 +11,8 @@ import type { Judge } from './judge.ts';
 import { MAX_REQUESTERS } from './picking/active-piece.ts';
 import { PiecePicker } from './picking/piece-picker.ts';
 import { FIRST_BLOCKED_MS, RequestPlanner, STARVING_MS } from './request-planner.ts';
+import { SLOW_BLOCK_MS } from './session/block-arrival.ts';
+import { BlockRequests } from './session/block-requests.ts';
 
 const PIECES = 400;
 const { info } = testContent([{ path: [], length: PIECES * BLOCK_BYTES }], { pieceLength: BLOCK_BYTES });

@@ -1,7 +1,6 @@
 import { pieceBytes } from '../../bittorrent/content-layout.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import type { PieceSet } from '../base/bitfield.ts';
-import { SLOW_BLOCK_MS } from './block-arrival.ts';
 import type { BlockSource } from './block-source.ts';
 import type { DownloadStatus } from './download-status.ts';
 import { requestBudget } from './exchange/request-budget.ts';
@@ -9,6 +8,7 @@ import type { SpeedMeter } from './exchange/speed-meter.ts';
 import type { Judge } from './judge.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import { LONG_SECONDS, type PickFor } from './picking/piece-picker.ts';
+import { SLOW_BLOCK_MS } from './session/block-arrival.ts';
 import { sparedBytes } from './spared-seeds.ts';
 
 /** A peer that has had no blocks of its own to send for this long may be asked for those that slower peers still owe us. */

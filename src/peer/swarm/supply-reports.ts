@@ -1,6 +1,6 @@
 import type { DownloadStatus } from './download-status.ts';
 import type { SpeedMeter } from './exchange/speed-meter.ts';
-import type { PeerSession } from './peer-session.ts';
+import type { PeerSession } from './session/peer-session.ts';
 
 /** A tick in which the other peers send less than this is lean. */
 export const LEAN_BYTES = 128 * 1024;

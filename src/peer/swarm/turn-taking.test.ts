@@ -6,9 +6,9 @@ import { Bitfield } from '../base/bitfield.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import type { DownloadStatus } from './download-status.ts';
 import { HeadStart } from './head-start.ts';
-import type { PeerSession } from './peer-session.ts';
 import { PiecePicker } from './picking/piece-picker.ts';
 import { RemotePieces } from './picking/remote-pieces.ts';
+import type { PeerSession } from './session/peer-session.ts';
 import { PATIENCE_MS, SPARING_MS, TurnTaking } from './turn-taking.ts';
 
 const { info } = testContent([{ path: [], length: 3 * BLOCK_BYTES }], { pieceLength: BLOCK_BYTES });

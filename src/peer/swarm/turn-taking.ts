@@ -6,8 +6,8 @@ import type { DownloadStatus } from './download-status.ts';
 import type { SpeedMeter } from './exchange/speed-meter.ts';
 import { Turns } from './exchange/turns.ts';
 import type { HeadStart } from './head-start.ts';
-import type { PeerSession } from './peer-session.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
+import type { PeerSession } from './session/peer-session.ts';
 
 /** If the other peers are too slow for this long, we also ask the publisher for pieces that they have. */
 export const SPARING_MS = 10_000;

@@ -1,8 +1,8 @@
 import type { DownloadStatus } from './download-status.ts';
 import { Choker, RECHOKE_MS } from './exchange/choker.ts';
-import type { PeerSession } from './peer-session.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import type { Random } from './picking/availability.ts';
+import type { PeerSession } from './session/peer-session.ts';
 
 const UPLOAD_SLOTS = 8;
 /** With fewer slots, some of thirty peers in one network are unchoked by hardly anybody at first, and finish last. */

@@ -7,7 +7,7 @@ import type { FileRange } from '../base/transport/peer-transport.ts';
 import { RateLimiter } from './exchange/rate-limiter.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
 import { UploadQueue } from './exchange/upload-queue.ts';
-import type { PeerSession } from './peer-session.ts';
+import type { PeerSession } from './session/peer-session.ts';
 import { UPLOAD_MEMORY_BYTES, UPLOAD_READ_BYTES, Uploader } from './uploader.ts';
 
 const KIB = 1024;

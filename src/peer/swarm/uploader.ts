@@ -5,9 +5,9 @@ import type { Scope } from '../../runtime/scope.ts';
 import { type FileRange, WANTED_UNSENT_BYTES } from '../base/transport/peer-transport.ts';
 import { SharedBuffers } from '../store/threads/shared-buffers.ts';
 import type { RateLimiter } from './exchange/rate-limiter.ts';
-import type { PeerSession } from './peer-session.ts';
 import { RateQueue } from './rate-queue.ts';
-import { LARGE_REQUEST_BYTES } from './session-extensions.ts';
+import type { PeerSession } from './session/peer-session.ts';
+import { LARGE_REQUEST_BYTES } from './session/session-extensions.ts';
 
 /** The most to read from disk in one step for one peer. */
 export const UPLOAD_READ_BYTES = MAX_BLOCK_BYTES;

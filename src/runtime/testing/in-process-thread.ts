@@ -1,9 +1,9 @@
 import { EventEmitter } from 'node:events';
 import type { Transferable } from 'node:worker_threads';
-import { answerCall } from '../answer-calls.ts';
-import type { StartedThread } from '../machine.ts';
 import type { Scope } from '../scope.ts';
-import { type CallMessage, END, toSent } from '../thread-messages.ts';
+import { answerCall } from '../threads/answer-calls.ts';
+import type { StartedThread } from '../threads/machine.ts';
+import { type CallMessage, END, toSent } from '../threads/thread-messages.ts';
 
 /** Must call `run` later. It may delay a channel at will, but must keep the order within it. */
 export type Deliver = (channel: string, run: () => void) => void;

@@ -1,6 +1,6 @@
 import { pbkdf2 } from 'node:crypto';
 import { type MessagePort, workerData } from 'node:worker_threads';
-import { answerCalls, notify, reportFailure } from '../answer-calls.ts';
+import { answerCalls, notify, reportFailure } from '../threads/answer-calls.ts';
 
 // A thread for thread-calls.test.ts.
 

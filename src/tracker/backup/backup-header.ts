@@ -9,7 +9,7 @@ export const MAX_HEADER_BYTES = 4_096;
 
 /**
  * The first line of a backup, as JSON, so that `head -n 1 FILE` shows what the file is. The tables follow: a SQLite
- * file, packed (runtime/packed-file.ts). It has its own version, see tables/schema.ts.
+ * file, packed (runtime/files/packed-file.ts). It has its own version, see tables/schema.ts.
  */
 const HeaderSchema = z.object({
   format: z.literal('swarmkeeper-backup'),

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { BACKUP_COPY, SNAPSHOT_FOLDER } from '../../cluster/engine/snapshot-files.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
-import { LARGE_READS, packed } from '../../runtime/packed-file.ts';
+import { LARGE_READS, packed } from '../../runtime/files/packed-file.ts';
 import { programVersion } from '../../runtime/program-version.ts';
 import type { DatabaseClient } from '../tables/database-client.ts';
 import type { Backup } from '../tracker.ts';

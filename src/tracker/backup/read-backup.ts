@@ -1,6 +1,6 @@
 import { open, stat } from 'node:fs/promises';
-import { withPath } from '../../runtime/file-problem.ts';
-import { isIntact } from '../../runtime/packed-file.ts';
+import { withPath } from '../../runtime/files/file-problem.ts';
+import { isIntact } from '../../runtime/files/packed-file.ts';
 import { BackupError, type BackupHeader, MAX_HEADER_BYTES, parseBackupHeader } from './backup-header.ts';
 
 /**

@@ -1,7 +1,7 @@
 import { constants, setPriority } from 'node:os';
 import type { DatabaseSync } from 'node:sqlite';
-import { answerCalls } from '../../runtime/answer-calls.ts';
-import { closeQuietly } from '../../runtime/sqlite-file.ts';
+import { closeQuietly } from '../../runtime/files/sqlite-file.ts';
+import { answerCalls } from '../../runtime/threads/answer-calls.ts';
 import { openForContents, selectContents } from '../tables/select-contents.ts';
 import { type DumpRow, formatDump } from './dump-formats.ts';
 import type { DumpCalls } from './dumps.ts';

@@ -1,7 +1,7 @@
 import { CodedError } from '../../runtime/coded-error.ts';
 import { Queue } from '../../runtime/queue.ts';
-import { ThreadCalls } from '../../runtime/thread-calls.ts';
-import { workerUrl } from '../../runtime/worker-url.ts';
+import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
+import { workerUrl } from '../../runtime/threads/worker-url.ts';
 import type { DumpFormat } from './dump-formats.ts';
 import type { Gzipped } from './gzip-parts.ts';
 

@@ -1,5 +1,5 @@
 import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
-import type { StallWatch } from '../../runtime/stall-watch.ts';
+import type { StallWatch } from '../../runtime/threads/stall-watch.ts';
 import type { LocalPeers } from '../answering/local-peers.ts';
 import type { HttpFrontEnd, RespondHttp } from '../front-ends/http-front-end.ts';
 import { DOUBT_MS, isKeptStop, LONGEST_WAIT_MS } from '../front-ends/late-announces.ts';

@@ -7,7 +7,7 @@
  */
 import { ANNOUNCE_EVENT, classifyRequest, EVENT_STOPPED, REQUEST_ANNOUNCE } from '../../bittorrent/bep15.ts';
 import type { DatagramSlots } from '../../net/udp/datagram-slots.ts';
-import type { StallWatch } from '../../runtime/stall-watch.ts';
+import type { StallWatch } from '../../runtime/threads/stall-watch.ts';
 import { COUNTER, type Counters } from '../counters.ts';
 
 /** After a stall, an announce by HTTP that may be older than this is processed only if its client still waits for the reply. */

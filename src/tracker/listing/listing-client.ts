@@ -1,8 +1,8 @@
 import { CodedError } from '../../runtime/coded-error.ts';
 import { type LogSettings, SILENT } from '../../runtime/logger.ts';
-import { ThreadCalls } from '../../runtime/thread-calls.ts';
-import type { ThrownError } from '../../runtime/thread-messages.ts';
-import { workerUrl } from '../../runtime/worker-url.ts';
+import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
+import type { ThrownError } from '../../runtime/threads/thread-messages.ts';
+import { workerUrl } from '../../runtime/threads/worker-url.ts';
 import type { IndexQuery } from './contents-index.ts';
 import type { ListedPage } from './index-keeper.ts';
 import type { ListingCalls, ListingThreadOptions } from './listing-messages.ts';

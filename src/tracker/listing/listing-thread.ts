@@ -1,8 +1,8 @@
 import { constants, setPriority } from 'node:os';
 import { workerData } from 'node:worker_threads';
-import { answerCalls } from '../../runtime/answer-calls.ts';
+import { closeQuietly, storageError } from '../../runtime/files/sqlite-file.ts';
 import { Logger } from '../../runtime/logger.ts';
-import { closeQuietly, storageError } from '../../runtime/sqlite-file.ts';
+import { answerCalls } from '../../runtime/threads/answer-calls.ts';
 import { TABLES_FORMAT } from '../tables/schema.ts';
 import { openForContents } from '../tables/select-contents.ts';
 import { readMeta } from '../tables/table-loader.ts';

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
-import { closeQuietly, storageError } from '../../runtime/sqlite-file.ts';
+import { closeQuietly, storageError } from '../../runtime/files/sqlite-file.ts';
 
 /**
  * Removes the key of connection IDs from a copy, so that nobody who finds a backup can use it against the running cluster.

@@ -1,5 +1,5 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
-import { closeQuietly, storageError } from '../../runtime/sqlite-file.ts';
+import { closeQuietly, storageError } from '../../runtime/files/sqlite-file.ts';
 import type { Content } from '../content.ts';
 import { ADMISSION_ALLOW, ADMISSION_DENY } from '../state/operations.ts';
 import type {

@@ -1,8 +1,8 @@
 import type { MessagePort } from 'node:worker_threads';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { SILENT } from '../../runtime/logger.ts';
-import { ThreadCalls } from '../../runtime/thread-calls.ts';
-import { workerUrl } from '../../runtime/worker-url.ts';
+import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
+import { workerUrl } from '../../runtime/threads/worker-url.ts';
 import type { PrivateQuestion } from '../users/private-api.ts';
 import type { ContentsReader } from './contents-reader.ts';
 import {

@@ -1,4 +1,4 @@
-import { corruption } from '../../runtime/sqlite-file.ts';
+import { corruption } from '../../runtime/files/sqlite-file.ts';
 
 /** Returns the SQL that joins a column of all rows, or of those that meet a condition, for `JoinedColumn`. No value may be NULL. */
 export function joined(column: string, condition?: string): string {

@@ -1,6 +1,6 @@
 import { statfsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { StorageError, storageError } from '../../runtime/sqlite-file.ts';
+import { StorageError, storageError } from '../../runtime/files/sqlite-file.ts';
 
 /**
  * Copies of the tables that an instance makes while it runs. `leavesBytes` is the room that a copy leaves for the log, because an instance

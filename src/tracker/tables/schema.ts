@@ -1,4 +1,4 @@
-import type { SqliteFormat } from '../../runtime/sqlite-file.ts';
+import type { SqliteFormat } from '../../runtime/files/sqlite-file.ts';
 import { NEWEST_LEVEL } from '../feature-levels.ts';
 
 export const TABLES_FILE = 'tracker.db';

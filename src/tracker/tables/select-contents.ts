@@ -1,7 +1,7 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { MACHINES_SWARM } from '../../bittorrent/machines-swarm.ts';
 import { VERSION_SWARM_END } from '../../bittorrent/version-swarm.ts';
-import { openSqliteReader } from '../../runtime/sqlite-file.ts';
+import { openSqliteReader } from '../../runtime/files/sqlite-file.ts';
 import { type ContentNumber, contentNumbers } from '../content.ts';
 import { ADMISSION_ALLOW, ADMISSION_DENY } from '../state/operations.ts';
 import { TABLES_FORMAT } from './schema.ts';

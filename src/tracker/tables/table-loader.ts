@@ -2,7 +2,7 @@ import type { DatabaseSync } from 'node:sqlite';
 import { IPV4_PEER_BYTES, IPV6_PEER_BYTES } from '../../bittorrent/compact-peers.ts';
 import { formatInfoHash, INFO_HASH_BYTES, InfoHashError, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { IPV6_BYTES } from '../../net/address.ts';
-import { closeQuietly, corruption, openSqliteReader, storageError } from '../../runtime/sqlite-file.ts';
+import { closeQuietly, corruption, openSqliteReader, storageError } from '../../runtime/files/sqlite-file.ts';
 import { HASH_WORDS } from '../swarms/info-hash-index.ts';
 import { JoinedColumn, joined } from './joined-column.ts';
 import { IPV4_ID_END } from './peer-id.ts';

@@ -8,7 +8,7 @@ import {
   type SqliteFormat,
   storageError,
   upgradeSqliteFile,
-} from '../../runtime/sqlite-file.ts';
+} from '../../runtime/files/sqlite-file.ts';
 import { prepareTablesLike } from '../users/tables/private-tables.ts';
 import { MIGRATIONS, TABLES_FORMAT } from './schema.ts';
 import { createSharingDates, hasSharingDates } from './sharing-dates.ts';

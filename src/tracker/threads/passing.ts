@@ -1,7 +1,7 @@
 import type { MemberId } from '../../cluster/replicated-log.ts';
 import type { AddressFamily } from '../../net/address.ts';
 import type { DatagramSlots } from '../../net/udp/datagram-slots.ts';
-import type { StallWatch } from '../../runtime/stall-watch.ts';
+import type { StallWatch } from '../../runtime/threads/stall-watch.ts';
 import type { Announce } from '../answering/announce.ts';
 import { ChangesUnderWay } from '../answering/changes-under-way.ts';
 import { BundleWriter, bundleCount } from '../forwarding/datagram-bundle.ts';

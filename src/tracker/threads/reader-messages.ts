@@ -1,7 +1,7 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { MemberId } from '../../cluster/replicated-log.ts';
 import type { BoundSocket } from '../../net/bound-socket.ts';
-import type { SharedStall } from '../../runtime/stall-watch.ts';
+import type { SharedStall } from '../../runtime/threads/stall-watch.ts';
 import type { Counters } from '../counters.ts';
 import type { ServeOptions } from '../serve-messages.ts';
 import type { SharedWithReaders } from './shared-facts.ts';

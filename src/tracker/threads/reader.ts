@@ -1,6 +1,6 @@
 import { EVENT_STOPPED } from '../../bittorrent/bep15.ts';
 import type { LogClient } from '../../cluster/engine/log-client.ts';
-import type { StallWatch } from '../../runtime/stall-watch.ts';
+import type { StallWatch } from '../../runtime/threads/stall-watch.ts';
 import type { Announce } from '../answering/announce.ts';
 import { ChangesUnderWay } from '../answering/changes-under-way.ts';
 import type { LocalPeers } from '../answering/local-peers.ts';

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { visibleText } from '../../../src/runtime/visible-text.ts';
+import { visibleText } from '../../../src/runtime/text/visible-text.ts';
 
 /** Path of the last page shown. It starts with the current path, so that the first page does not count as a change. */
 let lastPath = location.pathname;

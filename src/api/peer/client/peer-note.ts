@@ -1,6 +1,6 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { replaceFile } from '../../../runtime/replace-file.ts';
+import { replaceFile } from '../../../runtime/files/replace-file.ts';
 import type { PeerNote } from './peer-note-schema.ts';
 
 const NOTE_FILE = 'api.json';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { ServedContent, ServedDetails, ServedFile } from '../../../peer/control/served-content.ts';
-import { formatBytes } from '../../../runtime/format-bytes.ts';
-import { visibleText } from '../../../runtime/visible-text.ts';
+import { formatBytes } from '../../../runtime/text/format-bytes.ts';
+import { visibleText } from '../../../runtime/text/visible-text.ts';
 import { formatLinkPath } from './link-path.ts';
 
 export const FILES_PER_PAGE = 500;

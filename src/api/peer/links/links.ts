@@ -4,7 +4,7 @@ import { DEFAULT_LINK_PORT } from '../../../peer/control/limits.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import { PeerError } from '../../../peer/control/peer-error.ts';
 import type { ServedContent } from '../../../peer/control/served-content.ts';
-import { systemReason } from '../../../runtime/file-problem.ts';
+import { systemReason } from '../../../runtime/files/file-problem.ts';
 import { Queue } from '../../../runtime/queue.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { formatLinkPath, newToken } from './link-path.ts';

@@ -1,5 +1,5 @@
 import { readFile, rm } from 'node:fs/promises';
-import { replaceFile } from '../../../runtime/replace-file.ts';
+import { replaceFile } from '../../../runtime/files/replace-file.ts';
 
 const VERSION = 1;
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
-import { fileProblem } from '../../../runtime/file-problem.ts';
+import { fileProblem } from '../../../runtime/files/file-problem.ts';
+import { decodeUserText } from '../../../runtime/files/user-text.ts';
 import type { Logger } from '../../../runtime/logger.ts';
-import { decodeUserText } from '../../../runtime/user-text.ts';
 import { type DownloadCounts, MAX_DOWNLOAD_COUNTS, MAX_DOWNLOADS } from '../../../tracker/state/download-counts.ts';
 import type { Tracker } from '../../../tracker/tracker.ts';
 import { BadLines, badLinesText } from '../../admin/info-hash-list.ts';

@@ -5,7 +5,7 @@ import type { LocalContent } from '../../../peer/control/local-content.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { GetOptions } from '../../../peer/control/peer-control.ts';
 import { PausedError } from '../../../peer/control/peer-error.ts';
-import { systemReason } from '../../../runtime/file-problem.ts';
+import { systemReason } from '../../../runtime/files/file-problem.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { CommandError, EXIT_FAILED } from '../../command-error.ts';
 import { stopSignal } from '../../stop-signal.ts';

@@ -1,7 +1,7 @@
 import { basename, resolve } from 'node:path';
 import { pathOf, presentVersions } from '../../../peer/control/completion.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
-import { didYouMean } from '../../../runtime/did-you-mean.ts';
+import { didYouMean } from '../../../runtime/text/did-you-mean.ts';
 import { CommandError } from '../../command-error.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { isStartOfSha1, shortSha1 } from '../short-sha1.ts';

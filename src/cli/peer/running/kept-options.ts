@@ -7,7 +7,7 @@ import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { z } from 'zod';
 import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
 import { lastingFolder } from '../../../peer/control/peer-folder.ts';
-import { replaceFile } from '../../../runtime/replace-file.ts';
+import { replaceFile } from '../../../runtime/files/replace-file.ts';
 import { CommandError } from '../../command-error.ts';
 import { CONFIG_VARIABLE, settingsOf, variableFor } from '../../options/configuration.ts';
 import { START_ENVIRONMENT } from '../../start-environment.ts';

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { Command } from '@commander-js/extra-typings';
 import { peerFolder } from '../../../peer/control/peer-folder.ts';
 import { runningCommands } from '../../../peer/control/running-commands.ts';
-import { StorageError } from '../../../runtime/sqlite-file.ts';
+import { StorageError } from '../../../runtime/files/sqlite-file.ts';
 import { CommandError } from '../../command-error.ts';
 import { managerOf } from '../../service/manager-of.ts';
 import type { ServiceManager } from '../../service/service-manager.ts';

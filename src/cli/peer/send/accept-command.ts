@@ -1,8 +1,8 @@
 import { Option } from '@commander-js/extra-typings';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
 import type { OfferView } from '../../../api/peer/peer-schemas.ts';
-import { compareNames } from '../../../runtime/name-order.ts';
-import { shownName } from '../../../runtime/visible-text.ts';
+import { compareNames } from '../../../runtime/text/name-order.ts';
+import { shownName } from '../../../runtime/text/visible-text.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';

@@ -1,7 +1,7 @@
 import type { OfferView } from '../../../api/peer/peer-schemas.ts';
 import { isCalled } from '../../../peer/control/machine-names.ts';
-import { nearestName } from '../../../runtime/nearest-name.ts';
-import { shownName } from '../../../runtime/visible-text.ts';
+import { nearestName } from '../../../runtime/text/nearest-name.ts';
+import { shownName } from '../../../runtime/text/visible-text.ts';
 import { CommandError } from '../../command-error.ts';
 import { isStartOfSha1 } from '../short-sha1.ts';
 

@@ -1,6 +1,6 @@
 import { createInterface, type Interface } from 'node:readline';
 import type { CodeQuestion } from '../../../peer/control/local-peer.ts';
-import { shownName } from '../../../runtime/visible-text.ts';
+import { shownName } from '../../../runtime/text/visible-text.ts';
 import { CommandError } from '../../command-error.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { questionLine } from './offer-lines.ts';

@@ -1,6 +1,6 @@
 import { isRemembered } from '../../../peer/control/delivery.ts';
 import type { MachineStatus, SharedContent } from '../../../peer/control/peer-control.ts';
-import { shownName, withoutCodes } from '../../../runtime/visible-text.ts';
+import { shownName, withoutCodes } from '../../../runtime/text/visible-text.ts';
 import { type Column, formatBytes, shortTableLines } from '../../terminal/table.ts';
 import { formatSeconds } from '../view/transfer-lines.ts';
 import { replacedFiles } from './offer-lines.ts';

@@ -2,7 +2,7 @@ import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
 import type { NearbyMachine } from '../../../peer/control/peer-control.ts';
 import { peerFolder } from '../../../peer/control/peer-folder.ts';
 import { forgetMachines, rememberedNames } from '../../../peer/control/sent-offers.ts';
-import { didYouMean } from '../../../runtime/did-you-mean.ts';
+import { didYouMean } from '../../../runtime/text/did-you-mean.ts';
 import { CommandError } from '../../command-error.ts';
 import { clusterChoice, trackerClientCommand } from '../../instance/tracker-options.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';

@@ -2,7 +2,7 @@
 
 import type { CodeQuestion } from '../../../peer/control/local-peer.ts';
 import type { UndecidedOffer } from '../../../peer/control/service/peer-service.ts';
-import { shownName } from '../../../runtime/visible-text.ts';
+import { shownName } from '../../../runtime/text/visible-text.ts';
 import { formatBytes } from '../../terminal/table.ts';
 
 export const MIRROR_WARNING = 'It is a mirror: files that it replaces or deletes in an earlier delivery are not kept.';

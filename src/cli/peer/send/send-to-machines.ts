@@ -2,7 +2,7 @@ import { everywhere, isRemembered, NotEverywhereError } from '../../../peer/cont
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { MachineStatus } from '../../../peer/control/peer-control.ts';
 import { Scope } from '../../../runtime/scope.ts';
-import { shownName } from '../../../runtime/visible-text.ts';
+import { shownName } from '../../../runtime/text/visible-text.ts';
 import { CommandError, EXIT_FAILED } from '../../command-error.ts';
 import { printJson, watchedTerminal } from '../../terminal/output.ts';
 import type { TransferView } from '../view/transfer-view.ts';

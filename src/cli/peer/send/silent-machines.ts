@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isRemembered } from '../../../peer/control/delivery.ts';
 import type { Delivery, MachineStatus } from '../../../peer/control/peer-control.ts';
-import { shownName } from '../../../runtime/visible-text.ts';
+import { shownName } from '../../../runtime/text/visible-text.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { stateText } from './machine-lines.ts';
 

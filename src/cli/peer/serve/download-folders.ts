@@ -1,7 +1,7 @@
 import { accessSync, constants, existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
-import { readUserText } from '../../../runtime/user-text.ts';
+import { readUserText } from '../../../runtime/files/user-text.ts';
 
 /** Folders of the user that suit downloads, by their names in `user-dirs.dirs` and in the home folder. */
 const USER_FOLDERS = [

@@ -13,11 +13,11 @@ import type {
 } from '../../../peer/control/peer-control.ts';
 import { peerFolder } from '../../../peer/control/peer-folder.ts';
 import { withWebSeed } from '../../../peer/control/served-content.ts';
-import { systemReason } from '../../../runtime/file-problem.ts';
-import { makeFolder } from '../../../runtime/make-folder.ts';
-import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
-import { removeFile } from '../../../runtime/remove-file.ts';
-import { replaceFileSync } from '../../../runtime/replace-file.ts';
+import { systemReason } from '../../../runtime/files/file-problem.ts';
+import { makeFolder } from '../../../runtime/files/make-folder.ts';
+import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
+import { removeFile } from '../../../runtime/files/remove-file.ts';
+import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import { CommandError } from '../../command-error.ts';
 import { formatCommand } from '../../instance/child-command.ts';
 import { stopSignal } from '../../stop-signal.ts';

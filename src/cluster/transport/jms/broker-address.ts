@@ -1,7 +1,7 @@
 import { unescape as percentDecoded } from 'node:querystring';
 import { isLoopback } from '../../../net/address.ts';
-import { fileProblem } from '../../../runtime/file-problem.ts';
-import { readUserText } from '../../../runtime/user-text.ts';
+import { fileProblem } from '../../../runtime/files/file-problem.ts';
+import { readUserText } from '../../../runtime/files/user-text.ts';
 import { TransportError } from '../member-transport.ts';
 
 /** Where a broker listens. */

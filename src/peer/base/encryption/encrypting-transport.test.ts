@@ -44,7 +44,8 @@ for (const requiresRc4 of [true, false]) {
   const after = requiresRc4 ? 'RC4' : 'plaintext';
   peerTransportConformance(`Peers in memory with an encrypted handshake and ${after}`, () => {
     const network = new MemoryPeerNetwork();
-    const [near, far] = ['near', 'far'].map((host) => new TestInitiator(network.transport(host), requiresRc4));
+    const near = new TestInitiator(network.transport('near'), requiresRc4);
+    const far = new TestInitiator(network.transport('far'), requiresRc4);
     return { near, far, host: 'far' };
   });
   for (const mode of ['tcp', 'utp'] as const) {
@@ -153,9 +154,8 @@ describe('Two peers', { concurrency: true }, () => {
       exchanges++;
       return INFO_HASH;
     };
-    const [near, far] = ['near', 'far'].map(
-      (host) => new EncryptingTransport(network.transport(host), { mode: 'allow', findInfoHash }, scope),
-    );
+    const near = new EncryptingTransport(network.transport('near'), { mode: 'allow', findInfoHash }, scope);
+    const far = new EncryptingTransport(network.transport('far'), { mode: 'allow', findInfoHash }, scope);
     let isBusy = true;
     const listener = await far.listen('far', 6881, (link) => {
       const chunk = () => {

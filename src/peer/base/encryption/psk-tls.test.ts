@@ -7,7 +7,7 @@ import { encodeHandshake } from '../../../bittorrent/peer-wire.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { assertFiles, KIB, peer, reached, seeder } from '../../content/testing/test-managers.ts';
 import { testContent } from '../../store/testing/test-content.ts';
-import { IncomingHandshakes } from '../../swarm/incoming-handshakes.ts';
+import { IncomingHandshakes } from '../../swarm/connecting/incoming-handshakes.ts';
 import { openPeerTransport } from '../transport/open-peer-transport.ts';
 import { peerTransportConformance } from '../transport/peer-transport.conformance.ts';
 import type { PeerLink, PeerTransport } from '../transport/peer-transport.ts';

@@ -126,7 +126,8 @@ describe('A peer that speaks both TCP and uTP', { concurrency: true }, () => {
 
   it('waits a second for a peer that does not answer, then tries the other transport', async (t) => {
     const network = new MemoryPeerNetwork();
-    const [silent, answering] = ['silent', 'answering'].map((host) => network.transport(host));
+    const silent = network.transport('silent');
+    const answering = network.transport('answering');
     const listener = await answering.listen('far', 1, () => {});
     t.after(() => listener.close());
     const never: PeerTransport = {

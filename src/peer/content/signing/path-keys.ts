@@ -4,9 +4,9 @@ import { dirname, join } from 'node:path';
 import type { Sent } from '../../../bittorrent/metainfo.ts';
 import { PUBLICATION_SIGNATURE, signedText, unsignedPublication } from '../../../bittorrent/publication.ts';
 import { type SigningKey, signingKey } from '../../../runtime/ed25519.ts';
+import { makeFolder } from '../../../runtime/files/make-folder.ts';
+import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import type { Logger } from '../../../runtime/logger.ts';
-import { makeFolder } from '../../../runtime/make-folder.ts';
-import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { VERSIONS_FOLDER, VersionCounter } from './version-counter.ts';
 

@@ -67,7 +67,8 @@ test('a counter that was lost, restored or damaged continues above a version tha
 });
 
 test('if the numbers cannot be saved, they still rise in this run, and the log says so', async () => {
-  const [file, log] = ['file', 'log'].map((name) => join(temporaryFolder(), name));
+  const file = join(temporaryFolder(), 'file');
+  const log = join(temporaryFolder(), 'log');
   writeFileSync(file, 'not a folder');
   const logger = new Logger({ level: 'warn', format: 'text', fd: openSync(log, 'a') });
   const counter = new VersionCounter(file, Scope.root({ logger }));

@@ -4,9 +4,9 @@
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { SigningKey } from '../../../runtime/ed25519.ts';
-import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
+import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
+import { syncFolderAsync } from '../../../runtime/files/sync-to-disk.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { syncFolderAsync } from '../../../runtime/sync-to-disk.ts';
 import {
   encodeVersion,
   isSameContent,

@@ -1,6 +1,6 @@
 import { lstat, realpath } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
-import { compareNames } from '../../../runtime/name-order.ts';
+import { compareNames } from '../../../runtime/text/name-order.ts';
 import { PeerError } from '../peer-error.ts';
 import { freeBytes, visibleEntries } from './folder-contents.ts';
 

@@ -1,6 +1,6 @@
 import { realpath } from 'node:fs/promises';
 import { formatEndpoint } from '../../../bittorrent/magnet.ts';
-import { makeFolder } from '../../../runtime/make-folder.ts';
+import { makeFolder } from '../../../runtime/files/make-folder.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { ReceivedOffers, type ReceivedOffersOptions, type UndecidedOffer } from '../../sending/received-offers.ts';

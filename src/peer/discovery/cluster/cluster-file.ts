@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { isClusterName } from '../../../cluster/cluster-name.ts';
-import { replaceFileSync } from '../../../runtime/replace-file.ts';
+import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import type { LastCluster } from './cluster-sockets.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { localMinute } from '../../../runtime/local-time.ts';
+import { localMinute } from '../../../runtime/text/local-time.ts';
 import { TrackerError } from '../trackers/tracker-error.ts';
 import type { ListedContent } from './cluster-api.ts';
 

@@ -16,7 +16,10 @@ const NO_CLUSTER = {
   answersNow: async () => false,
   named: () => Promise.reject(new TrackerError('NO_TRACKER', 'no tracker')),
 };
-const [PUBLISHER, OLD_COPY, NEW_COPY, ASKER] = [1, 2, 3, 4].map((i) => `192.0.2.${i}`);
+const PUBLISHER = '192.0.2.1';
+const OLD_COPY = '192.0.2.2';
+const NEW_COPY = '192.0.2.3';
+const ASKER = '192.0.2.4';
 
 /** @param wireless addresses whose multicast takes 300 ms each way, and loses a tenth */
 function open(t: TestContext, wireless: readonly string[] = []) {

@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { dirname } from 'node:path';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import { makeFolder } from '../../../runtime/make-folder.ts';
-import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
-import { replaceFileSync } from '../../../runtime/replace-file.ts';
+import { makeFolder } from '../../../runtime/files/make-folder.ts';
+import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
+import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import type { RememberedTracker, TrackerMemory } from '../cluster/cluster-sockets.ts';
 
 /** Trackers remembered for one group. The one that answered longest ago is forgotten first. */

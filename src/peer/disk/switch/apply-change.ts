@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { type BigIntStats, rmdirSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { renamePatientlySync as rename } from '../../../runtime/rename-patiently.ts';
+import { renamePatientlySync as rename } from '../../../runtime/files/rename-patiently.ts';
 import { codeOf } from '../system-errors.ts';
 import {
   isSameEntry,

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { z } from 'zod';
-import { replaceFileSync } from '../../../runtime/replace-file.ts';
+import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import type * as schemas from './journal-schemas.ts';
 import { UpdateError } from './update-error.ts';
 

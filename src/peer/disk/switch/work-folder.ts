@@ -1,10 +1,10 @@
 import { mkdirSync, renameSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
-import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
-import { removeFile } from '../../../runtime/remove-file.ts';
+import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
+import { removeFile } from '../../../runtime/files/remove-file.ts';
+import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { syncFolder } from '../../../runtime/sync-to-disk.ts';
 import { codeOf } from '../system-errors.ts';
 import {
   bringToTheirDisks,

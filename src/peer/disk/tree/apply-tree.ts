@@ -2,11 +2,11 @@
 
 import { lstatSync, lutimesSync, mkdirSync, renameSync, symlinkSync, unlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { systemReason } from '../../../runtime/file-problem.ts';
-import { fileTime } from '../../../runtime/file-time.ts';
+import { systemReason } from '../../../runtime/files/file-problem.ts';
+import { fileTime } from '../../../runtime/files/file-time.ts';
+import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
+import { currentUmask } from '../../../runtime/files/umask.ts';
 import type { Steps } from '../../../runtime/steps.ts';
-import { syncFolder } from '../../../runtime/sync-to-disk.ts';
-import { currentUmask } from '../../../runtime/umask.ts';
 import { type ManifestFolder, type ManifestLink, MODE_BITS } from '../../base/manifest/manifest.ts';
 import { COARSEST_US, HAS_MODES } from '../disk-attributes.ts';
 import { fileError } from '../disk-errors.ts';

@@ -2,8 +2,8 @@
 // nothing. Here that would publish what the user has listed, so such a file is either understood or refused.
 
 import { statSync } from 'node:fs';
-import { fileProblem } from '../../../runtime/file-problem.ts';
-import { readUserText, UNDECODABLE } from '../../../runtime/user-text.ts';
+import { fileProblem } from '../../../runtime/files/file-problem.ts';
+import { readUserText, UNDECODABLE } from '../../../runtime/files/user-text.ts';
 import { SourceError } from './source.ts';
 
 /** macOS keeps the icon of a folder in a file whose name ends with CR. Newer lists write `Icon[\r]`. */

@@ -11,8 +11,8 @@ import {
   openSync,
   readlinkSync,
 } from 'node:fs';
-import { fileTime } from '../../../runtime/file-time.ts';
-import { syncFile, syncFolder } from '../../../runtime/sync-to-disk.ts';
+import { fileTime } from '../../../runtime/files/file-time.ts';
+import { syncFile, syncFolder } from '../../../runtime/files/sync-to-disk.ts';
 import { HAS_MODES } from '../disk-attributes.ts';
 import { SAFE_FLAGS } from '../new-file.ts';
 import { codeOf } from '../system-errors.ts';

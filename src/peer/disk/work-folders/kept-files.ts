@@ -1,6 +1,6 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
-import { removeFile } from '../../../runtime/remove-file.ts';
+import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { look, type RealTree, whileUnlocked } from './entries.ts';
 import { moveEntry } from './move-entry.ts';
 import { parentOf } from './paths.ts';

@@ -1,6 +1,6 @@
 import { type BigIntStats, constants, copyFileSync, mkdirSync, readlinkSync, rmdirSync, symlinkSync } from 'node:fs';
-import { removeFile } from '../../../runtime/remove-file.ts';
-import { renamePatientlySync } from '../../../runtime/rename-patiently.ts';
+import { removeFile } from '../../../runtime/files/remove-file.ts';
+import { renamePatientlySync } from '../../../runtime/files/rename-patiently.ts';
 import { codeOf } from '../system-errors.ts';
 import { attributesOf, look, setAttributes, syncEntries, unlock } from './entries.ts';
 import { asBytes, namesIn, raw } from './raw-names.ts';

@@ -10,10 +10,10 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
-import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
-import { removeFile } from '../../../runtime/remove-file.ts';
-import { replaceFileSync } from '../../../runtime/replace-file.ts';
-import { syncFolder } from '../../../runtime/sync-to-disk.ts';
+import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
+import { removeFile } from '../../../runtime/files/remove-file.ts';
+import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
+import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
 import { FileError } from '../file-layer.ts';
 import {
   type Attributes,

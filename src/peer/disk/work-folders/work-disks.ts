@@ -10,9 +10,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
-import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
-import { removeFile } from '../../../runtime/remove-file.ts';
-import { replaceFileSync } from '../../../runtime/replace-file.ts';
+import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
+import { removeFile } from '../../../runtime/files/remove-file.ts';
+import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import { leadsElsewhere } from '../disk-errors.ts';
 import { FileError } from '../file-layer.ts';
 import { isMountPoint, mountTable } from '../mount-points.ts';

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../runtime/clock.ts';
-import { compareNames } from '../../../runtime/name-order.ts';
-import { visibleText } from '../../../runtime/visible-text.ts';
+import { compareNames } from '../../../runtime/text/name-order.ts';
+import { visibleText } from '../../../runtime/text/visible-text.ts';
 import { MachineIds } from '../../discovery/machine-ids.ts';
 import { SILENCE_MS } from './member-link.ts';
 import type { MachineReport, MachineState } from './swarm-messages.ts';

@@ -4,7 +4,7 @@ import type { SilentConnections } from '../../../net/tcp/silent-connections.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { PeerLink, PeerLinkEvents, PeerTransport } from '../../base/transport/peer-transport.ts';
-import { Candidates, type KnownPeer } from '../../swarm/candidates.ts';
+import { Candidates, type KnownPeer } from '../../swarm/connecting/candidates.ts';
 import { MemberLink, type MemberLinkOwner } from './member-link.ts';
 import type { SwarmMessage } from './swarm-messages.ts';
 

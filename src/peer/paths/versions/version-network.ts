@@ -12,7 +12,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import type { PeerLink, PeerLinkEvents } from '../../base/transport/peer-transport.ts';
 import { succession, type Version } from '../../base/versions/version.ts';
-import type { KnownPeer } from '../../swarm/candidates.ts';
+import type { KnownPeer } from '../../swarm/connecting/candidates.ts';
 import { KeySwarm, type KeySwarmEvents } from './key-swarm.ts';
 import { MachineList, type MachineVersion } from './machine-list.ts';
 import type { MemberLink } from './member-link.ts';

@@ -7,7 +7,7 @@ import { PskTls } from '../../base/encryption/psk-tls.ts';
 import type { TlsLink } from '../../base/encryption/tls-link.ts';
 import { MemoryPeerNetwork } from '../../base/transport/testing/memory-peer-transport.ts';
 import { Allowance } from '../../discovery/local/allowance.ts';
-import { IncomingHandshakes } from '../../swarm/incoming-handshakes.ts';
+import { IncomingHandshakes } from '../../swarm/connecting/incoming-handshakes.ts';
 import { folderOfSender } from '../sender-folder.ts';
 import { Channel, channelKey } from './channel.ts';
 import { PAIRINGS, pairAsRecipient, pairAsSender } from './short-code.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
+import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 
 const FOLDER = 'senders';
 

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { z } from 'zod';
 import { CodedError } from '../../../runtime/coded-error.ts';
-import { removeFile } from '../../../runtime/remove-file.ts';
+import { removeFile } from '../../../runtime/files/remove-file.ts';
 import type { PeerDatabase } from '../database.ts';
 import type { JobKind } from '../jobs.ts';
 

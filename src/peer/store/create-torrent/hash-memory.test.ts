@@ -185,7 +185,8 @@ test('a damaged record is ignored, and a folder that cannot be written does no h
 test('records that are not used any more are deleted, and nothing else', async (t) => {
   const { records, share } = stage(t);
   mkdirSync(records);
-  const [unused, newer] = ['v2', 'v4'].map((ending) => `${'a'.repeat(40)}.${ending}`);
+  const unused = `${'a'.repeat(40)}.v2`;
+  const newer = `${'a'.repeat(40)}.v4`;
   for (const name of [unused, newer, 'notes.v2']) {
     writeFileSync(join(records, name), '');
     utimesSync(join(records, name), OLD, new Date(Date.now() - KEPT_MS - 1_000));

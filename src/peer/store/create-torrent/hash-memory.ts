@@ -10,12 +10,12 @@ import { DefaultSerializer, deserialize } from 'node:v8';
 import { padFile } from '../../../bittorrent/metainfo-create.ts';
 import { indexesIn } from '../../../bittorrent/next-layout.ts';
 import type { Timer } from '../../../runtime/clock.ts';
-import { machineOf } from '../../../runtime/machine.ts';
-import { makeFolder } from '../../../runtime/make-folder.ts';
-import { PRIVATE_FOLDER } from '../../../runtime/private-files.ts';
+import { makeFolder } from '../../../runtime/files/make-folder.ts';
+import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
+import { replaceFile } from '../../../runtime/files/replace-file.ts';
 import { Queue } from '../../../runtime/queue.ts';
-import { replaceFile } from '../../../runtime/replace-file.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import { machineOf } from '../../../runtime/threads/machine.ts';
 import { filesOf, type Hashed, isSmall, unpack } from './torrent-plan.ts';
 
 /** The folder in the folder of the user's peers. All of them use it. */

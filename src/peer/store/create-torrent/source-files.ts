@@ -1,7 +1,7 @@
 import { lstat, readlink, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { machineOf } from '../../../runtime/machine.ts';
 import { Scope } from '../../../runtime/scope.ts';
+import { machineOf } from '../../../runtime/threads/machine.ts';
 import { foundFile, nowNs } from '../../disk/tree/found-entries.ts';
 import { OwnDataCheck } from '../../disk/tree/own-data.ts';
 import { digestOf, FilePacker, filesIn, withFiles } from '../../disk/tree/packed-files.ts';

@@ -1,7 +1,7 @@
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { inSlices } from '../../../runtime/steps.ts';
-import { moving } from '../../../runtime/thread-messages.ts';
+import { moving } from '../../../runtime/threads/thread-messages.ts';
 import { sharedPathOf } from '../../base/manifest/manifest.ts';
 import type { StoredVersion } from '../../store/earlier-version.ts';
 import type { Stage } from '../stage/stage.ts';

@@ -82,7 +82,11 @@ export function handOverOf(place: Place, { journal, folder, kept, refused }: Swi
     notCopied: [...removeEscapingLinks(next, folder, live), ...notKept(refused, 'mode')],
     hasChanged: !isRepair || shown !== undefined || changed.size + retouched.size > 0,
     record: {
-      ...{ sha1, metainfo, renamed, manifest, unwanted: next.unwanted.bytes },
+      sha1,
+      metainfo,
+      renamed,
+      manifest,
+      unwanted: next.unwanted.bytes,
       manifestHash: manifest && manifestHash(manifest),
       version: bytesOf(stored.version),
       chunks: [...have].map((piece) => piece * pieceLength),

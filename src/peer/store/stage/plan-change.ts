@@ -1,4 +1,4 @@
-import { currentUmask } from '../../../runtime/umask.ts';
+import { currentUmask } from '../../../runtime/files/umask.ts';
 import { type ManifestFolder, type ManifestLink, MODE_BITS } from '../../base/manifest/manifest.ts';
 import type { Arrival, Change, Displaced, Touched, TouchedFile } from '../../disk/switch/change.ts';
 import { type Attributes, linkMark } from '../../disk/work-folders/entries.ts';

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../runtime/clock.ts';
-import type { ThreadCalls } from '../../../runtime/thread-calls.ts';
-import type { ParametersOf, ResultOf } from '../../../runtime/thread-messages.ts';
+import type { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
+import type { ParametersOf, ResultOf } from '../../../runtime/threads/thread-messages.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { unwantedFiles } from '../../base/file-choice.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';

@@ -2,8 +2,8 @@ import { hash } from 'node:crypto';
 import { chmodSync, closeSync, ftruncateSync, openSync, readdirSync, renameSync, truncateSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileSpans, pieceBytes, piecesOf } from '../../../bittorrent/content-layout.ts';
-import { PRIVATE_FILE } from '../../../runtime/private-files.ts';
-import { removeFile } from '../../../runtime/remove-file.ts';
+import { PRIVATE_FILE } from '../../../runtime/files/private-files.ts';
+import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import type { PieceSpan } from '../../base/needed-bytes.ts';
 import { areKnownZeros } from '../../base/zeros.ts';
@@ -141,7 +141,8 @@ export class StagedFiles {
     let at = 0;
     for (const span of fileSpans(info.files, offset, offset + into.length)) {
       const part = into.subarray(at, at + span.length);
-      const [first, last] = [at, at + span.length - 1].map((each) => Math.floor((offset + each) / info.pieceLength));
+      const first = Math.floor((offset + at) / info.pieceLength);
+      const last = Math.floor((offset + at + span.length - 1) / info.pieceLength);
       at += span.length;
       let isRight = true;
       for (let piece = first; piece <= last; piece++) isRight &&= this.have.has(piece);

@@ -2,9 +2,9 @@ import { posix } from 'node:path';
 import type { WorkerOptions } from 'node:worker_threads';
 import { type Clock, SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import { Logger, SILENT } from '../../../runtime/logger.ts';
-import type { Machine } from '../../../runtime/machine.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { type Deliver, InProcessThread } from '../../../runtime/testing/in-process-thread.ts';
+import type { Machine } from '../../../runtime/threads/machine.ts';
 import type { WritingThreadOptions } from '../threads/storage-messages.ts';
 
 /** What the entry file of each thread passes to `answerCalls`. */

@@ -1,5 +1,5 @@
 import { KeyedQueue } from '../../../runtime/queue.ts';
-import type { Answers } from '../../../runtime/thread-messages.ts';
+import type { Answers } from '../../../runtime/threads/thread-messages.ts';
 import type { WritingCalls } from './storage-messages.ts';
 
 type Answer = (...parameters: readonly unknown[]) => unknown;

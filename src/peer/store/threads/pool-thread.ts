@@ -1,5 +1,5 @@
-import { answerCalls } from '../../../runtime/answer-calls.ts';
 import { Scope } from '../../../runtime/scope.ts';
+import { answerCalls } from '../../../runtime/threads/answer-calls.ts';
 import { type PoolCalls, poolCalls } from './pool-calls.ts';
 
 // A thread of the pool (thread-pool.ts).

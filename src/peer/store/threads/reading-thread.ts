@@ -1,7 +1,7 @@
 import { workerData } from 'node:worker_threads';
-import { answerCalls } from '../../../runtime/answer-calls.ts';
 import { Logger } from '../../../runtime/logger.ts';
 import { Scope } from '../../../runtime/scope.ts';
+import { answerCalls } from '../../../runtime/threads/answer-calls.ts';
 import { readingCalls } from './reading-calls.ts';
 import type { ReadingCalls, StoreThreadOptions } from './storage-messages.ts';
 

@@ -6,7 +6,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { Scope } from '../../../runtime/scope.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TestClock } from '../../../runtime/testing/test-clock.ts';
-import { ThreadCalls } from '../../../runtime/thread-calls.ts';
+import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { stateOf } from '../../disk/file-identity.ts';
 import { CachedFiles, MAX_CACHED_FILES } from '../cached-files.ts';

@@ -2,10 +2,10 @@ import { type ContentFile, fileSpans } from '../../../bittorrent/content-layout.
 import { hasBatchedCalls } from '../../../net/platform.ts';
 import type { Timer } from '../../../runtime/clock.ts';
 import { LazyMap } from '../../../runtime/lazy-collections.ts';
-import { machineOf } from '../../../runtime/machine.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { ThreadCalls } from '../../../runtime/thread-calls.ts';
-import { workerUrl } from '../../../runtime/worker-url.ts';
+import { machineOf } from '../../../runtime/threads/machine.ts';
+import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
+import { workerUrl } from '../../../runtime/threads/worker-url.ts';
 import type { FileRange } from '../../base/transport/peer-transport.ts';
 import type { FileState } from '../../disk/file-layer.ts';
 import { CachedFiles } from '../cached-files.ts';

@@ -1,9 +1,9 @@
 import type { Timer } from '../../../runtime/clock.ts';
-import { type Machine, machineOf } from '../../../runtime/machine.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { ThreadCalls } from '../../../runtime/thread-calls.ts';
-import type { ParametersOf, ResultOf } from '../../../runtime/thread-messages.ts';
-import { workerUrl } from '../../../runtime/worker-url.ts';
+import { type Machine, machineOf } from '../../../runtime/threads/machine.ts';
+import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
+import type { ParametersOf, ResultOf } from '../../../runtime/threads/thread-messages.ts';
+import { workerUrl } from '../../../runtime/threads/worker-url.ts';
 import type { CallsOf, PoolCalls, WorkKind } from './pool-calls.ts';
 import { toStoreError } from './storage-messages.ts';
 

@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadNative } from '../../../net/platform.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { type Answers, moving } from '../../../runtime/thread-messages.ts';
+import { type Answers, moving } from '../../../runtime/threads/thread-messages.ts';
 import { PEER_FILE, PeerDatabase } from '../database.ts';
 import { earlierBlob } from '../earlier-blob.ts';
 import { storedVersion } from '../earlier-version.ts';

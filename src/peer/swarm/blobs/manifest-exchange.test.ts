@@ -299,7 +299,8 @@ describe('The file list and the manifest of a new version', () => {
     await publisher.share(newer);
     const { manifest } = await getSigned(receiver, newer, publisher);
     assert.equal(manifest.hash, hashOf(newer));
-    const [whole, difference] = [oldPublisher, publisher].map((each) => each.sent().length);
+    const whole = oldPublisher.sent().length;
+    const difference = publisher.sent().length;
     assert.ok(difference < whole / 2, `${difference} of ${whole} bytes`);
   });
 });

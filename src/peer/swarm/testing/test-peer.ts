@@ -11,7 +11,7 @@ import {
 } from '../../../bittorrent/peer-wire.ts';
 import { PeerWireParser, type PeerWireReceiver } from '../../../bittorrent/peer-wire-parser.ts';
 import type { PeerLink } from '../../base/transport/peer-transport.ts';
-import { MessageWriter } from '../message-writer.ts';
+import { MessageWriter } from '../session/message-writer.ts';
 
 /** A peer that a test controls: the test decides what it has and how it answers requests. */
 export class TestPeer implements PeerWireReceiver {

@@ -1,8 +1,6 @@
 import { fileAt, fileSpans } from '../../../bittorrent/content-layout.ts';
 import type { Block } from '../../../bittorrent/peer-wire.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { type ArrivalOwner, BlockArrival } from '../block-arrival.ts';
-import { BlockRequests } from '../block-requests.ts';
 import type { BlockSource } from '../block-source.ts';
 import type { DownloadStatus } from '../download-status.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
@@ -11,6 +9,8 @@ import type { PieceRun } from '../picking/piece-run.ts';
 import { RemotePieces } from '../picking/remote-pieces.ts';
 import type { JudgedPeer } from '../picking/trust.ts';
 import type { ReceiveBrake } from '../rate-queue.ts';
+import { type ArrivalOwner, BlockArrival } from '../session/block-arrival.ts';
+import { BlockRequests } from '../session/block-requests.ts';
 import { WebClient } from './web-client.ts';
 import { shownUrl, WebError } from './web-error.ts';
 import { type ReaderOwner, WebReader } from './web-reader.ts';

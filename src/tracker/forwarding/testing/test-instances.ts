@@ -11,7 +11,7 @@ import {
 import type { AddressFamily } from '../../../net/address.ts';
 import { ENDPOINT_WORDS } from '../../../net/udp/datagram-slots.ts';
 import type { UdpSocket } from '../../../net/udp/udp-socket.ts';
-import { StallWatch } from '../../../runtime/stall-watch.ts';
+import { StallWatch } from '../../../runtime/threads/stall-watch.ts';
 import { newCounters } from '../../counters.ts';
 import { LateDatagrams } from '../../front-ends/late-announces.ts';
 import type { ForwardedRequest, Outcome } from '../forward-messages.ts';

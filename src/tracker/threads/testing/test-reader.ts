@@ -1,7 +1,7 @@
 import { MemorySocket } from '../../../../test/harness/memory-socket.ts';
 import { parseReply, type TrackerReply } from '../../../bittorrent/bep15.ts';
 import { ANSWER_FOREVER } from '../../../cluster/engine/log-messages.ts';
-import { StallWatch } from '../../../runtime/stall-watch.ts';
+import { StallWatch } from '../../../runtime/threads/stall-watch.ts';
 import { LocalPeers } from '../../answering/local-peers.ts';
 import { newCounters } from '../../counters.ts';
 import { TEST_LIMITS, type TestInstance } from '../../testing/test-cluster.ts';

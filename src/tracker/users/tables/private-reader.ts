@@ -1,5 +1,5 @@
 import type { DatabaseSync } from 'node:sqlite';
-import { closeQuietly } from '../../../runtime/sqlite-file.ts';
+import { closeQuietly } from '../../../runtime/files/sqlite-file.ts';
 import { prepareNumbered } from '../../tables/numbered-parameters.ts';
 import type { ContentTotals, Presence, PresentClient, Site, SiteContent, UserSummary } from '../records.ts';
 import { cursorAt, positionOf } from './feed-cursor.ts';

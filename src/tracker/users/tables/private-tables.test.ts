@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Random } from '../../../../sim/random.ts';
 import { EVENT_COMPLETED, EVENT_STARTED } from '../../../bittorrent/bep15.ts';
-import { openSqliteReader } from '../../../runtime/sqlite-file.ts';
+import { openSqliteReader } from '../../../runtime/files/sqlite-file.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TrackerDatabase } from '../../database.ts';
 import { ClusterClock } from '../../state/cluster-clock.ts';

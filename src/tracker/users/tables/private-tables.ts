@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { DatabaseSync } from 'node:sqlite';
-import { requireLevel } from '../../../runtime/sqlite-file.ts';
+import { requireLevel } from '../../../runtime/files/sqlite-file.ts';
 import { LEVELS } from '../../feature-levels.ts';
 import type { Gap } from '../counting/first-report.ts';
 import { NEW_SITE, type Site, type User } from '../records.ts';

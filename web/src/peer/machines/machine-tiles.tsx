@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { shownName, withoutCodes } from '../../../../src/runtime/visible-text.ts';
+import { shownName, withoutCodes } from '../../../../src/runtime/text/visible-text.ts';
 import { Badge, type Look } from '../../components/badge.tsx';
 import { Name } from '../../components/text.tsx';
 import { formatRate } from '../../formatting/bytes.ts';

@@ -2,7 +2,7 @@
 
 import type { NearbyMachineView } from '../../../../src/api/peer/machine-schemas.ts';
 import type { MachinesView } from '../../../../src/api/peer/peer-schemas.ts';
-import { shownName } from '../../../../src/runtime/visible-text.ts';
+import { shownName } from '../../../../src/runtime/text/visible-text.ts';
 import type { Look } from '../../components/badge.tsx';
 
 export type Recipient = MachinesView['machines'][number];

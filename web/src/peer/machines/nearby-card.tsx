@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { NearbyMachinesView, NearbyMachineView } from '../../../../src/api/peer/machine-schemas.ts';
-import { shownName } from '../../../../src/runtime/visible-text.ts';
+import { shownName } from '../../../../src/runtime/text/visible-text.ts';
 import { Card } from '../../components/card.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { Name } from '../../components/text.tsx';

@@ -1,6 +1,6 @@
 import type { FollowersView } from '../../../../src/api/peer/following-schemas.ts';
 import type { MachinesView, PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
-import { shownName } from '../../../../src/runtime/visible-text.ts';
+import { shownName } from '../../../../src/runtime/text/visible-text.ts';
 import { followersText, lacking } from '../following/following-words.ts';
 import { usePolled } from '../live/use-polled.ts';
 import { deliveryText, RECIPIENT_LOOKS } from './machine-words.ts';

@@ -1,7 +1,7 @@
 import { computed, signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { OfferView } from '../../../../src/api/peer/peer-schemas.ts';
-import { shownName } from '../../../../src/runtime/visible-text.ts';
+import { shownName } from '../../../../src/runtime/text/visible-text.ts';
 import { Button, IconButton } from '../../components/button.tsx';
 import { Card } from '../../components/card.tsx';
 import { Name } from '../../components/text.tsx';

@@ -6,7 +6,7 @@ import { hash } from 'node:crypto';
 import { constants, type FileHandle, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { codeOf } from '../../../../runtime/coded-error.ts';
-import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../../runtime/private-files.ts';
+import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../../runtime/files/private-files.ts';
 import { hashChunk } from '../../../base/manifest/chunker.ts';
 import { ZEROS } from '../../../base/manifest/manifest.ts';
 import { stateOf } from '../../../disk/file-identity.ts';

@@ -6,8 +6,8 @@
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Emitter } from '../../../../runtime/emitter.ts';
-import { machineOf } from '../../../../runtime/machine.ts';
 import type { Scope } from '../../../../runtime/scope.ts';
+import { machineOf } from '../../../../runtime/threads/machine.ts';
 import { untilAborted } from '../../../../runtime/until-aborted.ts';
 import type { PeerContent } from '../../../content/peer-content.ts';
 import type { OwnData } from '../../../disk/tree/own-data.ts';

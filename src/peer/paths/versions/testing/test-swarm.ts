@@ -7,7 +7,7 @@ import { testScope } from '../../../../runtime/testing/test-scope.ts';
 import type { PeerLink } from '../../../base/transport/peer-transport.ts';
 import { MemoryPeerNetwork } from '../../../base/transport/testing/memory-peer-transport.ts';
 import type { Version } from '../../../base/versions/version.ts';
-import { IncomingHandshakes } from '../../../swarm/incoming-handshakes.ts';
+import { IncomingHandshakes } from '../../../swarm/connecting/incoming-handshakes.ts';
 import { VersionNetwork } from '../version-network.ts';
 
 const PORT = 6881;

@@ -58,7 +58,8 @@ export class TestPlace {
       const next = { sha1: formatInfoHash(info.infoHash), metainfo, manifest: undefined, unwanted: undefined };
       const opened = await locked.open(this.record, { ...next, ...this.style });
       if (manifest) locked.saveManifest(manifest);
-      const [have, doubtful] = [opened.have, opened.doubtful].map((bits) => Bitfield.fromWire(bits, info.pieceCount));
+      const have = Bitfield.fromWire(opened.have, info.pieceCount);
+      const doubtful = Bitfield.fromWire(opened.doubtful, info.pieceCount);
       const spared = new Set(this.style.leavesEdits ? locked.userModified().pieces : []);
       this.work = { hashed: doubtful.count, fetched: 0 };
       for (let pieces = [...Bitfield.full(info.pieceCount)].filter((piece) => !have.has(piece)); ; ) {

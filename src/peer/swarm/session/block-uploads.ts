@@ -1,0 +1,72 @@
+import { ALLOWED_FAST_PIECES, allowedFastPieces } from '../../../bittorrent/allowed-fast.ts';
+import { ALLOWED_FAST, type Block, CHOKE, UNCHOKE } from '../../../bittorrent/peer-wire.ts';
+import { parseIp } from '../../../net/address.ts';
+import { sha1 } from '../../store/local-metainfo.ts';
+import type { DownloadStatus } from '../download-status.ts';
+import { UploadQueue } from '../exchange/upload-queue.ts';
+import type { RemotePieces } from '../picking/remote-pieces.ts';
+import type { MessageWriter } from './message-writer.ts';
+
+/** The requests of one peer to us: whether we accept them, and which wait for an answer. `Uploader` answers them. */
+export class BlockUploads {
+  readonly queue = new UploadQueue();
+  /** True if the peer wants to request blocks. */
+  isInterested = false;
+  readonly #download: DownloadStatus;
+  readonly #out: MessageWriter;
+  readonly #pieces: RemotePieces;
+  #amChoking = true;
+  /** Pieces that the peer may request while we choke it, and the bytes that it has requested this way. */
+  readonly #offered = new Set<number>();
+  #offeredBytes = 0;
+
+  /** @param pieces the pieces of the peer */
+  constructor(download: DownloadStatus, out: MessageWriter, pieces: RemotePieces) {
+    this.#download = download;
+    this.#out = out;
+    this.#pieces = pieces;
+  }
+
+  /** True while we accept no requests, except for the offered pieces. */
+  get amChoking(): boolean {
+    return this.#amChoking;
+  }
+
+  setChoking(choking: boolean): void {
+    if (choking === this.#amChoking) return;
+    this.#amChoking = choking;
+    this.#out.signal(choking ? CHOKE : UNCHOKE);
+    if (choking) for (const refused of this.queue.clear()) this.#out.reject(refused);
+  }
+
+  /** Offers pieces that a new peer can request before we unchoke it (BEP 6). @param host address of the peer */
+  offerPieces(host: string): void {
+    const { have, info } = this.#download;
+    const ip = parseIp(host);
+    if (!this.#out.supportsFast || !ip) return;
+    for (const piece of allowedFastPieces(ip, info.infoHash, info.pieceCount, sha1)) {
+      if (!have.has(piece)) continue;
+      this.#offered.add(piece);
+      this.#out.piece(ALLOWED_FAST, piece);
+    }
+  }
+
+  /** Queues a valid request, or rejects it. @returns true if it is in the queue */
+  add(block: Block): boolean {
+    const mayAsk = this.#download.have.has(block.piece) && (!this.#amChoking || this.#mayAskChoked(block));
+    if (mayAsk && this.queue.add(block)) return true;
+    this.#out.reject(block);
+    return false;
+  }
+
+  cancel(block: Block): void {
+    if (this.queue.cancel(block)) this.#out.reject(block);
+  }
+
+  /** True if a choked peer may request this block: each offered piece once, and only while it has few pieces. */
+  #mayAskChoked({ piece, length }: Block): boolean {
+    if (!this.#offered.has(piece) || this.#pieces.bits.count >= ALLOWED_FAST_PIECES) return false;
+    this.#offeredBytes += length;
+    return this.#offeredBytes <= this.#offered.size * this.#download.info.pieceLength;
+  }
+}

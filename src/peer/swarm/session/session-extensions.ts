@@ -1,0 +1,322 @@
+import { encodeBlobMessage, SK_BLOBS } from '../../../bittorrent/blob-messages.ts';
+import {
+  DONTHAVE_BYTES,
+  EXTENDED_HANDSHAKE,
+  type ExtendedHandshake,
+  encodeExtendedHandshake,
+  LT_DONTHAVE,
+  parseExtendedHandshake,
+  UT_METADATA,
+  UT_PEX,
+} from '../../../bittorrent/extension-protocol.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import {
+  encodeMetadataMessage,
+  METADATA_PIECE_BYTES,
+  metadataPieceCount,
+  parseMetadataMessage,
+} from '../../../bittorrent/metadata-exchange.ts';
+import { type ExchangedPeer, encodePeerExchange, parsePeerExchange } from '../../../bittorrent/peer-exchange.ts';
+import { readUint32 } from '../../../bittorrent/peer-wire.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { BlobChannel } from '../blobs/blob-channel.ts';
+import type { DownloadStatus } from '../download-status.ts';
+import { MAX_QUEUED_REQUESTS } from '../exchange/upload-queue.ts';
+import { PexReceiver } from '../pex/pex-receiver.ts';
+import { PexSender } from '../pex/pex-sender.ts';
+
+/** Longest request that all swarmkeeper peers accept. */
+export const LARGE_REQUEST_BYTES = 256 * 1024;
+/** Metadata pieces sent to one peer: enough for a few complete copies. */
+const MAX_METADATA_SERVED = 4096;
+/** Versions of one peer that are looked at. Each may cost the check of a signature. */
+const MAX_VERSIONS_HEARD = 20;
+/** Our own extension: swarmkeeper peers may send each other longer requests. It has a name but no messages. */
+const LARGE_REQUESTS = 'sk_large_requests';
+/**
+ * The same for requests of up to MAX_BLOCK_BYTES, which release 0.3.0 refuses. A peer that is short of memory rejects
+ * them.
+ */
+const HUGE_REQUESTS = 'sk_huge_requests';
+/**
+ * Our own extension, also without messages: a seeder that hides its pieces tells swarmkeeper peers that it has all of
+ * them.
+ */
+const COMPLETE = 'sk_complete';
+/**
+ * Our own extension, see `TurnTaking`. The publisher names it. Its one message has one byte: 1 if the receiver takes
+ * turns, or 0.
+ */
+const TURNS = 'sk_turns';
+/**
+ * Our own extension, see `SupplyReports`. Its one message has one byte: 1 if other peers supply the sender, as at
+ * first, or 0.
+ */
+const SUPPLIED = 'sk_supplied';
+/** Our own extension, see `Liveness`. Its one message has one byte: 1 if the sender hears the receiver, or 0. */
+const HEARTBEAT = 'sk_heartbeat';
+/** The message IDs that peers must use for extensions when they write to us (BEP 10). */
+const OUR_NUMBERS = new Map([
+  [UT_METADATA, 1],
+  [UT_PEX, 2],
+  [LT_DONTHAVE, 3],
+  [LARGE_REQUESTS, 4],
+  [HUGE_REQUESTS, 12],
+  [COMPLETE, 5],
+  [SK_BLOBS, 6],
+  [TURNS, 9],
+  [SUPPLIED, 10],
+  [HEARTBEAT, 13],
+]);
+const CLIENT_NAME = 'Swarmkeeper';
+
+/** What the extensions of a session need from its download. */
+export interface ExtensionsOwner {
+  readonly download: DownloadStatus;
+  /** The port on which we listen. */
+  readonly port: number | undefined;
+  /** A peer sent addresses of other peers to try. */
+  peersTold(peers: readonly PeerEndpoint[]): void;
+  /** Returns the peers that we may announce to others. */
+  knownPeers(): Iterable<ExchangedPeer>;
+  /** A peer reported our address as it sees it (BEP 10). */
+  ownHostTold(host: string): void;
+}
+
+/** What the extensions need from the session itself. */
+export interface ExtensionsEvents {
+  readonly scope: Scope;
+  send(extension: number, payload: Uint8Array): void;
+  /** True if the peer keeps up with what we send. */
+  hasRoom(): boolean;
+  /** The peer queues at most this many requests. */
+  requestQueueTold(requests: number): void;
+  /** The peer no longer has a piece (BEP 54). */
+  pieceLost(piece: number): void;
+  /** Both the peer and we have the complete content. */
+  seederMet(): void;
+  /** Its first extended handshake has arrived. */
+  introduced(): void;
+  turnsTold(takesTurns: boolean): void;
+  /** The peer has told more about itself, which may make the connection useless. */
+  statusTold(): void;
+}
+
+/**
+ * Handles the extended messages of one session (BEP 10): metadata requests (BEP 9), PEX (BEP 11) and lost pieces (BEP
+ * 54).
+ */
+export class SessionExtensions {
+  /** The peer's client and version, for display. */
+  client = '';
+  /** The port on which the peer listens, if it says so. */
+  listenPort: number | undefined;
+  /** True once its extended handshake has arrived. */
+  hasIntroduced = false;
+  /** Defined if the peer exchanges file lists and manifests in our way. */
+  blobs: BlobChannel | undefined;
+  /** True if the peer closes this connection as soon as both ends have the metadata. */
+  isVisit = false;
+  /** False while the peer says that other peers send it too little. */
+  isSupplied = true;
+  /** False while the peer says that nothing arrives from us. */
+  hearsUs = true;
+  readonly #owner: ExtensionsOwner;
+  readonly #events: ExtensionsEvents;
+  readonly #remote: PeerEndpoint;
+  /** The peer's message IDs for extensions. */
+  readonly #numbers = new Map<string, number>();
+  /** Undefined for a private content (BEP 27). */
+  readonly #pex: { readonly sender: PexSender; readonly receiver: PexReceiver } | undefined;
+  #metadataServed = 0;
+  /** The status in our extended handshake. */
+  #saidBlobs: Uint8Array | undefined;
+  #saidVersion: Uint8Array | undefined;
+  #versionsHeard = 0;
+  #saidSupplied = true;
+
+  constructor(owner: ExtensionsOwner, remote: PeerEndpoint, events: ExtensionsEvents) {
+    this.#owner = owner;
+    this.#remote = remote;
+    this.#events = events;
+    if (!owner.download.info.isPrivate) this.#pex = { sender: new PexSender(), receiver: new PexReceiver() };
+  }
+
+  /** True if the peer also runs swarmkeeper and exchanges larger blocks. */
+  get hasLargeRequests(): boolean {
+    return this.#numbers.has(LARGE_REQUESTS);
+  }
+
+  get hasHugeRequests(): boolean {
+    return this.#numbers.has(HUGE_REQUESTS);
+  }
+
+  /** True if the peer said that it has all pieces. It may announce them only later (see `FirstCopy`). */
+  get isComplete(): boolean {
+    return this.#numbers.has(COMPLETE);
+  }
+
+  /** True if the peer shares the content from its own files, and lets receivers take turns. */
+  get givesTurns(): boolean {
+    return this.#numbers.has(TURNS);
+  }
+
+  /** True if the peer keeps `isSupplied` up to date. */
+  get reportsSupply(): boolean {
+    return this.#numbers.has(SUPPLIED);
+  }
+
+  get hasHeartbeats(): boolean {
+    return this.#numbers.has(HEARTBEAT);
+  }
+
+  /** Sends our extended handshake. @param isHiding true if the peer must not know yet that we are complete */
+  sayHello({ isHiding }: { readonly isHiding: boolean }): void {
+    const { info, have, manifest, isShared } = this.#owner.download;
+    const { port } = this.#owner;
+    this.#saidVersion = this.#owner.download.version?.encoded;
+    const applies: Record<string, boolean> = { [UT_PEX]: !info.isPrivate, [COMPLETE]: have.isFull, [TURNS]: isShared };
+    const handshake: ExtendedHandshake = {
+      extensions: new Map([...OUR_NUMBERS].filter(([name]) => applies[name] ?? true)),
+      client: CLIENT_NAME,
+      requestQueue: MAX_QUEUED_REQUESTS,
+      metadataBytes: info.infoBytes.length,
+      yourHost: this.#remote.host,
+      ...(port === undefined ? {} : { port }),
+      ...(have.isFull && !isHiding ? { uploadOnly: true } : {}),
+      ...(manifest && { blobs: encodeBlobMessage({ type: 'status', ...manifest.status }) }),
+      ...(this.#saidVersion && { version: this.#saidVersion }),
+    };
+    this.#saidBlobs = handshake.blobs;
+    this.#events.send(EXTENDED_HANDSHAKE, encodeExtendedHandshake(handshake));
+  }
+
+  /**
+   * Tells a Swarmkeeper peer the content's version if it has changed. A further handshake changes only the fields in it
+   * (BEP 10).
+   */
+  tellVersion(): void {
+    const version = this.#numbers.has(SK_BLOBS) && this.#owner.download.version?.encoded;
+    if (!version || (this.#saidVersion && Buffer.compare(version, this.#saidVersion) === 0)) return;
+    this.#saidVersion = version;
+    this.#events.send(EXTENDED_HANDSHAKE, encodeExtendedHandshake({ extensions: new Map(), version }));
+  }
+
+  /** Withdraws a piece that we announced (BEP 54). */
+  tellDontHave(piece: number): void {
+    const number = this.#numbers.get(LT_DONTHAVE);
+    if (number) this.#events.send(number, Uint8Array.of(piece >>> 24, piece >>> 16, piece >>> 8, piece));
+  }
+
+  tellTakesTurns(takesTurns: boolean): void {
+    const number = this.#numbers.get(TURNS);
+    if (number) this.#events.send(number, Uint8Array.of(Number(takesTurns)));
+  }
+
+  sendHeartbeat(hearsPeer: boolean): void {
+    const number = this.#numbers.get(HEARTBEAT);
+    if (number) this.#events.send(number, Uint8Array.of(Number(hearsPeer)));
+  }
+
+  /** Tells the peer only of a change. */
+  tellSupplied(isSupplied: boolean): void {
+    const number = this.#numbers.get(SUPPLIED);
+    if (!number || isSupplied === this.#saidSupplied) return;
+    this.#saidSupplied = isSupplied;
+    this.#events.send(number, Uint8Array.of(Number(isSupplied)));
+  }
+
+  /** Sends a PEX message if one is due. @param receiver the address at which others reach the peer */
+  tellPeers(nowMs: number, receiver: PeerEndpoint): void {
+    const number = this.#numbers.get(UT_PEX);
+    if (!number) return;
+    const news = this.#pex?.sender.next(nowMs, this.#owner.knownPeers(), receiver);
+    if (news) this.#events.send(number, encodePeerExchange(news));
+  }
+
+  /**
+   * @param extension 0 or one of our message IDs; others are ignored
+   * @throws {ExtensionProtocolError}
+   */
+  hear(extension: number, payload: Uint8Array): void {
+    if (extension === EXTENDED_HANDSHAKE) this.#hearHello(parseExtendedHandshake(payload));
+    else if (extension === OUR_NUMBERS.get(UT_METADATA)) this.#serveMetadata(payload);
+    else if (extension === OUR_NUMBERS.get(UT_PEX)) this.#hearPeers(payload);
+    else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.#hearBlobs(payload);
+    else if (extension === OUR_NUMBERS.get(TURNS)) this.#events.turnsTold(payload[0] === 1);
+    else if (extension === OUR_NUMBERS.get(SUPPLIED)) this.isSupplied = payload[0] === 1;
+    else if (extension === OUR_NUMBERS.get(HEARTBEAT)) this.hearsUs = payload[0] === 1;
+    else if (extension === OUR_NUMBERS.get(LT_DONTHAVE) && payload.length === DONTHAVE_BYTES) {
+      this.#events.pieceLost(readUint32(payload, 0));
+    }
+  }
+
+  #hearHello(handshake: ExtendedHandshake): void {
+    for (const [name, number] of handshake.extensions) {
+      if (number === 0) this.#numbers.delete(name);
+      else if (OUR_NUMBERS.has(name)) this.#numbers.set(name, number);
+    }
+    if (handshake.client !== undefined) this.client = handshake.client;
+    if (handshake.port !== undefined) this.listenPort = handshake.port;
+    if (handshake.requestQueue !== undefined) this.#events.requestQueueTold(handshake.requestQueue);
+    if (handshake.yourHost !== undefined) this.#owner.ownHostTold(handshake.yourHost);
+    // Before the peer's manifest, which the version names.
+    if (handshake.version && ++this.#versionsHeard <= MAX_VERSIONS_HEARD) {
+      const sender = this.listenPort === undefined ? undefined : { host: this.#remote.host, port: this.listenPort };
+      this.#owner.download.version?.hear(handshake.version, sender);
+    }
+    this.tellVersion();
+    if (handshake.blobs) this.#openBlobs(handshake.blobs);
+    if (this.isComplete && this.#owner.download.have.isFull) this.#events.seederMet();
+    if (this.hasIntroduced) return;
+    this.hasIntroduced = true;
+    this.#events.introduced();
+    this.#events.statusTold();
+  }
+
+  #openBlobs(status: Uint8Array): void {
+    const { manifest } = this.#owner.download;
+    const number = this.#numbers.get(SK_BLOBS);
+    if (!manifest || !number || this.blobs) return;
+    const { scope, send, hasRoom } = this.#events;
+    this.blobs = new BlobChannel(manifest, {
+      scope,
+      remote: this.#remote,
+      send: (payload) => send(number, payload),
+      hasRoom,
+    });
+    // Until now, we could not tell the peer of changes.
+    const present = encodeBlobMessage({ type: 'status', ...manifest.status });
+    if (this.#saidBlobs && Buffer.compare(this.#saidBlobs, present) !== 0) this.blobs.tellStatus();
+    this.blobs.hear(status);
+    this.isVisit = this.blobs.status?.isVisit ?? false;
+  }
+
+  #hearBlobs(payload: Uint8Array): void {
+    const before = this.blobs?.status;
+    this.blobs?.hear(payload);
+    if (this.blobs?.status !== before) this.#events.statusTold();
+  }
+
+  #hearPeers(payload: Uint8Array): void {
+    const peers = this.#pex?.receiver.hear(this.#owner.download.now(), parsePeerExchange(payload), this.#remote);
+    if (peers?.length) this.#owner.peersTold(peers);
+  }
+
+  /** Sends metadata to a peer that started from a magnet link. */
+  #serveMetadata(payload: Uint8Array): void {
+    const message = parseMetadataMessage(payload);
+    const number = this.#numbers.get(UT_METADATA);
+    if (message?.type !== 'request' || !number) return;
+    const { infoBytes } = this.#owner.download.info;
+    const { piece } = message;
+    const at = piece * METADATA_PIECE_BYTES;
+    const isThere = piece < metadataPieceCount(infoBytes.length) && this.#events.hasRoom();
+    const refused = !isThere || ++this.#metadataServed > MAX_METADATA_SERVED;
+    const data = infoBytes.subarray(at, at + METADATA_PIECE_BYTES);
+    const answer = refused
+      ? encodeMetadataMessage({ type: 'reject', piece })
+      : encodeMetadataMessage({ type: 'data', piece, totalBytes: infoBytes.length, data });
+    this.#events.send(number, answer);
+  }
+}

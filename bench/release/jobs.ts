@@ -46,6 +46,9 @@ export const JOBS = {
   announces,
 } satisfies Record<string, (setting: Setting) => Promise<Figure[]>>;
 
+/** Single runs of a small `get` differ by a third, which is more than the growth that counts. */
+const GETS_PER_REPEAT = 4;
+
 type Place = Pick<Setting, 'launcher' | 'folder'>;
 
 /** Returns the median processor time of a command. Bash tells it to a millisecond, and /proc only to ten. */
@@ -80,13 +83,13 @@ async function smallGet(setting: Setting): Promise<Figure[]> {
   const path = join(setting.folder, 'note');
   makeRandomFile(path, 1_000);
   await using _sharing = await start(setting, ['share', path], 'seeding');
-  let ms = 0;
-  for (let run = 0; run < setting.repeats; run++) {
+  const times: number[] = [];
+  for (let run = 0; run < GETS_PER_REPEAT * setting.repeats; run++) {
     const home = mkdtempSync(join(setting.folder, 'home-'));
-    ms += commandMs(['env', '-C', home, `HOME=${home}`, setting.launcher, 'get', 'note', '--no-seed'], 1);
+    times.push(commandMs(['env', '-C', home, `HOME=${home}`, setting.launcher, 'get', 'note', '--no-seed'], 1));
     execFileSync('cmp', [path, join(home, 'note')]);
   }
-  return [startFigure('get of 1 kB', ms / setting.repeats)];
+  return [startFigure('get of 1 kB', median(times))];
 }
 
 async function transfer(place: Place, name: string, make: (path: string) => unknown): Promise<Figure[]> {

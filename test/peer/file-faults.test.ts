@@ -33,7 +33,7 @@ describe('problems with files', { concurrency: 3 }, () => {
     for (let i = 0; i < 40; i++) await stage.write(`too-big/${i}`, MIB / 4);
     const { shared } = await stage.share(stage.path('too-big'));
     const args = [shared[0].sha1, '-o', disk.folder, '--no-seed'];
-    const message = /too-big is incomplete: .*ENOSPC.*free space on the disk.*run the same command again to resume/;
+    const message = /too-big is incomplete: .*ENOSPC.*free space on the disk, then resume with the same command/;
     const usedBytes = async () => {
       const { blocks, bfree, bsize } = await statfs(disk.folder);
       return (blocks - bfree) * bsize;

@@ -109,3 +109,19 @@ test('a `get` whose --files match nothing ends, also without --no-seed', async (
     assert.match(stderr, /no file that matches/);
   }
 });
+
+test('--files that match nothing are no success in the background, and the next `get` reports its work', async (t) => {
+  const stage = await Stage.open(t);
+  await stage.write('set/train.csv', 1_000);
+  const [{ sha1, port }] = (await stage.share(stage.path('set'))).shared;
+  await eventOf(stage.run('peer', '--api-port', '0'), 'listening');
+  const args = [sha1, '--peer', `127.0.0.1:${port}`, '-o', stage.path('out')];
+
+  const { code, stderr } = await stage.run('get', ...args, '--files', '*.cvs', '--background').ended();
+  assert.equal(code, 1);
+  assert.match(stderr, /no file that matches/);
+  const { stdout } = await runSwarmkeeper(['list', '--data', stage.path('data')]);
+  assert.match(stdout, /set: none of its data is chosen/);
+  assert.match(stdout, /^set +sharing +- .*background/m);
+  assert.equal((await eventOf(stage.run('get', ...args), 'done')).fetched, 1_000);
+});

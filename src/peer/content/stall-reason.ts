@@ -8,6 +8,7 @@ import type { Candidates } from '../swarm/connecting/candidates.ts';
 import type { Download } from '../swarm/download.ts';
 import type { DownloadState } from '../swarm/download-status.ts';
 import type { MetadataFetch } from '../swarm/metadata-fetch.ts';
+import { CLOSED_BEFORE_HANDSHAKE } from '../swarm/session/peer-session.ts';
 
 /** docs/reference/stalls.md explains each. */
 export type StallCode =
@@ -117,5 +118,7 @@ function unconnectedReason(content: StalledContent): StallReason {
 /** The peer that failed last may be the one that has the data. */
 function lostPeer({ candidates: { lastFailure }, download }: StalledContent): string {
   if (!lastFailure || download?.connections.isConnectedTo(lastFailure.endpoint)) return '';
-  return ` (${formatEndpoint(lastFailure.endpoint)}: ${lastFailure.reason})`;
+  const { endpoint, reason } = lastFailure;
+  const hint = reason === CLOSED_BEFORE_HANDSHAKE ? '; it may have paused or removed the content' : '';
+  return ` (${formatEndpoint(endpoint)}: ${reason}${hint})`;
 }

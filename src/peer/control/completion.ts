@@ -19,6 +19,8 @@ import { closedError, PausedError, PeerError } from './peer-error.ts';
 import { ProgressTimeout, type StallAfter } from './progress-timeout.ts';
 
 const PROGRESS_MS = 250;
+/** A peer nearby sends its list of files within this time. */
+const FILE_LIST_MS = 5_000;
 /** Between two searches for a publisher. */
 export const RETRY_MS = 2_000;
 const CANNOT_FOLLOW = new Set(['NO_VERSIONS', 'DISPUTED', 'OTHER_PUBLISHER']);
@@ -88,6 +90,35 @@ export async function isFromPublisher(download: ContentHandle, key: string, pare
     end();
   }
   return isProven;
+}
+
+/**
+ * Waits until the patterns of a download are seen to match a file.
+ * @returns false if its list of files has not arrived in time. The download then keeps waiting
+ * @throws as `ContentHandle.completed`
+ */
+export async function matchesFiles(download: ContentHandle, parent: Scope): Promise<boolean> {
+  const scope = parent.child();
+  const end = () => void scope.close();
+  scope.after(FILE_LIST_MS, end);
+  let isKnown = false;
+  const onProgress = ({ bytesLeft }: ContentStatus) => {
+    isKnown = bytesLeft !== null;
+    if (bytesLeft) end();
+  };
+  try {
+    await download.completed({ signal: scope.signal, onProgress });
+  } catch (error) {
+    if (!scope.isClosed) throw error;
+  } finally {
+    end();
+  }
+  return isKnown;
+}
+
+/** Returns whether a download is over only because none of its data is wanted. */
+export function wantsNothing({ state, size, bytesDone, taken }: ContentStatus): boolean {
+  return state === 'seeding' && size !== 0 && bytesDone === 0 && !taken;
 }
 
 /** Returns where the file or folder of a content is, or will probably be. */

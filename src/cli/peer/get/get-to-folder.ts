@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
-import { hasFailed, isFromPublisher, isUnshared, RETRY_MS } from '../../../peer/control/completion.ts';
+import { hasFailed, isFromPublisher, isUnshared, matchesFiles, RETRY_MS } from '../../../peer/control/completion.ts';
 import type { LocalGetOptions, LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { CompleteContent, ContentHandle, ContentStatus } from '../../../peer/control/peer-control.ts';
 import { PausedError, timedOut } from '../../../peer/control/peer-error.ts';
@@ -261,12 +261,19 @@ async function getInBackground(
     const onProgress = (status: ContentStatus) => view.stalls.update(status);
     const content = await download.completed({ signal, onProgress, timeoutMs: options.timeout });
     // That peer also remembers what it did for earlier commands.
-    const isOld = before.some(({ sha1, state }) => sha1 === content.sha1 && state === 'seeding');
-    const news = isOld ? { ...content, downloaded: 0, reused: 0, update: undefined } : content;
+    const earlier = before.find(({ sha1, state }) => sha1 === content.sha1 && state === 'seeding');
+    const news = earlier ? since(earlier, content) : content;
     if (news.isManifestMissing) view.warn(missingManifest(shownPath(news.path)));
     tellKept(news, view);
     tellDone(news, performance.now() - startedMs, options, view);
   });
+}
+
+/** Leaves out what had happened to a finished download before. A repair starts its counters anew. */
+function since(earlier: ContentStatus, content: CompleteContent): CompleteContent {
+  const downloaded = Math.max(0, content.downloaded - earlier.downloaded);
+  const reused = Math.max(0, (content.reused ?? 0) - (earlier.reused ?? 0));
+  return { ...content, downloaded, reused, update: undefined };
 }
 
 /** `get --background`. @throws as `handOver` */
@@ -280,8 +287,12 @@ async function addInBackground(peer: ConnectedPeer, text: string, options: GetOp
     const line = `Nobody shares ${text} yet; your peer waits for its publisher. See \`swarmkeeper list\``;
     return tellWaiting(line, text, options.output, view);
   }
-  const { content } = added;
+  const { download, content } = added;
   const { sha1, state, folder } = content;
+  // A later version of a followed folder may have such files.
+  if (options.files && !options.follow && !(await matchesFiles(download, Scope.root()))) {
+    view.warn(`no peer has sent the list of files of ${content.name ?? sha1} yet, so --files is not checked`);
+  }
   if (options.update || options.previous || options.atomic) tellKept(content, view);
   const job = options.follow ? 'keep its newest version in' : 'download it to';
   const outcome = state === 'seeding' && !options.follow ? 'is complete in' : `is added; your peer will try to ${job}`;
@@ -345,6 +356,7 @@ const ADVICE: Readonly<Record<string, string>> = {
 /** Tells programs that a problem has stopped a download, and returns the error for the user. */
 function reportPause({ sha1, name, reason, reasonCode }: ContentStatus, view: TransferView): CommandError {
   view.say([], { event: 'paused', sha1, reason, code: reasonCode ?? undefined });
-  const advice = ADVICE[reasonCode ?? ''] ?? '; run the same command again to resume';
+  const again = reason?.endsWith('then resume') ? ' with the same command' : '; run the same command again to resume';
+  const advice = ADVICE[reasonCode ?? ''] ?? again;
   return new CommandError('PAUSED', `${name ?? sha1} is incomplete: ${reason}${advice}`);
 }

@@ -26,10 +26,9 @@ export function chosenContents(
 
 /** Returns the error for a content that a problem keeps paused. */
 export function stillPaused({ sha1, name, reason, reasonCode }: ContentStatus): CommandError {
-  const advice =
-    reasonCode === 'FILE_EXISTS'
-      ? `, or replace it with \`swarmkeeper resume ${sha1} --overwrite\``
-      : `; then run \`swarmkeeper resume ${sha1}\``;
+  const command = `swarmkeeper resume ${sha1}`;
+  const again = reason?.endsWith('then resume') ? ` with \`${command}\`` : `; then run \`${command}\``;
+  const advice = reasonCode === 'FILE_EXISTS' ? `, or replace it with \`${command} --overwrite\`` : again;
   return new CommandError('PAUSED', `${name ?? sha1} is paused: ${reason}${advice}`);
 }
 

@@ -1,7 +1,14 @@
 import { join } from 'node:path';
 import { connectPeer, findPeer } from '../../../api/peer/client/find-peer.ts';
 import type { AwaitedNameView } from '../../../api/peer/following-schemas.ts';
-import { endsTheWait, hasFailed, isGone, pathOf, presentVersions } from '../../../peer/control/completion.ts';
+import {
+  endsTheWait,
+  hasFailed,
+  isGone,
+  pathOf,
+  presentVersions,
+  wantsNothing,
+} from '../../../peer/control/completion.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { peerFolder } from '../../../peer/control/peer-folder.ts';
 import { type RunningCommand, runningCommands } from '../../../peer/control/running-commands.ts';
@@ -80,6 +87,7 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
   const problems = new Set([
     ...notes,
     ...all.flatMap((content) => (content.stall ? stallLine(content, content.stall) : [])),
+    ...all.filter(wantsNothing).map((content) => `${nameOf(content)}: none of its data is chosen; check --files`),
     ...contents.flatMap(({ update }) => update?.kept.map((file) => keptNews(file).line) ?? []),
     ...contents.flatMap((content) => (isGone(content) ? [] : (takenNews(content)?.line ?? []))),
     ...contents.filter(isStopped).map((content) => stillPaused(content).message),
@@ -133,7 +141,7 @@ const COMMAND: Column<Listed> = {
 
 function percentDone(content: ContentStatus): string {
   const { bytesDone, bytesLeft } = content;
-  if (bytesLeft === null || isGone(content)) return '-';
+  if (bytesLeft === null || isGone(content) || wantsNothing(content)) return '-';
   return `${bytesLeft === 0 ? 100 : Math.floor((100 * bytesDone) / (bytesDone + bytesLeft))} %`;
 }
 

@@ -256,5 +256,6 @@ function withLines({ missing, total, code }: NotEverywhereError<MachineDownload>
   const hint = missing.some(isRemembered)
     ? ['If a machine will not return, run `swarmkeeper machines --forget NAME`.']
     : [];
-  return Object.assign(new CommandError(code, message), { lines: [message, ...lines, ...hint] });
+  const again = missing.some(({ state }) => state === 'paused') ? ['Once that is solved, run this command again.'] : [];
+  return Object.assign(new CommandError(code, message), { lines: [message, ...lines, ...again, ...hint] });
 }

@@ -37,7 +37,7 @@ export function WhoHasIt({ sha1, target }: { sha1: string; target: string }) {
   if (machines.length === 1 && first.state === 'asked' && first.code !== undefined) {
     return (
       <>
-        {whom}it must show <ShortCode code={first.code} />
+        {whom}not accepted yet; it must show <ShortCode code={first.code} />
       </>
     );
   }

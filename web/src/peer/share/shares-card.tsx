@@ -86,7 +86,7 @@ function Share({ share, isTracked }: { share: ShareView; isTracked: boolean }) {
           </a>
         )}
         <span class={state === 'failed' ? 'share-error' : 'share-detail'}>
-          {error?.message ?? inWords(share)}
+          {error?.message ?? inWords({ ...share, size: share.size ?? content?.size ?? null })}
           {to && sha1 !== null && isTracked && <WhoHasIt sha1={sha1} target={to[0]} />}
         </span>
         {share.secrets !== undefined && share.secrets.length > 0 && (

@@ -238,7 +238,7 @@ export class ChunkStore {
   /**
    * Records the result of hashing a chunk on disk.
    * @returns true if the chunk counts: its hash matches, and its files are not too long
-   * @throws {LostChunksError}
+   * @throws {LostChunksError} {@link FileError}
    */
   checked(piece: number, isRight: boolean): boolean {
     const { rows, edits } = this.#parts;
@@ -249,8 +249,8 @@ export class ChunkStore {
       return true;
     }
     if (!rows.saved.has(piece)) return false;
-    rows.drop([piece]);
     for (const { file } of this.#writer.spansOf(piece)) edits.lostChunk(file);
+    rows.drop([piece]);
     return false;
   }
 

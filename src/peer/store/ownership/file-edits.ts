@@ -157,8 +157,13 @@ export class FileEdits {
     }
   }
 
-  /** A chunk of this file had a row, and is wrong now. */
+  /** A chunk of this file has a row, and is wrong now. Call this before the row is deleted. */
   lostChunk(index: number): void {
+    // Hashing may take hours. An edit in that time must not pass for damage, which is repaired without asking.
+    if (this.lookAt(index)) {
+      this.#store.verified.note(index);
+      this.#store.rows.saveStamps();
+    }
     if (this.#edited.has(index)) this.#spoiled.add(index);
   }
 

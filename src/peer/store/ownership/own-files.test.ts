@@ -281,6 +281,33 @@ describe('A file that this peer created', () => {
     }
   });
 
+  it('is left to the user if it is changed while its chunks wait to be hashed', (t) => {
+    const changes = {
+      edited: (download, bytes) => download.write('content/b', bytes),
+      replaced: (download, bytes) => download.replace('content/b', bytes),
+      shortened: (download, bytes) => download.write('content/b', bytes.subarray(0, PIECE)),
+      deleted: (download) => unlinkSync(download.pathOf('content/b')),
+    };
+    for (const [what, change] of Object.entries(changes)) {
+      const download = new Download(t, [
+        { path: ['a'], length: PIECE },
+        { path: ['b'], length: 2 * PIECE },
+      ]);
+      download.putAll();
+      const mine = Buffer.from(download.content.file(1));
+      mine.write('EDITED', PIECE);
+      const expected = { files: [{ index: 1, isMissing: what === 'deleted' }] };
+      download.recheck(() => {
+        change(download, mine);
+        // The clock of the file system may not have ticked since the download.
+        if (what === 'edited') utimesSync(download.pathOf('content/b'), 1, 1);
+      });
+      assert.partialDeepStrictEqual(download.store.userModified(), expected, what);
+      download.restart();
+      assert.partialDeepStrictEqual(download.store.userModified(), expected, `${what}, after a kill`);
+    }
+  });
+
   it('keeps an edit, if edits are kept, although the user has deleted the file before it', (t) => {
     const download = new Download(t, [
       { path: ['a'], length: PIECE + 10 },

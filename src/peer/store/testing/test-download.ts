@@ -61,9 +61,10 @@ export class Download {
     this.#checkDoubtful(this.store);
   }
 
-  /** Hashes all files again. */
-  recheck(): void {
+  /** Hashes all files again. @param meanwhile runs when the store has looked at the files, but has not read them yet */
+  recheck(meanwhile = () => {}): void {
     this.store.doubtAll();
+    meanwhile();
     this.#checkDoubtful(this.store);
   }
 

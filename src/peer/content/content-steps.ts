@@ -1,6 +1,7 @@
 // The work of a content's loop. Only one step runs at a time, so none needs to check its state after an `await`. A step
 // never sets the state: it returns a transition, which the loop drops if it has aborted the step.
 
+import type { StoreError } from '../store/threads/storage-messages.ts';
 import type { Download } from '../swarm/download.ts';
 import { isStopped, type LoopState, shownState } from './content-state.ts';
 import type { DesiredState } from './desired-state.ts';
@@ -106,7 +107,13 @@ async function finish(
 ): Promise<Transition> {
   desired.wantsManifest = false;
   const appliedManifest = download.manifest.hash;
-  desired.doubt(await download.files.finish());
+  try {
+    desired.doubt(await download.files.finish());
+  } catch (error) {
+    // An update refuses to switch without its manifest. That is a failure only once the search for it is over.
+    if ((error as StoreError).code !== 'NO_MANIFEST' || !desired.wantsManifest) throw error;
+    return { to: { name: 'downloading' }, because: 'a later version has another manifest' };
+  }
   return { to: { name: 'finished', shown, appliedManifest }, because: 'its files are durable' };
 }
 

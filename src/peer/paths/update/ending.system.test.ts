@@ -85,6 +85,29 @@ for (const [what, entries] of Object.entries(LATER)) {
   }
 }
 
+test('an update that is told of another manifest just before its switch fetches that one', async (t) => {
+  const machine = testMachines(t);
+  const [teacher, student] = await Promise.all([machine(), machine()]);
+  const { version } = await student.get(await teacher.publish({ task: 'one' }), teacher);
+  const told = Promise.withResolvers();
+  const isHeld = hold(t, 'finish', told.promise);
+  const { mock: starts } = t.mock.method(PeerContent.prototype, 'start');
+  const sha1 = await teacher.publish({ task: 'two' });
+  const update = await student.start(sha1, teacher, { ...UPDATE, publisher: version.key });
+  await isHeld;
+  const [shared, staged] = starts.calls.map((call) => call.this);
+
+  await teacher.publish({ task: 'two', link: '-> task' });
+  await teacher.peer.pause(update.sha1);
+  // A repeated `send` does this.
+  staged.expectVersion(shared.version);
+  told.resolve();
+  await waitFor('the attempt to end', () => !staged.isSwitching);
+  await teacher.peer.resume(update.sha1);
+  await update.completed();
+  assert.deepEqual(student.entries(), teacher.entries());
+});
+
 test('an update leaves nothing of the pieces that the download before it was about to write', async (t) => {
   const machine = testMachines(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);

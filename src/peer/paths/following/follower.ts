@@ -13,7 +13,7 @@ import type { UpdateOptions } from '../update/update-job.ts';
 import type { VersionedPath } from '../versioned-path.ts';
 import type { Following } from '../versions/version-network.ts';
 import { problemOfContent, problemOfEdits } from './follower-problems.ts';
-import { keptList } from './kept-list.ts';
+import { joinKept, keptList } from './kept-list.ts';
 import { Notifier } from './notifier.ts';
 import {
   type FollowingState,
@@ -258,10 +258,13 @@ export class Follower implements Policy {
     if (!path || path === this.#path) return;
     const { policy: former } = path;
     if (former && !(former instanceof Follower && (former.isReplaced || this.#saved.newest))) return;
+    // A former follower that is paused may not have seen the last switch.
+    const lastSwitch = this.#parts.contents.get(path.present ?? '')?.update;
+    const kept = former ? joinKept(former.state.kept, lastSwitch?.kept ?? []) : this.#saved.kept;
     path.adopt(content.sha1);
     this.#parts.attach(path);
     this.#path = path;
-    this.#saved = { ...this.#saved, version: undefined };
+    this.#saved = { ...this.#saved, version: undefined, kept };
   }
 
   #joinSwarm(): void {

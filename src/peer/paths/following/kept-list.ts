@@ -4,8 +4,13 @@ import { MAX_LISTED } from './policy.ts';
 
 /** Returns the kept files to list, with those that a switch has added. The user has dealt with those that are gone. */
 export async function keptList(listed: readonly KeptFile[], added: readonly KeptFile[]): Promise<KeptFile[]> {
-  const known = new Set(listed.map(({ keptAs }) => keptAs));
-  const last = [...listed, ...added.filter(({ keptAs }) => !known.has(keptAs))].slice(-MAX_LISTED);
+  const last = joinKept(listed, added);
   const areThere = await Promise.all(last.map(({ keptAs }) => mayExist(keptAs)));
   return last.filter((_, at) => areThere[at]);
+}
+
+/** Like `keptList`, without a look at the disk. */
+export function joinKept(listed: readonly KeptFile[], added: readonly KeptFile[]): KeptFile[] {
+  const known = new Set(listed.map(({ keptAs }) => keptAs));
+  return [...listed, ...added.filter(({ keptAs }) => !known.has(keptAs))].slice(-MAX_LISTED);
 }

@@ -143,6 +143,24 @@ test('a pause during a switch lets it finish, and holds across a restart', async
   assert.deepEqual(problems, []);
 });
 
+for (const when of ['during', 'after']) {
+  test(`a new follower lists what the former one has renamed, if that was paused ${when} its switch`, async (t) => {
+    const machine = testMachines(t);
+    const [teacher, student] = await Promise.all([machine(), machine()]);
+    const { sha1 } = await student.get(await teacher.publish({ task: 'one' }), teacher, { follow: true });
+    const edited = join(student.lesson, 'task');
+    writeFileSync(edited, 'mine');
+    const isHeld = when === 'during' && hold(t, 'finish', nextCall(t, PeerContent.prototype, 'pause'));
+    await teacher.publish({ task: 'two' });
+    if (isHeld) await isHeld;
+    else await waitFor('the second version', async () => (await student.peer.status(sha1)).following.version === 2);
+    await student.peer.pause(sha1);
+
+    const { following } = await student.get(await teacher.publish({ task: 'three' }), teacher, { follow: true });
+    assert.partialDeepStrictEqual(following.kept, [{ path: edited }]);
+  });
+}
+
 for (const follow of [false, true]) {
   test(`a resume never restarts the ${follow ? 'followed' : 'plain'} download that an update replaces`, async (t) => {
     const machine = testMachines(t);

@@ -117,11 +117,7 @@ function faultAtRest(story: Story, user: User, content: ContentStatus): string |
 }
 
 async function resumeAll(user: User): Promise<void> {
-  for (const content of user.program.contents) {
-    if (content.state !== 'paused') continue;
-    user.moveAwayTouchedPart(content);
-    await user.order('resume', content);
-  }
+  for (const content of user.program.contents) if (content.state === 'paused') await user.order('resume', content);
 }
 
 async function eventually(world: World, complaints: () => Iterable<Complaint>): Promise<void> {

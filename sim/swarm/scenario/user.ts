@@ -40,7 +40,6 @@ export class User {
   #addition: Command | undefined;
   #edits: Edit[] = [];
   #hasRemoved = false;
-  readonly #touchedParts = new Set<string>();
 
   constructor(program: Program) {
     this.program = program;
@@ -117,7 +116,6 @@ export class User {
     const [path, inode] = this.#random.pick(files);
     this.machine.log(`user: ${how} ${path}`);
     disk.modified(inode);
-    if (path.endsWith('-part')) this.#touchedParts.add(path);
     if (how === 'touch') return;
     this.hasOwnFiles = true;
     this.program.chunks.userModified.add(path);
@@ -129,19 +127,6 @@ export class User {
     const note = this.#random.bytes(16);
     disk.save(path, Buffer.concat([note, inode.bytes.subarray(note.length)]));
     this.#edits.push({ path, inode, note });
-  }
-
-  /**
-   * A write that fails in the middle of a chunk leaves bytes that no hash covers. If another program touches their
-   * file, they may be an edit. The peer then asks the user to move the file away, which this does.
-   */
-  moveAwayTouchedPart({ folder, reason, reasonCode }: ContentStatus): void {
-    if (!this.program.hadDiskError || reasonCode !== 'FILE_EXISTS') return;
-    const path = this.#touchedParts.values().find((each) => `${folder}/${reason}`.startsWith(each));
-    if (path === undefined) return;
-    this.machine.log(`user: move ${path} away`);
-    this.program.chunks.userModified.add(path.replace(/\.\w+\.swarmkeeper-part$/, ''));
-    this.machine.disk.remove(path);
   }
 
   /** Checks that the last order holds for each content, if the peer has confirmed it. @throws {Violation} */

@@ -26,5 +26,5 @@ export function durationMs(value: string): number {
   const [, amount, unit = 's'] = /^(\d{1,9}(?:\.\d+)?)([smhd])?$/.exec(value) ?? [];
   const ms = Math.round(Number(amount) * UNIT_MS[unit]);
   if (ms >= SHORTEST_MS) return ms;
-  throw new InvalidArgumentError('Give one number and its unit, such as 90s, 5m or 2h. The least is one second.');
+  throw new InvalidArgumentError('Give one number and its unit, such as 90s, 5m or 2h. The minimum is one second.');
 }

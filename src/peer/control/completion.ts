@@ -97,7 +97,7 @@ export async function isFromPublisher(download: ContentHandle, key: string, pare
  * @returns false if its list of files has not arrived in time. The download then keeps waiting
  * @throws as `ContentHandle.completed`
  */
-export async function matchesFiles(download: ContentHandle, parent: Scope): Promise<boolean> {
+export async function checkFilePatterns(download: ContentHandle, parent: Scope): Promise<boolean> {
   const scope = parent.child();
   const end = () => void scope.close();
   scope.after(FILE_LIST_MS, end);

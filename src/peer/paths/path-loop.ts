@@ -220,7 +220,10 @@ export class PathLoop {
   async #resumeContents(options: ResumeOptions, signal: AbortSignal): Promise<void> {
     if (!this.isEnding && (await this.#policy.restore?.(signal))) return;
     this.#scope.signal.throwIfAborted();
-    const resumed = Promise.all(this.#policy.sha1s.map((sha1) => this.#parts.contents.resume(sha1, options)));
+    const { contents } = this.#parts;
+    // A download that an update replaces must not move, nor keep a permission to overwrite files later.
+    const resume = (sha1: string) => contents.resume(sha1, contents.get(sha1)?.isHeldByUpdate ? {} : options);
+    const resumed = Promise.all(this.#policy.sha1s.map(resume));
     // A pause must not wait for hashing. It must wait for a move, during which the content is not in the list.
     const isMove = (options.folder ?? options.saveAs) !== undefined;
     await untilAborted(resumed, isMove ? undefined : signal).catch((error) => {

@@ -65,7 +65,7 @@ export class DownloadFiles {
     return this.#userModified !== undefined;
   }
 
-  /** False once the download is finished, until the user asks for more. Having all pieces is not enough for that. */
+  /** True while it may still create or rename files, which can be the case even if it has all pieces. */
   get mayGrow(): boolean {
     return this.#isAsked || !this.areLeftToUser;
   }

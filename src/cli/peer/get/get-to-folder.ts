@@ -2,7 +2,13 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
-import { hasFailed, isFromPublisher, isUnshared, matchesFiles, RETRY_MS } from '../../../peer/control/completion.ts';
+import {
+  checkFilePatterns,
+  hasFailed,
+  isFromPublisher,
+  isUnshared,
+  RETRY_MS,
+} from '../../../peer/control/completion.ts';
 import type { LocalGetOptions, LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { CompleteContent, ContentHandle, ContentStatus } from '../../../peer/control/peer-control.ts';
 import { PausedError, timedOut } from '../../../peer/control/peer-error.ts';
@@ -290,7 +296,7 @@ async function addInBackground(peer: ConnectedPeer, text: string, options: GetOp
   const { download, content } = added;
   const { sha1, state, folder } = content;
   // A later version of a followed folder may have such files.
-  if (options.files && !options.follow && !(await matchesFiles(download, Scope.root()))) {
+  if (options.files && !options.follow && !(await checkFilePatterns(download, Scope.root()))) {
     view.warn(`no peer has sent the list of files of ${content.name ?? sha1} yet, so --files is not checked`);
   }
   if (options.update || options.previous || options.atomic) tellKept(content, view);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { encodeVersion } from '../../base/versions/version.ts';
+import { ContentList } from '../../content/content-list.ts';
 import { PeerContent } from '../../content/peer-content.ts';
 import { Stage } from '../../store/stage/stage.ts';
 import { Storage } from '../../store/storage.ts';
@@ -173,6 +174,16 @@ for (const follow of [false, true]) {
     assert.equal(student.peer.contents.find((each) => each.sha1 === sha1).state, 'paused');
   });
 }
+
+test('a resume does not move the followed download that an update replaces', async (t) => {
+  const machine = testMachines(t);
+  const [teacher, student] = await Promise.all([machine(), machine()]);
+  const { sha1 } = await student.start(await torrentOf(teacher, 'one'), undefined, { follow: true });
+  await student.start(await torrentOf(teacher, 'two'), undefined, UPDATE);
+  const { mock: resumes } = t.mock.method(ContentList.prototype, 'resume', async () => {});
+  await student.peer.resume(sha1, { overwrite: true, saveAs: 'other' });
+  assert.deepEqual(resumes.calls.find((call) => call.arguments[0] === sha1).arguments[1], {});
+});
 
 test('an unfinished download continues when the update that replaces it is removed', async (t) => {
   const machine = testMachines(t);

@@ -4,7 +4,7 @@ import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { Bitfield } from '../base/bitfield.ts';
-import type { FileStamps, PeerDatabase } from './database.ts';
+import type { ContentChange, FileStamps, PeerDatabase } from './database.ts';
 import { isZeroPiece } from './piece-hash.ts';
 
 /** A chunk of zeros is a hole, which a sync need not write and a crash does not make anybody fetch again. */
@@ -21,6 +21,9 @@ export interface DoubtedChunks {
   /** It is not the one that this peer created. */
   readonly strange: Bitfield;
 }
+
+/** Calls back with the states of the files that are not in the database yet. */
+type SaveStamps = (write: (stamps: FileStamps) => void) => void;
 
 /** A group of chunks did not reach the disk. No rows were written for them, and the store no longer counts them. */
 export class LostChunksError extends CodedError<'CHUNKS_LOST'> {
@@ -47,7 +50,7 @@ export class ChunkRows {
   readonly #database: PeerDatabase;
   readonly #info: TorrentInfo;
   readonly #sha1: string;
-  readonly #takeStamps: () => FileStamps;
+  readonly #saveStamps: SaveStamps;
   /** Chunks written or checked since the last transaction. They have no rows yet. */
   #group: number[] = [];
   #groupBytes = 0;
@@ -55,15 +58,16 @@ export class ChunkRows {
   #tail: readonly number[] = [];
   /** Chunks whose files another program changed since they were verified. They stay in TAIL. */
   readonly #suspects = new LazySet<number>();
+  /** Chunks that must get into TAIL with the next states, which would otherwise vouch for them. */
+  readonly #unsavedTail = new LazySet<number>();
   /** True while the database says that the last stop was clean. A complete content keeps that until it loses a row. */
   #isClean = false;
 
-  /** @param takeStamps returns the states of files that must be saved with the next rows */
-  constructor(database: PeerDatabase, info: TorrentInfo, takeStamps: () => FileStamps) {
+  constructor(database: PeerDatabase, info: TorrentInfo, saveStamps: SaveStamps) {
     this.#database = database;
     this.#info = info;
     this.#sha1 = formatInfoHash(info.infoHash);
-    this.#takeStamps = takeStamps;
+    this.#saveStamps = saveStamps;
     this.have = new Bitfield(info.pieceCount);
     this.doubtful = new Bitfield(info.pieceCount);
     this.saved = new Bitfield(info.pieceCount);
@@ -98,21 +102,17 @@ export class ChunkRows {
       if (absent.has(piece)) this.doubtful.remove(piece);
       if (this.saved.has(piece) && !this.doubtful.has(piece)) this.have.add(piece);
     }
-    // The process may be killed before doubtful chunks are hashed. Then only these states show that the user has edited
-    // their files.
-    const files = this.#takeStamps();
     // Nothing is written to a complete content before it loses a row, so opening it need not wait for the disk.
-    if (this.have.isFull && pieceCount > 0 && rows.length === pieceCount && tail.length === 0 && files.size === 0) {
-      this.#isClean = isClean;
-      return;
-    }
-    this.#database.change(this.#sha1, {
+    const isComplete = this.have.isFull && pieceCount > 0 && rows.length === pieceCount && tail.length === 0;
+    const change = {
       removeChunks: rows.filter((offset) => !isChunk(offset) || torn.has(offset / pieceLength)),
       removeTail: tail,
       addTail: this.#offsets([...this.doubtful].filter((piece) => this.saved.has(piece))),
-      files,
       clean: false,
-    });
+    };
+    // The process may be killed before doubtful chunks are hashed. Then only the states that are saved here show that
+    // the user has edited their files.
+    if (!this.#save(change, isComplete)) this.#isClean = isClean;
   }
 
   /** Adds a chunk to the open group once its bytes are in its files. */
@@ -133,12 +133,7 @@ export class ChunkRows {
   /** Writes the rows of a group whose files are durable, in one transaction. */
   commit(group: readonly number[]): void {
     const offsets = this.#offsets(group);
-    this.#database.change(this.#sha1, {
-      addChunks: offsets,
-      removeTail: this.#provenTail(),
-      addTail: offsets,
-      files: this.#takeStamps(),
-    });
+    this.#save({ addChunks: offsets, removeTail: this.#provenTail(), addTail: offsets });
     this.#tail = group;
     for (const piece of group) this.saved.add(piece);
   }
@@ -159,8 +154,7 @@ export class ChunkRows {
 
   /** Saves the states of files that have changed without a change of their chunks. */
   saveStamps(): void {
-    const files = this.#takeStamps();
-    if (files.size > 0) this.#database.change(this.#sha1, { files });
+    this.#save({}, true);
   }
 
   /**
@@ -170,11 +164,11 @@ export class ChunkRows {
   suspect(pieces: readonly number[]): void {
     const added = pieces.filter((piece) => this.have.has(piece) && !this.#suspects.has(piece));
     if (added.length === 0) return;
-    for (const piece of added) this.#suspects.add(piece);
-    this.#database.change(this.#sha1, {
-      addTail: this.#offsets(added.filter((piece) => this.saved.has(piece))),
-      files: this.#takeStamps(),
-    });
+    for (const piece of added) {
+      this.#suspects.add(piece);
+      this.#unsavedTail.add(piece);
+    }
+    this.#save({});
   }
 
   isSuspect(piece: number): boolean {
@@ -189,22 +183,40 @@ export class ChunkRows {
     return pieces;
   }
 
-  /** Makes all chunks doubtful. The open group need not be durable: the re-check reads it back from the disk. */
+  /**
+   * Makes all chunks doubtful; call `saveStamps` next. The open group need not be durable: the re-check reads it back
+   * from the disk.
+   */
   doubtAll(): void {
     this.takeGroup();
     for (let piece = 0; piece < this.#info.pieceCount; piece++) this.#doubt(piece);
     this.#tail = [];
     this.#suspects.clear();
-    this.#database.change(this.#sha1, { addTail: this.#offsets(this.saved), files: this.#takeStamps() });
+    for (const piece of this.saved) this.#unsavedTail.add(piece);
   }
 
   /** Records a clean stop. Doubtful chunks stay doubtful. */
   close(): void {
     // Do not save the current states: another program may have changed the files since they were verified.
-    const files = this.#takeStamps();
     const removeTail = this.#provenTail();
-    if (this.#isClean && files.size === 0 && removeTail.length === 0) return;
-    this.#database.change(this.#sha1, { files, clean: true, removeTail });
+    this.#save({ clean: true, removeTail }, this.#isClean && removeTail.length === 0);
+  }
+
+  /**
+   * Makes a change in one transaction with all that is unsaved, which includes what a failed one has left.
+   * @param isOptional true if the change alone needs no transaction
+   * @returns whether there was one
+   */
+  #save(change: ContentChange, isOptional = false): boolean {
+    const tail = this.#offsets([...this.#unsavedTail].filter((piece) => this.saved.has(piece)));
+    const addTail = [...(change.addTail ?? []), ...tail];
+    let isDue = !isOptional || tail.length > 0;
+    this.#saveStamps((files) => {
+      isDue ||= files.size > 0;
+      if (isDue) this.#database.change(this.#sha1, { ...change, addTail, files });
+    });
+    this.#unsavedTail.clear();
+    return isDue;
   }
 
   #doubt(piece: number): void {

@@ -289,6 +289,8 @@ describe('The chunk store', () => {
     assert.deepEqual([...place.open().doubtful], [0, 1, 3]);
     assert.deepEqual([store.doubtChanged(), [...store.have]], [[0], [1, 2, 3]]);
     assert.deepEqual(checkAll(store, place), []);
+    assert.throws(() => store.claim(), { code: 'CHANGED' });
+    store.claim(true);
     store.put(0, content.piece(0));
     store.flush();
     assert.deepEqual(store.doubtChanged(), []);

@@ -108,10 +108,10 @@ export class ChunkStore {
     this.#unwanted = unwanted ? Bitfield.fromWire(unwanted, info.files.length) : new Bitfield(info.files.length);
     const names = new PartNames(info.files, this.#sha1);
     const verified = new VerifiedFiles(info.files, files, names, options);
-    const rows: ChunkRows = new ChunkRows(database, info, () => {
+    const rows: ChunkRows = new ChunkRows(database, info, (write) => {
       // Save first what the former states have shown about the owners of the files.
       own.save();
-      return verified.takeUnsaved();
+      verified.save(write);
     });
     const own = new OwnFiles({ database, files, info }, names, rows.have, (index) => verified.isEdited(index));
     if (options.purpose === 'get') own.mayCreate = true;
@@ -211,7 +211,7 @@ export class ChunkStore {
     const lost = replaceFiles(this.#parts, this.#writer, replaced, dropped);
     for (const index of ours) {
       if (overwrite && isWanted(index)) edits.forget(index);
-      edits.overrule(index);
+      edits.overrule(index, keepsEdits);
       this.#writer.makeReady(index);
       const isNamedNow = isSequential && isWanted(index) && this.names.isPart(index) && !finalNames.isGivenUp(index);
       if (isNamedNow && !edits.lookAt(index)) finalNames.take(index);
@@ -262,8 +262,9 @@ export class ChunkStore {
     for (const piece of this.have) this.#writer.forgetChunk(piece);
     for (const index of info.files.keys()) this.#writer.forgetFile(index);
     edits.beginRecheck();
-    for (const index of verified.indexes) finalNames.locate(index);
     rows.doubtAll();
+    for (const index of verified.indexes) finalNames.locate(index);
+    rows.saveStamps();
   }
 
   /**

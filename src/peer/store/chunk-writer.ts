@@ -71,7 +71,7 @@ export class ChunkWriter {
 
   /** Writes a verified chunk, and adds it to the open group. @throws {FileError} FILE_EXISTS if the user has a file there */
   write(piece: number, bytes: Uint8Array): void {
-    const { info, rows, own, verified, isWanted } = this.#store;
+    const { info, rows, own, verified } = this.#store;
     const existing: [FileSpan, Uint8Array][] = [];
     const filled = new Map<number, Uint8Array>();
     const missing: number[] = [];
@@ -83,7 +83,7 @@ export class ChunkWriter {
       // For a small file, looking again would cost more than it saves. Renaming finds a file that has appeared meanwhile.
       const isNew = isAll && own.mayCreate && !verified.stateOf(file) && !this.#store.names.isPart(file);
       if (!isNew && (this.#ready.has(file) || this.makeReady(file))) {
-        own.requireGap(file, offset, part, isWanted(file));
+        this.#requireGap(file, offset, part);
         if (length === bytes.length || !this.#hasAlready(file, offset, part)) existing.push([span, part]);
         continue;
       }
@@ -98,12 +98,12 @@ export class ChunkWriter {
 
   /** Writes to a file that is ready. */
   writeSpan(index: number, offset: number, bytes: Uint8Array): void {
-    const { files, names, own, edits, attributes, isWanted } = this.#store;
+    const { files, names, own, edits, attributes } = this.#store;
     attributes.written(index);
     edits.change(index, (wasChanged) => {
       if (wasChanged) {
         this.requireLength(index);
-        own.requireGap(index, offset, bytes, isWanted(index));
+        this.#requireGap(index, offset, bytes);
       } else attributes.unlock(index);
       files.write(names.path(index), offset, bytes, own.identityOf(index));
     });
@@ -187,13 +187,24 @@ export class ChunkWriter {
   /** @throws {FileError} MISSING or CHANGED if a file no longer has its full length */
   requireLength(index: number): void {
     const { info, files, names } = this.#store;
-    const [path, { length }] = [names.path(index), info.files[index]];
+    const path = names.path(index);
+    const { length } = info.files[index];
     const bytes = files.length(path) ?? 0;
     if (bytes === length) return;
     if (bytes > length) throw changeError(path, files.stat(path));
     const name = path.join('/');
     const message = `${name} was deleted or truncated while it was being written; re-check the content`;
     throw new FileError('MISSING', name, message);
+  }
+
+  #requireGap(index: number, offset: number, bytes: Uint8Array): void {
+    const { own, edits, isWanted } = this.#store;
+    try {
+      own.requireGap(index, offset, bytes, isWanted(index), edits.isGuarded(index));
+    } catch (error) {
+      this.#ready.remove(index);
+      throw error;
+    }
   }
 
   /** A finished file may share a chunk with one that was lost. It keeps its time if it is left alone. */
@@ -236,7 +247,8 @@ export class ChunkWriter {
     let result: 'equal' | 'longer' | 'shorter' = 'equal';
     for (const { file } of this.spansOf(piece)) {
       if (this.#whole.has(file)) continue;
-      const [bytes, { length }] = [files.length(names.path(file)) ?? 0, info.files[file]];
+      const bytes = files.length(names.path(file)) ?? 0;
+      const { length } = info.files[file];
       if (bytes === length) this.#whole.add(file);
       else if (bytes > length) result = 'longer';
       else if (result === 'equal') result = 'shorter';

@@ -41,7 +41,8 @@ export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: bool
     // Opening the store finds only the parts that have bytes.
     if (length === 0 && store.isWanted(index) && !names.isPart(index)) finalNames.locate(index);
     const pieces = piecesOf(info, index);
-    const [isWanted, isPart] = [store.isWanted(index), names.isPart(index)];
+    const isWanted = store.isWanted(index);
+    const isPart = names.isPart(index);
     if (!isWanted && !pieces.some((piece) => wanted.has(piece))) continue;
     if (isPart && isWanted) finalNames.requireFree(index, overwrite);
     if (length > 0 && pieces.every((piece) => rows.have.has(piece)) && !own.isGivenUp(index)) {
@@ -49,7 +50,9 @@ export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: bool
       continue;
     }
     edits.lookAtNumbered(index);
-    const hasEdit = edits.hasOtherBytes(index);
+    // Unverified bytes in a part are usually from a write that was cut off. Its guard will find out.
+    const isLeftToGuard = isPart && keepsEdits && !overwrite && edits.isGuarded(index);
+    const hasEdit = isLeftToGuard ? edits.isSpoiled(index) : edits.hasOtherBytes(index);
     const mayReplace = isWanted && (overwrite || (!isPart && finalNames.isGivenUp(index)));
     if (hasEdit && (keepsEdits || (mayReplace && !isPart))) own.giveBack(index);
     const found = own.survey(index, mayReplace, isWanted);

@@ -33,6 +33,8 @@ export class FileEdits {
   readonly #editedMeanwhile = new LazySet<number>();
   /** Files of `#edited` in which a verified chunk has become wrong. */
   readonly #spoiled = new LazySet<number>();
+  /** Files that may have bytes of the user where their chunks are missing. Only the arriving chunk can tell. */
+  readonly #guarded = new LazySet<number>();
   /** Files that a write found changed, until `takeNews`. */
   readonly #unreported = new LazySet<number>();
 
@@ -53,6 +55,16 @@ export class FileEdits {
     return this.#editedMeanwhile.has(index);
   }
 
+  /** Returns whether only the gaps of a file may be filled, although this peer may have created it. */
+  isGuarded(index: number): boolean {
+    return this.#guarded.has(index);
+  }
+
+  /** Returns whether another program has made a verified chunk of a file wrong. */
+  isSpoiled(index: number): boolean {
+    return this.#spoiled.has(index);
+  }
+
   /** Returns whether completing a file would replace bytes that another program wrote. */
   hasOtherBytes(index: number): boolean {
     return this.#edited.has(index) && (this.#spoiled.has(index) || this.#store.own.hasForeignData(index));
@@ -63,7 +75,7 @@ export class FileEdits {
    * @param isAsked true if the user has asked for the files, so that their correct chunks are of use
    */
   compare(indexes: readonly number[], { isClean, stamps }: KnownFiles, isAsked: boolean): DoubtedChunks {
-    const { info, rows, own, verified } = this.#store;
+    const { info, names, rows, own, verified } = this.#store;
     const { isFinished } = verified;
     const torn = new Bitfield(info.pieceCount);
     const changed = new Bitfield(info.pieceCount);
@@ -82,6 +94,8 @@ export class FileEdits {
       // The process may have been killed before it saved the first state of a file that it had just renamed.
       const hadState = stamps.has(index) || isFinished || (isComplete && !own.isFound(index));
       if (wasEdited || (isKnown && !isAsVerified && hadState)) this.#noteEdit(index);
+      // The user may have worked with a file that has its final name.
+      else if (!isKnown && !isAsVerified && !names.isPart(index)) this.#guarded.add(index);
       own.recognize(index, isAsVerified && !wasEdited);
       // Hashing it again at each start would show nothing new.
       if (state && verified.wasTaken(index) && isAsVerified && !isAsked) continue;
@@ -145,10 +159,11 @@ export class FileEdits {
 
   /** Trusts changed files in these states, because uploads hashed them again and found them correct. */
   accept(states: FileStates): void {
-    const { info, rows, own, verified } = this.#store;
+    const { info, names, rows, own, verified } = this.#store;
     for (const [index, state] of states) {
       // A chunk that was lost with a user-modified neighbour has not been hashed.
-      if (verified.isFinished && piecesOf(info, index).some((piece) => !rows.have.has(piece))) continue;
+      const mayBeInUse = verified.isFinished || !names.isPart(index);
+      if (mayBeInUse && piecesOf(info, index).some((piece) => !rows.have.has(piece))) continue;
       // The hashes say nothing about bytes that were appended. A state may also be from before the store renamed the
       // file.
       if (state?.bytes !== info.files[index].length || !verified.hasChangedTo(index, state)) continue;
@@ -160,11 +175,10 @@ export class FileEdits {
   /** A chunk of this file has a row, and is wrong now. Call this before the row is deleted. */
   lostChunk(index: number): void {
     // Hashing may take hours. An edit in that time must not pass for damage, which is repaired without asking.
-    if (this.lookAt(index)) {
-      this.#store.verified.note(index);
-      this.#store.rows.saveStamps();
-    }
-    if (this.#edited.has(index)) this.#spoiled.add(index);
+    if (this.lookAt(index)) this.#store.verified.note(index);
+    if (!this.#edited.has(index)) return;
+    this.#spoiled.add(index);
+    this.#store.rows.saveStamps();
   }
 
   /**
@@ -175,11 +189,13 @@ export class FileEdits {
     if (!this.#store.rows.hasSuspects) this.#store.verified.setEdited(index, false);
   }
 
-  /** The missing chunks of a file will be written, whatever another program has done to it. */
-  overrule(index: number): void {
+  /** The missing chunks of a file will be written. Unless `keepsEdits`, they replace edits from before this run. */
+  overrule(index: number, keepsEdits: boolean): void {
+    if (!keepsEdits && !this.isFromThisRun(index)) this.#guarded.delete(index);
     this.#spoiled.delete(index);
     this.#editedMeanwhile.delete(index);
-    this.judged(index);
+    // Otherwise the next run must guard it too.
+    if (!this.isGuarded(index) || !this.hasOtherBytes(index)) this.judged(index);
   }
 
   /** Ends the time in which the files belong to the user, because chunks are about to be written. */
@@ -196,6 +212,7 @@ export class FileEdits {
   /** Another file takes the place of this one. */
   forget(index: number): void {
     this.#edited.delete(index);
+    this.#guarded.delete(index);
     this.#editedMeanwhile.delete(index);
     this.#spoiled.delete(index);
     this.#store.verified.setEdited(index, false);
@@ -222,6 +239,7 @@ export class FileEdits {
 
   #noteEdit(index: number): void {
     this.#edited.add(index);
+    this.#guarded.add(index);
     this.#store.verified.setEdited(index, true);
   }
 }

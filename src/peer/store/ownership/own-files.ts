@@ -212,13 +212,15 @@ export class OwnFiles {
    * Checks that writing to a file that may not be ours only fills gaps: each byte there is zero or stays the same. `survey` can
    * miss an edit, for example in a chunk that also needs bytes of a missing file.
    * @param isWanted as for `survey`
+   * @param isGuarded see `FileEdits.isGuarded`. If such a file fails the check, it is the user's from then on
    * @throws {FileError} FILE_EXISTS or FOLDER_EXISTS
    */
-  requireGap(index: number, offset: number, bytes: Uint8Array, isWanted: boolean): void {
-    if (!this.#made.has(index) || this.#isWrittenFreely(index)) return;
+  requireGap(index: number, offset: number, bytes: Uint8Array, isWanted: boolean, isGuarded: boolean): void {
+    if (!isGuarded && (!this.#made.has(index) || this.#isWrittenFreely(index))) return;
     const there = new Uint8Array(bytes.length);
     this.#files.read(this.#path(index), offset, there);
     if (there.every((byte, at) => byte === 0 || byte === bytes[at])) return;
+    if (this.#isWrittenFreely(index)) this.giveBack(index);
     throw isWanted ? this.#exists(index, OTHER_DATA) : this.#notChosen(index);
   }
 

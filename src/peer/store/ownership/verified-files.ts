@@ -185,7 +185,7 @@ export class VerifiedFiles {
     return state?.bytes === now?.bytes && state?.changed === now?.changed;
   }
 
-  /** Leaves the states of these files out of `takeUnsaved` while `act` runs. */
+  /** Leaves the states of these files out of `save` while `act` runs. */
   withoutSaving(indexes: readonly number[], act: () => void): void {
     const unsaved = indexes.filter((index) => this.#unsaved.delete(index));
     try {
@@ -195,13 +195,17 @@ export class VerifiedFiles {
     }
   }
 
-  /** Returns the states that are not in the database yet. The caller must save them immediately. */
-  takeUnsaved(): FileStamps {
+  /** Has the states written that are not in the database yet. If that fails, the next call has them again. */
+  save(write: (stamps: FileStamps) => void): void {
+    write(this.#unsavedStamps());
+    this.#unsaved.clear();
+  }
+
+  #unsavedStamps(): FileStamps {
     if (this.#unsaved.size === 0) return NO_STAMPS;
     const markOf = (index: number) => (!this.#edited.has(index) ? '' : this.#isFinished ? USER_MODIFIED : EDITED);
     const indexes = [...this.#unsaved].filter((index) => this.stateOf(index) || markOf(index) === USER_MODIFIED);
     indexes.sort((a, b) => a - b);
-    this.#unsaved.clear();
     const stampOf = (index: number): [number, FileStamp] => {
       const state = this.stateOf(index);
       return [index, { bytes: state?.bytes ?? 0, changed: markOf(index) + (state?.changed ?? '') }];

@@ -65,6 +65,12 @@ export class LiveFiles {
     return seen;
   }
 
+  /** Returns whether an entry exists, and belongs to the account that runs this peer. */
+  isOfThisUser(path: string): boolean {
+    const owner = this.#tree.look(path)?.uid;
+    return owner !== undefined && Number(owner) === (process.geteuid?.() ?? Number(owner));
+  }
+
   /** Looks at everything again from now on. */
   forget(): void {
     this.#seen.clear();

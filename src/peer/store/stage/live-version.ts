@@ -62,6 +62,13 @@ export class LiveVersion extends LocalVersion {
     return made !== undefined && parseRecord(made).origin !== 'found';
   }
 
+  /** Returns the part of a file if it is this peer's. A kill or a failed write may have left it without a record. */
+  ownPart(index: number): Seen | undefined {
+    const path = this.partPath(index);
+    const isOwn = this.record.made[index] === undefined ? this.#live.isOfThisUser(path) : this.hasMade(index);
+    return isOwn ? this.#live.seen(path) : undefined;
+  }
+
   /** Returns whether the user has put a file at a path of the next version, rather than changed one of this version. */
   isAdded(path: string): boolean {
     const index = this.indexOf(path);

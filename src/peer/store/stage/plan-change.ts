@@ -182,7 +182,7 @@ export class ChangePlan {
     const mayHaveParts = !old.isComplete || old.unwanted.count > 0;
     for (const index of old.indexes) {
       consider(old.paths[index]);
-      const part = mayHaveParts && old.hasMade(index) ? live.seen(old.partPath(index)) : undefined;
+      const part = mayHaveParts ? old.ownPart(index) : undefined;
       if (part?.kind === 'file' && !claimed.has(old.partPath(index))) {
         leaving.push({ path: old.partPath(index), mark: part.mark, why: 'edited' });
       }

@@ -156,6 +156,20 @@ test('what an unfinished first download has fetched counts for the next version'
   }
 });
 
+test('an update clears away the parts that a kill has left without records', async () => {
+  const place = new TestPlace(() => ({}));
+  const first = version({ gone: A, video: B });
+  const { record } = await place.update(first);
+  place.record = { ...record, chunks: [], made: [], stamps: [] };
+  const names = new PartNames(first.info.files, record.sha1);
+  for (const [index, { kind, path }] of first.info.files.entries()) {
+    if (kind === 'file')
+      fs.renameSync(join(place.place.folder, ...path), join(place.place.folder, ...names.partPath(index)));
+  }
+  await place.update(version({ video: C }));
+  assert.deepEqual(entries(place), { video: C });
+});
+
 test('after a shift of the pieces, only the bytes that have not arrived are needed', async () => {
   for (const shift of [1, 5, 5_000]) {
     const place = new TestPlace(() => ({}));

@@ -56,7 +56,7 @@ export class ContentList {
   readonly #replacing = new KeyedQueue<string>();
   /** Sent contents that the user has paused in an earlier run, and that have not been offered again. */
   readonly #pausedDeliveries = new Set<string>();
-  /** Owns the farewells of retired contents. */
+  /** Owns removals, and the farewells of retired contents. */
   readonly #scope: Scope;
   /** Undefined unless contents resume automatically. `saved` has the JSON of each job. */
   #stored: { readonly jobs: Jobs<ContentJob>; readonly saved: Map<string, string> } | undefined;
@@ -120,10 +120,10 @@ export class ContentList {
   }
 
   /** Starts a content, or returns the existing one. */
-  async add(options: PeerContentOptions, start?: StartMode): Promise<PeerContent> {
+  async add(options: PeerContentOptions, start?: StartMode, onFailure?: 'pause'): Promise<PeerContent> {
     if (this.#scope.isClosed) throw toStoreError();
     const wasPaused = this.#pausedDeliveries.delete(formatInfoHash(options.infoHash));
-    const content = await this.#manager.enter(options, this.#sources, wasPaused ? 'paused' : start);
+    const content = await this.#manager.enter(options, this.#sources, wasPaused ? 'paused' : start, onFailure);
     await this.#save(content.sha1).finally(() => this.tell(content.sha1));
     return content;
   }
@@ -133,12 +133,19 @@ export class ContentList {
    * metadata again.
    * @throws {WantedError} BAD_NAME
    */
-  async download(wanted: WantedContent, { start, folder, peers = [], ...options }: GetOptions): Promise<PeerContent> {
+  async download(
+    wanted: WantedContent,
+    { start, onFailure, folder, peers = [], ...options }: GetOptions,
+  ): Promise<PeerContent> {
     if (wanted.saveAs !== undefined) checkedName(wanted.saveAs);
     const metainfo =
       wanted.metainfo ?? (await this.#manager.storage.storedVersion(formatInfoHash(wanted.infoHash)))?.metainfo;
     const named = [...wanted.peers, ...peers].map((peer) => ({ ...peer, isNamed: true }));
-    const content = await this.add({ ...wanted, ...options, metainfo, folder: resolve(folder), peers: named }, start);
+    const content = await this.add(
+      { ...wanted, ...options, metainfo, folder: resolve(folder), peers: named },
+      start,
+      onFailure,
+    );
     content.retryManifest();
     return content;
   }
@@ -156,7 +163,9 @@ export class ContentList {
    * Removes a content. Its files stay, unless `deletesFiles` is true and this peer created them (`Download.deletable`).
    */
   async remove(sha1: string, deletesFiles = false): Promise<void> {
-    await Promise.all([this.#manager.remove(sha1, deletesFiles), this.#save(sha1)]).finally(() => this.tell(sha1));
+    const removed = this.#remove(sha1, deletesFiles);
+    this.#scope.spawn(() => Promise.allSettled([removed]));
+    await removed.finally(() => this.tell(sha1));
   }
 
   /**
@@ -235,6 +244,26 @@ export class ContentList {
    */
   async close(): Promise<void> {
     await Promise.all([this.#scope.close(), ...this.all.map((content) => content.close())]);
+  }
+
+  async #remove(sha1: string, deletesFiles: boolean): Promise<void> {
+    try {
+      await this.#manager.remove(sha1, deletesFiles);
+    } catch (error) {
+      // The first error names the cause.
+      await this.#listAgain(sha1).catch(() => {});
+      throw error;
+    }
+    // Last, because a paused content that a crash leaves in the database would otherwise run again.
+    await this.#save(sha1);
+  }
+
+  /** A content that is still in the database stays in the list, so that the user can remove it later. */
+  async #listAgain(sha1: string): Promise<void> {
+    const stored = await this.#manager.storage.storedVersion(sha1);
+    if (!stored) return await this.#save(sha1);
+    const { folder, metainfo } = stored;
+    await this.add({ infoHash: parseInfoHash(sha1), folder, metainfo }, 'paused', 'pause');
   }
 
   /** @param isForced also waits for a write of the same state that is under way, and repeats one that has failed */

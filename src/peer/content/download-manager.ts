@@ -322,7 +322,8 @@ export class DownloadManager implements ContentHost {
     this.#delete(content);
     const isSaved = content.wanted.metainfo !== undefined;
     const removed = isSaved && this.#afterStop(content, () => this.storage.remove(sha1, deletesFiles));
-    await Promise.all([content.close(), removed]);
+    const farewell = content.close();
+    await Promise.resolve(removed).finally(() => farewell);
   }
 
   /**
@@ -331,7 +332,8 @@ export class DownloadManager implements ContentHost {
   async retire(content: PeerContent): Promise<void> {
     this.#delete(content);
     await this.#afterStop(content, () => this.storage.closeContent(content.sha1)).catch((error) => {
-      if (error.code !== 'NOT_OPEN') throw error;
+      // A switch may have replaced the files of its last group. Those chunks have got no rows, so nothing is untrue.
+      if (error.code !== 'NOT_OPEN' && error.code !== 'CHUNKS_LOST') throw error;
     });
   }
 

@@ -13,6 +13,8 @@ export interface GetOptions extends Pick<VersionOptions, 'version' | 'publisher'
   readonly choices?: DownloadChoices;
   /** By default the download starts immediately. */
   readonly start?: StartMode;
+  /** See `DownloadManager.enter`. */
+  readonly onFailure?: 'pause';
   /** For a content that another machine sends to this one. */
   readonly sent?: Sent | undefined;
   /** See `AddOptions.replaces`. */

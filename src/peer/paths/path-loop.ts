@@ -218,11 +218,16 @@ export class PathLoop {
   }
 
   async #resumeContents(options: ResumeOptions, signal: AbortSignal): Promise<void> {
-    if (!this.isEnding && (await this.#policy.restore?.(signal))) return;
+    const isRepair = !this.isEnding && (await this.#policy.restore?.(signal));
     this.#scope.signal.throwIfAborted();
     const { contents } = this.#parts;
-    // A download that an update replaces must not move, nor keep a permission to overwrite files later.
-    const resume = (sha1: string) => contents.resume(sha1, contents.get(sha1)?.isHeldByUpdate ? {} : options);
+    const resume = async (sha1: string) => {
+      const content = contents.get(sha1);
+      // Only the repair may touch the files that have stopped a content.
+      if (isRepair && content?.reason !== undefined) return;
+      // A download that an update replaces must not move, nor keep a permission to overwrite files later.
+      await contents.resume(sha1, isRepair || content?.isHeldByUpdate ? {} : options);
+    };
     const resumed = Promise.all(this.#policy.sha1s.map(resume));
     // A pause must not wait for hashing. It must wait for a move, during which the content is not in the list.
     const isMove = (options.folder ?? options.saveAs) !== undefined;

@@ -18,8 +18,9 @@ import { type WatchOptions, watcherOf } from './following/watcher.ts';
 import { PathLoop } from './path-loop.ts';
 import type { PathParts } from './path-parts.ts';
 import { type PolicyJob, PolicyJobs } from './policy-jobs.ts';
+import { ResumedUpdates } from './resumed-updates.ts';
 import { type SharedPath, type ShareOptions, sharePath } from './share-path.ts';
-import { resumed, toResume, type UpdateInOptions } from './update/update-job.ts';
+import { toResume, type UpdateInOptions } from './update/update-job.ts';
 import { VersionedPath } from './versioned-path.ts';
 
 const ID_BYTES = 8;
@@ -58,31 +59,26 @@ export class Paths {
   async restore(): Promise<void> {
     const { scope, contents, updates, publisher } = this.#parts;
     const jobs = [...(await updates.all()).values()];
-    for (const { folder, savedAs } of jobs) {
+    for (const job of jobs) {
+      const { folder, savedAs, magnet } = job;
       if (savedAs === undefined) continue;
       const path = this.at({ folder, savedAs });
       // Another process may be at work there, or the disk may still be full. The next update of the path says so.
-      await path.recover().catch((error) => scope.logger.debug(`path ${path.path}: not recovered: ${error.message}`));
+      const recovered = path.recover(this.#remembers && magnet ? job : undefined);
+      await recovered.catch((error) => scope.logger.debug(`path ${path.path}: not recovered: ${error.message}`));
     }
     if (!this.#remembers) return;
+    const resumption = new ResumedUpdates(this, this.#parts);
     await contents.restore(async (isPaused) => {
       for (const content of contents.all) publisher?.restore(content);
       for (const { unreported, present } of this.#byPath.values()) {
         const content = unreported && contents.get(present!);
         if (content) content.update = unreported;
       }
-      for (const job of jobs) {
-        const { folder, savedAs } = job;
-        const { wanted, options } = resumed(job) ?? {};
-        if (!wanted) continue;
-        const how = { ...options, start: isPaused(formatInfoHash(wanted.infoHash)) ? 'paused' : 'run' } as const;
-        const path = savedAs === undefined ? undefined : this.at({ folder, savedAs });
-        const update = path ? path.update(wanted, how) : this.updateIn(folder, wanted, how);
-        // If it cannot start, its folder keeps its version.
-        await update.catch((error) => scope.logger.warn(`cannot resume an update in ${folder}: ${error.message}`));
-      }
+      for (const job of jobs) await resumption.resume(job, isPaused);
     });
     for (const job of await this.#jobs.load()) await this.#restorePolicy(job);
+    await resumption.listFailed();
   }
 
   /**
@@ -137,7 +133,7 @@ export class Paths {
   async updateIn(folder: string, wanted: WantedContent, options: UpdateInOptions = {}): Promise<PeerContent> {
     const { contents, updates } = this.#parts;
     const sha1 = formatInfoHash(wanted.infoHash);
-    await updates.save(join(folder, sha1), { folder, ...toResume(wanted, options) });
+    await updates.save(join(folder, sha1), { folder, saveAs: wanted.saveAs, ...toResume(wanted, options) });
     const beforeOpening = async (metainfo: Uint8Array) => {
       const path = this.at({ folder, savedAs: wanted.saveAs ?? visibleName(readMetainfo(metainfo).info.name) });
       await options.onPlace?.(path.place);
@@ -149,7 +145,8 @@ export class Paths {
       const choices = { ...options.choices, keepsEdits: true };
       const content = await contents.download(wanted, { ...options, folder, choices, beforeOpening });
       // The list had it already, so nothing else would end the job, which would bring it back after a removal.
-      if (!content.isStaged) await updates.save(join(folder, sha1), undefined);
+      const isBegun = !content.isStaged || content.download !== undefined || this.#updating(sha1) !== undefined;
+      if (isBegun) await updates.save(join(folder, sha1), undefined);
       return content;
     } catch (error) {
       await updates.save(join(folder, sha1), undefined);

@@ -153,7 +153,9 @@ export class VersionedPath {
   /** Makes a download that is about to open its files an update of this path. @throws as `update` */
   takeOver(wanted: WantedContent, options: UpdateOptions): Promise<void> {
     return this.enqueue(async () => {
-      if (!(await this.#begin(wanted, options, false))) return;
+      // `update` may have been asked for the same content meanwhile.
+      const isBegun = this.next === formatInfoHash(wanted.infoHash);
+      if (!isBegun && !(await this.#begin(wanted, options, false))) return;
       const content = this.#parts.contents.get(this.next!);
       if (content) return void this.#describe(content);
       await this.#cancel('staged');
@@ -177,7 +179,7 @@ export class VersionedPath {
       await this.#earlier();
       if (!(await this.#hasHiddenFolder()))
         throw new UpdateError('NO_PREVIOUS', `${this.path} has no previous version; only an update keeps one`);
-      const handOver = await this.#whileLocked('staged', async (stage) => {
+      const handOver = await this.#whileLocked(async (stage) => {
         this.#requireNotElsewhere(await stage.previous());
         await this.#earlier();
         await this.#stopWriting();
@@ -192,10 +194,12 @@ export class VersionedPath {
     });
   }
 
-  /** Finishes a switch that an earlier run has begun. */
-  async recover(): Promise<void> {
+  /** Finishes a switch that an earlier run has begun. @param resumed stays saved, because its update will follow */
+  async recover(resumed?: UpdateJob): Promise<void> {
     // Its disk may not be mounted yet.
-    if (await this.#hasHiddenFolder()) await this.#whileLocked('nothing', async () => {});
+    if (!(await this.#hasHiddenFolder())) return;
+    const stage = await this.#lock(resumed ?? {});
+    await (resumed ? stage.release('nothing') : this.#unlock(stage, 'nothing'));
   }
 
   /** Deletes the previous version, and all versions of `--atomic`, unless another content has the path. */
@@ -239,6 +243,8 @@ export class VersionedPath {
       }
       const repaired = isSame && isNew ? contents.get(sha1) : undefined;
       if (repaired) await contents.retire(repaired, true);
+      // A download that was added during these waits can join the update only through `takeOver`.
+      if (isNew && contents.get(sha1) && !this.#listed(sha1)?.isStaged) throw elsewhere(contents.get(sha1)!);
       stage.begin(this.#nextVersion(sha1, stage, options));
       this.#enter({ name: 'updating', sha1, stage, repaired }, `${sha1} replaces ${this.#present ?? 'nothing'}`);
       return true;
@@ -342,9 +348,9 @@ export class VersionedPath {
     await this.#parts.updates.save(this.path, hasJournal ? this.place : undefined, hasJournal);
   }
 
-  async #whileLocked<Result>(drops: Dropped, act: (stage: Stage) => Promise<Result>): Promise<Result> {
+  async #whileLocked<Result>(act: (stage: Stage) => Promise<Result>): Promise<Result> {
     const stage = await this.#lock({});
-    return await act(stage).finally(() => this.#unlock(stage, drops));
+    return await act(stage).finally(() => this.#unlock(stage, 'staged'));
   }
 
   /** Takes note of a switch. Returns what the user must hear of it, and of an earlier one that is unreported. */
@@ -383,9 +389,7 @@ export class VersionedPath {
   #requireNotElsewhere(sha1: string, recorded?: string): void {
     const content = this.#parts.contents.get(sha1);
     if (!content || (this.#listed(sha1) && (content.savedAs !== undefined || sha1 === recorded))) return;
-    const where = join(content.folder, content.savedAs ?? content.name ?? '');
-    const message = `the peer has this version in ${where} already; use it there, or first run \`swarmkeeper remove ${sha1}\``;
-    throw new UpdateError('ELSEWHERE', message);
+    throw elsewhere(content);
   }
 
   /** Returns a content of the list, unless it is elsewhere. */
@@ -411,6 +415,12 @@ export class VersionedPath {
     const versions = join(this.place.folder, hiddenName(this.place, 'versions'));
     return (await Promise.all([...Object.values(workFoldersOf(this.place)), versions].map(mayExist))).includes(true);
   }
+}
+
+function elsewhere({ sha1, folder, savedAs, name }: PeerContent): UpdateError {
+  const where = join(folder, savedAs ?? name ?? '');
+  const message = `the peer has this version in ${where} already; use it there, or first run \`swarmkeeper remove ${sha1}\``;
+  return new UpdateError('ELSEWHERE', message);
 }
 
 function partlyRestored(path: string, lacking: readonly string[], { kept }: UpdateStatus): UpdateError {

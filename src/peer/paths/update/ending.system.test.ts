@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { encodeVersion } from '../../base/versions/version.ts';
 import { ContentList } from '../../content/content-list.ts';
+import { DownloadManager } from '../../content/download-manager.ts';
 import { PeerContent } from '../../content/peer-content.ts';
+import { Discovery } from '../../discovery/discovery.ts';
 import { Stage } from '../../store/stage/stage.ts';
 import { Storage } from '../../store/storage.ts';
 import { VersionedPath } from '../versioned-path.ts';
@@ -227,6 +229,127 @@ test('a removal that waits for its trackers deletes no version that has arrived 
   await student.peer.remove(sha1, { deleteFiles: true });
   assert.deepEqual(student.entries(), { task: 'two' });
 });
+
+for (const [what, options] of Object.entries({ update: UPDATE, 'plain download': {} })) {
+  test(`a second ${what} of the same sha1 arrives if it begins while an update locks its folder`, async (t) => {
+    const machine = testMachines(t);
+    const [teacher, student] = await Promise.all([machine(), machine()]);
+    await student.get(await teacher.publish({ task: 'one' }), teacher);
+    const sha1 = await teacher.publish({ task: 'two' });
+    const second = Promise.withResolvers();
+    const { recover } = Stage.prototype;
+    t.mock.method(Stage.prototype, 'recover').mock.mockImplementationOnce(async function () {
+      second.resolve(await student.start(sha1, teacher, options));
+      return await recover.call(this);
+    });
+    const first = student.get(sha1, teacher, { ...UPDATE, saveAs: 'lesson' });
+    await (options.update ? first : assert.rejects(first, { code: 'ELSEWHERE' }));
+    const { savedAs } = await (await second.promise).completed();
+    assert.equal(readFileSync(join(student.downloads, savedAs, 'task'), 'utf8'), 'two');
+    assert.deepEqual(student.entries(), { task: options.update ? 'two' : 'one' });
+  });
+}
+
+test('a switch succeeds although the old version was being checked, and cannot save its last chunks', async (t) => {
+  const machine = testMachines(t);
+  const [teacher, student] = await Promise.all([machine(), machine()]);
+  const { sha1 } = await student.get(await teacher.publish({ task: 'one' }), teacher);
+  const { finish } = Storage.prototype;
+  t.mock.method(Storage.prototype, 'finish', async function (...values) {
+    if (this.staged(values[0])) {
+      await this.doubtAll(sha1);
+      await this.check(sha1, 0);
+    }
+    return await finish.apply(this, values);
+  });
+  await student.get(await teacher.publish({ task: 'a longer one' }), teacher, UPDATE);
+  assert.deepEqual(student.entries(), teacher.entries());
+});
+
+for (const call of ['requireUpdatable', 'stage']) {
+  test(`an update stays listed with its reason while ${call} fails at each start, and can be resumed`, async (t) => {
+    const machine = testMachines(t);
+    const [teacher, student] = await Promise.all([machine(), machine()]);
+    await student.get(await teacher.publish({ task: 'one' }), teacher, { saveAs: 'mine' });
+    const { sha1 } = await student.start(await torrentOf(teacher, 'two'), undefined, { ...UPDATE, saveAs: 'mine' });
+    const { mock: fault } = t.mock.method(Storage.prototype, call, diskFull);
+    for (const start of ['first', 'second']) {
+      await student.restart();
+      assert.partialDeepStrictEqual(await student.peer.status(sha1), { state: 'paused', reason: 'disk full' }, start);
+    }
+    fault.restore();
+    await student.peer.resume(sha1);
+    await student.get(sha1, teacher);
+    assert.equal(readFileSync(join(student.downloads, 'mine', 'task'), 'utf8'), 'two');
+
+    await student.peer.remove(sha1);
+    await student.restart();
+    assert.deepEqual(student.listed(), []);
+  });
+}
+
+test('an update resumes after a start that has ended before it got that far', async (t) => {
+  const machine = testMachines(t);
+  const [teacher, student] = await Promise.all([machine(), machine()]);
+  const { sha1 } = await student.start(await torrentOf(teacher, 'one'), undefined, { ...UPDATE, atomic: true });
+  await student.peer.close();
+  mkdirSync(join(student.downloads, '.swarmkeeper-versions-lesson'), { recursive: true });
+  t.mock.method(ContentList.prototype, 'restore').mock.mockImplementationOnce(diskFull);
+  await assert.rejects(student.restart(), /disk full/);
+  await student.restart();
+  assert.deepEqual(student.listed(), [sha1]);
+});
+
+test('a content stays listed until its removal succeeds', async (t) => {
+  const machine = testMachines(t);
+  const [teacher, student] = await Promise.all([machine(), machine()]);
+  const { sha1 } = await student.get(await teacher.publish({ task: 'one' }), teacher);
+  t.mock.method(Storage.prototype, 'remove').mock.mockImplementationOnce(async function () {
+    await this.closeContent(sha1);
+    await diskFull();
+  });
+  await assert.rejects(student.peer.remove(sha1), { code: 'DISK_FULL' });
+  assert.equal((await student.peer.status(sha1)).state, 'paused');
+  await student.peer.remove(sha1);
+  await student.restart();
+  assert.deepEqual(student.listed(), []);
+});
+
+test('a peer that closes waits for a removal under way', async (t) => {
+  const teacher = await testMachines(t)();
+  const sha1 = await teacher.publish({ task: 'one' });
+  const order = [];
+  const closing = nextCall(t, ContentList.prototype, 'close');
+  const removing = Promise.withResolvers();
+  const { remove } = DownloadManager.prototype;
+  t.mock.method(DownloadManager.prototype, 'remove', async function (...values) {
+    await remove.apply(this, values);
+    removing.resolve();
+    await closing;
+    await twoAnswers(() => this.storage.contents());
+    order.push('removed');
+  });
+  before(t, Discovery.prototype, 'close', () => order.push('closed'));
+  await Promise.all([teacher.peer.remove(sha1), removing.promise.then(() => teacher.peer.close())]);
+  assert.deepEqual(order, ['removed', 'closed']);
+});
+
+test('a resumed follower with an edit runs again, even if its repair cannot begin', async (t) => {
+  const machine = testMachines(t);
+  const [teacher, student] = await Promise.all([machine(), machine()]);
+  const { sha1 } = await student.get(await teacher.publish({ task: 'one' }), teacher, { follow: true });
+  writeFileSync(join(student.lesson, 'task'), 'mine');
+  await student.peer.content(sha1).recheck();
+  await student.peer.pause(sha1);
+  t.mock.method(VersionedPath.prototype, 'update', diskFull);
+  await student.peer.resume(sha1, { overwrite: true });
+  assert.equal((await student.peer.status(sha1)).state, 'seeding');
+  assert.deepEqual(student.entries(), { task: 'mine' });
+});
+
+async function diskFull() {
+  throw Object.assign(new Error('disk full'), { code: 'DISK_FULL' });
+}
 
 async function torrentOf(teacher, task) {
   return { bytes: await teacher.peer.torrent(await teacher.publish({ task })), called: task };

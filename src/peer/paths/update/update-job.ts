@@ -17,6 +17,8 @@ export interface UpdateJob extends UpdateStyle {
   readonly folder: string;
   /** Undefined until the torrent has told it. */
   readonly savedAs?: string | undefined;
+  /** The name that was asked for, while `savedAs` is undefined. */
+  readonly saveAs?: string | undefined;
   /** What to download. Without it, the update is not resumed, but a switch that has begun is finished. */
   readonly magnet?: string | undefined;
   readonly metainfo?: string | undefined;
@@ -45,10 +47,14 @@ export function toResume(wanted: WantedContent, options: UpdateOptions): Omit<Up
 
 /** The reverse of `toResume`. */
 export function resumed(job: UpdateJob): { wanted: WantedContent; options: UpdateOptions } | undefined {
-  const { folder: _, savedAs: __, mounts: ___, magnet, metainfo, version, ...options } = job;
+  const { folder: _, savedAs: __, mounts: ___, saveAs, magnet, metainfo, version, ...options } = job;
   if (magnet === undefined) return undefined;
   return {
-    wanted: { ...parseMagnet(magnet), ...(metainfo && { metainfo: Buffer.from(metainfo, 'base64') }) },
+    wanted: {
+      ...parseMagnet(magnet),
+      ...(saveAs && { saveAs }),
+      ...(metainfo && { metainfo: Buffer.from(metainfo, 'base64') }),
+    },
     options: { ...options, version: version ? uncheckedVersion(Buffer.from(version, 'base64')) : undefined },
   };
 }

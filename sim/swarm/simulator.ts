@@ -42,7 +42,9 @@ export class Simulator implements AsyncDisposable {
 
   async #run<Outcome>(job: Job): Promise<Outcome> {
     this.#worker.postMessage(job);
-    const [{ outcome, trace }] = await once(this.#worker, 'message');
+    const [{ outcome, trace }] = await once(this.#worker, 'message').catch((cause) => {
+      throw new Error(`the simulation of ${JSON.stringify(job)} has crashed`, { cause });
+    });
     if (trace.length > 0) console.log(trace.join('\n'));
     return outcome;
   }

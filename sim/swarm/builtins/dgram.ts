@@ -56,6 +56,8 @@ class Socket extends EventEmitter implements DatagramPort, Handle {
   }
 
   send(message: Uint8Array | string, port?: number, host = LOOPBACK, callback?: Callback): void {
+    // The rest of an event still runs after a kill. An error in a microtask would push the others out of that event.
+    if (!this.#process.isAlive) return;
     this.#requireOpen();
     const { machine } = this.#process;
     const to = this.#remote ?? { host, port: port! };

@@ -77,6 +77,7 @@ export async function checkSeeders(world: World, story: Story, newcomer: Program
 export async function checkRecovery(world: World, story: Story): Promise<void> {
   const { publisher, receivers } = story;
   for (const user of story.users) await resumeAll(user);
+  const listedBefore = new Map(receivers.map((user) => [user, user.program.contents.map(({ sha1 }) => sha1)]));
   const sha1 = await story.publish();
   if (!sha1) throw new Violation('recovery', 'the source cannot be published again');
   for (const user of receivers) {
@@ -84,6 +85,11 @@ export async function checkRecovery(world: World, story: Story): Promise<void> {
     // Versions that differ only in a link have the same sha1.
     const needsName = story.name === 'update' && contents.some((content) => content.sha1 === sha1);
     if (!contents.some(({ following }) => following?.key)) await story.fetch(user, needsName ? NAME : sha1);
+    // After a restart, a paused delivery is listed only when it is offered again, and is still paused then.
+    if (story.name === 'send' && user.paused.has(sha1) && !listedBefore.get(user)!.includes(sha1)) {
+      await world.until(() => user.program.contents.some((content) => content.sha1 === sha1), PATIENCE_MS);
+      await resumeAll(user);
+    }
     if (story.name === 'get') await user.give('want all files', (peer) => peer.choose(sha1, [''], true));
   }
   const wanted = readTree(publisher.machine.disk, SOURCE_PATH);
@@ -107,8 +113,10 @@ function faultAtRest(story: Story, user: User, content: ContentStatus): string |
   const isReplaced = user.program.contents.some(({ update }) => update?.from === sha1 && update.state === 'updating');
   const hasExcuse = user.hasOwnFiles || user.program.hadDiskError || isReplaced;
   const seeds = story.users.flatMap(({ program }) => program.contents).filter(isPublicSeed);
-  if (state === 'paused') return reason === null || hasExcuse ? undefined : 'false-reason';
-  if (state === 'checking' || (isWorking(content) && seeds.some((seed) => seed.sha1 === sha1))) return 'unfinished';
+  const sources = seeds.filter((seed) => seed.sha1 === sha1);
+  const lacksManifest = content.reasonCode === 'NO_MANIFEST' && sources.every((seed) => seed.isManifestMissing);
+  if (state === 'paused') return reason === null || hasExcuse || lacksManifest ? undefined : 'false-reason';
+  if (state === 'checking' || (isWorking(content) && sources.length > 0)) return 'unfinished';
   if (isWorking(content) && !content.stall) return 'silent';
   if (following?.role !== 'follow' || (following.problem && user.hasOwnFiles)) return undefined;
   const published = seeds.find((seed) => seed.following?.role === 'watch')?.following;

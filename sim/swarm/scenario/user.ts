@@ -14,6 +14,8 @@ interface Command {
   readonly text: string;
   /** `add` may bring a content. `other` must not change whether a content runs. */
   readonly kind: Order | 'add' | 'other';
+  /** What an order is about. See `keyOf`. */
+  readonly key?: string;
   hasSucceeded: boolean;
 }
 
@@ -33,6 +35,8 @@ export class User {
   hasOwnFiles = false;
   /** True if other machines may add contents at any time. */
   getsOffers = false;
+  /** The sha1s that the user has ever paused. */
+  readonly paused = new Set<string>();
   readonly #random: Random;
   /** The last order for each content, or for each path that has versions. */
   readonly #orders = new Map<string, Command>();
@@ -66,15 +70,16 @@ export class User {
     const command = {
       text: `${kind} ${sha1.slice(0, 8)}${deleteFiles ? ' with its files' : ''}`,
       kind,
+      key: keyOf(content),
       hasSucceeded: false,
     };
     const isAdding = this.#isPending('add') || this.#isWaitingForName;
     const mayBeOvertaken = isAdding || (kind === 'remove' && this.getsOffers);
-    const last = this.#orders.get(keyOf(content));
     // No later command takes back a removal that is under way.
-    const isBeingRemoved = last?.kind === 'remove' && this.pending.has(last);
+    const isBeingRemoved = this.pending.values().some((each) => each.kind === 'remove' && each.key === command.key);
     if (mayBeOvertaken) this.#orders.delete(keyOf(content));
     else if (!isBeingRemoved) this.#orders.set(keyOf(content), command);
+    if (kind === 'pause') this.paused.add(sha1);
     if (kind === 'remove') {
       this.#addition = undefined;
       this.#hasRemoved = true;
@@ -134,6 +139,7 @@ export class User {
     for (const content of this.program.contents) {
       const order = this.#orders.get(keyOf(content));
       if (!order?.hasSucceeded || obeys(content, order)) continue;
+      if (order.kind === 'resume' && this.#hasDeletedAll(content)) continue;
       throw new Violation('last-command', `after "${order.text}", ${this.machine.name} has ${describe(content)}`);
     }
   }
@@ -163,6 +169,13 @@ export class User {
     const { disk } = this.machine;
     const known = following.kept.map(({ keptAs }) => disk.find(keptAs));
     return this.#edits.find(({ path, inode }) => disk.find(path) !== inode && !known.includes(inode))?.path;
+  }
+
+  /** Returns whether the status lists deleted files, and none of the wanted ones is on the disk. */
+  #hasDeletedAll({ sha1, folder, taken }: ContentStatus): boolean {
+    if (!taken) return false;
+    const { files } = this.program.peek((peer) => peer.content(sha1).files())!;
+    return !files.some(({ path, isWanted }) => isWanted && this.machine.disk.find(`${folder}/${path}`));
   }
 
   get #isWaitingForName(): boolean {
@@ -203,12 +216,10 @@ function keyOf({ following, sha1 }: ContentStatus): string {
   return following?.id ?? sha1;
 }
 
-function obeys({ state, reason, sha1, following, taken, bytesDone }: ContentStatus, { kind }: Command): boolean {
+function obeys({ state, reason, sha1, following }: ContentStatus, { kind }: Command): boolean {
   // The user may have a paused content checked.
   if (kind === 'pause') return state === 'paused' || state === 'checking';
   // An unfinished version that an update replaces must not be written any more.
   const isReplaced = following !== undefined && following.sha1 !== sha1;
-  // The user has moved or deleted all its files, and the status lists them.
-  const isGone = taken !== undefined && bytesDone === 0;
-  return kind === 'resume' && (state !== 'paused' || reason !== null || isReplaced || isGone);
+  return kind === 'resume' && (state !== 'paused' || reason !== null || isReplaced);
 }

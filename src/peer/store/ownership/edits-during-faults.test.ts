@@ -96,7 +96,7 @@ describe('An edit that a check finds while the database fails', () => {
 describe('A part with bytes of a chunk that has no row', () => {
   function begun(t) {
     const download = new Download(t, FILES);
-    download.store.put(2, download.content.piece(2));
+    download.store.put(3, download.content.piece(3));
     download.store.close();
     writeFileSync(download.pathOf('content/b'), download.content.piece(1).subarray(100), { flag: 'r+' });
     return download;

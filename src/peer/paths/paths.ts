@@ -20,7 +20,7 @@ import type { PathParts } from './path-parts.ts';
 import { type PolicyJob, PolicyJobs } from './policy-jobs.ts';
 import { ResumedUpdates } from './resumed-updates.ts';
 import { type SharedPath, type ShareOptions, sharePath } from './share-path.ts';
-import { toResume, type UpdateInOptions } from './update/update-job.ts';
+import { jobIn, type UpdateInOptions } from './update/update-job.ts';
 import { VersionedPath } from './versioned-path.ts';
 
 const ID_BYTES = 8;
@@ -133,7 +133,7 @@ export class Paths {
   async updateIn(folder: string, wanted: WantedContent, options: UpdateInOptions = {}): Promise<PeerContent> {
     const { contents, updates } = this.#parts;
     const sha1 = formatInfoHash(wanted.infoHash);
-    await updates.save(join(folder, sha1), { folder, saveAs: wanted.saveAs, ...toResume(wanted, options) });
+    await updates.save(join(folder, sha1), jobIn(folder, wanted, options));
     const beforeOpening = async (metainfo: Uint8Array) => {
       const path = this.at({ folder, savedAs: wanted.saveAs ?? visibleName(readMetainfo(metainfo).info.name) });
       await options.onPlace?.(path.place);
@@ -144,7 +144,7 @@ export class Paths {
     try {
       const choices = { ...options.choices, keepsEdits: true };
       const content = await contents.download(wanted, { ...options, folder, choices, beforeOpening });
-      // The list had it already, so nothing else would end the job, which would bring it back after a removal.
+      // If the list had it already, nothing else would end the job, which would bring it back after a removal.
       const isBegun = !content.isStaged || content.download !== undefined || this.#updating(sha1) !== undefined;
       if (isBegun) await updates.save(join(folder, sha1), undefined);
       return content;

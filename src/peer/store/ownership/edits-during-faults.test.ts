@@ -34,6 +34,15 @@ function assertRefused(download) {
 }
 
 describe('An edit of a file whose deleted neighbour is being downloaded again', () => {
+  function repairing(t) {
+    const download = new Download(t, FILES);
+    download.putAll();
+    unlinkSync(download.pathOf('content/a'));
+    download.recheck();
+    claim(download);
+    return download;
+  }
+
   const MEANWHILE = {
     'nothing happens': () => {},
     'the peer is killed': (download) => {
@@ -46,11 +55,7 @@ describe('An edit of a file whose deleted neighbour is being downloaded again', 
   };
   for (const [what, happen] of Object.entries(MEANWHILE)) {
     it(`stays until the user gives it up, if ${what} before their common chunk arrives`, (t) => {
-      const download = new Download(t, FILES);
-      download.putAll();
-      unlinkSync(download.pathOf('content/a'));
-      download.recheck();
-      claim(download);
+      const download = repairing(t);
       const assertKept = edit(download);
       happen(download);
       for (const attempt of ['first', 'second']) {
@@ -64,6 +69,21 @@ describe('An edit of a file whose deleted neighbour is being downloaded again', 
       download.putAll();
       download.assertComplete();
     });
+  }
+
+  for (const isClaimed of [false, true]) {
+    for (const isClean of [false, true]) {
+      it(`stays after a kill and a ${isClaimed ? 'running' : 'paused'} run that ${isClean ? 'stops' : 'is killed'}`, (t) => {
+        const download = repairing(t);
+        const assertKept = edit(download);
+        download.restart();
+        if (isClaimed) claim(download);
+        if (isClean) download.store.close();
+        download.restart();
+        assertRefused(download);
+        assertKept();
+      });
+    }
   }
 });
 

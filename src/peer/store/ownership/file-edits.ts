@@ -94,8 +94,11 @@ export class FileEdits {
       // The process may have been killed before it saved the first state of a file that it had just renamed.
       const hadState = stamps.has(index) || isFinished || (isComplete && !own.isFound(index));
       if (wasEdited || (isKnown && !isAsVerified && hadState)) this.#noteEdit(index);
-      // The user may have worked with a file that has its final name.
-      else if (!isKnown && !isAsVerified && !names.isPart(index)) this.#guarded.add(index);
+      else if (state && !isKnown && !isAsVerified && !names.isPart(index) && !own.isFound(index)) {
+        // The user may have worked with a file of ours that has its final name.
+        this.#guarded.add(index);
+        verified.keepSaved(index);
+      }
       own.recognize(index, isAsVerified && !wasEdited);
       // Hashing it again at each start would show nothing new.
       if (state && verified.wasTaken(index) && isAsVerified && !isAsked) continue;
@@ -194,8 +197,9 @@ export class FileEdits {
     if (!keepsEdits && !this.isFromThisRun(index)) this.#guarded.delete(index);
     this.#spoiled.delete(index);
     this.#editedMeanwhile.delete(index);
-    // Otherwise the next run must guard it too.
-    if (!this.isGuarded(index) || !this.hasOtherBytes(index)) this.judged(index);
+    // The mark has the next run guard it too.
+    if (this.isGuarded(index) && this.#store.own.hasForeignData(index)) this.#store.verified.setEdited(index, true);
+    else this.judged(index);
   }
 
   /** Ends the time in which the files belong to the user, because chunks are about to be written. */

@@ -4,6 +4,7 @@ import { LazyMap, LazySet } from '../../../runtime/lazy-collections.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
 import { isNumber } from '../../disk/file-identity.ts';
 import { FileError, type FileIdentity, type FileLayer, type FilePath } from '../../disk/file-layer.ts';
+import { areZeros } from '../../disk/holes.ts';
 import type { PeerDatabase } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
 import { unlessFileError } from '../unless-file-error.ts';
@@ -219,7 +220,7 @@ export class OwnFiles {
     if (!isGuarded && (!this.#made.has(index) || this.#isWrittenFreely(index))) return;
     const there = new Uint8Array(bytes.length);
     this.#files.read(this.#path(index), offset, there);
-    if (there.every((byte, at) => byte === 0 || byte === bytes[at])) return;
+    if (areZeros(there) || there.every((byte, at) => byte === 0 || byte === bytes[at])) return;
     if (this.#isWrittenFreely(index)) this.giveBack(index);
     throw isWanted ? this.#exists(index, OTHER_DATA) : this.#notChosen(index);
   }

@@ -151,6 +151,11 @@ export class VerifiedFiles {
     return true;
   }
 
+  /** Leaves the former state in the database until the file changes, so that the next run finds the difference too. */
+  keepSaved(index: number): void {
+    this.#unsaved.delete(index);
+  }
+
   wasTaken(index: number): boolean {
     return this.#modifiedBefore.has(index);
   }

@@ -54,6 +54,8 @@ export class ContentList {
   readonly #changes = new Emitter<string>();
   /** The tasks of `replacing`, by sha1. */
   readonly #replacing = new KeyedQueue<string>();
+  /** Those under way, by sha1. */
+  readonly #removals = new Map<string, Promise<void>>();
   /** Sent contents that the user has paused in an earlier run, and that have not been offered again. */
   readonly #pausedDeliveries = new Set<string>();
   /** Owns removals, and the farewells of retired contents. */
@@ -163,9 +165,21 @@ export class ContentList {
    * Removes a content. Its files stay, unless `deletesFiles` is true and this peer created them (`Download.deletable`).
    */
   async remove(sha1: string, deletesFiles = false): Promise<void> {
+    if (!this.get(sha1)) return await this.removed(sha1);
     const removed = this.#remove(sha1, deletesFiles);
+    this.#removals.set(sha1, removed);
     this.#scope.spawn(() => Promise.allSettled([removed]));
-    await removed.finally(() => this.tell(sha1));
+    try {
+      await removed;
+    } finally {
+      if (this.#removals.get(sha1) === removed) this.#removals.delete(sha1);
+      this.tell(sha1);
+    }
+  }
+
+  /** Waits for a removal under way, and fails with it. */
+  async removed(sha1: string): Promise<void> {
+    await this.#removals.get(sha1);
   }
 
   /**

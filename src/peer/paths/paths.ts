@@ -259,7 +259,7 @@ export class Paths {
   readonly #remove = async (sha1: string, deletesFiles = false): Promise<void> => {
     const { contents, versions, updates } = this.#parts;
     const content = contents.get(sha1);
-    if (!content) return;
+    if (!content) return await contents.removed(sha1);
     const { version, folder, savedAs, isStaged } = content;
     if (version) versions.withdraw(version);
     const replacing = this.#replacing(sha1);

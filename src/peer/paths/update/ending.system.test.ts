@@ -300,15 +300,17 @@ test('an update resumes after a start that has ended before it got that far', as
   assert.deepEqual(student.listed(), [sha1]);
 });
 
-test('a content stays listed until its removal succeeds', async (t) => {
+test('a content stays listed if its removal fails, and no overlapping removal reports success', async (t) => {
   const machine = testMachines(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const { sha1 } = await student.get(await teacher.publish({ task: 'one' }), teacher);
   t.mock.method(Storage.prototype, 'remove').mock.mockImplementationOnce(async function () {
     await this.closeContent(sha1);
+    await twoAnswers(() => this.contents());
     await diskFull();
   });
-  await assert.rejects(student.peer.remove(sha1), { code: 'DISK_FULL' });
+  const removals = [false, false, true].map((deleteFiles) => student.peer.remove(sha1, { deleteFiles }));
+  await Promise.all(removals.map((removal) => assert.rejects(removal, { code: 'DISK_FULL' })));
   assert.equal((await student.peer.status(sha1)).state, 'paused');
   await student.peer.remove(sha1);
   await student.restart();

@@ -54,7 +54,7 @@ export class ContentList {
   readonly #changes = new Emitter<string>();
   /** The tasks of `replacing`, by sha1. */
   readonly #replacing = new KeyedQueue<string>();
-  /** Those under way, by sha1. */
+  /** The removals under way, by sha1. */
   readonly #removals = new Map<string, Promise<void>>();
   /** Sent contents that the user has paused in an earlier run, and that have not been offered again. */
   readonly #pausedDeliveries = new Set<string>();

@@ -332,7 +332,7 @@ export class DownloadManager implements ContentHost {
   async retire(content: PeerContent): Promise<void> {
     this.#delete(content);
     await this.#afterStop(content, () => this.storage.closeContent(content.sha1)).catch((error) => {
-      // A switch may have replaced the files of its last group. Those chunks have got no rows, so nothing is untrue.
+      // A switch may have replaced the files of its last group. No rows were written for those chunks.
       if (error.code !== 'NOT_OPEN' && error.code !== 'CHUNKS_LOST') throw error;
     });
   }

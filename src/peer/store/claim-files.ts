@@ -50,7 +50,7 @@ export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: bool
       continue;
     }
     edits.lookAtNumbered(index);
-    // Unverified bytes in a part are usually from a write that was cut off. Its guard will find out.
+    // Unverified bytes in a part are usually from a write that was cut off. The arriving chunk will tell.
     const isLeftToGuard = isPart && keepsEdits && !overwrite && edits.isGuarded(index);
     const hasEdit = isLeftToGuard ? edits.isSpoiled(index) : edits.hasOtherBytes(index);
     const mayReplace = isWanted && (overwrite || (!isPart && finalNames.isGivenUp(index)));

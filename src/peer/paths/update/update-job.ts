@@ -17,8 +17,11 @@ export interface UpdateJob extends UpdateStyle {
   readonly folder: string;
   /** Undefined until the torrent has told it. */
   readonly savedAs?: string | undefined;
-  /** Has the job instead, if it is for another name than the torrent's. Release 0.4.0 would update the wrong path. */
-  readonly renamed?: { readonly saveAs: string; readonly job: UpdateJob } | undefined;
+  /**
+   * Wraps a job whose target is not named like its torrent. This hides the job from release 0.4.0, which would update
+   * the wrong path.
+   */
+  readonly underOtherName?: { readonly saveAs: string; readonly job: UpdateJob } | undefined;
   /** What to download. Without it, the update is not resumed, but a switch that has begun is finished. */
   readonly magnet?: string | undefined;
   readonly metainfo?: string | undefined;
@@ -49,17 +52,17 @@ export function toResume(wanted: WantedContent, options: UpdateOptions): Omit<Up
 export function jobIn(folder: string, wanted: WantedContent, options: UpdateOptions): UpdateJob {
   const { name, saveAs } = wanted;
   const job = { folder, ...toResume(wanted, options) };
-  return saveAs === undefined || saveAs === name ? job : { folder, renamed: { saveAs, job } };
+  return saveAs === undefined || saveAs === name ? job : { folder, underOtherName: { saveAs, job } };
 }
 
 /** The reverse of `toResume` and `jobIn`. */
 export function resumed(job: UpdateJob): { wanted: WantedContent; options: UpdateOptions } | undefined {
-  const { folder: _, savedAs: __, mounts: ___, magnet, metainfo, version, ...options } = job.renamed?.job ?? job;
+  const { folder: _, savedAs: __, mounts: ___, magnet, metainfo, version, ...options } = job.underOtherName?.job ?? job;
   if (magnet === undefined) return undefined;
   return {
     wanted: {
       ...parseMagnet(magnet),
-      ...(job.renamed && { saveAs: job.renamed.saveAs }),
+      ...(job.underOtherName && { saveAs: job.underOtherName.saveAs }),
       ...(metainfo && { metainfo: Buffer.from(metainfo, 'base64') }),
     },
     options: { ...options, version: version ? uncheckedVersion(Buffer.from(version, 'base64')) : undefined },

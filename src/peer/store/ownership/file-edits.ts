@@ -97,7 +97,7 @@ export class FileEdits {
       else if (state && !isKnown && !isAsVerified && !names.isPart(index) && !own.isFound(index)) {
         // The user may have worked with a file of ours that has its final name.
         this.#guarded.add(index);
-        verified.keepSaved(index);
+        verified.keepFormerStamp(index);
       }
       own.recognize(index, isAsVerified && !wasEdited);
       // Hashing it again at each start would show nothing new.
@@ -197,7 +197,7 @@ export class FileEdits {
     if (!keepsEdits && !this.isFromThisRun(index)) this.#guarded.delete(index);
     this.#spoiled.delete(index);
     this.#editedMeanwhile.delete(index);
-    // The mark has the next run guard it too.
+    // The mark is saved, so the next run guards the file too.
     if (this.isGuarded(index) && this.#store.own.hasForeignData(index)) this.#store.verified.setEdited(index, true);
     else this.judged(index);
   }

@@ -152,7 +152,7 @@ export class VerifiedFiles {
   }
 
   /** Leaves the former state in the database until the file changes, so that the next run finds the difference too. */
-  keepSaved(index: number): void {
+  keepFormerStamp(index: number): void {
     this.#unsaved.delete(index);
   }
 
@@ -200,7 +200,7 @@ export class VerifiedFiles {
     }
   }
 
-  /** Has the states written that are not in the database yet. If that fails, the next call has them again. */
+  /** Passes the unsaved states to `write`. If that throws, the next call passes them again. */
   save(write: (stamps: FileStamps) => void): void {
     write(this.#unsavedStamps());
     this.#unsaved.clear();

@@ -11,24 +11,19 @@ import { Candidates } from './connecting/candidates.ts';
 import { Failover, NO_DATA } from './connecting/failover.ts';
 import { ROOM_NEEDED, replaceable, sessionToEnd } from './connecting/make-room.ts';
 import { CONNECTED_ALREADY, TwinConnections } from './connecting/twin-connections.ts';
-import { DamageCheck } from './damage-check.ts';
 import type { DownloadStatus } from './download-status.ts';
-import { HaveQueue } from './exchange/have-queue.ts';
 import type { RateLimiter } from './exchange/rate-limiter.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
-import { FirstCopy } from './first-copy.ts';
 import type { HeadStart } from './head-start.ts';
 import type { Judge } from './judge.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import type { Random } from './picking/availability.ts';
+import { PieceExchange } from './piece-exchange.ts';
 import type { PieceIntake } from './piece-intake.ts';
 import { ReceiveBrake } from './rate-queue.ts';
-import { RequestPlanner } from './request-planner.ts';
+import type { RequestPlanner } from './request-planner.ts';
 import { type EndCause, PeerSession, type SessionOwner } from './session/peer-session.ts';
-import { SupplyReports } from './supply-reports.ts';
-import { TurnTaking } from './turn-taking.ts';
-import { UploadSlots } from './upload-slots.ts';
-import { type UploadedContent, Uploader } from './uploader.ts';
+import type { UploadedContent } from './uploader.ts';
 import type { WebSeedProblem } from './web/web-seed.ts';
 import { WebSeeds } from './web/web-seeds.ts';
 
@@ -94,22 +89,14 @@ export class Connections implements SessionOwner {
   readonly upMeter: SpeedMeter;
   readonly download: DownloadStatus;
   readonly peerId: Uint8Array;
-  readonly planner: RequestPlanner;
-  readonly firstCopy: FirstCopy;
-  readonly turns: TurnTaking;
-  readonly uploadSlots: UploadSlots;
-  readonly uploader: Uploader;
+  readonly exchange: PieceExchange;
   readonly uploadLimiter: RateLimiter;
-  readonly headStart: HeadStart | undefined;
   readonly brake: ReceiveBrake;
   readonly #port: () => number | undefined;
   readonly #parts: ConnectedParts;
   readonly #traffic: Traffic | undefined;
   readonly #twins: TwinConnections;
   readonly #failover: Failover;
-  readonly #supply = new SupplyReports(this);
-  /** Undefined until a peer must hear of a new piece, which never happens for most contents. */
-  #haves: HaveQueue<PeerSession> | undefined;
   #nextNumber = 1;
   /** Our address as a peer last reported it. */
   #ownHost = '0.0.0.0';
@@ -127,31 +114,9 @@ export class Connections implements SessionOwner {
     this.#traffic = options.traffic;
     this.downMeter = new SpeedMeter(now(), options.traffic?.downMeter);
     this.upMeter = new SpeedMeter(now(), options.traffic?.upMeter);
-    this.turns = new TurnTaking(this, parts.isUpdate);
-    this.planner = new RequestPlanner(download, this.sources, parts.judge, this.downMeter, (source) =>
-      this.turns.askable(source),
-    );
-    this.firstCopy = new FirstCopy(download);
-    this.uploadSlots = new UploadSlots(download, this.sessions, {
-      random: options.random,
-      slots: options.uploadSlots,
-      hasRoomForAll: () => this.firstCopy.isUnderWay || this.turns.isUnderWay,
-    });
     this.uploadLimiter = options.uploadLimiter;
-    this.headStart = options.headStart;
     this.brake = new ReceiveBrake(options.downloadLimiter, this.scope);
-    this.uploader = new Uploader({
-      content: parts.uploaded,
-      limiter: options.uploadLimiter,
-      scope: this.scope,
-      damage: new DamageCheck(download, parts.uploaded),
-      sent: (session, piece, bytes) => {
-        session.upMeter.add(now(), bytes);
-        this.upMeter.add(now(), bytes);
-        this.firstCopy.sent(session, piece, bytes);
-        this.turns.sent(session, piece, bytes);
-      },
-    });
+    this.exchange = new PieceExchange(this, options, parts);
     if (!options.webSeeds?.length) return;
     this.webSeeds = new WebSeeds(this, {
       urls: options.webSeeds,
@@ -164,6 +129,18 @@ export class Connections implements SessionOwner {
 
   get port(): number | undefined {
     return this.#port();
+  }
+
+  get planner(): RequestPlanner {
+    return this.exchange.planner;
+  }
+
+  get uploader(): PieceExchange['uploader'] {
+    return this.exchange.uploader;
+  }
+
+  get turns(): PieceExchange['turns'] {
+    return this.exchange.turns;
   }
 
   get acceptsPeers(): boolean {
@@ -224,7 +201,7 @@ export class Connections implements SessionOwner {
   /** Applies changed rates of the limiters. */
   ratesChanged(): void {
     this.brake.retryAll();
-    this.uploader.waiting.retryAll();
+    this.exchange.ratesChanged();
   }
 
   /** Call this every second. */
@@ -235,37 +212,20 @@ export class Connections implements SessionOwner {
       this.#restartIfEmpty(session);
     }
     if (this.sessions.size === 0) this.candidates.forgetReserve();
-    this.#haves?.flush();
     this.#twins.settle();
     this.webSeeds?.tick(now);
-    this.turns.tick(now);
-    this.planner.tick(now);
-    this.uploadSlots.tick(now);
-    this.firstCopy.tick(now);
-    this.#supply.tick();
+    this.exchange.tick(now);
   }
 
   /** Tells all peers that we have a new piece. */
   pieceAdded(piece: number): void {
     this.webSeeds?.pieceAdded(piece);
-    const unaware: PeerSession[] = [];
-    for (const session of this.sessions.values()) {
-      session.pieces.gotHere(piece);
-      // A seeder that sent us the piece may wait for this before it sends more (see `FirstCopy`).
-      if (session.hidesPieces && session.pieces.bits.has(piece)) session.tellHave(piece);
-      else if (session.needsHave(piece)) unaware.push(session);
-      if (!session.pieces.isInteresting) session.requests.setInterested(false);
-    }
-    if (unaware.length > 0) this.#haves ??= new HaveQueue((session, each) => session.tellHave(each));
-    this.#haves?.add(this.download.now(), piece, unaware);
-    if (this.download.picker.isDone) this.#haves?.flush();
+    this.exchange.pieceAdded(piece);
   }
 
   /** Tells all peers that we no longer have a piece. */
   pieceRemoved(piece: number): void {
-    this.firstCopy.end();
-    this.#haves?.flush();
-    for (const session of this.sessions.values()) session.extensions.tellDontHave(piece);
+    this.exchange.pieceRemoved(piece);
   }
 
   /** Call this after the state changed, or the set of needed pieces. */
@@ -292,7 +252,7 @@ export class Connections implements SessionOwner {
   close(): void {
     void this.scope.close();
     this.webSeeds?.disconnectAll();
-    this.uploader.shrink();
+    this.exchange.shrink();
   }
 
   // ---- Callbacks of sessions ----
@@ -314,11 +274,8 @@ export class Connections implements SessionOwner {
   }
 
   piecesChanged(session: PeerSession): void {
-    if (!this.download.have.isFull || !session.pieces.bits.isFull) {
-      this.planner.update(session);
-      return;
-    }
-    this.firstCopy.seederMet();
+    this.exchange.piecesChanged(session);
+    if (!this.download.have.isFull || !session.pieces.bits.isFull) return;
     if (!this.#mayCarryManifest(session)) session.close('both peers have the complete content');
   }
 
@@ -331,12 +288,7 @@ export class Connections implements SessionOwner {
   }
 
   blockArrived(source: BlockSource, block: Block, others: readonly PeerNumber[]): void {
-    this.firstCopy.end();
-    this.turns.blockArrived(source);
-    this.downMeter.add(this.download.now(), block.length);
-    for (const number of others) this.sources.get(number)?.requests.cancel(block);
-    if (this.download.picker.active(block.piece)?.isComplete) this.#parts.pieceArrived(block.piece);
-    this.planner.fill(source);
+    this.exchange.blockArrived(source, block, others);
   }
 
   peersTold(peers: readonly PeerEndpoint[]): void {
@@ -359,13 +311,9 @@ export class Connections implements SessionOwner {
     this.sources.delete(session.number);
     this.#traffic?.sessions.delete(session);
     this.brake.forget(session.link);
-    this.uploader.waiting.forget(session);
-    this.#haves?.forget(session);
-    this.firstCopy.leave(session);
-    this.turns.leave(session);
+    this.exchange.left(session);
     if (!session.link.incoming) this.#endedWith(session);
     this.#failOver(session, cause);
-    if (!this.scope.isClosed && !session.uploads.amChoking) this.uploadSlots.assign();
   }
 
   #refusalOf(link: PeerLink): string | undefined {

@@ -39,7 +39,7 @@ async function visit(port: number, peerId: string): Promise<TestPeer> {
 describe('The only peer with a content', () => {
   it('sends no piece to a second peer before it has offered each one', async (t) => {
     const seeder = await start(t, true);
-    const { firstCopy } = seeder.download.connections;
+    const { firstCopy } = seeder.download.connections.exchange;
     // It would give up leechers that request nothing for two seconds, as on a machine that stalls.
     t.mock.method(firstCopy, 'tick', () => {});
     const receivers = new Map<number, unknown>();
@@ -69,13 +69,13 @@ describe('The only peer with a content', () => {
     const read: Buffer[] = [];
     for await (const part of streamContent(download, at, content.info.size, t.signal)) read.push(part);
     assert.ok(Buffer.concat(read).equals(content.piece(last)));
-    assert.ok(seeder.download.connections.firstCopy.isUnderWay);
+    assert.ok(seeder.download.connections.exchange.firstCopy.isUnderWay);
   });
 
   it('announces different pieces to peers of any client, and later all of them', async (t) => {
     const { address, download } = await start(t, true);
     // Announce nothing else until the test has compared the first pieces.
-    const ticks = t.mock.method(download.connections.firstCopy, 'tick', () => {});
+    const ticks = t.mock.method(download.connections.exchange.firstCopy, 'tick', () => {});
     const peers = [await visit(address.port, '-XX0001-1'), await visit(address.port, '-Sk0100-2')];
     const told = ({ heard }: TestPeer) => heard.filter((word) => word.startsWith('have ') && word !== 'have none');
     await waitFor('both know some pieces', () =>
@@ -91,6 +91,6 @@ describe('The only peer with a content', () => {
     await waitFor('they know all pieces', () =>
       peers.every((peer) => new Set(told(peer)).size === content.info.pieceCount),
     );
-    assert.ok(download.connections.firstCopy.isUnderWay);
+    assert.ok(download.connections.exchange.firstCopy.isUnderWay);
   });
 });

@@ -2,6 +2,7 @@ import { LazySet } from '../../runtime/lazy-collections.ts';
 import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import type { DownloadStatus } from './download-status.ts';
 import { InitialSeeding } from './exchange/initial-seeding.ts';
+import { SUPPLIED } from './session/exchange-messages.ts';
 import type { PeerSession } from './session/peer-session.ts';
 
 /** Contents with more pieces are announced as a whole: one message for each piece and peer would be too much. */
@@ -19,6 +20,7 @@ export const LEAST_HOLD_MS = 5_000;
  * us. So a receiver in a crowd learns of the other pieces only when it reports that the others do not supply it (`SupplyReports`).
  */
 export class FirstCopy {
+  readonly unsupplied = new WeakSet<PeerSession>();
   readonly #download: DownloadStatus;
   /** Sessions that do not know of all our pieces. */
   readonly #receivers = new LazySet<PeerSession>();
@@ -92,7 +94,7 @@ export class FirstCopy {
     const isCrowd = this.#holdsUntilMs !== undefined || this.#crowd().length >= CROWD;
     for (const session of this.#receivers) {
       const wantsMore = this.#holdsUntilMs !== undefined || this.#resting.has(session);
-      if (wantsMore && !(isCrowd && isPatient(session) && session.extensions.isSupplied)) this.#release(session);
+      if (wantsMore && !(isCrowd && isPatient(session) && !this.unsupplied.has(session))) this.#release(session);
     }
     this.#offer();
   }
@@ -156,5 +158,5 @@ export class FirstCopy {
 
 /** Returns whether the peer will tell us if it needs more than our offers. Distant peers upload too little to supply each other. */
 function isPatient({ isNearby, isIntroducing, peerId, extensions }: PeerSession): boolean {
-  return isNearby && (isIntroducing ? isSwarmkeeper(peerId!) : extensions.reportsSupply);
+  return isNearby && (isIntroducing ? isSwarmkeeper(peerId!) : extensions.supports(SUPPLIED));
 }

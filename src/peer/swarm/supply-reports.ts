@@ -1,5 +1,6 @@
 import type { DownloadStatus } from './download-status.ts';
 import type { SpeedMeter } from './exchange/speed-meter.ts';
+import { SUPPLIED } from './session/exchange-messages.ts';
 import type { PeerSession } from './session/peer-session.ts';
 
 /** A tick in which the other peers send less than this is lean. */
@@ -48,7 +49,7 @@ export class SupplyReports {
       const leanTicks = bytes - before.bytes < LEAN_BYTES ? before.leanTicks + 1 : 0;
       this.#bySeeder.set(session, { bytes, leanTicks });
       const isWaiting = download.picker.activeCount > 0 || this.#owner.isMeeting;
-      session.extensions.tellSupplied(leanTicks < (isWaiting ? WAITING_TICKS : IDLE_TICKS));
+      session.extensions.send(SUPPLIED, Uint8Array.of(Number(leanTicks < (isWaiting ? WAITING_TICKS : IDLE_TICKS))));
     }
   }
 }

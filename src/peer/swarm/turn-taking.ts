@@ -5,8 +5,8 @@ import type { BlockSource } from './block-source.ts';
 import type { DownloadStatus } from './download-status.ts';
 import type { SpeedMeter } from './exchange/speed-meter.ts';
 import { Turns } from './exchange/turns.ts';
-import type { HeadStart } from './head-start.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
+import { TURNS } from './session/exchange-messages.ts';
 import type { PeerSession } from './session/peer-session.ts';
 
 /** If the other peers are too slow for this long, we also ask the publisher for pieces that they have. */
@@ -15,8 +15,6 @@ export const SPARING_MS = 10_000;
 const SLOW_SECONDS = 60;
 /** If the publisher only rejects us for this long, we no longer take turns. A hostile peer could keep its turns for ever. */
 export const PATIENCE_MS = 30_000;
-/** A receiver that asks for no more than this during its head start need not take turns. */
-const FEW_BYTES = 64 * 1024;
 
 /** What `TurnTaking` needs from the connections of its download. */
 export interface TurnsOwner {
@@ -27,7 +25,6 @@ export interface TurnsOwner {
   readonly downMeter: Pick<SpeedMeter, 'bytesPerSecond'>;
   readonly planner: { update(source: BlockSource): void };
   readonly firstCopy: { leave(session: PeerSession): void };
-  readonly headStart?: HeadStart | undefined;
 }
 
 /** How we stand with a publisher at which we take turns. */
@@ -101,7 +98,7 @@ export class TurnTaking {
   greeted(session: PeerSession): void {
     const { download, planner } = this.#owner;
     if (!this.#isUpdate || !session.hidesPieces || download.state !== 'downloading' || download.have.isFull) return;
-    if (session.extensions.givesTurns) {
+    if (session.extensions.supports(TURNS)) {
       const now = download.now();
       this.#waits.set(session.number, {
         session,
@@ -111,7 +108,7 @@ export class TurnTaking {
         isSparing: true,
         mayAsk: false,
       });
-      session.extensions.tellTakesTurns(true);
+      session.extensions.send(TURNS, Uint8Array.of(1));
     }
     session.pieces.set(Bitfield.full(download.info.pieceCount));
     planner.update(session);
@@ -134,17 +131,13 @@ export class TurnTaking {
     wait.suppliedMs = wait.unrefusedMs;
   }
 
-  rejected(session: PeerSession, { piece, length: bytes }: Block): void {
+  rejected(session: PeerSession, { piece }: Block): void {
     const wait = this.#waits.get(session.number);
     if (!wait || session.requests.isChoking) return;
     wait.refused.add(piece);
-    const { headStart, sources } = this.#owner;
-    // Few receivers ask the publisher during a head start, and a small copy for each costs less than finding each other.
-    const isSmall = headStart?.isRunning && bytes + session.requests.pipeline.bytes <= FEW_BYTES;
-    if (!isSmall) headStart?.end();
     // Nobody else could pass it on to us.
-    const isAlone = sources.size === this.#waits.size && !headStart?.isMeeting;
-    if (isSmall || isAlone) this.#insist(wait);
+    const isAlone = this.#owner.sources.size === this.#waits.size;
+    if (isAlone) this.#insist(wait);
     // The piece would only take memory, and keep pieces waiting that copy from it.
     const { picker } = this.#owner.download;
     const active = picker.active(piece);
@@ -153,7 +146,7 @@ export class TurnTaking {
 
   #insist({ session }: Wait): void {
     this.#waits.delete(session.number);
-    session.extensions.tellTakesTurns(false);
+    session.extensions.send(TURNS, Uint8Array.of(0));
   }
 
   // ---- As the publisher ----

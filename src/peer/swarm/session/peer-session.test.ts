@@ -74,7 +74,7 @@ async function seeding(t: TestContext, options: Partial<DownloadManagerOptions> 
   const download = await manager.add({ metainfo: content.metainfo, folder });
   await download.settled();
   // Otherwise it would hide its pieces until it has sent each one.
-  if (!hides) download.connections.firstCopy.end();
+  if (!hides) download.connections.exchange.firstCopy.end();
   const visit = async (features: Partial<PeerFeatures> = {}, host = `leecher${drawn}`) => {
     const link = await network.transport(host).connect({ host: 'us', port: 1 });
     return new Leecher(link, {

@@ -30,6 +30,7 @@ import { SpeedMeter } from '../exchange/speed-meter.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import { RemotePieces } from '../picking/remote-pieces.ts';
 import type { JudgedPeer } from '../picking/trust.ts';
+import type { PieceExchange } from '../piece-exchange.ts';
 import type { ReceiveBrake } from '../rate-queue.ts';
 import { type ArrivalOwner, BlockArrival } from './block-arrival.ts';
 import { BlockRequests } from './block-requests.ts';
@@ -62,33 +63,8 @@ export interface SessionOwner extends ExtensionsOwner, ArrivalOwner {
   readonly scope: Scope;
   /** Our own, 20 bytes. */
   readonly peerId: Uint8Array;
-  readonly planner: {
-    /** The peer now allows us to request more, or less. */
-    update(session: PeerSession): void;
-  };
-  readonly uploadSlots: {
-    /** The peer became interested, or is no longer interested. */
-    interestChanged(): void;
-  };
-  readonly uploader: {
-    /** There are requests in `uploads`. */
-    pump(session: PeerSession): void;
-  };
+  readonly exchange: PieceExchange;
   readonly brake: ReceiveBrake;
-  readonly firstCopy: {
-    /** True if the peer must not know yet which pieces we have. */
-    readonly isUnderWay: boolean;
-    /** The peer was told that we have no pieces. */
-    enter(session: PeerSession): void;
-    /** The peer told us that it has a piece. */
-    confirmed(session: PeerSession, piece: number): void;
-  };
-  readonly turns: {
-    greeted(session: PeerSession): void;
-    told(session: PeerSession, takesTurns: boolean): void;
-    refuses(session: PeerSession, block: Block): boolean;
-    rejected(session: PeerSession, block: Block): void;
-  };
   /** The handshake is complete. @returns the reason to reject the peer; undefined accepts it */
   admit(session: PeerSession, peerId: Uint8Array): string | undefined;
   /** A block has arrived completely. @param others peers that were asked for it too */
@@ -170,8 +146,8 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
       },
       pieceLost: (piece) => this.#lose(piece),
       seederMet: () => this.haveAll(),
-      introduced: () => owner.turns.greeted(this),
-      turnsTold: (takesTurns) => owner.turns.told(this, takesTurns),
+      introduced: () => owner.exchange.turns.greeted(this),
+      otherHeard: (extension, payload) => owner.exchange.heard(this, extension, payload),
       statusTold: () => {
         if (this.#toldPieces && !this.isClosed && download.have.isFull) owner.piecesChanged(this);
       },
@@ -320,7 +296,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   drained(): void {
-    if (this.uploads.queue.size > 0) this.#owner.uploader.pump(this);
+    if (this.uploads.queue.size > 0) this.#owner.exchange.uploader.pump(this);
   }
 
   closed(error: Error | undefined): void {
@@ -347,7 +323,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     // Send our handshake only after accepting the peer. A rejected peer must not learn our ID, or it might drop its
     // other connection to us in favour of this one.
     if (this.link.incoming) this.#sayHello();
-    const { firstCopy } = this.#owner;
+    const { firstCopy } = this.#owner.exchange;
     const isHiding = firstCopy.isUnderWay;
     // BEP 6 allows the list of pieces only immediately after the handshake.
     if (!isHiding) this.#sayPieces();
@@ -362,24 +338,24 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     // With the fast extension, the peer rejects each request separately.
     if (this.out.supportsFast) return;
     this.requests.giveUp();
-    this.#owner.planner.update(this);
+    this.#owner.exchange.planner.update(this);
   }
 
   unchoke(): void {
     this.requests.unchoked(this.#heardMs);
-    this.#owner.planner.update(this);
+    this.#owner.exchange.planner.update(this);
   }
 
   reject(block: Block): void {
     if (!this.requests.rejected(block)) return;
     if (block.length > LARGE_REQUEST_BYTES) this.#hasRejectedHuge = true;
-    this.#owner.turns.rejected(this, block);
-    if (!this.requests.isRefusing) this.#owner.planner.update(this);
+    this.#owner.exchange.turns.rejected(this, block);
+    if (!this.requests.isRefusing) this.#owner.exchange.planner.update(this);
   }
 
   allowedFast(piece: number): void {
     if (!this.#isPiece(piece) || !this.requests.allowed(piece)) return;
-    if (this.requests.isChoking) this.#owner.planner.update(this);
+    if (this.requests.isChoking) this.#owner.exchange.planner.update(this);
   }
 
   blockPart(block: Block, offset: number, part: Uint8Array): void {
@@ -390,12 +366,12 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   interested(): void {
     this.uploads.isInterested = true;
-    this.#owner.uploadSlots.interestChanged();
+    this.#owner.exchange.uploadSlots.interestChanged();
   }
 
   notInterested(): void {
     this.uploads.isInterested = false;
-    this.#owner.uploadSlots.interestChanged();
+    this.#owner.exchange.uploadSlots.interestChanged();
   }
 
   request(block: Block): void {
@@ -408,10 +384,10 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
         `the peer asked for ${length} bytes at ${begin} of piece ${piece}, which is not a valid request`,
         'peer',
       );
-    } else if (this.#owner.turns.refuses(this, block)) {
+    } else if (this.#owner.exchange.turns.refuses(this, block)) {
       this.out.reject(block);
     } else if (this.uploads.add(block)) {
-      this.#owner.uploader.pump(this);
+      this.#owner.exchange.uploader.pump(this);
     }
   }
 
@@ -424,7 +400,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.#toldPieces = true;
     if (!this.pieces.add(piece)) return;
     this.#hasNewPieces = true;
-    this.#owner.firstCopy.confirmed(this, piece);
+    this.#owner.exchange.firstCopy.confirmed(this, piece);
   }
 
   bitfield(bits: Uint8Array): void {

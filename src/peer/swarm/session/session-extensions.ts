@@ -24,6 +24,7 @@ import type { DownloadStatus } from '../download-status.ts';
 import { MAX_QUEUED_REQUESTS } from '../exchange/upload-queue.ts';
 import { PexReceiver } from '../pex/pex-receiver.ts';
 import { PexSender } from '../pex/pex-sender.ts';
+import { EXCHANGE_NUMBERS, exchangeApplies } from './exchange-messages.ts';
 
 /** Longest request that all swarmkeeper peers accept. */
 export const LARGE_REQUEST_BYTES = 256 * 1024;
@@ -43,16 +44,6 @@ const HUGE_REQUESTS = 'sk_huge_requests';
  * them.
  */
 const COMPLETE = 'sk_complete';
-/**
- * Our own extension, see `TurnTaking`. The publisher names it. Its one message has one byte: 1 if the receiver takes
- * turns, or 0.
- */
-const TURNS = 'sk_turns';
-/**
- * Our own extension, see `SupplyReports`. Its one message has one byte: 1 if other peers supply the sender, as at
- * first, or 0.
- */
-const SUPPLIED = 'sk_supplied';
 /** Our own extension, see `Liveness`. Its one message has one byte: 1 if the sender hears the receiver, or 0. */
 const HEARTBEAT = 'sk_heartbeat';
 /** The message IDs that peers must use for extensions when they write to us (BEP 10). */
@@ -64,9 +55,8 @@ const OUR_NUMBERS = new Map([
   [HUGE_REQUESTS, 12],
   [COMPLETE, 5],
   [SK_BLOBS, 6],
-  [TURNS, 9],
-  [SUPPLIED, 10],
   [HEARTBEAT, 13],
+  ...EXCHANGE_NUMBERS,
 ]);
 const CLIENT_NAME = 'Swarmkeeper';
 
@@ -97,7 +87,8 @@ export interface ExtensionsEvents {
   seederMet(): void;
   /** Its first extended handshake has arrived. */
   introduced(): void;
-  turnsTold(takesTurns: boolean): void;
+  /** Any other message, which may be one of `EXCHANGE_NUMBERS`. */
+  otherHeard(extension: number, payload: Uint8Array): void;
   /** The peer has told more about itself, which may make the connection useless. */
   statusTold(): void;
 }
@@ -117,8 +108,6 @@ export class SessionExtensions {
   blobs: BlobChannel | undefined;
   /** True if the peer closes this connection as soon as both ends have the metadata. */
   isVisit = false;
-  /** False while the peer says that other peers send it too little. */
-  isSupplied = true;
   /** False while the peer says that nothing arrives from us. */
   hearsUs = true;
   readonly #owner: ExtensionsOwner;
@@ -133,7 +122,6 @@ export class SessionExtensions {
   #saidBlobs: Uint8Array | undefined;
   #saidVersion: Uint8Array | undefined;
   #versionsHeard = 0;
-  #saidSupplied = true;
 
   constructor(owner: ExtensionsOwner, remote: PeerEndpoint, events: ExtensionsEvents) {
     this.#owner = owner;
@@ -151,19 +139,9 @@ export class SessionExtensions {
     return this.#numbers.has(HUGE_REQUESTS);
   }
 
-  /** True if the peer said that it has all pieces. It may announce them only later (see `FirstCopy`). */
+  /** True if the peer said that it has all pieces. It may announce them only later (see `PieceExchange`). */
   get isComplete(): boolean {
     return this.#numbers.has(COMPLETE);
-  }
-
-  /** True if the peer shares the content from its own files, and lets receivers take turns. */
-  get givesTurns(): boolean {
-    return this.#numbers.has(TURNS);
-  }
-
-  /** True if the peer keeps `isSupplied` up to date. */
-  get reportsSupply(): boolean {
-    return this.#numbers.has(SUPPLIED);
   }
 
   get hasHeartbeats(): boolean {
@@ -172,10 +150,14 @@ export class SessionExtensions {
 
   /** Sends our extended handshake. @param isHiding true if the peer must not know yet that we are complete */
   sayHello({ isHiding }: { readonly isHiding: boolean }): void {
-    const { info, have, manifest, isShared } = this.#owner.download;
+    const { info, have, manifest } = this.#owner.download;
     const { port } = this.#owner;
     this.#saidVersion = this.#owner.download.version?.encoded;
-    const applies: Record<string, boolean> = { [UT_PEX]: !info.isPrivate, [COMPLETE]: have.isFull, [TURNS]: isShared };
+    const applies: Record<string, boolean> = {
+      [UT_PEX]: !info.isPrivate,
+      [COMPLETE]: have.isFull,
+      ...exchangeApplies(this.#owner.download),
+    };
     const handshake: ExtendedHandshake = {
       extensions: new Map([...OUR_NUMBERS].filter(([name]) => applies[name] ?? true)),
       client: CLIENT_NAME,
@@ -208,22 +190,20 @@ export class SessionExtensions {
     if (number) this.#events.send(number, Uint8Array.of(piece >>> 24, piece >>> 16, piece >>> 8, piece));
   }
 
-  tellTakesTurns(takesTurns: boolean): void {
-    const number = this.#numbers.get(TURNS);
-    if (number) this.#events.send(number, Uint8Array.of(Number(takesTurns)));
+  /** Returns whether the peer has named this extension. */
+  supports(name: string): boolean {
+    return this.#numbers.has(name);
+  }
+
+  /** Sends nothing if the peer lacks the extension. */
+  send(name: string, payload: Uint8Array): void {
+    const number = this.#numbers.get(name);
+    if (number) this.#events.send(number, payload);
   }
 
   sendHeartbeat(hearsPeer: boolean): void {
     const number = this.#numbers.get(HEARTBEAT);
     if (number) this.#events.send(number, Uint8Array.of(Number(hearsPeer)));
-  }
-
-  /** Tells the peer only of a change. */
-  tellSupplied(isSupplied: boolean): void {
-    const number = this.#numbers.get(SUPPLIED);
-    if (!number || isSupplied === this.#saidSupplied) return;
-    this.#saidSupplied = isSupplied;
-    this.#events.send(number, Uint8Array.of(Number(isSupplied)));
   }
 
   /** Sends a PEX message if one is due. @param receiver the address at which others reach the peer */
@@ -243,12 +223,10 @@ export class SessionExtensions {
     else if (extension === OUR_NUMBERS.get(UT_METADATA)) this.#serveMetadata(payload);
     else if (extension === OUR_NUMBERS.get(UT_PEX)) this.#hearPeers(payload);
     else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.#hearBlobs(payload);
-    else if (extension === OUR_NUMBERS.get(TURNS)) this.#events.turnsTold(payload[0] === 1);
-    else if (extension === OUR_NUMBERS.get(SUPPLIED)) this.isSupplied = payload[0] === 1;
     else if (extension === OUR_NUMBERS.get(HEARTBEAT)) this.hearsUs = payload[0] === 1;
     else if (extension === OUR_NUMBERS.get(LT_DONTHAVE) && payload.length === DONTHAVE_BYTES) {
       this.#events.pieceLost(readUint32(payload, 0));
-    }
+    } else this.#events.otherHeard(extension, payload);
   }
 
   #hearHello(handshake: ExtendedHandshake): void {

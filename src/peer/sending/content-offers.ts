@@ -1,7 +1,9 @@
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { deriveKey } from '../../cluster/transport/member-key.ts';
+import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { MAX_MACHINES } from '../discovery/machine-ids.ts';
 import { type ListedMachine, MachineRoster } from './machine-roster.ts';
 import { type FoundMachine, MachineSearch, type MachineSearchOptions, type SearchEvents } from './machine-search.ts';
 import { ENTRY_BYTES } from './message-fields.ts';
@@ -26,6 +28,8 @@ const LISTING_MS = 30_000;
 const LOOK_MS = 50;
 /** A machine that receives nothing for this long may be unable to connect, so the sender tries it from its side. */
 const STALLED_MS = 2_000;
+/** How often the firewall is opened for a machine that may still connect. It stays open for 30 s. */
+const ADMIT_MS = 10_000;
 
 export interface OfferedContent {
   /** 20 bytes. */
@@ -76,6 +80,8 @@ export class ContentOffers {
   readonly #offered = new Map<string, Offered>();
   /** By the hash in their datagrams, which is not the sha1 for private contents. */
   readonly #announced = new Map<string, Offered>();
+  /** By the endpoint of a machine's peer. */
+  readonly #admittedAtMs = new RecentMap<string, number>(MAX_MACHINES);
   /** When the search began; undefined while it rests. */
   #searchesSinceMs: number | undefined;
   #listedAtMs = Number.NEGATIVE_INFINITY;
@@ -220,8 +226,17 @@ export class ContentOffers {
   #receive(report: Report, host: string, reply: (offer: Offer) => void): void {
     const offered = this.#announced.get(formatInfoHash(report.infoHash));
     if (offered === undefined || Buffer.compare(report.run, offered.run) !== 0) return;
+    // Before the reply, so that the machine finds the way open.
+    if (report.port && report.state !== 'done' && report.state !== 'declined') this.#admit({ host, port: report.port });
     if (!offered.carrier) this.#heard(offered, report, host, undefined, reply);
-    else if (report.port) offered.carrier.invited({ host, port: report.port });
+  }
+
+  #admit(peer: PeerEndpoint): void {
+    const name = formatEndpoint(peer);
+    const nowMs = this.#scope.clock.now();
+    if (nowMs - (this.#admittedAtMs.get(name) ?? Number.NEGATIVE_INFINITY) < ADMIT_MS) return;
+    this.#admittedAtMs.set(name, nowMs);
+    this.#options.discovery.neighbours?.admit(peer);
   }
 
   #heard(offered: Offered, report: Report, host: string, code: string | undefined, reply: (offer: Offer) => void) {

@@ -102,7 +102,8 @@ export async function follow(
   const offered = offeredAs(offer);
   // No later version can choose another name than the one that was accepted.
   const names = { name: offer.name, saveAs: visibleName(offer.name), offered };
-  const wanted = { infoHash: parseInfoHash(sha1), ...names, size: offer.size, trackers: [], peers: [sender] };
+  const sources = { trackers: [], peers: [sender], neighbours: [sender] };
+  const wanted = { infoHash: parseInfoHash(sha1), ...names, size: offer.size, ...sources };
   content ??= await peer.contents.download(wanted, { folder, version, publisher: key });
   await peer.paths.follow(content, { peers: [sender] }, key);
   return content;

@@ -28,7 +28,7 @@ const MAX_MET = 1_000;
 export interface MachineSearchOptions {
   /** The sockets close with it. */
   readonly scope: Scope;
-  readonly discovery: Pick<Discovery, 'network' | 'meetings'>;
+  readonly discovery: Pick<Discovery, 'network' | 'meetings' | 'neighbours'>;
   /** With a key, only machines that have it receive the offers, and they start without asking their users. */
   readonly key: MemberKey | null;
   /** This peer's port for other peers. */

@@ -306,7 +306,10 @@ export class ReceivedOffer {
     const { offer, visit } = this;
     const { infoHash, name, size } = offer;
     const folder = chosen ?? downloads;
-    const wanted = { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [this.#sender] };
+    // As one of `peers`, the sender is never given up. As a neighbour, it spares the network a search.
+    const sources = { trackers: [], peers: [this.#sender], neighbours: [this.#sender] };
+    const wanted = { infoHash, name, size, offered: offeredAs(offer), ...sources };
+    if (!visit) peer.discovery.neighbours?.admit(this.#sender);
     const get = async () => {
       if (offer.follow) return await follow(peer, offer, this.#sender, folder);
       if (before?.download) requireAsOffered(wanted.offered, { name: before.name!, size: before.download.info.size });

@@ -114,11 +114,6 @@ export class PrivateSender {
     scope.every(INTRODUCE_MS, () => this.#introduceAll());
   }
 
-  /** Call this each time that a machine answers the invitation. */
-  invited(peer: PeerEndpoint): void {
-    this.#options.peer.discovery.neighbours?.admit(peer);
-  }
-
   /** Sends the offer to each connected machine. */
   ask(offerFor: (calledAs: string, host: string) => Offer): void {
     this.#offerFor = offerFor;

@@ -33,6 +33,8 @@ export const ANSWER_GAP_MS = 100;
 const GONE_COPIES = 3;
 /** As many as fit into a message. Searches hear further peers, but do not wait for them. */
 export const MAX_ROSTER = 110;
+/** With fewer other peers, duplicates cost little, and make up for losses. */
+export const CROWD = 5;
 const MAX_GONE = 1_000;
 const LOOK_MS = 50;
 
@@ -102,6 +104,16 @@ export class Roster {
   /** The number of other peers. */
   get size(): number {
     return this.#peers.size;
+  }
+
+  /** True in a crowd, where peers leave out what another one has just said (RFC 6762, section 7). */
+  get isCrowd(): boolean {
+    return this.#peers.size >= CROWD;
+  }
+
+  /** The `Heard.sender` of every other peer. Undefined while some may be missing: at the start, or if it is full. */
+  get present(): string[] | undefined {
+    return this.#isWhole && this.#peers.size < MAX_ROSTER ? [...this.#peers.keys()] : undefined;
   }
 
   /** Starts again. Call this when the machine may be in another network. */

@@ -52,7 +52,7 @@ export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, Versio
   readonly offered?: OfferedAs | undefined;
   /** For a content that another machine sends to this one. Its torrent file must have the same secret. */
   readonly sent?: Sent | undefined;
-  /** Peers that have just named this version. They are asked alone at first; see `HeadStart`. */
+  /** Peers that have just named this version. They are asked alone at first; see `GivenNeighbours`. */
   readonly neighbours?: readonly KnownPeer[] | undefined;
   /** Trackers from a magnet link. */
   readonly trackers?: readonly string[] | undefined;

@@ -244,7 +244,7 @@ export class DownloadManager implements ContentHost {
 
   async openDownload(content: PeerContent, options: AddOptions): Promise<Download | undefined> {
     const { info, webSeeds, createdBy } = readMetainfo(options.metainfo);
-    const { sha1, candidates, headStart, versions } = content;
+    const { sha1, candidates, versions } = content;
     const { choices } = options;
     const { storage } = this;
     const isNamed = content.search?.isManifestNamed;
@@ -272,7 +272,6 @@ export class DownloadManager implements ContentHost {
       webSeeds,
       keepsEdits,
       candidates,
-      headStart,
       traffic: this.traffic,
       transport: this.transport,
       peerId: this.peerId,

@@ -17,7 +17,6 @@ import type { StoreError } from '../store/threads/storage-messages.ts';
 import { Candidates, type KnownPeer } from '../swarm/connecting/candidates.ts';
 import type { Download, DownloadEvent } from '../swarm/download.ts';
 import type { DownloadOwner, Problem } from '../swarm/download-status.ts';
-import type { HeadStart } from '../swarm/head-start.ts';
 import type { MetadataFetch } from '../swarm/metadata-fetch.ts';
 import { VersionKeeper } from '../swarm/versions/version-keeper.ts';
 import { ContentAnnounces, type PeerSources } from './content-announces.ts';
@@ -152,10 +151,6 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   /** True if it has finished without a manifest that is known to exist. */
   get isManifestMissing(): boolean {
     return this.#download?.state === 'seeding' && this.#download.manifest.isMissing;
-  }
-
-  get headStart(): HeadStart | undefined {
-    return this.#announces.headStart;
   }
 
   /** Whether the user paused it, or wants to look at its files before it is downloaded. */

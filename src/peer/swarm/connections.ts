@@ -14,7 +14,6 @@ import { CONNECTED_ALREADY, TwinConnections } from './connecting/twin-connection
 import type { DownloadStatus } from './download-status.ts';
 import type { RateLimiter } from './exchange/rate-limiter.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
-import type { HeadStart } from './head-start.ts';
 import type { Judge } from './judge.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import type { Random } from './picking/availability.ts';
@@ -45,7 +44,6 @@ export interface ConnectionsOptions {
   /** Hears of links that deliver nothing. */
   readonly transport?: Pick<PeerTransport, 'avoid'>;
   readonly traffic?: Traffic;
-  readonly headStart?: HeadStart | undefined;
   /** Our own, 20 bytes. */
   readonly peerId: Uint8Array;
   /** Returns the port on which we listen. */
@@ -141,6 +139,16 @@ export class Connections implements SessionOwner {
 
   get turns(): PieceExchange['turns'] {
     return this.exchange.turns;
+  }
+
+  /** See `PieceExchange.needsSwarm`. */
+  get needsSwarm(): boolean {
+    return this.exchange.needsSwarm;
+  }
+
+  /** Says how many receivers are about to connect. */
+  expect(receivers: number): void {
+    this.exchange.expect(receivers);
   }
 
   get acceptsPeers(): boolean {

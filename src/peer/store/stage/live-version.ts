@@ -8,7 +8,7 @@ import { ZEROS } from '../../base/manifest/manifest.ts';
 import { areZeros } from '../../disk/holes.ts';
 import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
-import { compareStamp, markIn, USER_MODIFIED } from '../ownership/file-stamp.ts';
+import { compareStamp, EDITED, markIn, USER_MODIFIED } from '../ownership/file-stamp.ts';
 import { isGivenBack, parseRecord } from '../ownership/made-record.ts';
 import { type FolderOwner, type Owner, ownerOf, ownerOfFolder, recognized } from '../ownership/owner.ts';
 import { hashOfPiece } from '../piece-hash.ts';
@@ -67,6 +67,11 @@ export class LiveVersion extends LocalVersion {
     const path = this.partPath(index);
     const isOwn = this.record.made[index] === undefined ? this.#live.isOfThisUser(path) : this.hasMade(index);
     return isOwn ? this.#live.seen(path) : undefined;
+  }
+
+  /** Returns whether an unfinished file may have bytes of another program that the store has not judged yet. */
+  isMarkedEdited(index: number): boolean {
+    return markIn(this.record.stamps[index]) === EDITED;
   }
 
   /** Returns whether the user has put a file at a path of the next version, rather than changed one of this version. */

@@ -184,7 +184,8 @@ export class ChangePlan {
       consider(old.paths[index]);
       const part = mayHaveParts ? old.ownPart(index) : undefined;
       if (part?.kind === 'file' && !claimed.has(old.partPath(index))) {
-        leaving.push({ path: old.partPath(index), mark: part.mark, why: 'edited' });
+        const mark = old.isMarkedEdited(index) ? undefined : part.mark;
+        leaving.push({ path: old.partPath(index), mark, why: 'edited' });
       }
     }
     if (next.manifest) for (const path of this.#oldLinks.keys()) consider(path);

@@ -8,6 +8,7 @@ import { Bitfield } from '../../base/bitfield.ts';
 import { testManifest } from '../../base/manifest/testing/test-manifest.ts';
 import { attributesOf } from '../../disk/tree/testing/disk-tree.ts';
 import { workFoldersOf } from '../../disk/work-folders/place.ts';
+import { EDITED } from '../ownership/file-stamp.ts';
 import { PartNames } from '../part-names.ts';
 import { type EarlierPart, Recipes } from '../reuse/recipes.ts';
 import { DISK_KINDS, DiskSteps } from './testing/disk-steps.ts';
@@ -154,6 +155,19 @@ test('what an unfinished first download has fetched counts for the next version'
     await place.update(version({ video: A + B, z: 'three' }));
     assert.deepEqual([entries(place), place.work.fetched], [{ video: A + B, z: 'three' }, fetched]);
   }
+});
+
+test('an update keeps a part that another program has written to', async () => {
+  const place = new TestPlace(() => ({}));
+  const first = version({ video: A });
+  const { record } = await place.update(first);
+  place.record = { ...record, chunks: [], stamps: record.stamps.map((stamp) => EDITED + stamp) };
+  const part = join(place.place.folder, ...new PartNames(first.info.files, record.sha1).partPath(0));
+  fs.renameSync(join(place.top, 'video'), part);
+  fs.writeFileSync(part, B);
+  await place.update(version({ video: C }));
+  assert.deepEqual(Object.values(entries(place)).sort(), [B, C].sort());
+  assert.equal(place.kept.length, 1);
 });
 
 test('an update clears away the parts that a kill has left without records', async () => {

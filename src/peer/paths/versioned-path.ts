@@ -234,6 +234,7 @@ export class VersionedPath {
     await this.#cancel('nothing', true);
     const stage = await this.#lock(toResume(wanted, options));
     try {
+      await this.#dropFailedUpdates(sha1);
       // Another process may have updated the path before the lock.
       await this.#earlier(options.isAtomic);
       const isSame = this.#present === sha1;
@@ -251,6 +252,20 @@ export class VersionedPath {
     } catch (error) {
       await this.#unlock(stage, 'nothing');
       throw error;
+    }
+  }
+
+  /** Removes updates of this path that could not begin. The next start would try them again, and undo a later one. */
+  async #dropFailedUpdates(except: string): Promise<void> {
+    const { contents, updates } = this.#parts;
+    const { folder, savedAs } = this.place;
+    for (const content of contents.all) {
+      const isHere = content.folder === folder && content.saveAs === savedAs;
+      const hasFailed = content.isStaged && !content.download && content.reason !== undefined;
+      if (!isHere || !hasFailed || content.sha1 === except) continue;
+      await updates.save(join(folder, content.sha1), undefined);
+      await contents.retire(content, false);
+      contents.tell(content.sha1);
     }
   }
 

@@ -288,6 +288,20 @@ for (const call of ['requireUpdatable', 'stage']) {
   });
 }
 
+test('an update that has failed at a start never undoes a later one', async (t) => {
+  const machine = testMachines(t);
+  const [teacher, student] = await Promise.all([machine(), machine()]);
+  await student.get(await teacher.publish({ task: 'one' }), teacher);
+  await student.start(await torrentOf(teacher, 'two'), undefined, UPDATE);
+  const { mock: fault } = t.mock.method(Storage.prototype, 'stage', diskFull);
+  await student.restart();
+  fault.restore();
+  const { sha1 } = await student.get(await teacher.publish({ task: 'three' }), teacher, UPDATE);
+  assert.deepEqual(student.listed(), [sha1]);
+  await student.restart();
+  assert.deepEqual(student.listed(), [sha1]);
+});
+
 test('an update resumes after a start that has ended before it got that far', async (t) => {
   const machine = testMachines(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);

@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import { DEFAULT_LINK_PORT } from '../../peer/control/limits.ts';
 import type { OpenPeerOptions } from '../../peer/control/open-peer.ts';
-import { peerFolder } from '../../peer/control/peer-folder.ts';
+import { machineFolder, peerFolder } from '../../peer/control/peer-folder.ts';
 import { TRANSPORT_MODES } from '../../peer/control/transport-modes.ts';
 import { clusterChoice, trackerClientCommand } from '../instance/tracker-options.ts';
 import {
@@ -65,6 +65,7 @@ export function peerOptionsOf(options: PeerCommandOptions, purpose: PeerPurpose)
   return {
     ...purpose,
     data: peerFolder(options.data),
+    machineData: machineFolder(options.data),
     cluster: { ...clusterChoice(options), instances: tracker && [tracker] },
     host,
     port,

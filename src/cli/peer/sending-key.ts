@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Option } from '@commander-js/extra-typings';
 import { deriveKey, formatMemberKey, type MemberKey, readMemberKey } from '../../cluster/transport/member-key.ts';
-import { lastingFolder } from '../../peer/control/peer-folder.ts';
+import { settingsFolder } from '../../peer/control/peer-folder.ts';
 import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
 import { removeFile } from '../../runtime/files/remove-file.ts';
@@ -66,7 +66,7 @@ export function saveKey(data: string | undefined, key: MemberKey | null): void {
     removeFile(savedKeyFile(data));
     return;
   }
-  makeFolder(lastingFolder(data), PRIVATE_FOLDER);
+  makeFolder(settingsFolder(data), PRIVATE_FOLDER);
   replaceFileSync(savedKeyFile(data), HEADING + formatMemberKey(key), { hasOtherWriters: true });
 }
 
@@ -75,7 +75,7 @@ export function saveKey(data: string | undefined, key: MemberKey | null): void {
  * replaced by it.
  */
 export function savedKeyFile(data: string | undefined): string {
-  return join(lastingFolder(data), 'sending.key');
+  return join(settingsFolder(data), 'sending.key');
 }
 
 /** Identifies a key without revealing it. */

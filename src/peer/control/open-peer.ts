@@ -22,6 +22,8 @@ export interface OpenPeerOptions
    * downloads.
    */
   readonly data: string | undefined;
+  /** The part of `data` for this machine, if several machines use it. See `machineFolder`. */
+  readonly machineData?: string | undefined;
   /**
    * What the next peer with the same `data` finds again.
    * - `everything`: all contents, which it resumes by itself. Only one such peer can run at a time.
@@ -70,6 +72,7 @@ export async function openPeer(options: OpenPeerOptions): Promise<LocalPeer> {
 
 async function assemble(options: OpenPeerOptions, { path: dataFolder, release }: StateFolder): Promise<LocalPeer> {
   const { data = dataFolder, keeps, cluster, key = null, uploadRate, downloadRate, logging = SILENT } = options;
+  const { machineData = data } = options;
   const scope = Scope.root({ logger: new Logger(logging, 'peer'), ...options.environment });
   // The storage threads start while the rest of the peer loads.
   const storage = new Storage(dataFolder, scope);
@@ -95,7 +98,7 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
   const peer = await Peer.open({
     dataFolder,
     pathKeys: new PathKeys(join(data, PATH_KEYS_FILE), scope),
-    hashes: new HashMemory(join(data, HASHES_FOLDER), scope),
+    hashes: new HashMemory(join(machineData, HASHES_FOLDER), scope),
     own: { paths: [data, dataFolder, ...(options.secretPaths ?? [])], key },
     scope,
     storage,
@@ -113,7 +116,10 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
   });
   const command = remembers ? 'peer' : keeps === 'downloads' ? 'get' : options.command;
   const local = new LocalPeer(peer, {
-    user: options.data === undefined || command === undefined ? undefined : { data, dataFolder, command, keeps },
+    user:
+      options.data === undefined || command === undefined
+        ? undefined
+        : { data: machineData, dataFolder, command, keeps },
     key,
     dataFolder,
     userFolder: data,
@@ -128,13 +134,13 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
   return local;
 }
 
-async function stateFolder({ data, keeps, downloads }: OpenPeerOptions): Promise<StateFolder> {
-  if (data === undefined || keeps === 'nothing') {
+async function stateFolder({ data, machineData = data, keeps, downloads }: OpenPeerOptions): Promise<StateFolder> {
+  if (machineData === undefined || keeps === 'nothing') {
     const path = await mkdtemp(join(tmpdir(), 'swarmkeeper-share-'));
     return { path, release: () => rm(path, { recursive: true, force: true }) };
   }
-  if (keeps === 'downloads') return { path: downloadsFolder(data, downloads), release: async () => {} };
-  const path = lastingFolder(data);
+  if (keeps === 'downloads') return { path: downloadsFolder(machineData, downloads), release: async () => {} };
+  const path = lastingFolder(machineData);
   const lock = lockFolder(path);
   return { path, release: async () => lock.release() };
 }

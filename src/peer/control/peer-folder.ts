@@ -2,7 +2,12 @@ import { hash } from 'node:crypto';
 import { realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
+import type { MachineLock } from '../disk/machine-lock.ts';
 import type { Address } from './peer-control.ts';
+import { SharedHome } from './shared-home.ts';
+
+/** By their data folders. Their locks last as long as the process. */
+const homes = new Map<string, SharedHome>();
 
 /**
  * Returns the folder for the data of peers without --data. A relative $XDG_DATA_HOME is ignored, as the XDG Base Directory
@@ -18,14 +23,37 @@ export function peerFolder(data: string | undefined): string {
   return data === undefined ? defaultPeerFolder() : resolve(data);
 }
 
-/** Returns the folder, inside `peerFolder`, of the one peer that keeps everything. */
+/**
+ * Returns the folder with the databases of this machine. That is `peerFolder`, unless machines share a home folder.
+ * @throws {StorageError}
+ */
+export function machineFolder(data: string | undefined): string {
+  return sharedHome(data)?.find() ?? peerFolder(data);
+}
+
+/** See `SharedHome.claim`. */
+export function claimMachineFolder(data: string | undefined): string | undefined {
+  return sharedHome(data)?.claim();
+}
+
+/** See `SharedHome.lockDownload`. */
+export function lockDownload(data: string | undefined, folder: string, wanted: string): MachineLock | undefined {
+  return sharedHome(data)?.lockDownload(realFolder(folder), wanted, realFolder(homedir()));
+}
+
+/** Returns the folder, inside `machineFolder`, of the one peer that keeps everything. */
 export function lastingFolder(data: string | undefined): string {
+  return join(machineFolder(data), 'peer');
+}
+
+/** Returns the folder with the saved key and the password, which hold for all machines of the user. */
+export function settingsFolder(data: string | undefined): string {
   return join(peerFolder(data), 'peer');
 }
 
 /**
- * Returns the folder, inside `peerFolder`, of the commands that download to a folder. Each download folder has its own, because the
- * verified pieces of a content are those of the files there, not of another copy.
+ * Returns the folder, inside `machineFolder`, of the commands that download to a folder. Each download folder has its
+ * own, because the verified pieces of a content are those of the files there, not of another copy.
  */
 export function downloadsFolder(data: string, downloads: string): string {
   return join(data, 'get', hash('sha1', resolve(downloads)));
@@ -44,4 +72,12 @@ export function realFolder(path: string): string {
   } catch {
     return dirname(path) === path ? path : join(realFolder(dirname(path)), basename(path));
   }
+}
+
+function sharedHome(data: string | undefined): SharedHome | undefined {
+  // A Mac takes another name in each network, so it would pass for a second machine while its peer runs.
+  if (data !== undefined || process.platform === 'darwin') return undefined;
+  const folder = defaultPeerFolder();
+  if (!homes.has(folder)) homes.set(folder, new SharedHome(folder));
+  return homes.get(folder);
 }

@@ -14,7 +14,7 @@ const LOCK_TRIES = 10;
 const LOCK_PAUSE_MS = 50;
 
 export interface UserMemoryOptions {
-  /** The folder for the data of all peers of the user, and that of this peer. */
+  /** The folder for the data of all peers of the user on this machine, and that of this peer. */
   readonly data: string;
   readonly dataFolder: string;
   /** See `RunningCommand.name`. */

@@ -38,14 +38,15 @@ export function lockFolder(folder: string): { release(): void } {
     db.exec('BEGIN IMMEDIATE');
   } catch (cause) {
     closeQuietly(db);
-    throw lockError(folder, path, cause);
+    const error = lockError(path, cause);
+    throw error.code === 'IN_USE' ? new FolderInUseError(folder, cause) : error;
   }
   return { release: () => closeQuietly(db) };
 }
 
-function lockError(folder: string, path: string, cause: unknown): Error {
+/** A lock holds no data, so damage needs other advice than in a database. */
+export function lockError(path: string, cause: unknown): StorageError {
   const error = storageError(path, 'the lock', cause);
-  if (error.code === 'IN_USE') return new FolderInUseError(folder, cause);
   if (error.code !== 'CORRUPT_FILE') return error;
   const message = `${path} is damaged or belongs to another program; move it away`;
   return new StorageError('FOREIGN_FILE', path, message, { cause });

@@ -1,5 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
 import { PRIVATE_FILE } from './private-files.ts';
 import { removeFile } from './remove-file.ts';
 import { renamePatiently, renamePatientlySync } from './rename-patiently.ts';
@@ -49,9 +50,14 @@ export function replaceFileSync(path: string, content: string | Uint8Array, opti
   }
 }
 
+/** Returns a temporary name that no other process uses, not even on another machine with the same home folder. */
+export function ownPartOf(path: string): string {
+  return `${path}.${encodeURIComponent(hostname())}.${process.pid}.part`;
+}
+
 function plan(path: string, { isPrivate = true, isSynced = true, hasOtherWriters = false }: ReplaceOptions) {
   return {
-    part: hasOtherWriters ? `${path}.${process.pid}.part` : `${path}.part`,
+    part: hasOtherWriters ? ownPartOf(path) : `${path}.part`,
     // Always a new file: one that a crash left behind may have other rights, or be a link.
     creation: { flag: 'wx', flush: isSynced, ...(isPrivate && { mode: PRIVATE_FILE }) },
   };

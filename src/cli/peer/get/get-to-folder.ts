@@ -32,6 +32,7 @@ import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
 import type { GetOptions } from './get-options.ts';
 import { checkTargetFolder } from './target-folder.ts';
+import { waitForTurn } from './wait-for-turn.ts';
 
 const MS = 1_000;
 
@@ -73,11 +74,19 @@ async function getAll(
   // The state does not tell: a content of which --files matches nothing lacks nothing either.
   let hasCompleted = false;
   let hasTimedOut = false;
+  const getInTurn = async (text: string) => {
+    const endTurn = await waitForTurn(text, options, view, stop.signal);
+    try {
+      await getOne(peer, text, options, view, stop.signal, versions);
+      hasCompleted = true;
+    } finally {
+      // A follower keeps writing.
+      if (options.follow) stop.signal.addEventListener('abort', endTurn);
+      else endTurn();
+    }
+  };
   await forEach(wanted, options, view, (text) =>
-    getOne(peer, text, options, view, stop.signal, versions)
-      .then(() => {
-        hasCompleted = true;
-      })
+    getInTurn(text)
       .catch(async (error) => {
         if (error.code !== 'IN_BACKGROUND') throw error;
         await getInBackground(text, options, command, view, stop.signal);

@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import { endsTheWait, hasFailed, isGone, pathOf, presentVersions } from '../../../peer/control/completion.ts';
 import type { ContentStatus, PeerControl } from '../../../peer/control/peer-control.ts';
-import { peerFolder } from '../../../peer/control/peer-folder.ts';
+import { machineFolder } from '../../../peer/control/peer-folder.ts';
 import { runningCommands } from '../../../peer/control/running-commands.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
@@ -132,7 +132,7 @@ async function changeEach(
 /** `list` also shows the contents of commands in terminals, so users name them. The error then says where they are. */
 function withTerminalAdvice(error: Error & { code?: string }, texts: readonly string[], { data }: WhichPeer): Error {
   if (error.code !== 'NO_PEER' && error.code !== 'NO_SUCH_CONTENT') return error;
-  for (const { name, pid, contents } of runningCommands(peerFolder(data))) {
+  for (const { name, pid, contents } of runningCommands(machineFolder(data))) {
     const text = texts.find((each) => contents.some((content) => isMeant(content, each)));
     if (text === undefined) continue;
     const message = `\`swarmkeeper ${name}\` (process ${pid}) has ${text}, and only Ctrl-C in its terminal stops it; to pause, resume and remove it, run that command with --background instead`;

@@ -1,12 +1,13 @@
 // The options that the user gave to `swarmkeeper peer --background`. Each later start in the background gets them again, so that the
 // machine keeps its labels, its folders and its limits. No other command saves options, because scripts rely on that.
 
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { z } from 'zod';
 import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
-import { lastingFolder } from '../../../peer/control/peer-folder.ts';
+import { lastingFolder, settingsFolder } from '../../../peer/control/peer-folder.ts';
 import { replaceFile } from '../../../runtime/files/replace-file.ts';
 import { CommandError } from '../../command-error.ts';
 import { CONFIG_VARIABLE, settingsOf, variableFor } from '../../options/configuration.ts';
@@ -14,6 +15,8 @@ import { START_ENVIRONMENT } from '../../start-environment.ts';
 import { KEY_FLAG, type PeerSettings, peerSettings } from '../peer-settings.ts';
 import type { KeyOptions } from '../sending-key.ts';
 import { configurationPath } from './peer-data.ts';
+
+const FILE = 'options.json';
 
 const KeptOptionsSchema = z.object({
   version: z.literal(1),
@@ -31,12 +34,14 @@ const ALTERNATIVES = ['--tracker', '--cluster'];
 
 /** @throws {CommandError} BAD_OPTIONS, because the peer might share with more machines without them */
 export async function readKeptOptions(data: string | undefined): Promise<KeptOptions> {
+  // Of machines that share a home folder, each begins with the options of the first.
+  const file = existsSync(fileOf(data)) ? fileOf(data) : join(settingsFolder(data), FILE);
   try {
-    return KeptOptionsSchema.parse(JSON.parse(await readFile(fileOf(data), 'utf8')));
+    return KeptOptionsSchema.parse(JSON.parse(await readFile(file, 'utf8')));
   } catch (cause) {
     if (['ENOENT', 'ENOTDIR'].includes((cause as NodeJS.ErrnoException).code ?? '')) return NOTHING_KEPT;
     const advice = 'start it with `swarmkeeper peer --background --fresh` and the options that it needs';
-    throw new CommandError('BAD_OPTIONS', `cannot read the peer's options in ${fileOf(data)}; ${advice}`, { cause });
+    throw new CommandError('BAD_OPTIONS', `cannot read the peer's options in ${file}; ${advice}`, { cause });
   }
 }
 
@@ -74,5 +79,5 @@ export async function keepOptions(
 }
 
 function fileOf(data: string | undefined): string {
-  return join(lastingFolder(data), 'options.json');
+  return join(lastingFolder(data), FILE);
 }

@@ -10,7 +10,7 @@ import {
   wantsNothing,
 } from '../../../peer/control/completion.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
-import { peerFolder } from '../../../peer/control/peer-folder.ts';
+import { machineFolder } from '../../../peer/control/peer-folder.ts';
 import { type RunningCommand, runningCommands } from '../../../peer/control/running-commands.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { type Column, formatBytes, tableLines, tableRoom, unlessEmpty } from '../../terminal/table.ts';
@@ -37,7 +37,7 @@ export function listCommand() {
       const data = await dataOfPeer(which);
       // Scripts pass each line to `pause` or `remove`, and take NO_PEER to mean that no background peer runs.
       const hasOthers = !json || isAll;
-      const commands = hasOthers ? [...new Set([data, which.data].map(peerFolder))].flatMap(runningCommands) : [];
+      const commands = hasOthers ? [...new Set([data, which.data].map(machineFolder))].flatMap(runningCommands) : [];
       const peer = commands.length > 0 ? (await findPeer(data))?.peer : await connectPeer(data);
       try {
         const own = presentVersions((await peer?.list()) ?? []);

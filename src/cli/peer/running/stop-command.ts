@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { Command } from '@commander-js/extra-typings';
-import { peerFolder } from '../../../peer/control/peer-folder.ts';
+import { machineFolder } from '../../../peer/control/peer-folder.ts';
 import { runningCommands } from '../../../peer/control/running-commands.ts';
 import { StorageError } from '../../../runtime/files/sqlite-file.ts';
 import { CommandError } from '../../command-error.ts';
@@ -31,7 +31,7 @@ export function stopCommand() {
         const message = `something has started your peer again (process ${next.pid}); turn off the service or script that does it`;
         throw new CommandError('NOT_STOPPED', message);
       }
-      const commands = [...new Set([data, which.data].map(peerFolder))].flatMap(otherCommands);
+      const commands = [...new Set([data, which.data].map(machineFolder))].flatMap(otherCommands);
       if (json) {
         const others = commands.map(({ name, pid }) => ({ name, pid }));
         printJson({ event: 'stopped', wasRunning: Boolean(note ?? service), pid: note?.pid ?? null, commands: others });

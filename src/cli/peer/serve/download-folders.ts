@@ -15,8 +15,9 @@ const USER_FOLDERS = [
  * Returns the folders that the pages of a peer may download to, the default one first. Files in them are not run or obeyed by
  * programs, unlike those elsewhere in the home folder.
  * @param data folder of the peer's data. Downloads go there if the user chose it, or cannot have a Downloads folder
+ * @param machine the name of a subfolder, if the peer of another machine saves to the same Downloads folder
  */
-export function defaultDownloadFolders(data: string, isChosen: boolean): [string, ...string[]] {
+export function defaultDownloadFolders(data: string, isChosen: boolean, machine?: string): [string, ...string[]] {
   const own = join(data, 'downloads');
   if (isChosen) return [own];
   const [named, ...others] = USER_FOLDERS.map(([key, name]) => userFolder(key) ?? join(homedir(), name));
@@ -25,7 +26,8 @@ export function defaultDownloadFolders(data: string, isChosen: boolean): [string
   // Some accounts of services have no home folder that they can write to.
   if (!existsSync(downloads) && !canCreate(downloads)) return [own];
   // Release 0.2.0 and earlier ones saved everything in the data folder.
-  return [downloads, ...[...others, own].filter((folder) => existsSync(folder))];
+  const further = [...others, own].filter((folder) => existsSync(folder));
+  return machine === undefined ? [downloads, ...further] : [join(downloads, machine), downloads, ...further];
 }
 
 function canCreate(folder: string): boolean {

@@ -2,7 +2,7 @@ import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import { Command } from '@commander-js/extra-typings';
 import { hashPassword, LONGEST_PASSWORD, SHORTEST_PASSWORD } from '../../../api/peer/remote/password.ts';
-import { lastingFolder } from '../../../peer/control/peer-folder.ts';
+import { settingsFolder } from '../../../peer/control/peer-folder.ts';
 import { makeFolder } from '../../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { replaceFile } from '../../../runtime/files/replace-file.ts';
@@ -27,7 +27,7 @@ export function passwordCommand() {
           `a password has ${SHORTEST_PASSWORD} to ${LONGEST_PASSWORD} characters; choose another`,
         );
       }
-      const folder = lastingFolder(data);
+      const folder = settingsFolder(data);
       makeFolder(folder, PRIVATE_FOLDER);
       await replaceFile(passwordFile(folder), await hashPassword(password));
       printLine('The password is set. Next: (re)start the peer with --api-host and an address of this machine.');

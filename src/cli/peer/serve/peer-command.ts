@@ -1,5 +1,5 @@
 import { homedir, hostname } from 'node:os';
-import { join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { newToken, publishToken } from '../../../api/access/local-token.ts';
 import { leaveNote, type PeerNote } from '../../../api/peer/client/peer-note.ts';
 import { type PeerApi, startPeerApi } from '../../../api/peer/peer-server.ts';
@@ -9,7 +9,7 @@ import { authority } from '../../../net/address.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import { openPeer } from '../../../peer/control/open-peer.ts';
 import { PeerError } from '../../../peer/control/peer-error.ts';
-import { lastingFolder } from '../../../peer/control/peer-folder.ts';
+import { claimMachineFolder, lastingFolder, settingsFolder } from '../../../peer/control/peer-folder.ts';
 import type { Logger } from '../../../runtime/logger.ts';
 import { CommandError } from '../../command-error.ts';
 import { ALLOW_HOST } from '../../instance/instance-options.ts';
@@ -94,9 +94,13 @@ export function peerCommand() {
     const signalled = stopSignal();
     returnFreedMemory();
     const logger = openLog(options.logLevel, 'peer');
+    const sharing = claimMachineFolder(options.data);
+    if (sharing) logger.warn(sharing);
     const data = lastingFolder(options.data);
+    const machine = data === settingsFolder(options.data) ? undefined : basename(dirname(data));
     const remotePages = await remotePagesOf(options, command, data);
-    const [downloads, ...otherFolders] = options.downloads ?? defaultDownloadFolders(data, options.data !== undefined);
+    const [downloads, ...otherFolders] =
+      options.downloads ?? defaultDownloadFolders(data, options.data !== undefined, machine);
     const peer = await openPeer(
       peerOptionsOf(options, {
         keeps: 'everything',

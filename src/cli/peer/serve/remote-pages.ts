@@ -7,18 +7,20 @@ import type { RemoteOptions } from '../../../api/peer/remote/remote-listener.ts'
 import { ownCertificate } from '../../../api/tls/own-certificate.ts';
 import { isLoopback } from '../../../net/address.ts';
 import { expandWildcards } from '../../../net/wildcard-hosts.ts';
+import { settingsFolder } from '../../../peer/control/peer-folder.ts';
 import { CommandError } from '../../command-error.ts';
 import { certificateOf } from '../../options/tls-options.ts';
 
 /** The options of `peer` for its use from other machines. */
 interface RemotePagesOptions {
+  readonly data?: string | undefined;
   readonly apiHost?: readonly string[] | undefined;
   readonly allowHost?: readonly string[] | undefined;
   readonly tlsCert?: string | undefined;
   readonly tlsKey?: string | undefined;
 }
 
-/** Returns the file with the hash of a peer's password. @param folder the peer's own folder */
+/** Returns the file with the hash of a peer's password. @param folder from `settingsFolder` */
 export function passwordFile(folder: string): string {
   return join(folder, 'password');
 }
@@ -44,7 +46,7 @@ export async function remotePagesOf(
   if (apiHost.every(isLoopback)) {
     command.error('error: --api-host needs an address that other machines can reach; this machine needs none');
   }
-  const password = readPassword(passwordFile(folder));
+  const password = readPassword(passwordFile(settingsFolder(options.data)));
   const [label] = hostname().split('.');
   const addresses = expandWildcards(apiHost).filter((host) => !isLoopback(host));
   const names = [...allowHost, hostname(), `${label}.local`, ...addresses];

@@ -6,6 +6,7 @@ import { PUBLICATION_SIGNATURE, signedText, unsignedPublication } from '../../..
 import { type SigningKey, signingKey } from '../../../runtime/ed25519.ts';
 import { makeFolder } from '../../../runtime/files/make-folder.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
+import { ownPartOf } from '../../../runtime/files/replace-file.ts';
 import type { Logger } from '../../../runtime/logger.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { VERSIONS_FOLDER, VersionCounter } from './version-counter.ts';
@@ -73,7 +74,7 @@ function readOrCreate(path: string, { logger, random }: Scope): Uint8Array {
   const secret = read(path);
   if (secret && isUsable(secret)) return secret;
   const made = random.bytes(SECRET_BYTES);
-  const part = `${path}.${process.pid}.part`;
+  const part = ownPartOf(path);
   try {
     makeFolder(dirname(path), PRIVATE_FOLDER);
     writeFileSync(part, made, { mode: PRIVATE_FILE, flush: true });

@@ -48,3 +48,13 @@ test("only the user's files can be shared from inside a data folder, also throug
   assert.deepEqual(namesOf(await findSource(join(top, 'data'))), ['mine']);
   assert.deepEqual(ownOf(await findSource(join(top, 'site'), { followLinks: true })), ['a', 'b', 'c']);
 });
+
+test('the data of each machine with the same home folder is refused, except for its uploads', async () => {
+  const other = 'data/by-machine/pc-2';
+  const top = home(...PEER, 'data/machine.db', `${other}/get/1/peer.db`, `${other}/peer/uploads/film`);
+  for (const path of ['data/by-machine', other, `${other}/get/1`, 'data/machine.db']) {
+    await assert.rejects(findSource(join(top, path)), { code: 'OWN_DATA' }, path);
+  }
+  assert.deepEqual(namesOf(await findSource(join(top, other, 'peer/uploads'))), ['film']);
+  assert.deepEqual(namesOf(await findSource(join(top, 'data'))), ['mine']);
+});

@@ -13,9 +13,10 @@ const FIRST_NAMES: ReadonlySet<string> = new Set(MARKS.map(([path]) => path.spli
 /** The state of a command that keeps nothing. */
 const TEMPORARY_STATE = /^swarmkeeper-share-\w{6}$/;
 /** `--data` may name a folder that has files of the user too. These entries are ours. */
-const OWN_ENTRY = /^(?:peer|get|versions|hashes|torrents|(?:trackers|machines)\.json|(?:tracker|log|etcd)\.db.*)$/;
+const OWN_ENTRY =
+  /^(?:peer|get|versions|hashes|torrents|by-machine|(?:trackers|machines)\.json|(?:tracker|log|etcd|machine)\.db.*)$/;
 /** The files that those entries hold for the user. */
-const FOR_THE_USER = /^(?:peer\/(?:uploads|downloads)(?:\/|$)|torrents\/)/;
+const FOR_THE_USER = /^(?:(?:by-machine\/[^/]+\/)?peer\/(?:uploads|downloads)(?:\/|$)|torrents\/)/;
 const PATH_KEYS = { name: /^places\.key(?:\.|$)/, bytes: 32n };
 /** The digits of a key, and a line end. */
 const BARE_KEY_BYTES = [64n, 65n, 66n];

@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { SharedHome } from './shared-home.ts';
+
+function newHome(t) {
+  const home = temporaryFolder();
+  const data = join(home, 'data');
+  /** A process that only looks. */
+  const command = (name, boot = `boot of ${name}`) => {
+    const shared = new SharedHome(data, { name, boot });
+    t.after(() => shared.close());
+    return shared;
+  };
+  const peer = (...machine) => {
+    const shared = command(...machine);
+    shared.claim();
+    return shared;
+  };
+  return { home, data, command, peer, folderOf: (name) => join(data, 'by-machine', name) };
+}
+
+test('a command that only looks creates nothing', (t) => {
+  const { home, data, command, peer, folderOf } = newHome(t);
+  assert.equal(command('a').find(), data);
+  assert.deepEqual(readdirSync(home), []);
+  peer('a');
+  assert.equal(command('b').find(), folderOf('b'));
+  assert.deepEqual(readdirSync(data), ['machine.db']);
+});
+
+test('the data follows a user to another machine, and survives a new name while the peer runs', (t) => {
+  const { data, peer } = newHome(t);
+  peer('a').close();
+  assert.equal(peer('b').find(), data);
+  assert.equal(peer('b').find(), data);
+  assert.equal(peer('renamed', 'boot of b').find(), data);
+});
+
+test('machines that have run together keep their folders, in whatever order they start later', (t) => {
+  const { data, command, peer, folderOf } = newHome(t);
+  const first = peer('a');
+  assert.match(command('b').claim(), /^a has the same home folder/);
+  assert.equal(command('b').claim(), undefined);
+  first.close();
+  const folders = ['c', 'b', 'a'].map((name) => peer(name, `second boot of ${name}`).find());
+  assert.deepEqual(folders, [folderOf('c'), folderOf('b'), data]);
+});
+
+test('a new machine takes over the data of one that is gone, once the lock is deleted', (t) => {
+  const { data, peer, folderOf } = newHome(t);
+  const first = peer('a');
+  peer('b');
+  first.close();
+  rmSync(join(data, 'machine.db'));
+  assert.deepEqual([peer('b').find(), peer('c').find()], [folderOf('b'), data]);
+});
+
+test('an unusable lock is an error only if other machines are known', (t) => {
+  const alone = newHome(t);
+  alone.peer('a').close();
+  writeFileSync(join(alone.data, 'machine.db'), 'damaged'.repeat(100));
+  assert.equal(alone.peer('a').find(), alone.data);
+
+  const { data, peer } = newHome(t);
+  const first = peer('a');
+  peer('b');
+  first.close();
+  writeFileSync(join(data, 'machine.db'), 'damaged'.repeat(100));
+  assert.throws(() => peer('c'), /machine\.db is damaged or belongs to another program; move it away/);
+});
+
+test('machines take turns only for the same download to a folder that they share', (t) => {
+  const { home, command } = newHome(t);
+  const lock = (name, folder, wanted) => command(name).lockDownload(folder, wanted, home);
+  const folder = join(home, 'not/there/yet');
+  const held = [lock('a', folder, 'film'), lock('a', folder, 'film'), lock('b', folder, 'other')];
+  assert.deepEqual(lock('b', folder, 'film'), { isHeld: false, holder: 'a' });
+  for (const each of held) each.release();
+  lock('b', folder, 'film').release();
+  assert.equal(lock('b', temporaryFolder(), 'film'), undefined);
+});

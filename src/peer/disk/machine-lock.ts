@@ -1,0 +1,86 @@
+// A lock that all processes of one machine can hold together, and that keeps other machines out. Its file names a
+// machine. Each holder keeps a read transaction open, so SQLite lets nobody change the name until the last has ended.
+// The file has no WAL, which would not work across machines.
+
+import { existsSync, readFileSync, readlinkSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { dirname } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { makeFolder } from '../../runtime/files/make-folder.ts';
+import { createPrivateFile, PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
+import { closeQuietly } from '../../runtime/files/sqlite-file.ts';
+import { lockError } from './folder-lock.ts';
+import { orNothing } from './system-errors.ts';
+
+/** A whole room may be trying to take the lock. */
+const READ_MS = 30_000;
+/** A process that reads the name for longer than this holds the lock. */
+const WRITE_MS = 100;
+
+export interface Machine {
+  readonly name: string;
+  /** Stays the same until the machine restarts, even if it gets another name. Empty if the system does not tell. */
+  readonly boot: string;
+}
+
+export type MachineLock =
+  | { readonly isHeld: true; release(): void }
+  | { readonly isHeld: false; readonly holder: string };
+
+export function thisMachine(): Machine {
+  // Containers have the kernel in common, but usually not the network.
+  const boot = orNothing(() => readFileSync('/proc/sys/kernel/random/boot_id') + readlinkSync('/proc/self/ns/net'));
+  return { name: hostname(), boot: boot ?? '' };
+}
+
+/**
+ * Takes the lock unless another machine has it. The system releases it when the process ends.
+ * @param mayTakeOver false leaves the lock to the machine that had it last, even if that has released it
+ * @throws {StorageError}
+ */
+export function lockForMachine(path: string, machine: Machine, mayTakeOver = true): MachineLock {
+  let db: DatabaseSync | undefined;
+  try {
+    makeFolder(dirname(path), PRIVATE_FOLDER);
+    if (!existsSync(path)) createPrivateFile(path);
+    db = new DatabaseSync(path, { timeout: READ_MS });
+    // A journal on the disk would need free space.
+    db.exec('PRAGMA page_size = 512; PRAGMA journal_mode = MEMORY');
+    let holder = hold(db);
+    if (holder && isSame(holder, machine)) {
+      if (holder.name !== machine.name || holder.boot !== machine.boot) holder = rename(db, machine, 0);
+    } else if (!holder || mayTakeOver) holder = rename(db, machine, WRITE_MS);
+    while (!holder) holder = rename(db, machine, WRITE_MS);
+    if (isSame(holder, machine)) return { isHeld: true, release: () => closeQuietly(db) };
+    db.close();
+    return { isHeld: false, holder: holder.name };
+  } catch (error) {
+    closeQuietly(db);
+    throw lockError(path, error);
+  }
+}
+
+function isSame(one: Machine, other: Machine): boolean {
+  return one.name === other.name || (one.boot !== '' && one.boot === other.boot);
+}
+
+/** Returns the machine that the file names, and keeps others from changing that. */
+function hold(db: DatabaseSync): Machine | undefined {
+  db.exec(`PRAGMA busy_timeout = ${READ_MS}; BEGIN`);
+  const isNew = db.prepare('SELECT 1 FROM sqlite_schema').get() === undefined;
+  return isNew ? undefined : (db.prepare('SELECT name, boot FROM HOLDER').get() as Machine | undefined);
+}
+
+/** Names a machine in the file, unless somebody holds the lock. @returns as `hold` */
+function rename(db: DatabaseSync, { name, boot }: Machine, patienceMs: number): Machine | undefined {
+  try {
+    db.exec(`ROLLBACK; PRAGMA busy_timeout = ${patienceMs}; BEGIN EXCLUSIVE`);
+  } catch (error) {
+    if (lockError('', error).code !== 'IN_USE') throw error;
+    return hold(db);
+  }
+  db.exec('CREATE TABLE IF NOT EXISTS HOLDER (name TEXT NOT NULL, boot TEXT NOT NULL); PRAGMA user_version = 1');
+  db.prepare('INSERT OR REPLACE INTO HOLDER (rowid, name, boot) VALUES (1, ?, ?)').run(name, boot);
+  db.exec('COMMIT');
+  return hold(db);
+}

@@ -1,4 +1,4 @@
-import { MSG_DONTWAIT, MSG_NOSIGNAL, recv, send } from './libc.ts';
+import { IPPROTO_TCP, MSG_DONTWAIT, MSG_NOSIGNAL, readOption, recv, send } from './libc.ts';
 import { nativeCall } from './native-calls.ts';
 
 // System calls on an open TCP socket that bypass Node's streams. The streams cost more than the calls themselves if data can be
@@ -9,6 +9,9 @@ const sendfile: (socket: number, file: number, offset: BigInt64Array, bytes: num
 );
 
 const MSG_MORE = 0x8000;
+const TCP_INFO = 11;
+/** The word of `tcpi_min_rtt` in `struct tcp_info`, since Linux 4.6. It counts microseconds. */
+const MIN_RTT = 37;
 const offset = new BigInt64Array(1);
 
 /**
@@ -40,4 +43,10 @@ export function sendFileNow(socket: number, file: number, from: number, bytes: n
 /** Receives the available bytes. @returns their number; 0 or negative if there are none now, or if the connection has ended */
 export function receiveNow(socket: number, into: Uint8Array): number {
   return recv(socket, into, into.length, MSG_DONTWAIT);
+}
+
+/** Returns the shortest round trip that the kernel has measured; undefined if it does not tell. */
+export function leastRoundTripMs(socket: number): number | undefined {
+  const info = new Uint32Array(MIN_RTT + 1);
+  return readOption(socket, IPPROTO_TCP, TCP_INFO, info) && info[MIN_RTT] > 0 ? info[MIN_RTT] / 1_000 : undefined;
 }

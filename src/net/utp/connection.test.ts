@@ -79,7 +79,7 @@ describe('A uTP connection', () => {
   });
 
   it('keeps at most one window for a reader that pauses, and continues with it', () => {
-    const { clock, near, far } = pair({ delayMs: 1 }, { isNearby: true });
+    const { clock, near, far } = pair({ delayMs: 1 }, { isOnLink: true });
     clock.runUntil(() => near.isOpen);
     near.write(pattern(100));
     clock.runUntil(() => far.receivedBytes === 100);
@@ -155,11 +155,11 @@ describe('Congestion control', () => {
   for (const queueMs of [40, 100, 250]) {
     it(`gives way to a connection that fills the link, with a queue of ${queueMs} ms`, () => {
       const clock = new TestClock(1);
-      const rules = { delayMs: 1, bytesPerMs: SLOW_BYTES_PER_MS, queueBytes: queueMs * SLOW_BYTES_PER_MS };
+      const rules = { delayMs: 2.5, bytesPerMs: SLOW_BYTES_PER_MS, queueBytes: queueMs * SLOW_BYTES_PER_MS };
       const there = new TestPath(clock, rules);
       const back = new TestPath(clock, rules);
       const polite = connectEnds(clock, there, back);
-      const greedy = connectEnds(clock, there, back, { isNearby: true });
+      const greedy = connectEnds(clock, there, back, { isOnLink: true });
       clock.runUntil(() => polite.near.isOpen && greedy.near.isOpen);
       const tops = [share(polite.near, polite.far), share(greedy.near, greedy.far)];
       use(clock, 10_000, tops);

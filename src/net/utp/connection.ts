@@ -19,7 +19,7 @@ import { type Payload, ReceiveWindow, type SharedRoom } from './receive-window.t
 import { type PathOptions, readAck, Sender } from './sender.ts';
 
 /** Why a connection ended. `undefined` means that either side closed it. */
-export type Failure = 'refused' | 'reset' | 'unreachable' | 'silent' | undefined;
+export type Failure = 'refused' | 'reset' | 'unreachable' | 'silent' | 'bug' | undefined;
 
 /** What the owner of a connection learns. All of it is called from `receive`, `flush` and `unreachable`. */
 export interface ConnectionEvents {
@@ -123,9 +123,13 @@ export class Connection {
     return this.sender.unsentBytes;
   }
 
-  /** Queues bytes without copying them. @param done see `SendQueue.add` */
+  /**
+   * Queues bytes without copying them. After `close` or a failure, they are dropped.
+   * @param done called once, at the end of a `flush`, when the bytes are no longer needed
+   */
   write(parts: readonly Uint8Array[], done?: () => void): void {
-    this.sender.queue.add(parts, done);
+    const isOver = this.state === 'closing' || this.state === 'closed';
+    this.sender.queue.add(isOver ? [] : parts, done);
   }
 
   /** Keeps arriving data until `resume`. The peer stops when the window is full. */
@@ -152,12 +156,13 @@ export class Connection {
     }
     this.state = 'closing';
     this.#closesMs = nowMs + LINGER_MS;
-    queue.keepCopy(sender.neededFrom, queue.end);
+    queue.keepCopy(sender.neededFrom);
     sender.end();
   }
 
   /** Ends the connection immediately, without waiting for the peer. */
   abandon(): void {
+    if (this.state === 'open') this.#sendReset();
     this.#die();
   }
 
@@ -191,8 +196,14 @@ export class Connection {
     else this.#doubtThat('unreachable', nowMs);
   }
 
-  /** Delivers what waited for the reader, and sends everything that may leave now. */
+  /** Delivers what waited for the reader, and sends everything that may leave now. Then reports finished writes. */
   flush(nowMs: number): void {
+    this.#advance(nowMs);
+    const { queue } = this.sender;
+    for (let done = queue.takeDone(); done; done = queue.takeDone()) done();
+  }
+
+  #advance(nowMs: number): void {
     if (this.state === 'closed') return;
     if (this.state === 'connecting') {
       if (nowMs >= this.deadlineMs) this.#sendSyn(nowMs);

@@ -11,19 +11,23 @@ const MAX_RELEASED = 64;
 /**
  * The bytes to send, as the parts that were written. Nothing is copied, so a part must stay unchanged until the peer has all of it.
  * Positions count from the first byte of the stream.
+ *
+ * The queue calls no `done` itself, because a `done` may write or close while the connection is changing its state.
  */
 export class SendQueue {
   /** Position after the last byte. */
   end = 0;
   readonly #parts: Part[] = [];
+  readonly #due: (() => void)[] = [];
   /** The first part that is still needed. */
   #first = 0;
   /** Where the last copy ended. The next one usually continues there. */
   #current = 0;
 
-  /** @param done called once, when the peer has all bytes or will not get them any more */
+  /** @param done `takeDone` returns it once, when the peer has all bytes or will not get them any more */
   add(parts: readonly Uint8Array[], done?: () => void): void {
-    const last = parts.length - 1;
+    const last = parts.findLastIndex(({ length }) => length > 0);
+    if (last < 0 && done) this.#due.push(done);
     for (let i = 0; i <= last; i++) {
       this.#parts.push({ bytes: parts[i], start: this.end, done: i === last ? done : undefined });
       this.end += parts[i].length;
@@ -50,7 +54,7 @@ export class SendQueue {
       const { bytes, start, done } = this.#parts[this.#first];
       if (start + bytes.length > position) break;
       this.#first++;
-      done?.();
+      if (done) this.#due.push(done);
     }
     if (this.#first < MAX_RELEASED && this.#first < this.#parts.length) return;
     this.#parts.splice(0, this.#first);
@@ -58,13 +62,17 @@ export class SendQueue {
     this.#first = 0;
   }
 
-  /** Replaces the bytes from `position` to `end` by a copy of them, and drops those after it. Calls every `done`. */
-  keepCopy(position: number, end: number): void {
-    const bytes = new Uint8Array(end - position);
+  /** Removes and returns the `done` of the oldest released write. */
+  takeDone(): (() => void) | undefined {
+    return this.#due.shift();
+  }
+
+  /** Releases all parts, and keeps a copy of the bytes from `position` on. */
+  keepCopy(position: number): void {
+    const bytes = new Uint8Array(this.end - position);
     this.copy(position, bytes.length, bytes, 0);
     this.release(this.end);
     this.#parts.push({ bytes, start: position, done: undefined });
-    this.end = end;
   }
 
   #find(position: number): number {

@@ -1,3 +1,4 @@
+import { NEARBY_MS } from '../nearby.ts';
 import { BaseDelay } from './base-delay.ts';
 import { type Congestion, Ledbat, LinkFilling } from './congestion.ts';
 import { complete, HEADER_BYTES, type Packet } from './packet.ts';
@@ -6,8 +7,8 @@ import { RoundTripTime } from './round-trip-time.ts';
 import { SendQueue } from './send-queue.ts';
 import { SentPackets } from './sent-packets.ts';
 
-/** A peer with a private address that answers within this time is on the same LAN. */
-const NEARBY_MS = 10;
+/** A link with longer round trips is probably bridged over the internet, where we must give way. */
+const LONGEST_LAN_MS = 10;
 /** Take the shortest delay of this time or a round trip, because a busy processor reads packets late (RFC 6817 §2.4.2). */
 const LEAST_DELAY_PERIOD_MS = 50;
 /** Send faster than the window requires, so that pacing never is the limit (BBR and Linux use similar factors). */
@@ -25,8 +26,8 @@ const RECENT_PACKETS = 100;
 const TIMEOUTS_UNTIL_SHORTER = 2;
 
 export interface PathOptions {
-  /** True if the peer's address is private. */
-  readonly isNearby: boolean;
+  /** True if no router or tunnel lies between us and the peer. */
+  readonly isOnLink: boolean;
   /** The longest datagram that the network device can send. */
   readonly deviceLimit: number;
 }
@@ -46,7 +47,7 @@ export class Sender {
   deadlineMs = Number.POSITIVE_INFINITY;
 
   readonly #mtu: PathMtu;
-  readonly #isNearby: boolean;
+  readonly #isOnLink: boolean;
   readonly #delay = new BaseDelay();
   /** The shortest delays of this period and the one before, and when this one ends. */
   #recentDelayMs = Number.POSITIVE_INFINITY;
@@ -73,16 +74,20 @@ export class Sender {
   #allowanceMs = 0;
   #pacedUntilMs = Number.POSITIVE_INFINITY;
 
-  constructor(firstSeq: number, { isNearby, deviceLimit }: PathOptions) {
+  constructor(firstSeq: number, { isOnLink, deviceLimit }: PathOptions) {
     this.sent = new SentPackets(firstSeq);
-    this.#isNearby = isNearby;
+    this.#isOnLink = isOnLink;
     this.#mtu = new PathMtu(deviceLimit);
-    this.#congestion = isNearby ? new LinkFilling(this.packetBytes) : new Ledbat(this.packetBytes);
+    this.#congestion = isOnLink ? new LinkFilling(this.packetBytes) : new Ledbat(this.packetBytes);
   }
 
   /** Payload of a full packet. */
   get packetBytes(): number {
     return this.#mtu.datagramBytes - HEADER_BYTES;
+  }
+
+  get isNearby(): boolean {
+    return this.#isOnLink || this.roundTrip.minMs < NEARBY_MS;
   }
 
   get unsentBytes(): number {
@@ -310,7 +315,7 @@ export class Sender {
 
   #chooseCongestion(): void {
     const { minMs, isKnown } = this.roundTrip;
-    const isLan = this.#isNearby && (!isKnown || minMs < NEARBY_MS);
+    const isLan = this.isNearby && (!isKnown || minMs < LONGEST_LAN_MS);
     if (isLan === this.#congestion instanceof LinkFilling) return;
     const { windowBytes } = this.#congestion;
     this.#congestion = isLan

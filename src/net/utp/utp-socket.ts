@@ -1,8 +1,10 @@
 import { type Clock, SYSTEM_CLOCK, type Timer } from '../../runtime/clock.ts';
+import { Logger, SILENT } from '../../runtime/logger.ts';
 import { type RandomSource, SYSTEM_RANDOM } from '../../runtime/random-source.ts';
-import type { AddressFamily } from '../address.ts';
-import { addressKind } from '../address-kind.ts';
+import { reportBug } from '../../runtime/report-bug.ts';
+import { type AddressFamily, authority } from '../address.ts';
 import { endpointPort } from '../linux/socket-address.ts';
+import { isOnLink } from '../nearby.ts';
 import { SilentConnections } from '../tcp/silent-connections.ts';
 import { type BurstSocket, ETHERNET_BYTES, HEADERS_BYTES } from '../udp/burst-socket.ts';
 import { ENDPOINT_BYTES, ENDPOINT_USED_WORDS } from '../udp/datagram-slots.ts';
@@ -30,9 +32,10 @@ const WRAP = 0x10000;
 export interface UtpEnvironment {
   readonly clock: Clock;
   readonly random: RandomSource;
+  readonly logger: Logger;
 }
 
-export const SYSTEM_UTP: UtpEnvironment = { clock: SYSTEM_CLOCK, random: SYSTEM_RANDOM };
+export const SYSTEM_UTP: UtpEnvironment = { clock: SYSTEM_CLOCK, random: SYSTEM_RANDOM, logger: new Logger(SILENT) };
 
 /**
  * All uTP connections of one UDP port.
@@ -59,6 +62,7 @@ export class UtpSocket implements StreamOwner {
   });
   readonly #clock: Clock;
   readonly #random: RandomSource;
+  readonly #logger: Logger;
   readonly #cookies: RequestCookies;
   readonly #packet = new Packet();
   readonly #room = { usedBytes: 0 };
@@ -83,7 +87,8 @@ export class UtpSocket implements StreamOwner {
     return new UtpSocket(await openBurstSocket({ host, port }, environment.clock), environment);
   }
 
-  private constructor(socket: BurstSocket, { clock, random }: UtpEnvironment) {
+  private constructor(socket: BurstSocket, { clock, random, logger }: UtpEnvironment) {
+    this.#logger = logger;
     this.#clock = clock;
     this.#random = random;
     this.#cookies = new RequestCookies(random);
@@ -104,7 +109,7 @@ export class UtpSocket implements StreamOwner {
         const host = zonedHost(endpoints, endpointAt, this.family);
         for (const stream of this.#streams.values()) {
           if (stream.port !== port || stream.host !== host) continue;
-          stream.connection.unreachable(this.now());
+          stream.guard(() => stream.connection.unreachable(this.now()));
           this.#pending.add(stream);
         }
         this.#flush();
@@ -190,6 +195,13 @@ export class UtpSocket implements StreamOwner {
     });
   }
 
+  crashed(stream: UtpStream, error: unknown): void {
+    reportBug(this.#logger, `the connection with ${authority(stream.host, stream.port)} over utp was closed`, error);
+    stream.connection.abandon();
+    stream.failed('bug');
+    this.flushSoon(stream);
+  }
+
   /** Returns a connection ID or a sequence number that a forger cannot guess. */
   #secretNumber(): number {
     return this.#random.bytes(2).readUInt16BE();
@@ -214,7 +226,7 @@ export class UtpSocket implements StreamOwner {
       output: new PacketBursts(this.#socket, endpoint),
       events: stream,
       room: this.#room,
-      isNearby: ['private', 'loopback'].includes(addressKind(stream.host)),
+      isOnLink: isOnLink(stream.host, this.#clock),
       deviceLimit: Math.min(this.#socket.datagramLimit(endpoint), ETHERNET_BYTES - HEADERS_BYTES[this.family]),
       windowLimit: this.#socket.receiveBufferBytes,
     };
@@ -248,7 +260,12 @@ export class UtpSocket implements StreamOwner {
       this.#reading = stream;
       this.#pending.add(stream);
     }
-    stream.connection.receive(packet, this.#nowMs);
+    // Not with `guard`, which would allocate a function for each packet.
+    try {
+      stream.connection.receive(packet, this.#nowMs);
+    } catch (error) {
+      this.crashed(stream, error);
+    }
   }
 
   /** A reset may have either of the two IDs, because its sender does not know which one is ours. */
@@ -292,8 +309,10 @@ export class UtpSocket implements StreamOwner {
     const options = this.#optionsFor(stream, endpoint, id, (id + WRAP - 1) % WRAP);
     stream.attach(Connection.accept(options, numbers.ours, numbers.theirs, this.now()));
     this.#add(keyOf(peer, id), stream);
-    stream.connection.receive(packet, this.#nowMs);
-    this.#accept?.(stream);
+    stream.guard(() => {
+      stream.connection.receive(packet, this.#nowMs);
+      this.#accept?.(stream);
+    });
   }
 
   #sendReset(endpoints: Uint8Array, endpointAt: number): void {
@@ -324,9 +343,11 @@ export class UtpSocket implements StreamOwner {
 
   #flushStream(stream: UtpStream, now: number): void {
     const { connection } = stream;
-    connection.flush(now);
-    stream.read();
-    stream.flushed();
+    stream.guard(() => {
+      connection.flush(now);
+      stream.read();
+      stream.flushed();
+    });
     if (connection.state === 'closed') this.#remove(stream);
     else this.#timerWantedMs = Math.min(this.#timerWantedMs, connection.deadlineMs);
   }

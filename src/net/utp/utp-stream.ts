@@ -17,6 +17,8 @@ export interface StreamOwner {
   now(): number;
   /** Flushes the stream's connection soon after this turn, so that several writes share packets. */
   flushSoon(stream: UtpStream): void;
+  /** Ends the stream because its own code or a callback has thrown. */
+  crashed(stream: UtpStream, error: unknown): void;
 }
 
 /** A connection of a `UtpSocket`. */
@@ -62,24 +64,22 @@ export class UtpStream implements ConnectionEvents {
     return this.#end !== undefined;
   }
 
+  get isNearby(): boolean {
+    return this.connection.sender.isNearby;
+  }
+
   get unsentBytes(): number {
     return this.connection.unsentBytes;
   }
 
   start(events: UtpStreamEvents): void {
     this.#events = events;
-    if (this.#end) {
-      const { reason } = this.#end;
-      queueMicrotask(() => events.closed(reason));
-    } else if (!this.#isPaused) this.resume();
+    if (this.#end) this.#reportClosed(this.#end.reason);
+    else if (!this.#isPaused) this.resume();
   }
 
   /** Sends bytes, which must not change until `done`. */
   write(parts: readonly Uint8Array[], done?: () => void): void {
-    if (this.#end || parts.length === 0) {
-      if (done) queueMicrotask(done);
-      return;
-    }
     this.connection.write(parts, done);
     this.#owner.flushSoon(this);
   }
@@ -106,9 +106,18 @@ export class UtpStream implements ConnectionEvents {
 
   // ---- Called by the socket and the connection ----
 
+  /** Runs work that concerns only this stream, so that an error ends no other. */
+  guard(work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      this.#owner.crashed(this, error);
+    }
+  }
+
   /** All packets of a burst have been handled, or all that waited for the reader. */
   read(): void {
-    this.#events?.read();
+    this.guard(() => this.#events?.read());
   }
 
   flushed(): void {
@@ -136,6 +145,10 @@ export class UtpStream implements ConnectionEvents {
     if (this.#end) return;
     this.#end = { reason };
     this.#settle(reason);
-    if (this.#events) queueMicrotask(() => this.#events?.closed(reason));
+    if (this.#events) this.#reportClosed(reason);
+  }
+
+  #reportClosed(reason: Failure): void {
+    queueMicrotask(() => this.guard(() => this.#events?.closed(reason)));
   }
 }

@@ -200,11 +200,11 @@ export function connectEnds(
   clock: TestClock,
   there: TestPath,
   back: TestPath,
-  { isNearby = false, deviceLimit = 1_472 }: Partial<ConnectionOptions> = {},
+  { isOnLink = false, deviceLimit = 1_472 }: Partial<ConnectionOptions> = {},
 ): { near: TestEnd; far: TestEnd } {
   const nearSeq = 65_500;
   const farSeq = 65_530;
-  const options = { isNearby, deviceLimit, room: { usedBytes: 0 } };
+  const options = { isOnLink, deviceLimit, room: { usedBytes: 0 } };
   const near = new TestEnd(clock, there, (end) =>
     Connection.connect({ ...options, receiveId: 7, sendId: 8, output: end, events: end }, nearSeq, clock.nowMs),
   );

@@ -77,6 +77,10 @@ export class NegotiatedLink implements PeerLink {
     return this.#link.transport;
   }
 
+  get isNearby(): boolean {
+    return this.#link.isNearby ?? false;
+  }
+
   get unsentBytes(): number {
     return this.#waitingBytes + this.#link.unsentBytes;
   }
@@ -95,7 +99,7 @@ export class NegotiatedLink implements PeerLink {
 
   write(parts: readonly Uint8Array[], done?: () => void): void {
     if (this.#isClosed) {
-      if (done) queueMicrotask(done);
+      this.#drop(done);
     } else if (this.#isOpen) {
       if (this.#opening.again) this.#keepUnanswered(parts);
       this.#send(parts, done);
@@ -202,11 +206,14 @@ export class NegotiatedLink implements PeerLink {
     this.#encrypt = encrypt;
     this.#decrypt = encryptedBytes > 0 ? decrypt : undefined;
     this.#encryptedBytes = encryptedBytes;
-    this.#isOpen = true;
     this.#opening.agreed?.(this.isEncrypted);
     const hasWaited = this.#waitingBytes >= WANTED_UNSENT_BYTES;
-    this.#waitingBytes = 0;
-    for (const { parts, done } of this.#waiting.splice(0)) this.#send(parts, done);
+    // A `done` may write more. That must queue behind the waiting writes, so the link opens only after them.
+    for (let write = this.#waiting.shift(); write; write = this.#waiting.shift()) {
+      this.#waitingBytes -= bytesOf(write.parts);
+      this.#send(write.parts, write.done);
+    }
+    this.#isOpen = true;
     if (hasWaited && this.unsentBytes < WANTED_UNSENT_BYTES) this.#events?.drained();
     if (rest.length > 0) this.#receive(rest);
   }
@@ -247,14 +254,19 @@ export class NegotiatedLink implements PeerLink {
     this.#waitingBytes = 0;
     const writes = this.#waiting.splice(0);
     const bytes = Buffer.concat(writes.flatMap(({ parts }) => parts));
-    for (const { done } of writes) if (done) queueMicrotask(done);
+    for (const { done } of writes) this.#drop(done);
     return bytes;
+  }
+
+  /** Ends a write without sending it. The link below calls back, so that it catches any error. */
+  #drop(done: (() => void) | undefined): void {
+    if (done) this.#link.write([], done);
   }
 
   #end(error: PeerTransportError | undefined): void {
     this.#isClosed = true;
     this.#waitingBytes = 0;
-    for (const { done } of this.#waiting.splice(0)) done?.();
+    for (const { done } of this.#waiting.splice(0)) this.#drop(done);
     this.#events?.closed(this.#failure ?? error);
   }
 }

@@ -10,33 +10,21 @@ import { testContent } from '../../store/testing/test-content.ts';
 import { IncomingHandshakes } from '../../swarm/connecting/incoming-handshakes.ts';
 import { openPeerTransport } from '../transport/open-peer-transport.ts';
 import { peerTransportConformance } from '../transport/peer-transport.conformance.ts';
-import type { PeerLink, PeerTransport } from '../transport/peer-transport.ts';
+import type { PeerLink } from '../transport/peer-transport.ts';
 import { TcpPeerTransport } from '../transport/tcp-peer-transport.ts';
 import { MemoryPeerNetwork } from '../transport/testing/memory-peer-transport.ts';
 import { EncryptingTransport } from './encrypting-transport.ts';
 import { PskTls, type TlsKey, tlsKey } from './psk-tls.ts';
+import { KEY, withTls } from './testing/with-tls.ts';
 import { SLICE_BYTES } from './tls-link.ts';
 
-const KEY = tlsKey(randomBytes(32), 'test');
 const HOST = '127.0.0.1';
 const scope = Scope.root();
 
-function withTls(inner: PeerTransport): PeerTransport {
-  const pskTls = new PskTls(inner, scope);
-  return {
-    connect: (endpoint, options) => pskTls.connect(endpoint, KEY, options),
-    listen(host, port, onLink) {
-      pskTls.listen(KEY, onLink);
-      const incoming = new IncomingHandshakes(() => undefined, pskTls, scope);
-      return inner.listen(host, port, (link) => incoming.enter(link));
-    },
-  };
-}
-
 for (const mode of ['tcp', 'utp'] as const) {
   peerTransportConformance(`Peers over TLS and ${mode}`, () => ({
-    near: withTls(openPeerTransport(mode, scope)),
-    far: withTls(openPeerTransport(mode, scope)),
+    near: withTls(openPeerTransport(mode, scope), scope),
+    far: withTls(openPeerTransport(mode, scope), scope),
     host: HOST,
   }));
 }

@@ -3,6 +3,7 @@ import type { SecureContext, TLSSocket } from 'node:tls';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import { guardLink } from '../transport/link-guard.ts';
 import {
   CONNECT_TIMEOUT_MS,
   type ConnectOptions,
@@ -107,7 +108,7 @@ export class PskTls {
     socket.once('secureConnect', () => {
       if (!hasProvenKey(socket)) return fail();
       socket.off('error', fail).off('close', fail);
-      resolve(new TlsLink(stream, socket));
+      resolve(new TlsLink(stream, socket, this.#scope.logger));
     });
     const timer = this.#scope.after(timeoutMs, () => {
       this.#transport.avoid?.(endpoint, stream.link.transport);
@@ -149,11 +150,11 @@ export class PskTls {
       socket.destroy();
     });
     server.on('secureConnection', (socket) => {
-      const secured = new TlsLink(stream, socket);
+      const secured = new TlsLink(stream, socket, this.#scope.logger);
       const listener = this.#listeners.get(identity);
       if (!listener) return secured.close();
       onProven();
-      listener.onLink(secured);
+      guardLink(secured, this.#scope.logger, () => listener.onLink(secured));
     });
     server.emit('connection', stream);
     return stream.events;

@@ -3,6 +3,8 @@ import type { TLSSocket } from 'node:tls';
 import { formatEndpoint } from '../../../bittorrent/magnet.ts';
 import { readInto } from '../../../net/tcp/socket-handle.ts';
 import { freeBuffer } from '../../../runtime/free-buffer.ts';
+import type { Logger } from '../../../runtime/logger.ts';
+import { guardEvents, guardLink } from '../transport/link-guard.ts';
 import {
   type PeerLink,
   type PeerLinkEvents,
@@ -92,6 +94,7 @@ export class TlsLink implements PeerLink {
   readonly isEncrypted = true;
   readonly #stream: LinkStream;
   readonly #socket: TLSSocket;
+  readonly #logger: Logger;
   /** Writes not yet passed to TLS in full, oldest first, with the parts that are left. */
   readonly #waiting: { readonly parts: Uint8Array[]; readonly done: (() => void) | undefined }[] = [];
   #waitingBytes = 0;
@@ -104,7 +107,8 @@ export class TlsLink implements PeerLink {
   #isPaused = false;
   #hasEnded = false;
 
-  constructor(stream: LinkStream, socket: TLSSocket) {
+  constructor(stream: LinkStream, socket: TLSSocket, logger: Logger) {
+    this.#logger = logger;
     this.#stream = stream;
     this.#socket = socket;
     this.remote = stream.link.remote;
@@ -125,6 +129,10 @@ export class TlsLink implements PeerLink {
     return this.#stream.link.transport;
   }
 
+  get isNearby(): boolean {
+    return this.#stream.link.isNearby ?? false;
+  }
+
   get unsentBytes(): number {
     return this.#waitingBytes + this.#socket.writableLength + this.#stream.link.unsentBytes;
   }
@@ -141,14 +149,14 @@ export class TlsLink implements PeerLink {
   /** Calls the listener when the link has closed, even if it was never started. */
   onClose(listener: () => void): void {
     if (this.#socket.closed) listener();
-    else this.#socket.once('close', listener);
+    else this.#socket.once('close', () => guardLink(this, this.#logger, listener));
   }
 
   start(events: PeerLinkEvents): void {
-    this.#events = events;
+    this.#events = guardEvents(this, this.#logger, events);
     const socket = this.#socket;
     const pass = (bytes: Uint8Array) => {
-      if (!socket.destroyed) events.chunk(bytes);
+      if (!socket.destroyed) this.#events?.chunk(bytes);
     };
     socket.on('data', (bytes: Buffer) => {
       pass(bytes);
@@ -159,7 +167,8 @@ export class TlsLink implements PeerLink {
     else if (!this.#isPaused) this.#stream.link.resume();
   }
 
-  write(parts: readonly Uint8Array[], done?: () => void): void {
+  write(parts: readonly Uint8Array[], onDone?: () => void): void {
+    const done = onDone && (() => guardLink(this, this.#logger, onDone));
     if (this.#socket.destroyed || parts.length === 0) {
       if (done) queueMicrotask(done);
       return;

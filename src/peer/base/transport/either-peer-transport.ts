@@ -1,8 +1,9 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { addressKind } from '../../../net/address-kind.ts';
+import { isOnLink } from '../../../net/nearby.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { afterInput } from '../after-input.ts';
-import { isNearby } from './nearby.ts';
 import {
   type ConnectOptions,
   type PeerLink,
@@ -43,7 +44,7 @@ export class EitherPeerTransport implements PeerTransport {
   async connect(endpoint: PeerEndpoint, options: ConnectOptions = {}): Promise<PeerLink> {
     const name = formatEndpoint(endpoint);
     const detour = this.#detourTo(name);
-    const likely = detour ?? this.#worked.get(name) ?? (isNearby(endpoint.host) ? 'tcp' : 'utp');
+    const likely = detour ?? this.#worked.get(name) ?? this.#guess(endpoint);
     const race = this.#scope.child();
     const signal = options.signal ? AbortSignal.any([options.signal, race.signal]) : race.signal;
     const attempt = async (transport: TransportName) => {
@@ -106,6 +107,13 @@ export class EitherPeerTransport implements PeerTransport {
         if (!isTaken || wanted !== 0 || tries === PORT_TRIES) throw error;
       }
     }
+  }
+
+  /** No round trip is known before the first connection. So uTP comes first unless the peer may be at our site. */
+  #guess(endpoint: PeerEndpoint): TransportName {
+    const { host } = endpoint;
+    const isNeighbour = this.#admitted.has(formatEndpoint(endpoint)) || isOnLink(host, this.#scope.clock);
+    return isNeighbour || addressKind(host) === 'private' ? 'tcp' : 'utp';
   }
 
   /** Returns the transport that replaces an avoided one. */

@@ -6,7 +6,7 @@ import type { TransportMode } from './transport-mode.ts';
 import { UtpPeerTransport } from './utp-peer-transport.ts';
 
 export function openPeerTransport(mode: TransportMode, scope: Scope): PeerTransport {
-  if (mode === 'tcp') return new TcpPeerTransport(scope.clock);
+  if (mode === 'tcp') return new TcpPeerTransport(scope);
   const utp = new UtpPeerTransport(scope);
-  return mode === 'utp' ? utp : new EitherPeerTransport({ tcp: new TcpPeerTransport(scope.clock), utp }, scope);
+  return mode === 'utp' ? utp : new EitherPeerTransport({ tcp: new TcpPeerTransport(scope), utp }, scope);
 }

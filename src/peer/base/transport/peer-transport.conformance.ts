@@ -201,6 +201,42 @@ export function peerTransportConformance(
       assert.equal(ours.link.unsentBytes, 0);
     });
 
+    it('keeps the order of writes if `done` writes more', async (t) => {
+      const { ours, theirs } = await connected(t);
+      const bytes = pattern(40 * 5_000);
+      let at = 0;
+      const write = () => {
+        if (at === bytes.length) return;
+        at += 5_000;
+        ours.link.write([bytes.subarray(at - 5_000, at)], write);
+      };
+      for (let i = 0; i < 4; i++) write();
+      await until('all arrived', () => theirs.heardBytes === bytes.length);
+      assert.ok(theirs.heard.equals(bytes));
+    });
+
+    for (const closer of ['ours', 'theirs'] as const) {
+      it(`lets \`done\` write and close while the link closes: ${closer} first`, async (t) => {
+        const ends = await connected(t);
+        const { ours, theirs } = ends;
+        let isInClose = false;
+        let done = 0;
+        ours.link.write([pattern(16_397)], () => {
+          const wasInClose = isInClose;
+          ours.link.write([Buffer.alloc(13), Buffer.alloc(16_384)], () => done++);
+          ours.link.close();
+          if (!wasInClose) done++;
+        });
+        isInClose = true;
+        ends[closer].link.close();
+        isInClose = false;
+        await until('both ends closed', () => ours.closes.length === 1 && theirs.closes.length === 1);
+        await until('both writes are done, and not inside `close`', () => done === 2);
+        const first = theirs.heard.subarray(0, 16_397);
+        assert.ok(first.equals(pattern(first.length)));
+      });
+    }
+
     it('holds back the writer while the reader is paused, and resumes with it', async (t) => {
       const { ours, theirs } = await connected(t);
       theirs.link.pause();

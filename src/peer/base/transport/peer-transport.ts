@@ -56,7 +56,10 @@ export interface PeerListener {
   close(): Promise<void>;
 }
 
-/** Callbacks for what happens on a link, from `start` on. They never run inside a call of the link's own methods. */
+/**
+ * Callbacks for what happens on a link, from `start` on. They never run inside a call of the link's own methods, and
+ * may call all of them. If one throws, a link over a real network closes and reports the bug.
+ */
 export interface PeerLinkEvents {
   /** Receives the next bytes, in order. The receiver may change them. The link reuses the memory after the call. */
   chunk(bytes: Uint8Array): void;
@@ -88,6 +91,8 @@ export interface PeerLink {
   readonly incoming: boolean;
   /** Undefined for links inside this process. */
   readonly transport?: TransportName | undefined;
+  /** True if the peer is on our link, or answers quickly (`net/nearby.ts`). It may become true later. */
+  readonly isNearby?: boolean;
   /** True if all bytes are encrypted. */
   readonly isEncrypted?: boolean;
   /** Bytes that `write` accepted and the link has not sent yet. */
@@ -100,6 +105,7 @@ export interface PeerLink {
    * Sends bytes in order, without copying them: they must not change until `done`. The link calls `done` once, during
    * the call or later, even if it closes before the bytes are sent. A closed link sends nothing. There is no limit, but
    * writing more than WANTED_UNSENT_BYTES ahead wastes memory.
+   * @param done apart from running during this call, it follows the rules of `PeerLinkEvents`
    */
   write(parts: readonly Uint8Array[], done?: () => void): void;
   /**

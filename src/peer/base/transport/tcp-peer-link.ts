@@ -2,6 +2,10 @@ import { Socket, type SocketConstructorOpts } from 'node:net';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { hasBatchedCalls } from '../../../net/platform.ts';
 import { descriptorOf, withOptions } from '../../../net/tcp/socket-handle.ts';
+import { TcpDistance } from '../../../net/tcp/tcp-distance.ts';
+import type { Logger } from '../../../runtime/logger.ts';
+import type { Environment } from '../../../runtime/scope.ts';
+import { guardEvents, guardLink } from './link-guard.ts';
 import {
   type FileRange,
   type PeerLink,
@@ -51,6 +55,8 @@ export class TcpPeerLink implements PeerLink {
   readonly incoming: boolean;
   readonly transport = 'tcp';
   readonly socket: Socket;
+  readonly #logger: Logger;
+  readonly #distance: TcpDistance;
   #events: PeerLinkEvents | undefined;
   #closed = false;
   #paused = false;
@@ -60,7 +66,8 @@ export class TcpPeerLink implements PeerLink {
   #error: Error | undefined;
 
   /** @param accepted the paused socket of an incoming connection. Without it, the caller must connect `socket` */
-  constructor(remote: PeerEndpoint, accepted: Socket | undefined) {
+  constructor(remote: PeerEndpoint, accepted: Socket | undefined, { clock, logger }: Environment) {
+    this.#logger = logger;
     this.remote = remote;
     this.incoming = accepted !== undefined;
     const options: SocketConstructorOpts & { highWaterMark: number } = {
@@ -68,8 +75,7 @@ export class TcpPeerLink implements PeerLink {
       onread: {
         buffer: readBuffer(),
         callback: (length, bytes) => {
-          if (this.#closed) return true;
-          this.#events?.chunk(bytes.subarray(0, length));
+          this.#receive(bytes.subarray(0, length));
           this.#moved(length);
           if (length === bytes.length) this.#readOn();
           return true;
@@ -77,9 +83,12 @@ export class TcpPeerLink implements PeerLink {
       },
     };
     this.socket = accepted ? (withOptions(accepted, options) ?? accepted) : new Socket(options);
+    this.#distance = new TcpDistance(this.socket, clock);
+    this.socket.once('connectionAttempt', () => this.#distance.asked());
+    this.socket.once('connect', () => this.#distance.answered());
     // Read nothing before `start`.
     this.socket.pause();
-    if (this.socket === accepted) accepted.on('data', (bytes: Buffer) => this.#events?.chunk(bytes));
+    if (this.socket === accepted) accepted.on('data', (bytes: Buffer) => this.#receive(bytes));
     this.socket.on('error', (error) => {
       this.#error = error;
     });
@@ -89,27 +98,33 @@ export class TcpPeerLink implements PeerLink {
     this.socket.on('close', () => this.#end());
   }
 
+  get isNearby(): boolean {
+    return this.#distance.isNearby;
+  }
+
   get unsentBytes(): number {
     return this.socket.writableLength;
   }
 
   start(events: PeerLinkEvents): void {
-    this.#events = events;
+    this.#events = guardEvents(this, this.#logger, events);
     if (this.socket.closed) queueMicrotask(() => this.#end());
     else if (!this.#paused) this.socket.resume();
   }
 
   write(parts: readonly Uint8Array[], done?: () => void): void {
-    if (this.socket.destroyed || this.#closed) {
-      if (done) queueMicrotask(done);
-      return;
-    }
-    const left = this.#sendParts(parts);
     let isDone = false;
     const finish = () => {
-      if (!isDone) done?.();
+      if (isDone || !done) return;
       isDone = true;
+      guardLink(this, this.#logger, done);
     };
+    if (this.socket.destroyed || parts.length === 0) {
+      queueMicrotask(finish);
+      return;
+    }
+    this.#distance.asked();
+    const left = this.#sendParts(parts);
     if (left.length > 0) {
       this.socket.cork();
       for (const [i, part] of left.entries()) {
@@ -120,8 +135,7 @@ export class TcpPeerLink implements PeerLink {
       this.socket.uncork();
     }
     // The kernel already has all of it, but Node would call back only after this turn.
-    if (parts.length > 0 && this.socket.writableLength === 0) finish();
-    else if (parts.length === 0 && done) queueMicrotask(done);
+    if (this.socket.writableLength === 0) finish();
   }
 
   sendFile(head: Uint8Array, { file, offset, length }: FileRange): number | undefined {
@@ -150,6 +164,11 @@ export class TcpPeerLink implements PeerLink {
     this.socket.destroy();
   }
 
+  #receive(bytes: Uint8Array): void {
+    this.#distance.answered();
+    if (!this.socket.destroyed) this.#events?.chunk(bytes);
+  }
+
   /** Reads the bytes after those that Node read, until none are left. */
   #readOn(): void {
     const fd = descriptorOf(this.socket);
@@ -157,6 +176,8 @@ export class TcpPeerLink implements PeerLink {
     const events = this.#events;
     for (let bytes = 0; bytes < READ_TURN_BYTES && !this.#paused && !this.#closed && !this.socket.destroyed; ) {
       const target = events.target?.();
+      // If that closed the link, the descriptor may already belong to another file.
+      if (this.socket.destroyed) return;
       const into = target ?? (this.#wasFilled ? blockHead : sharedBuffer!);
       const count = calls.receiveNow(fd, into);
       // Node detects the end of the stream and errors.

@@ -2,9 +2,11 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { unmapped } from '../../../net/address.ts';
-import { type Clock, SYSTEM_CLOCK } from '../../../runtime/clock.ts';
+import { loadKernelRoundTrips } from '../../../net/tcp/tcp-distance.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
+import { type Environment, Scope } from '../../../runtime/scope.ts';
 import { connectInTime } from './connect-in-time.ts';
+import { guardLink } from './link-guard.ts';
 import {
   type ConnectOptions,
   type PeerLink,
@@ -20,15 +22,15 @@ const BACKLOG = 128;
 
 /** Connects peers over TCP. */
 export class TcpPeerTransport implements PeerTransport {
-  readonly #clock: Clock;
+  readonly #environment: Environment;
 
-  constructor(clock = SYSTEM_CLOCK) {
-    this.#clock = clock;
+  constructor(environment: Environment = Scope.root()) {
+    this.#environment = environment;
   }
 
   async connect(endpoint: PeerEndpoint, options: ConnectOptions = {}): Promise<PeerLink> {
-    return await connectInTime(this.#clock, endpoint, options, async (signal) => {
-      const link = new TcpPeerLink(endpoint, undefined);
+    return await connectInTime(this.#environment.clock, endpoint, options, async (signal) => {
+      const link = new TcpPeerLink(endpoint, undefined, this.#environment);
       try {
         link.socket.connect({ host: endpoint.host, port: endpoint.port });
         await once(link.socket, 'connect', { signal });
@@ -43,12 +45,14 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   async listen(host: string, port: number, onLink: (link: PeerLink) => void): Promise<PeerListener> {
+    await loadKernelRoundTrips();
     const server = createServer({ pauseOnConnect: true, noDelay: true, highWaterMark: WANTED_UNSENT_BYTES });
     server.on('connection', (socket) => {
       const { remoteAddress, remotePort } = socket;
       // The peer may have disconnected before we accepted the connection.
-      if (remoteAddress === undefined || remotePort === undefined) socket.destroy();
-      else onLink(new TcpPeerLink({ host: unmapped(remoteAddress), port: remotePort }, socket));
+      if (remoteAddress === undefined || remotePort === undefined) return void socket.destroy();
+      const link = new TcpPeerLink({ host: unmapped(remoteAddress), port: remotePort }, socket, this.#environment);
+      guardLink(link, this.#environment.logger, () => onLink(link));
     });
     try {
       server.listen({ host, port, backlog: BACKLOG });

@@ -11,6 +11,7 @@ const REASONS = {
   reset: 'the peer forgot it',
   unreachable: 'the peer cannot be reached any more',
   silent: 'the peer does not answer any more',
+  bug: 'this program has a bug',
 } as const;
 
 /** A link over uTP (BEP 29). */
@@ -31,6 +32,10 @@ export class UtpPeerLink implements PeerLink {
 
   get incoming(): boolean {
     return this.#stream.isIncoming;
+  }
+
+  get isNearby(): boolean {
+    return this.#stream.isNearby;
   }
 
   get unsentBytes(): number {
@@ -69,7 +74,7 @@ export class UtpPeerLink implements PeerLink {
 
   /** Copies bytes to the target where they belong, if the receiver knows it. */
   #pass(events: PeerLinkEvents, bytes: Uint8Array, from: number, to: number): void {
-    for (let at = from; at < to; ) {
+    for (let at = from; at < to && !this.#stream.isClosed; ) {
       this.#target ??= events.target?.();
       if (!this.#target) {
         events.chunk(bytes.subarray(at, to));

@@ -87,6 +87,7 @@ class ShapedLink implements PeerLink {
   readonly remote: PeerLink['remote'];
   readonly incoming: boolean;
   readonly transport: TransportName;
+  readonly isNearby = true;
   readonly unsentBytes = 0;
   flow: Flow;
   readonly #inner: PeerLink;

@@ -1,4 +1,5 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../../bittorrent/magnet.ts';
+import { addressKind } from '../../../../net/address-kind.ts';
 import {
   type ConnectOptions,
   type PeerLink,
@@ -96,6 +97,11 @@ class MemoryPeerLink implements PeerLink {
   constructor(remote: PeerEndpoint, incoming: boolean) {
     this.remote = remote;
     this.incoming = incoming;
+  }
+
+  /** This network has no distances, so a test chooses them with its addresses. */
+  get isNearby(): boolean {
+    return ['private', 'loopback'].includes(addressKind(this.remote.host));
   }
 
   get unsentBytes(): number {

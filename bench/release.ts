@@ -8,15 +8,31 @@ import { parseArgs } from 'node:util';
 import { LAST_RELEASE } from '../test/upgrades/releases.ts';
 import { noiseLines, watchOthers } from './cpu-use.ts';
 import { describeMachine, machineLine } from './machine.ts';
+import { median } from './median.ts';
 import { names, positive, runBenchmark } from './options.ts';
+import { alternate, type Side } from './release/alternate.ts';
 import { compare, type Round } from './release/compare.ts';
 import { installCheckout, installRelease } from './release/install.ts';
 import { commandMs, type Figure, JOBS, type Sizes } from './release/jobs.ts';
 import { enterPrivateNetwork } from './transfer/network.ts';
 
 const ALL = Object.keys(JOBS) as (keyof typeof JOBS)[];
-const FULL: Sizes = { repeats: 3, idleSeconds: 10, mib: 1024, files: 5_000, peers: 100_000, loadSeconds: 1 };
-const SHORT: Sizes = { repeats: 1, idleSeconds: 1, mib: 64, files: 500, peers: 10_000, loadSeconds: 0.3 };
+const FULL: Sizes = {
+  runs: { commands: 30, small: 10 },
+  idleSeconds: 10,
+  mib: 1024,
+  files: 5_000,
+  peers: 100_000,
+  loadSeconds: 1,
+};
+const SHORT: Sizes = {
+  runs: { commands: 6, small: 2 },
+  idleSeconds: 1,
+  mib: 64,
+  files: 500,
+  peers: 10_000,
+  loadSeconds: 0.3,
+};
 /** No round begins that would end later than this after the start. */
 const MAX_MS = 9 * 60_000;
 const NODE_RUNS = 9;
@@ -55,23 +71,26 @@ await runBenchmark(async () => {
     before: await installRelease(LAST_RELEASE, join(folder, 'before')),
     now: await installCheckout(join(folder, 'now')),
   };
-  const runRound = async (sizes: Sizes, sides: readonly (keyof typeof launchers)[]): Promise<Round> => {
+  const runRound = async (sizes: Sizes, round: number): Promise<Round> => {
     const figures = { before: [] as Figure[], now: [] as Figure[] };
     for (const job of jobs) {
-      for (const side of sides)
-        figures[side].push(...(await JOBS[job]({ ...sizes, folder, launcher: launchers[side] })));
+      const runOnce = (side: Side) => JOBS[job]({ ...sizes, folder, launcher: launchers[side] });
+      const { before, now } = await alternate(sizes.runs[job] ?? 1, round, runOnce);
+      figures.before.push(...before);
+      figures.now.push(...now);
     }
-    return { ...figures, nodeMs: commandMs([process.execPath, '-e', '0'], NODE_RUNS) };
+    const nodeTimes = Array.from({ length: NODE_RUNS }, () => commandMs([process.execPath, '-e', '0']));
+    return { ...figures, nodeMs: median(nodeTimes) };
   };
 
   console.error('filling the caches of compiled code');
-  await runRound(SHORT, ['before', 'now']);
+  await runRound(SHORT, 0);
   const othersShare = watchOthers();
   const rounds: Round[] = [];
   for (let roundMs = 0; rounds.length < wantedRounds && performance.now() + roundMs < MAX_MS; ) {
     console.error(`round ${rounds.length + 1} of ${wantedRounds}`);
     const began = performance.now();
-    rounds.push(await runRound(values.short ? SHORT : FULL, rounds.length % 2 ? ['now', 'before'] : ['before', 'now']));
+    rounds.push(await runRound(values.short ? SHORT : FULL, rounds.length));
     roundMs = performance.now() - began;
   }
   const { table, grown } = compare(rounds, LAST_RELEASE.version);

@@ -1,21 +1,21 @@
-/** The main jobs of peer and tracker. Each runs with one version, and returns its costs. Less is better for all of them. */
+/** The main jobs of peer and tracker. Each runs once with one version, and returns its costs. Less is better. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { makeRandomFile } from '../../test/harness/random-file.ts';
 import { processSeconds, restingSeconds } from '../cpu-use.ts';
 import { SERVER_CPU } from '../cpus.ts';
 import { smallFiles } from '../folders/changes.ts';
 import { runLoad } from '../load.ts';
 import { SWARM_SIZE } from '../measure.ts';
-import { median } from '../median.ts';
+import { memoryMib } from '../memory-use.ts';
 import { type ProgramOptions, startProgram } from '../program.ts';
-import { makeRandomFile } from '../transfer/content.ts';
 import { announced } from '../transfer/events.ts';
 
 export interface Sizes {
-  /** How often a short job runs for one figure. */
-  readonly repeats: number;
+  /** How often the short jobs run in a round, by their names. Their single runs differ by a third. */
+  readonly runs: Readonly<Partial<Record<string, number>>>;
   readonly idleSeconds: number;
   readonly mib: number;
   readonly files: number;
@@ -46,24 +46,18 @@ export const JOBS = {
   announces,
 } satisfies Record<string, (setting: Setting) => Promise<Figure[]>>;
 
-/** Single runs of a small `get` differ by a third, which is more than the growth that counts. */
-const GETS_PER_REPEAT = 4;
-
 type Place = Pick<Setting, 'launcher' | 'folder'>;
 
-/** Returns the median processor time of a command. Bash tells it to a millisecond, and /proc only to ten. */
-export function commandMs(command: readonly string[], runs: number): number {
+/** Returns the processor time of a command. Bash tells it to a millisecond, and /proc only to ten. */
+export function commandMs(command: readonly string[]): number {
   const script = 'TIMEFORMAT="%3U %3S"; { time "$@" >/dev/null 2>&3; } 3>&2 2>&1';
-  const times = Array.from({ length: runs }, () => {
-    const said = execFileSync('bash', ['-c', script, 'bash', ...command], { encoding: 'utf8', stdio: 'pipe' });
-    const [user, system] = said.replaceAll(',', '.').split(' ').map(Number);
-    return (user + system) * 1000;
-  });
-  return median(times);
+  const said = execFileSync('bash', ['-c', script, 'bash', ...command], { encoding: 'utf8', stdio: 'pipe' });
+  const [user, system] = said.replaceAll(',', '.').split(' ').map(Number);
+  return (user + system) * 1000;
 }
 
-async function commands({ launcher, repeats }: Setting): Promise<Figure[]> {
-  return ['--version', '--help'].map((name) => startFigure(name, commandMs([launcher, name], repeats)));
+async function commands({ launcher }: Setting): Promise<Figure[]> {
+  return ['--version', '--help'].map((name) => startFigure(name, commandMs([launcher, name])));
 }
 
 async function idle(setting: Setting): Promise<Figure[]> {
@@ -83,13 +77,10 @@ async function smallGet(setting: Setting): Promise<Figure[]> {
   const path = join(setting.folder, 'note');
   makeRandomFile(path, 1_000);
   await using _sharing = await start(setting, ['share', path], 'seeding');
-  const times: number[] = [];
-  for (let run = 0; run < GETS_PER_REPEAT * setting.repeats; run++) {
-    const home = mkdtempSync(join(setting.folder, 'home-'));
-    times.push(commandMs(['env', '-C', home, `HOME=${home}`, setting.launcher, 'get', 'note', '--no-seed'], 1));
-    execFileSync('cmp', [path, join(home, 'note')]);
-  }
-  return [startFigure('get of 1 kB', median(times))];
+  const home = mkdtempSync(join(setting.folder, 'home-'));
+  const ms = commandMs(['env', '-C', home, `HOME=${home}`, setting.launcher, 'get', 'note', '--no-seed']);
+  execFileSync('cmp', [path, join(home, 'note')]);
+  return [startFigure('get of 1 kB', ms)];
 }
 
 async function transfer(place: Place, name: string, make: (path: string) => unknown): Promise<Figure[]> {
@@ -143,6 +134,5 @@ function startFigure(name: string, value: number): Figure {
 }
 
 function memory(name: string, pid: number, field: 'RssAnon' | 'VmHWM'): Figure {
-  const [, kib] = new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8'))!;
-  return { name, unit: 'MiB', value: Number(kib) / 1024 };
+  return { name, unit: 'MiB', value: memoryMib(pid, field) };
 }

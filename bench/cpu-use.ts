@@ -50,6 +50,19 @@ export async function restingSeconds(pid: number, restMs = 300): Promise<number>
   }
 }
 
+/** Waits until all the benchmark's programs together have been nearly idle for `restMs`. */
+export async function programsRest(restMs = 250): Promise<void> {
+  const restingShare = RESTING_SHARE + IDLE_PEER_SHARE * runningPids().length;
+  for (let before = programSeconds(); ; ) {
+    await delay(restMs);
+    const now = programSeconds();
+    if (now - before <= (restingShare * restMs) / 1000) return;
+    before = now;
+  }
+}
+
+/** The timers of many idle peers add up. Each uses less than this share of a core. */
+const IDLE_PEER_SHARE = 0.005;
 /** An idle process uses less than this share of a core. */
 const RESTING_SHARE = 0.1;
 

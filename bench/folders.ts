@@ -5,6 +5,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { type Machine, ShapedLan } from '../test/network/shaped-lan.ts';
 import { watchOthers } from './cpu-use.ts';
 import { asText, type Results } from './folders/report.ts';
 import { rsync } from './folders/rsync.ts';
@@ -15,7 +16,6 @@ import { syncthing } from './folders/syncthing.ts';
 import type { FolderSystem } from './folders/system.ts';
 import { describeMachine } from './machine.ts';
 import { count, names, runBenchmark, UsageError } from './options.ts';
-import { Lan, type Machine } from './swarm/lan.ts';
 
 const SYSTEMS = { swarmkeeper, rsync, syncthing };
 const ALL_SYSTEMS = Object.keys(SYSTEMS) as (keyof typeof SYSTEMS)[];
@@ -71,7 +71,7 @@ function parse() {
 async function run({ steps, systems, sizes, earlier, data }: ReturnType<typeof parse>): Promise<Results> {
   const directory = join(data, `folders-${process.pid}`);
   mkdirSync(directory, { recursive: true });
-  const lan = new Lan();
+  const lan = new ShapedLan();
   const machines: Machine[] = [];
   const stagesOf =
     (system: FolderSystem): OnStage =>

@@ -8,16 +8,16 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
 import { formatMemberKey, generateMemberKey } from '../src/cluster/transport/member-key.ts';
+import { makeRandomFile } from '../test/harness/random-file.ts';
 import { DESKTOP, setFirewall } from '../test/network/firewall.ts';
+import { type Machine, ShapedLan } from '../test/network/shaped-lan.ts';
 import { noiseLines, watchOthers } from './cpu-use.ts';
 import { describeMachine, machineLine } from './machine.ts';
 import { median } from './median.ts';
 import { count, positive, runBenchmark } from './options.ts';
 import { type Program, startProgram } from './program.ts';
-import { Lan, type Machine } from './swarm/lan.ts';
 import { aligned, format } from './table.ts';
 import { verdictLines, verdictOf } from './target.ts';
-import { makeRandomFile } from './transfer/content.ts';
 
 const SWARMKEEPER = join(import.meta.dirname, '../bin/swarmkeeper');
 const MIB = 2 ** 20;
@@ -60,7 +60,7 @@ class Pair {
   readonly #directory: string;
   readonly #setting: Setting;
 
-  constructor(lan: Lan, directory: string, setting: Setting) {
+  constructor(lan: ShapedLan, directory: string, setting: Setting) {
     [this.#sharer, this.#getter] = [lan.add(Number.POSITIVE_INFINITY), lan.add(Number.POSITIVE_INFINITY)];
     this.#directory = directory;
     this.#setting = setting;
@@ -87,7 +87,7 @@ class Pair {
   #start(machine: Machine, args: readonly string[], event: string): Promise<Program<Line>> {
     // The pairs share a switch, and a group of their own keeps them apart.
     const place = this.#setting.hasTracker
-      ? ['--tracker', Lan.host, '--no-local-discovery']
+      ? ['--tracker', ShapedLan.host, '--no-local-discovery']
       : ['--group', `239.255.97.${this.#sharer.host.split('.')[3]}:7000`];
     const all = [...args, ...place, '--data', join(this.#directory, machine.host), '--json'];
     return machine.run(() => startProgram([SWARMKEEPER, ...all], (child) => lineOf(child, event)));
@@ -141,13 +141,13 @@ async function main(): Promise<number> {
   const [rounds, largeRounds] = [count('--rounds', values.rounds), count('--large-rounds', values['large-rounds'])];
   const mib = positive('--mib', values.mib);
   const directory = join(resolve(values.data), `nearby-${process.pid}`);
-  const [others, lan] = [watchOthers(), new Lan()];
+  const [others, lan] = [watchOthers(), new ShapedLan()];
   mkdirSync(directory, { recursive: true });
   try {
     const pairs = new Map(SETTINGS.map((setting) => [setting, new Pair(lan, directory, setting)]));
     const key = join(directory, 'key');
     writeFileSync(key, formatMemberKey(generateMemberKey()), { mode: 0o600 });
-    const options = ['--host', Lan.host, '--key-file', key, '--data', join(directory, 'tracker'), '--json'];
+    const options = ['--host', ShapedLan.host, '--key-file', key, '--data', join(directory, 'tracker'), '--json'];
     const tracker = await startProgram([SWARMKEEPER, 'tracker', ...options], (child) => lineOf(child, 'listening'));
     const fileOf = (bytes: number) => (i: number) => {
       // Each pair has another content, or the pairs would find each other by BEP 14.

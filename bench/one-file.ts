@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { makeRandomFile } from '../test/harness/random-file.ts';
 import { noiseLines, watchOthers } from './cpu-use.ts';
 import { describeMachine, machineLine } from './machine.ts';
 import { median } from './median.ts';
@@ -14,7 +15,6 @@ import { count, names, positive, runBenchmark, UsageError } from './options.ts';
 import type { Program } from './program.ts';
 import { aligned, format } from './table.ts';
 import { verdictLines, verdictOf } from './target.ts';
-import { makeRandomFile } from './transfer/content.ts';
 import { enterPrivateNetwork } from './transfer/network.ts';
 import { WarmMemory } from './transfer/warm-memory.ts';
 

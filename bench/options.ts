@@ -26,6 +26,12 @@ export function count(flag: string, text: string): number {
   return value;
 }
 
+/** @throws UsageError unless it is a whole number above 0 */
+export function positiveCount(flag: string, text: string): number {
+  positive(flag, text);
+  return count(flag, text);
+}
+
 /** Runs a benchmark and exits with the code that it returns, 1 if it failed, or 2 for wrong usage. */
 export async function runBenchmark(main: () => Promise<number>): Promise<void> {
   try {

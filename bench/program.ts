@@ -1,6 +1,7 @@
 /** Starts programs for a benchmark and sends them signals. No program outlives the benchmark. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -40,9 +41,10 @@ process.on('exit', () => {
 });
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1));
 
-/** The process IDs of all running programs. */
+/** The process IDs of all running programs, including those that helpers of the tests have started. */
 export function runningPids(): number[] {
-  return [...running].map(({ pid }) => pid!);
+  const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8');
+  return children.split(' ').filter(Boolean).map(Number);
 }
 
 /**

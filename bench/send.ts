@@ -2,21 +2,24 @@
  * Measures how soon many machines receive a file after one line was typed: `swarmkeeper share FILE --to all`.
  * `npm run bench:send -- --help` explains the options, METHOD.md the figures.
  */
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { noiseLines, watchOthers } from './cpu-use.ts';
+import { useBuiltProgram } from '../test/harness/build-program.ts';
+import { Crowd } from '../test/network/crowd/crowd.ts';
+import { Room, type RoomMachine, verifyCopies } from '../test/network/crowd/room.ts';
+import { noiseLines, programsRest, watchOthers } from './cpu-use.ts';
 import { describeMachine, machineLine } from './machine.ts';
 import { median } from './median.ts';
 import { count, positive, runBenchmark } from './options.ts';
-import { Lan } from './swarm/lan.ts';
-import { type Sent, WaitingMachines } from './swarm/sending.ts';
 import { aligned, format } from './table.ts';
 import { verdictLines, verdictOf } from './target.ts';
-import { makeRandomFile } from './transfer/content.ts';
 
 const MIB = 2 ** 20;
-const PATIENCE_S = 300;
+const DEADLINE_MS = 300_000;
+/** A machine that has received this much has a part of the file, because the messages before that are shorter. */
+const FIRST_BYTES = 128 * 1024;
+const POLL_MS = 5;
 /** Seconds until the last machine receives its first data. */
 const FIRST_S = 1;
 /** Copies that may leave the sending machine, with all headers. */
@@ -30,6 +33,15 @@ const HELP = `usage: npm run bench:send -- [options]
   --rounds N       files to send, one after another (default 5)
   --data DIR       where all files are (default bench/build)
   --json           one JSON object instead of the table`;
+
+interface Sent {
+  /** For each machine: seconds from the start of the command until FIRST_BYTES have arrived. */
+  readonly firstS: readonly number[];
+  /** For each machine: seconds from the start of the command until it reported that it has the whole file. */
+  readonly wholeS: readonly number[];
+  /** Bytes that the sending machine sent, with all headers, relative to the file. */
+  readonly senderCopies: number;
+}
 
 function parse() {
   const { values } = parseArgs({
@@ -53,30 +65,44 @@ function parse() {
   };
 }
 
-async function measure({ machines: receiving, mib, mbits, rounds, data }: ReturnType<typeof parse>): Promise<Sent[]> {
-  const directory = join(data, `send-${process.pid}`);
-  const lan = new Lan();
-  const [sender, ...machines] = Array.from({ length: 1 + receiving }, () => lan.add(mbits));
-  mkdirSync(directory, { recursive: true });
-  try {
-    const waiting = await WaitingMachines.start(join(directory, 'machines'), lan, machines);
-    try {
-      const sent: Sent[] = [];
-      for (let round = 1; round <= rounds; round++) {
-        const file = join(directory, `file-${round}`);
-        makeRandomFile(file, mib * MIB);
-        const times = await waiting.send(sender!, file, PATIENCE_S);
-        const [firstS, wholeS] = [times.firstS, times.wholeS].map((each) => format(Math.max(...each), 2));
-        console.error(`round ${round} of ${rounds}: first data after ${firstS} s, whole file after ${wholeS} s`);
-        sent.push(times);
-      }
-      return sent;
-    } finally {
-      await waiting.stop();
-    }
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
+async function measure({ machines, mib, mbits, rounds, data }: ReturnType<typeof parse>): Promise<Sent[]> {
+  mkdirSync(data, { recursive: true });
+  await using room = new Room({ receivers: machines, mbits, parent: data });
+  const crowd = new Crowd(room, { deadlineMs: DEADLINE_MS });
+  await crowd.start();
+  const sent: Sent[] = [];
+  for (let round = 1; round <= rounds; round++) {
+    const times = await sendFile(room, crowd, mib * MIB);
+    const [firstS, wholeS] = [times.firstS, times.wholeS].map((each) => format(Math.max(...each), 2));
+    console.error(`round ${round} of ${rounds}: first data after ${firstS} s, whole file after ${wholeS} s`);
+    sent.push(times);
   }
+  return sent;
+}
+
+async function sendFile(room: Room, crowd: Crowd, bytes: number): Promise<Sent> {
+  const { lan, sender, receivers } = room;
+  const file = room.newFile(bytes);
+  await programsRest();
+  const receivedBefore = lan.receivedBytes();
+  const sentBefore = lan.sentBytes().get(sender)!;
+  const beganMs = performance.now();
+  const firstS = new Map<RoomMachine, number>();
+  using polling: NodeJS.Timeout = setInterval(() => {
+    const received = lan.receivedBytes();
+    for (const machine of receivers) {
+      const hasData = received.get(machine)! - receivedBefore.get(machine)! >= FIRST_BYTES;
+      if (hasData && !firstS.has(machine)) firstS.set(machine, (performance.now() - beganMs) / 1000);
+    }
+    if (firstS.size === receivers.length) clearInterval(polling);
+  }, POLL_MS);
+  const arrivals = await crowd.handOut('share', file, { to: 'all' });
+  verifyCopies(file, arrivals);
+  return {
+    firstS: receivers.map((machine) => firstS.get(machine) ?? Number.POSITIVE_INFINITY),
+    wholeS: arrivals.map(({ atMs }) => (atMs - beganMs) / 1000),
+    senderCopies: (lan.sentBytes().get(sender)! - sentBefore) / bytes,
+  };
 }
 
 async function main(): Promise<number> {
@@ -85,6 +111,7 @@ async function main(): Promise<number> {
     console.log(HELP);
     return 0;
   }
+  await useBuiltProgram();
   const others = watchOthers();
   const rounds = await measure(options);
   const lastS = rounds.map(({ firstS }) => Math.max(...firstS));

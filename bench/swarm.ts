@@ -5,27 +5,25 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { useBuiltProgram } from '../test/harness/build-program.ts';
+import { ShapedLan } from '../test/network/shaped-lan.ts';
 import { watchOthers } from './cpu-use.ts';
 import { describeMachine } from './machine.ts';
 import { count, names, positive, runBenchmark, UsageError } from './options.ts';
 import { aria2 } from './swarm/aria2.ts';
-import { Lan } from './swarm/lan.ts';
+import { runOfferTrial } from './swarm/offer-trial.ts';
 import { asText, type Results } from './swarm/report.ts';
-import { WaitingMachines } from './swarm/sending.ts';
-import { trace } from './swarm/trace.ts';
-import { type Outcome, runTrial, type Trial } from './swarm/trial.ts';
+import { runTrial } from './swarm/trial.ts';
 import { makeFile } from './transfer/content.ts';
 import { libtorrent } from './transfer/libtorrent.ts';
 import { swarmkeeper, swarmkeeperUtp } from './transfer/swarmkeeper.ts';
 import { BenchTracker } from './transfer/tracker.ts';
 
 const SYSTEMS = { swarmkeeper, libtorrent, aria2, 'swarmkeeper-utp': swarmkeeperUtp };
-/** `swarmkeeper send`, which has no torrent and no tracker. */
-const SEND = 'swarmkeeper-send';
-type SystemName = keyof typeof SYSTEMS | typeof SEND;
-const ALL_SYSTEMS = [...Object.keys(SYSTEMS), SEND] as SystemName[];
-/** A `send` is given up after this many times the bound, and some seconds for its start. */
-const [MOST_TIMES_THE_BOUND, START_S] = [4, 10];
+/** `share --to` and `send` towards running peers, without a tracker. */
+const OFFERS = { 'swarmkeeper-share': 'share', 'swarmkeeper-send': 'send' } as const;
+type SystemName = keyof typeof SYSTEMS | keyof typeof OFFERS;
+const ALL_SYSTEMS = Object.keys({ ...SYSTEMS, ...OFFERS }) as SystemName[];
 const MIB = 2 ** 20;
 /** An Ethernet frame of 1,514 bytes carries 1,448 bytes of the file. */
 const FRAME_SHARE = 1448 / 1514;
@@ -62,7 +60,9 @@ function parse() {
   const machines = count('--machines', values.machines);
   const slow = count('--slow', values.slow);
   if (machines <= slow) throw new UsageError('--machines: there must be more machines than slow ones');
-  if (values.systems.includes(SEND) && values.spread !== '0') throw new UsageError(`--spread: not with ${SEND}`);
+  const systems = names('--systems', values.systems, ALL_SYSTEMS);
+  const offer = systems.find(isOffer);
+  if (offer && values.spread !== '0') throw new UsageError(`--spread: not with ${offer}`);
   return {
     ...values,
     machines,
@@ -70,7 +70,7 @@ function parse() {
     bytes: positive('--mib', values.mib) * MIB,
     mbits: positive('--mbits', values.mbits),
     spread: values.spread === '0' ? 0 : positive('--spread', values.spread),
-    systems: names<SystemName>('--systems', values.systems, ALL_SYSTEMS),
+    systems,
     data: resolve(values.data),
   };
 }
@@ -78,24 +78,26 @@ function parse() {
 async function run(options: ReturnType<typeof parse>): Promise<Results> {
   const { machines: fetching, slow, bytes, mbits, spread, systems, data } = options;
   const boundS = (bytes * 8) / (mbits * 1e6) / FRAME_SHARE;
+  const fast = fetching - slow;
+  const slowMbits = mbits / 10;
   const directory = join(data, `swarm-${process.pid}`);
   mkdirSync(directory, { recursive: true });
-  const lan = new Lan();
-  const tracker = await BenchTracker.open(Lan.host);
+  const lan = new ShapedLan();
+  const tracker = await BenchTracker.open(ShapedLan.host);
   try {
     const content = await makeFile(join(directory, 'content'), bytes, tracker.url);
     // The seeder comes first, and the slow machines last.
-    const machines = Array.from({ length: 1 + fetching }, (_, i) => lan.add(i > fetching - slow ? mbits / 10 : mbits));
+    const machines = Array.from({ length: 1 + fetching }, (_, i) => lan.add(i > fast ? slowMbits : mbits));
     const startS = Array.from({ length: fetching }, (_, i) => (spread * boundS * i) / fetching);
     const others = watchOthers();
     const outcomes: Results['outcomes'][number][] = [];
     for (const name of systems) {
       console.error(`${name}: ${fetching} machines`);
       const trial = { content, machines, startS, boundS, trace: options.trace };
-      const { seconds, seederCopies } = await (name === SEND
-        ? runSend(directory, lan, trial)
+      const { seconds, seederCopies } = await (isOffer(name)
+        ? runOfferTrial(directory, { ...options, verb: OFFERS[name], fast, slowMbits, boundS })
         : runTrial(directory, lan, tracker, { ...trial, system: SYSTEMS[name] }));
-      const times = seconds.slice(0, fetching - slow).map((each) => each / boundS);
+      const times = seconds.slice(0, fast).map((each) => each / boundS);
       // The bound includes the headers of the frames, and so does a copy.
       outcomes.push({ system: name, times, seederCopies: seederCopies * FRAME_SHARE });
     }
@@ -116,21 +118,8 @@ async function run(options: ReturnType<typeof parse>): Promise<Results> {
   }
 }
 
-/** The time starts when the file is hashed, as in the other trials. It includes finding the machines and all handshakes. */
-async function runSend(directory: string, lan: Lan, trial: Omit<Trial, 'system'>): Promise<Outcome> {
-  const { content, boundS } = trial;
-  const [sender, ...machines] = trial.machines;
-  const waiting = await WaitingMachines.start(join(directory, 'send'), lan, machines);
-  const tracing = new AbortController();
-  try {
-    if (trial.trace) void trace(lan, { machines: trial.machines, bytes: content.bytes, boundS }, tracing.signal);
-    const patienceS = MOST_TIMES_THE_BOUND * boundS + START_S;
-    const sent = await waiting.send(sender, join(content.folder, content.name), patienceS, 'send');
-    return { seconds: sent.wholeS.map((each) => each - sent.hashedS), seederCopies: sent.senderCopies };
-  } finally {
-    tracing.abort();
-    await waiting.stop();
-  }
+function isOffer(name: SystemName): name is keyof typeof OFFERS {
+  return name in OFFERS;
 }
 
 async function main(): Promise<number> {
@@ -139,6 +128,7 @@ async function main(): Promise<number> {
     console.log(HELP);
     return 0;
   }
+  await useBuiltProgram();
   const results = await run(options);
   console.log(options.json ? JSON.stringify(results) : asText(results));
   return results.outcomes.every(({ times }) => times.every(Number.isFinite)) ? 0 : 1;

@@ -13,10 +13,14 @@ const FUZZ_MINUTES_A_ROUND = 0.5;
 const FAULTS_FACTOR = 2;
 const FULL_LOAD = { SOAK_FULL_LOAD: '1' };
 
+// Otherwise a peer only logs an error in a connection.
+process.env.SWARMKEEPER_CRASH_ON_BUG = '1';
+
 const sourceOf = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 const importing = (tier: Tier, module: string) =>
   testFiles(tier).filter((path) => sourceOf(path).includes(`${module}';`));
 const isOfPeer = (path: string) => path.startsWith('src/peer/');
+const isOfCrowd = (path: string) => path.startsWith('test/network/crowd/');
 const underLoad = [...testFiles('system'), ...testFiles('timing')].filter((path) =>
   helpersOf(path).has('test/faults/load-level.ts'),
 );
@@ -37,18 +41,21 @@ const PARTS: Record<string, (seed: number) => boolean | Promise<boolean>> = {
 
 /** These parts have no rounds: each of their files runs once. */
 const ONCE: Record<string, { files: string[]; env?: NodeJS.ProcessEnv } | undefined> = {
-  platforms: { files: testFiles('soak') },
+  platforms: { files: testFiles('soak').filter((path) => !isOfCrowd(path)) },
+  crowd: { files: testFiles('soak').filter(isOfCrowd) },
   'all-faults': { files: underLoad, env: FULL_LOAD },
 };
 
 const USAGE = `npm run test:soak -- [--minutes N] [--only PART] [--seed S]
-npm run test:soak -- --only platforms|all-faults [TEXT...]
+npm run test:soak -- --only platforms|crowd|all-faults [TEXT...]
 
   --minutes N   begin no further round after this time (default: 10)
   --only PART   one of ${Object.keys(PARTS).join(', ')}
   --seed S      run a single round with this seed, to repeat a failure
 
-With \`--only platforms\`, the files named *.soak.test.ts run once: other systems, other disks and the newest services.
+With \`--only platforms\`, the tests of other systems, other disks and the newest services run once.
+With \`--only crowd\`, sixty real peers get 16 MiB ten times with each verb, with and without firewalls.
+The variables CROWD_MACHINES and CROWD_ROUNDS change these numbers.
 With \`--only all-faults\`, all tests of faults run once under the full load; a round runs only one of their files.
 With TEXT, only those whose path contains one of the texts are run.`;
 

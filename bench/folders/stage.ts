@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Machine, ShapedLan } from '../../test/network/shaped-lan.ts';
 import { processSeconds, programSeconds } from '../cpu-use.ts';
-import type { Lan, Machine } from '../swarm/lan.ts';
 import { FOLDER, type FolderSystem, type RunningSystem, type Seat } from './system.ts';
 
 const POLL_MS = 20;
@@ -30,14 +30,14 @@ export class Stage {
   /** Set it before the first change, to use `usedBytes`. */
   isProbed = false;
   readonly #system: FolderSystem;
-  readonly #lan: Lan;
+  readonly #lan: ShapedLan;
   readonly #directory: string;
   readonly #publisher: Seat;
   readonly #followers: readonly Seat[];
   #running: RunningSystem | undefined;
 
   /** @param machines the publisher's comes first */
-  constructor(system: FolderSystem, lan: Lan, machines: readonly Machine[], directory: string) {
+  constructor(system: FolderSystem, lan: ShapedLan, machines: readonly Machine[], directory: string) {
     this.#system = system;
     this.#lan = lan;
     this.#directory = directory;

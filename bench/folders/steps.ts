@@ -1,7 +1,7 @@
 import { join } from 'node:path';
+import { makeRandomFile } from '../../test/harness/random-file.ts';
 import { median } from '../median.ts';
 import { startProgram } from '../program.ts';
-import { makeRandomFile } from '../transfer/content.ts';
 import { announced } from '../transfer/events.ts';
 import {
   addImage,

@@ -1,4 +1,4 @@
-import type { Machine } from '../swarm/lan.ts';
+import type { Machine } from '../../test/network/shaped-lan.ts';
 
 /** The name of the folder, on every machine. */
 export const FOLDER = 'lesson';

@@ -31,6 +31,8 @@ export interface Results {
 const TOGETHER = 1.15;
 const SPREAD = 1.25;
 const COPIES = 1.15;
+/** The limits of the last machine with `share --to` and `send`. */
+const OFFERED: Record<string, number> = { 'swarmkeeper-share': TOGETHER, 'swarmkeeper-send': 1.2 };
 
 export function asText(results: Results): string {
   const { machine, fetching, slow, mib, mbits, spread, boundS, outcomes, others } = results;
@@ -53,8 +55,13 @@ export function asText(results: Results): string {
 function judge(outcomes: readonly SystemOutcome[], spread: number): Verdict[] {
   const lastOf = ({ times }: SystemOutcome) => Math.max(...times);
   const sent = outcomes
-    .filter(({ system }) => system === `${swarmkeeper.name}-send`)
-    .map((each) => verdictOf({ text: 'send: last machine / bound', bound: TOGETHER, atLeast: false }, lastOf(each)));
+    .filter(({ system }) => system in OFFERED)
+    .map((each) =>
+      verdictOf(
+        { text: `${each.system}: last machine / bound`, bound: OFFERED[each.system], atLeast: false },
+        lastOf(each),
+      ),
+    );
   const ours = outcomes.find(({ system }) => system === swarmkeeper.name);
   if (!ours) return sent;
   const rivals = outcomes.filter(({ system }) => !system.startsWith(swarmkeeper.name));

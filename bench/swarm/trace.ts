@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Machine, ShapedLan } from '../../test/network/shaped-lan.ts';
 import { programSeconds } from '../cpu-use.ts';
-import type { Lan, Machine } from './lan.ts';
 
 const TRACE_MS = 5_000;
 
@@ -12,7 +12,7 @@ export interface Traced {
 }
 
 /** Prints how much the machines have sent from now on, relative to the content, and how busy their programs are. */
-export async function trace(lan: Lan, { machines, bytes, boundS }: Traced, signal: AbortSignal): Promise<void> {
+export async function trace(lan: ShapedLan, { machines, bytes, boundS }: Traced, signal: AbortSignal): Promise<void> {
   const began = performance.now();
   const before = lan.sentBytes();
   for (let usedS = programSeconds(); await delay(TRACE_MS, true, { signal }).catch(() => false); ) {

@@ -2,15 +2,15 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { Machine, ShapedLan } from '../../test/network/shaped-lan.ts';
 import type { BenchContent } from '../transfer/content.ts';
 import type { PeerTask, RunningPeer, TransferSystem } from '../transfer/system.ts';
 import type { BenchTracker } from '../transfer/tracker.ts';
-import type { Lan, Machine } from './lan.ts';
 import { trace } from './trace.ts';
 
 const FIRST_PORT = 7001;
 /** A trial is given up after this many times the bound. */
-const MOST_TIMES_THE_BOUND = 4;
+export const MOST_TIMES_THE_BOUND = 4;
 
 export interface Trial {
   readonly system: TransferSystem;
@@ -31,7 +31,12 @@ export interface Outcome {
 }
 
 /** Lets one peer hand a content to many machines. @throws if a copy is not equal to the original */
-export async function runTrial(directory: string, lan: Lan, tracker: BenchTracker, trial: Trial): Promise<Outcome> {
+export async function runTrial(
+  directory: string,
+  lan: ShapedLan,
+  tracker: BenchTracker,
+  trial: Trial,
+): Promise<Outcome> {
   const { system, content, machines, startS, boundS } = trial;
   const tasks = machines.map(({ host }, i): PeerTask => {
     const own = join(directory, 'trial', `${i}`);

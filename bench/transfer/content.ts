@@ -1,12 +1,11 @@
-import { createCipheriv, randomBytes } from 'node:crypto';
-import { closeSync, fsyncSync, mkdirSync, openSync, writeFileSync, writeSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeTorrent } from '../../src/peer/store/create-torrent/make-torrent.ts';
+import { makeRandomFile, randomChunks } from '../../test/harness/random-file.ts';
 
 /** The number of small files in total, and in each folder. */
 export const SMALL_FILES = 10_000;
 const FILES_PER_FOLDER = 100;
-const CHUNK_BYTES = 1024 * 1024;
 
 /** The content to transfer: one file or folder inside `folder`, and its torrent. All systems get the same one. */
 export interface BenchContent {
@@ -18,27 +17,11 @@ export interface BenchContent {
   readonly isFolder: boolean;
 }
 
-/** Random bytes, made as fast as a disk can write them. */
-function* randomChunks(bytes: number): Generator<Uint8Array> {
-  const cipher = createCipheriv('aes-128-ctr', randomBytes(16), randomBytes(16));
-  const zeros = new Uint8Array(CHUNK_BYTES);
-  for (let left = bytes; left > 0; left -= CHUNK_BYTES)
-    yield cipher.update(zeros.subarray(0, Math.min(left, CHUNK_BYTES)));
-}
-
 export async function makeFile(folder: string, bytes: number, trackerUrl: string): Promise<BenchContent> {
   mkdirSync(folder, { recursive: true });
   const name = `${bytes}-bytes`;
   makeRandomFile(join(folder, name), bytes);
   return torrentOf({ folder, name, bytes, trackerUrl, isFolder: false });
-}
-
-/** Its data is on the disk when this returns, so that it is not written during a measurement. */
-export function makeRandomFile(path: string, bytes: number): void {
-  const fd = openSync(path, 'w');
-  for (const chunk of randomChunks(bytes)) writeSync(fd, chunk);
-  fsyncSync(fd);
-  closeSync(fd);
 }
 
 /** The same number of bytes in SMALL_FILES files of equal length. */

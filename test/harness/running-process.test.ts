@@ -23,3 +23,14 @@ test('what a process printed just before its end counts', async () => {
   await running.ended();
   assert.equal(await running.until('it is ready', () => running.stdout.trim()), 'ready');
 });
+
+test('the wait for a line ends with that line, with the process, or at the deadline', async () => {
+  const script = 'console.log(\'{"n":1}\'); process.stdin.resume()';
+  await using running = new RunningProcess(process.execPath, ['--eval', script], { stdin: 'pipe' });
+  const line = (wanted: number, ms?: number) => running.printed(`line ${wanted}`, ({ n }) => n === wanted, ms);
+  assert.deepEqual(await line(1), { n: 1 });
+  await assert.rejects(line(2, 1), /1 ms passed before line 2/);
+  running.kill('SIGKILL');
+  await assert.rejects(line(2), /ended with SIGKILL before line 2/);
+  assert.deepEqual(await line(1), { n: 1 });
+});

@@ -89,6 +89,25 @@ export class RunningProcess {
     throw new Error(`the process ended with ${signal ?? code} before ${what}:\n${stdout}${stderr}`);
   }
 
+  /** Waits for one of `jsonLines`. Unlike `until`, it does not poll, so it suits measurements and many processes. */
+  async printed(
+    what: string,
+    matches: (line: Record<string, unknown>) => boolean,
+    deadlineMs = DEADLINE_MS,
+  ): Promise<Record<string, unknown>> {
+    const { promise, resolve, reject } = Promise.withResolvers<Record<string, unknown>>();
+    const look = () => {
+      const line = this.jsonLines.find(matches);
+      if (line) resolve(line);
+    };
+    const fail = (why: string) => reject(new Error(`${why} before ${what}:\n${this.stdout}${this.stderr}`));
+    using _deadline = setTimeout(() => fail(`${deadlineMs} ms passed`), deadlineMs);
+    void this.#ended.then(({ code, signal }) => fail(`the process ended with ${signal ?? code}`));
+    this.#child.stdout!.on('data', look);
+    look();
+    return await promise.finally(() => this.#child.stdout!.off('data', look));
+  }
+
   /** Waits for the end of the process, and kills it at the deadline. */
   async ended(deadlineMs = DEADLINE_MS): Promise<Ended> {
     void waitFor('the end of the process', () => !this.running, deadlineMs).catch(() => this.kill('SIGKILL'));

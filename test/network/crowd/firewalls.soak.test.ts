@@ -1,0 +1,3 @@
+import { testManyRounds } from './many-rounds.ts';
+
+testManyRounds({ firewalls: true });

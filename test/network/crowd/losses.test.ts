@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { missingPrograms } from '../../harness/programs.ts';
+import { waitFor } from '../../harness/wait-for.ts';
+import { missingForLan } from '../lan.ts';
+import { Crowd, downloadsOf, VERBS } from './crowd.ts';
+import { Room, type RoomFile, type RoomMachine, verifyCopies } from './room.ts';
+
+const skip = missingForLan() || missingPrograms('nft');
+
+const BLOCK_BYTES = 16 * 1024;
+const BLOCKS = 256;
+/** One copy takes a second, so the sender cannot serve everybody in that time. */
+const MBITS = 32;
+/** One copy would take half a minute. Such a link keeps the job unfinished until the fault has happened. */
+const CRAWLING_MBITS = 1;
+
+for (const verb of VERBS) {
+  test(`a crowd behind firewalls finishes a ${verb}`, { skip }, async (t) => {
+    await using room = new Room({ receivers: 6, mbits: MBITS, firewalls: true });
+    const { lan, sender, receivers } = room;
+    const crowd = new Crowd(room);
+    await crowd.start();
+
+    await t.test('if the sender leaves after one copy', async () => {
+      const file = room.newFile(BLOCKS * BLOCK_BYTES);
+      const [laggard, ...others] = receivers;
+      lan.limit(laggard, CRAWLING_MBITS);
+      const command = crowd.offer(verb, file);
+      await waitFor('all to have begun', () => receivers.every((each) => blocksOn([each], file) > 0));
+      await waitFor('one copy in the crowd', () => blocksOn(others, file) === BLOCKS);
+      await command[Symbol.asyncDispose]();
+      assert.ok(blocksOn([laggard], file) < BLOCKS, 'the sender left too late');
+      lan.limit(laggard, MBITS);
+      verifyCopies(file, await crowd.arrivals(file));
+    });
+
+    await t.test('if a third of it dies', async () => {
+      const file = room.newFile(BLOCKS * BLOCK_BYTES);
+      const victims = receivers.slice(0, receivers.length / 3);
+      lan.limit(sender, CRAWLING_MBITS);
+      crowd.offer(verb, file);
+      await waitFor('the victims to have begun', () => victims.every((each) => blocksOn([each], file) > 0));
+      await Promise.all(victims.map((each) => crowd.kill(each)));
+      assert.ok(blocksOn(receivers, file) < BLOCKS, 'the victims died too late');
+      lan.limit(sender, MBITS);
+      verifyCopies(file, await crowd.arrivals(file));
+    });
+
+    await crowd.stop();
+  });
+}
+
+/** Counts the blocks that at least one of the machines has written, under the final name or a temporary one. */
+function blocksOn(machines: readonly RoomMachine[], file: RoomFile): number {
+  const original = readFileSync(file.path);
+  const paths = globSync(machines.map((machine) => join(downloadsOf(machine), '**', `${file.name}*`)));
+  const copies = paths.map((path) => readFileSync(path));
+  let found = 0;
+  for (let at = 0; at < file.bytes; at += BLOCK_BYTES) {
+    const block = original.subarray(at, at + BLOCK_BYTES);
+    if (copies.some((copy) => block.equals(copy.subarray(at, at + BLOCK_BYTES)))) found++;
+  }
+  return found;
+}

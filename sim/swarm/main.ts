@@ -1,74 +1,156 @@
 import { parseArgs } from 'node:util';
+import { type Cost, JOBS, type JobName, type SwarmOptions, type SwarmOutcome } from './crowd/swarm-options.ts';
 import { Simulator } from './simulator.ts';
 
 const USAGE = `Simulate one seeder that hands a file to many machines, with whole peers in virtual time.
 
-  npm run sim:swarm -- --machines 30     about 20 seconds of processor time; each copy of the file stays in memory
+  npm run sim:swarm -- --job share,send --machines 4,16 --kib 100 --mbits 1000
+  npm run sim:swarm -- --job share --machines 100 --mib 1024 --mbits 1000 --trace
 
-  --machines N   machines that fetch the file (default 12)
-  --mib N        size of the file (default 16)
-  --piece N      length of a piece in KiB (default: as \`share\` chooses it)
-  --mbits N      bandwidth of each link, in each direction (default 8)
-  --spread S     they start at random times during this many seconds (default 0.1)
-  --slow N       this many of them have a tenth of the bandwidth (default 0)
-  --stingy N     this many of them upload with a hundredth of the bandwidth (default 0)
-  --islands N    they form this many groups, which reach the seeder but not each other (default 1)
-  --send         each connects only to its neighbours, as with \`send\`
-  --seeder SHARE the seeder has this share of the bandwidth (default 1)
-  --update N     the machines have an earlier version, and lack only one of N pieces
-  --seeds N      repeat it with seeds 1 to N (default 1)
-  --trace        print the progress
+  --job NAME,...    share (with --to), send, get, follow, or torrent: each is told all addresses (the default)
+  --send            the same as --job send
+  --machines N,...  machines that fetch the file (default 12)
+  --mib N, --kib N  size of the file (default 16 MiB)
+  --piece N         length of a piece in KiB (default: as \`share\` chooses it)
+  --update N        the machines have an earlier version, and lack only one of N pieces
+  --spread S        they ask at random times during this many seconds (default 0.1); not for share and send
+
+  --mbits N         bandwidth of each link, in each direction (default 8)
+  --seeder SHARE    the seeder has this share of the bandwidth (default 1)
+  --slow N          this many machines have a tenth of the bandwidth
+  --stingy N        this many upload with a hundredth of the bandwidth
+  --upload-rate N   all but the seeder limit their uploads to this many KiB/s
+  --islands N       they form this many groups, which reach the seeder but not each other
+  --firewalls       all admit only replies and multicast DNS; not for torrent
+  --third-dies      a third of them is killed or loses power during the download
+  --seeder-leaves   the seeder is killed as soon as they have one copy between them
+
+  --payload         copy, hash and store the payload. Updates and files below 1 MiB always do
+  --limit S         give up after this many simulated seconds
+  --seeds N         repeat it with N seeds (default 1)
+  --from N          the first of them (default 1)
+  --trace           print the progress
+  --log NAME,...    print the debug log of these machines too: seed, m1, m2 ...
 `;
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
 
 const { values } = parseArgs({
   options: {
+    job: { type: 'string', default: 'torrent' },
+    send: { type: 'boolean', default: false },
     machines: { type: 'string', default: '12' },
     mib: { type: 'string', default: '16' },
+    kib: { type: 'string' },
     piece: { type: 'string' },
-    mbits: { type: 'string', default: '8' },
+    update: { type: 'string', default: '1' },
     spread: { type: 'string', default: '0.1' },
+    mbits: { type: 'string', default: '8' },
+    seeder: { type: 'string', default: '1' },
     slow: { type: 'string', default: '0' },
     stingy: { type: 'string', default: '0' },
+    'upload-rate': { type: 'string' },
     islands: { type: 'string', default: '1' },
-    send: { type: 'boolean', default: false },
-    seeder: { type: 'string', default: '1' },
-    update: { type: 'string', default: '1' },
+    firewalls: { type: 'boolean', default: false },
+    'third-dies': { type: 'boolean', default: false },
+    'seeder-leaves': { type: 'boolean', default: false },
+    payload: { type: 'boolean', default: false },
+    limit: { type: 'string' },
     seeds: { type: 'string', default: '1' },
+    from: { type: 'string', default: '1' },
     trace: { type: 'boolean', default: false },
+    log: { type: 'string' },
     help: { type: 'boolean', default: false },
   },
 });
+const jobs = (values.send ? ['send'] : values.job.split(',')) as JobName[];
+const crowds = values.machines.split(',').map(Number);
+const seeds = Array.from({ length: Number(values.seeds) }, (_, at) => Number(values.from) + at);
+const runs = jobs.flatMap((job) => crowds.flatMap((machines) => seeds.map((seed) => optionsOf(job, machines, seed))));
 
 if (values.help) console.log(USAGE);
-else {
-  await using simulator = new Simulator({ isTraced: values.trace });
-  for (let seed = 1; seed <= Number(values.seeds); seed++) await run(simulator, seed);
+else if (runs.length === 0 || !runs.every(isValid)) {
+  console.error(USAGE);
+  process.exitCode = 2;
+} else await runAll();
+
+async function runAll(): Promise<void> {
+  const isHollow = !values.payload && runs[0].changedOneIn === 1 && runs[0].bytes >= MIB;
+  await using simulator = new Simulator({ isHollow, isTraced: values.trace || values.log !== undefined });
+  let events = 0;
+  for (const options of runs) {
+    const outcome = await simulator.runSwarm(options);
+    events += outcome.events;
+    report(options, outcome);
+  }
+  const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage();
+  const seconds = ((userCPUTime + systemCPUTime) / 1e6).toFixed(1);
+  console.log(`${events} events took ${seconds} s of processor time and ${Math.round(maxRSS / KIB)} MiB of memory`);
 }
 
-async function run(simulator: Simulator, seed: number): Promise<void> {
-  const machines = Number(values.machines);
-  const slow = Number(values.slow);
-  const { times, seederCopies, copiesEach, writesEach } = await simulator.runSwarm({
+function optionsOf(job: JobName, machines: number, seed: number): SwarmOptions {
+  const scaled = (text: string | undefined, unit: number) => (text === undefined ? undefined : Number(text) * unit);
+  return {
     seed,
+    job,
     machines,
-    bytes: Number(values.mib) * 1024 * 1024,
-    pieceLength: values.piece === undefined ? undefined : Number(values.piece) * 1024,
-    bytesPerSecond: (Number(values.mbits) * 1e6) / 8,
-    spreadMs: Number(values.spread) * 1000,
-    slow,
-    stingy: Number(values.stingy),
-    islands: Number(values.islands),
-    isSent: values.send,
-    seederShare: Number(values.seeder),
+    bytes: Math.round(scaled(values.kib, KIB) ?? Number(values.mib) * MIB),
+    pieceLength: scaled(values.piece, KIB),
     changedOneIn: Number(values.update),
-  });
-  const sorted = times.slice(Number(values.stingy), machines - slow).sort((a, b) => a - b);
-  const first = sorted[0];
+    spreadMs: Number(values.spread) * 1000,
+    bytesPerSecond: (Number(values.mbits) * 1e6) / 8,
+    seederShare: Number(values.seeder),
+    slow: Number(values.slow),
+    stingy: Number(values.stingy),
+    uploadRate: scaled(values['upload-rate'], KIB),
+    islands: Number(values.islands),
+    hasFirewalls: values.firewalls,
+    dying: values['third-dies'] ? Math.floor(machines / 3) : 0,
+    seederLeaves: values['seeder-leaves'],
+    limitMs: scaled(values.limit, 1000),
+    logged: values.log?.split(','),
+  };
+}
+
+function isValid(options: SwarmOptions): boolean {
+  const { job, machines, bytes, bytesPerSecond, changedOneIn, hasFirewalls } = options;
+  if (Object.values(options).some((value) => typeof value === 'number' && !(value >= 0))) return false;
+  if ([machines, bytes, bytesPerSecond, changedOneIn].includes(0)) return false;
+  return JOBS.includes(job!) && !(hasFirewalls && job === 'torrent');
+}
+
+function report({ job, machines, seed, stingy, slow = 0 }: SwarmOptions, outcome: SwarmOutcome): void {
+  const { times, boundMs, commandMs, seederCopies, copiesEach, writesEach, leftBehind } = outcome;
+  const ordinary = times.slice(stingy, times.length - slow);
+  const sorted = (ordinary.length > 0 ? ordinary : times).toSorted((a, b) => a - b);
   const median = sorted[sorted.length >> 1];
-  const last = sorted[sorted.length - 1];
-  console.log(
-    `seed ${seed}: first ${first.toFixed(2)}, median ${median.toFixed(2)}, last ${last.toFixed(2)} times the bound; ` +
-      `the seeder sent ${seederCopies.toFixed(2)} copies, and all sent ${copiesEach.toFixed(2)} for each machine, ` +
-      `in ${writesEach.toFixed(1)} writes a piece`,
+  const last = sorted.at(-1)!;
+  const unfinished = sorted.filter((time) => !Number.isFinite(time)).length;
+  const seconds = (ms: number) => `${(ms / 1000).toFixed(3)} s`;
+  const ends = [
+    `the bound is ${seconds(boundMs)}`,
+    unfinished > 0 ? `${unfinished} never finished` : `the last took ${seconds(last * boundMs)}`,
+    commandMs !== undefined && `the command ${seconds(commandMs)}`,
+    leftBehind > 0 && `${leftBehind} lacked pieces when the seeder left`,
+  ];
+  const lines = [
+    `simulated: ${job}, ${machines} machines, seed ${seed}`,
+    `first ${sorted[0].toFixed(2)}, median ${median.toFixed(2)}, last ${last.toFixed(2)} times the bound`,
+    ends.filter(Boolean).join(', '),
+    `the seeder sent ${seederCopies.toFixed(2)} copies, and all sent ${copiesEach.toFixed(2)} for each machine, ` +
+      `in ${writesEach.toFixed(1)} TCP writes a piece`,
+    `mean receiver: ${describe(outcome.receiver)}`,
+    `busiest one:   ${describe(outcome.busiest)}`,
+    `seeder:        ${describe(outcome.seeder)}`,
+  ];
+  console.log(lines.join('\n  '));
+  if (unfinished > 0) process.exitCode = 1;
+}
+
+function describe({ connections, packets, packetsByKind }: Cost): string {
+  const kinds = Object.entries(packetsByKind).flatMap(([kind, count]) =>
+    count > 0 ? `${Math.round(count)} ${kind}` : [],
   );
+  return `${Number(connections.toFixed(1))} connections, ${Math.round(packets)} packets in (${kinds.join(', ')})`;
 }

@@ -13,11 +13,13 @@ import { TcpTransport } from './world/tcp-transport.ts';
 export const DATA = '/data';
 export const DOWNLOADS = '/downloads';
 export const PORT = 6881;
-export const GROUP = { host: '239.255.77.69', port: 6969 };
+const GROUP = { host: '239.255.77.69', port: 6969 };
 /** Machines with the same key accept each other's offers. */
 const KEY = parseMemberKey(hash('sha256', 'simulation'));
 
-export type PeerSettings = Pick<OpenPeerOptions, 'transport' | 'logging' | 'port'>;
+export type PeerSettings = Partial<
+  Pick<OpenPeerOptions, 'transport' | 'logging' | 'port' | 'keeps' | 'localDiscovery' | 'uploadRate'>
+>;
 
 /** Opens a whole peer in a simulated process, as `swarmkeeper peer` does. */
 export function openPeerIn(process: Process, settings: PeerSettings): Promise<LocalPeer> {
@@ -36,7 +38,7 @@ export function openPeerIn(process: Process, settings: PeerSettings): Promise<Lo
   );
 }
 
-export function environmentOf(process: Process): Partial<Environment> {
+function environmentOf(process: Process): Partial<Environment> {
   return { clock: process.clock, random: process.random, machine: new Threads(process) };
 }
 

@@ -5,6 +5,7 @@ import { Socket } from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
 import { plant } from './planted-faults.ts';
 import type { Job, SimulatorOptions } from './simulator.ts';
+import { leaveOutPayload } from './world/payload.ts';
 
 const SOURCE = new URL('../../src/', import.meta.url).href;
 const BUILTINS: Record<string, string> = {
@@ -15,16 +16,26 @@ const BUILTINS: Record<string, string> = {
   'node:sqlite': './builtins/sqlite.ts',
 };
 
-const { fault, isTraced } = workerData as SimulatorOptions;
+/** Each of these behaves like the module that it replaces, unless a crowd asks for something else. */
+const STAND_INS: Record<string, string> = {
+  'bittorrent/metainfo-create.ts': './stand-ins/metainfo-create.ts',
+  'peer/disk/copy-bytes.ts': './stand-ins/copy-bytes.ts',
+  'peer/store/piece-hash.ts': './stand-ins/piece-hash.ts',
+};
+
+const { fault, isHollow, isTraced } = workerData as SimulatorOptions;
 
 enableCompileCache();
 registerHooks({
   resolve(specifier, context, next) {
-    const replacement = context.parentURL?.startsWith(SOURCE) && BUILTINS[specifier];
+    if (!context.parentURL?.startsWith(SOURCE)) return next(specifier, context);
+    const file = new URL(specifier, context.parentURL).href.slice(SOURCE.length);
+    const replacement = BUILTINS[specifier] ?? STAND_INS[file];
     return next(replacement ? new URL(replacement, import.meta.url).href : specifier, context);
   },
 });
 if (fault) plant(fault);
+if (isHollow) leaveOutPayload();
 // The simulated addresses may exist in the real network too.
 Socket.prototype.connect = () => {
   throw new Error('a simulated peer must not open a real connection');
@@ -33,7 +44,7 @@ Socket.prototype.connect = () => {
 const { currentProcess, isInProcess } = await import('./world/process.ts');
 const { SYSTEM_CLOCK } = await import('../../src/runtime/clock.ts');
 const { runSeed } = await import('./scenario/run-seed.ts');
-const { simulateSwarm } = await import('./swarm.ts');
+const { simulateSwarm } = await import('./crowd/swarm.ts');
 // Compiling its WebAssembly takes real time, which must not pass during a run.
 await import('../../src/peer/base/manifest/chunker.ts');
 
@@ -51,8 +62,7 @@ process.on('uncaughtException', (error) => {
 });
 
 parentPort!.on('message', async (job: Job) => {
-  const trace: string[] = [];
-  const print = isTraced ? (line: string) => void trace.push(line) : undefined;
+  const print = isTraced ? (line: string) => parentPort!.postMessage(line) : undefined;
   const outcome = await ('swarm' in job ? simulateSwarm(job.swarm, print) : runSeed(job.seed, print));
-  parentPort!.postMessage({ outcome, trace });
+  parentPort!.postMessage(outcome);
 });

@@ -1,12 +1,17 @@
-import { once } from 'node:events';
+import { on } from 'node:events';
 import { Worker } from 'node:worker_threads';
+import type { SwarmOptions, SwarmOutcome } from './crowd/swarm-options.ts';
 import type { FaultName } from './planted-faults.ts';
 import type { SeedOutcome } from './scenario/run-seed.ts';
-import type { SwarmOptions, SwarmOutcome } from './swarm.ts';
+
+/** With hundreds of peers, short-lived objects outlive a young generation of the usual size. */
+const HEAP = { maxYoungGenerationSizeMb: 192 };
 
 export interface SimulatorOptions {
   /** Plants this fault in the peer. */
   readonly fault?: FaultName | undefined;
+  /** Leaves out the payload (`world/payload.ts`). Only for `runSwarm` with at least 1 MiB, and not for updates. */
+  readonly isHollow?: boolean;
   /** Prints what happens. */
   readonly isTraced?: boolean;
 }
@@ -23,8 +28,9 @@ export class Simulator implements AsyncDisposable {
   constructor(options: SimulatorOptions = {}) {
     this.#worker = new Worker(new URL('./simulator-thread.ts', import.meta.url), {
       workerData: options,
+      resourceLimits: HEAP,
       // Native calls would bypass the simulated system.
-      env: { ...process.env, SWARMKEEPER_PORTABLE: '1' },
+      env: { ...process.env, SWARMKEEPER_PORTABLE: '1', SWARMKEEPER_CRASH_ON_BUG: '1' },
     });
   }
 
@@ -42,10 +48,14 @@ export class Simulator implements AsyncDisposable {
 
   async #run<Outcome>(job: Job): Promise<Outcome> {
     this.#worker.postMessage(job);
-    const [{ outcome, trace }] = await once(this.#worker, 'message').catch((cause) => {
+    try {
+      for await (const [message] of on(this.#worker, 'message', { close: ['exit'] })) {
+        if (typeof message !== 'string') return message;
+        console.log(message);
+      }
+      throw new Error('its thread has ended');
+    } catch (cause) {
       throw new Error(`the simulation of ${JSON.stringify(job)} has crashed`, { cause });
-    });
-    if (trace.length > 0) console.log(trace.join('\n'));
-    return outcome;
+    }
   }
 }

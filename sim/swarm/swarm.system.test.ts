@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { after, it } from 'node:test';
 import { Simulator } from './simulator.ts';
 
-const simulator = new Simulator();
-after(() => simulator[Symbol.asyncDispose]());
+const simulator = new Simulator({ isHollow: true });
+const withPayload = new Simulator();
+after(() => Promise.all([simulator, withPayload].map((each) => each[Symbol.asyncDispose]())));
 
 const MIB = 1024 * 1024;
 const swarm = { seed: 1, machines: 12, bytes: 16 * MIB, pieceLength: 64 * 1024, bytesPerSecond: 1_000_000 };
@@ -74,7 +75,7 @@ it('serves machines that cannot reach each other, a few seconds later at most', 
 });
 
 it('needs few writes for each piece that it sends to thirty machines', async () => {
-  const { times, writesEach } = await simulator.runSwarm({ ...swarm, machines: 30, isSent: true });
+  const { times, writesEach } = await simulator.runSwarm({ ...swarm, machines: 30, job: 'send' });
   assert.ok(Math.max(...times) < 1.35, `the last machine took ${Math.max(...times)} times the bound`);
   assert.ok(writesEach < 7, `each machine wrote ${writesEach} times for each piece`);
 });
@@ -83,13 +84,13 @@ const update = { ...swarm, changedOneIn: 16, bytesPerSecond: 10_000_000 };
 
 it('sends an update about once, whether the machines start together or one after the other', async () => {
   for (const spreadMs of [1, 1_000]) {
-    const { times, seederCopies } = await simulator.runSwarm({ ...update, spreadMs });
+    const { times, seederCopies } = await withPayload.runSwarm({ ...update, spreadMs });
     assert.ok(Math.max(...times) < 3, `the last machine took ${Math.max(...times)} times the bound`);
     assert.ok(seederCopies < 1.2, `the seeder sent ${seederCopies} copies`);
   }
 });
 
 it('does not let a single machine wait for offers of the pieces that an update needs', async () => {
-  const { times } = await simulator.runSwarm({ ...update, machines: 1 });
+  const { times } = await withPayload.runSwarm({ ...update, machines: 1 });
   assert.ok(times[0] < 1.2, `it took ${times[0]} times the bound`);
 });

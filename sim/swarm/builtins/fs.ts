@@ -5,6 +5,7 @@ import { EventEmitter } from 'node:events';
 import { constants, readFileSync as readRealFile } from 'node:fs';
 import type { Access, Disk } from '../world/disk.ts';
 import type { Inode } from '../world/inode.ts';
+import { isFiller } from '../world/payload.ts';
 import { currentProcess, type Handle } from '../world/process.ts';
 import { systemError } from '../world/system-error.ts';
 import { EntryType, type StatOptions, statsOf } from './stats.ts';
@@ -75,7 +76,7 @@ export function readSync(fd: number, into: Uint8Array, at = 0, length = into.len
   if (file.inode.kind === 'folder') throw systemError('EISDIR', 'read');
   const from = position ?? file.position;
   const bytes = file.inode.bytes.subarray(from, from + length);
-  into.set(bytes, at);
+  if (!isFiller(into)) into.set(bytes, at);
   if (typeof position !== 'number') file.position += bytes.length;
   return bytes.length;
 }
@@ -89,6 +90,14 @@ export function writeSync(fd: number, from: Uint8Array, at = 0, length = from.le
   inode.write(flags & O_APPEND ? inode.bytes.length : (position ?? file.position), from.subarray(at, at + length));
   if (typeof position !== 'number') file.position += length;
   return length;
+}
+
+export function writevSync(fd: number, parts: readonly Uint8Array[], position?: number): number {
+  let written = 0;
+  for (const part of parts) {
+    written += writeSync(fd, part, 0, part.length, position === undefined ? undefined : position + written);
+  }
+  return written;
 }
 
 export function fsyncSync(fd: number): void {

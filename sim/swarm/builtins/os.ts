@@ -17,7 +17,7 @@ export function hostname(): string {
 
 export function networkInterfaces(): Record<string, NetworkInterfaceInfo[]> {
   const { host } = currentProcess().machine;
-  const mac = `02:00:00:00:00:${Number(host.split('.')[3]).toString(16).padStart(2, '0')}`;
+  const mac = [2, 0, ...host.split('.')].map((byte) => Number(byte).toString(16).padStart(2, '0')).join(':');
   const family = 'IPv4';
   return {
     lo: [
@@ -30,6 +30,6 @@ export function networkInterfaces(): Record<string, NetworkInterfaceInfo[]> {
         cidr: `${LOOPBACK}/8`,
       },
     ],
-    eth0: [{ address: host, netmask: '255.255.255.0', family, mac, internal: false, cidr: `${host}/24` }],
+    eth0: [{ address: host, netmask: '255.255.0.0', family, mac, internal: false, cidr: `${host}/16` }],
   };
 }

@@ -1,6 +1,7 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { Emitter } from '../../../src/runtime/emitter.ts';
 import type { Random } from '../../random.ts';
+import { isFiller, payloadFile } from './payload.ts';
 
 /** A power cut keeps or loses each unsynced page on its own. */
 const PAGE_BYTES = 4096;
@@ -48,11 +49,17 @@ export class Inode {
   }
 
   resize(length: number): void {
-    this.bytes = Buffer.concat([this.bytes], length);
+    const payload = payloadFile();
+    this.bytes = payload?.length === length ? payload : Buffer.concat([this.bytes], length);
   }
 
   write(offset: number, bytes: Uint8Array): void {
     const end = offset + bytes.length;
+    const payload = payloadFile();
+    if (payload && (bytes === payload || isFiller(bytes))) {
+      if (end > this.bytes.length) this.bytes = payload.subarray(0, end);
+      return;
+    }
     if (end > this.bytes.length) this.resize(end);
     for (let at = offset - (offset % PAGE_BYTES); at < end; at += PAGE_BYTES) {
       if (this.#formerPages.has(at)) continue;

@@ -4,21 +4,22 @@ import {
   type PeerLinkEvents,
   WANTED_UNSENT_BYTES,
 } from '../../../src/peer/base/transport/peer-transport.ts';
-import type { Timeline } from '../../timeline.ts';
+import { FRAME_DATA_BYTES } from './network-card.ts';
+import { isFiller } from './payload.ts';
 import type { Handle, Process } from './process.ts';
 
-export const LATENCY_MS = 0.5;
 /** A lost segment is sent again after this time. */
 const RETRANSMIT_MS = 300;
-/** A link sends this much at a time, and then the next link of its machine does. */
-const SEGMENT_BYTES = 8 * 1024;
-/** Bytes of one link that may be under way. A full receiver thus slows its senders down, as TCP does. */
-const WINDOW_BYTES = 4 * SEGMENT_BYTES;
+/** A link sends for this long, and then the next link of its machine does. Linux sizes its segments that way. */
+const SEGMENT_MS = 1;
+const LEAST_SEGMENT_BYTES = 8 * 1024;
+const MOST_SEGMENT_BYTES = 64 * 1024;
+/** Full segments of one link that may be under way. A full receiver thus slows its senders down, as TCP does. */
+const WINDOW_SEGMENTS = 4;
 /** What a system buffers for each connection, so that the program sees these bytes as sent. */
-const SYSTEM_BUFFER_BYTES = 64 * 1024;
-/** An Ethernet frame carries 1448 bytes of TCP data and 66 bytes of headers. */
-const FRAME_DATA_BYTES = 1448;
-const HEADER_BYTES = 66;
+const BUFFERED_SEGMENTS = 8;
+/** The acknowledgement of a single frame waits this long for a reply that can carry it. */
+const DELAYED_ACK_MS = 40;
 
 /** What a link sends at a time. One without bytes ends the connection. */
 interface Segment {
@@ -26,69 +27,10 @@ interface Segment {
   readonly bytes: number;
 }
 
-/** Returns how many bytes the frames have that carry these bytes. */
-export function withHeaders(bytes: number): number {
-  return bytes + Math.ceil(bytes / FRAME_DATA_BYTES) * HEADER_BYTES;
-}
-
-/** A machine's connection to the switch. It carries `bytesPerSecond` of TCP in each direction. */
-export class NetworkCard {
-  /** All bytes sent, with headers. */
-  sentBytes = 0;
-  /** Each costs both ends processor time, however short it is. */
-  writes = 0;
-  bytesPerSecond: number;
-  /** Its uploads get only this share of the bandwidth. */
-  uploadShare = 1;
-  readonly #timeline: Timeline;
-  /** Links with something to send, the next one first. */
-  readonly #ready: TcpLink[] = [];
-  #isSending = false;
-  #receivesUntil = 0;
-
-  constructor(timeline: Timeline, bytesPerSecond: number) {
-    this.#timeline = timeline;
-    this.bytesPerSecond = bytesPerSecond;
-  }
-
-  /** Sets the bandwidth, and counts from zero again. */
-  reset(bytesPerSecond: number): void {
-    this.bytesPerSecond = bytesPerSecond;
-    this.sentBytes = 0;
-    this.writes = 0;
-  }
-
-  ready(link: TcpLink): void {
-    this.#ready.push(link);
-    this.#send();
-  }
-
-  #send(): void {
-    if (this.#isSending) return;
-    const link = this.#ready.shift();
-    if (!link) return;
-    this.#isSending = true;
-    const segment = link.takeSegment();
-    const frames = withHeaders(segment.bytes) || HEADER_BYTES;
-    this.sentBytes += frames;
-    this.#timeline.after((frames / this.bytesPerSecond / this.uploadShare) * 1000, () => {
-      this.#isSending = false;
-      link.segmentLeft();
-      link.other.process.machine.card.#receive(frames, () => link.other.arrived(segment));
-      this.#send();
-    });
-  }
-
-  #receive(frames: number, arrived: () => void): void {
-    const { now } = this.#timeline;
-    this.#receivesUntil = Math.max(now + LATENCY_MS, this.#receivesUntil) + (frames / this.bytesPerSecond) * 1000;
-    this.#timeline.after(this.#receivesUntil - now, arrived);
-  }
-}
-
 /** One end of a TCP connection. */
 export class TcpLink implements PeerLink, Handle {
   readonly transport = 'tcp';
+  readonly isNearby = true;
   readonly process: Process;
   readonly remote: PeerEndpoint;
   readonly incoming: boolean;
@@ -104,6 +46,8 @@ export class TcpLink implements PeerLink, Handle {
   readonly #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
   #underWay = 0;
+  /** Until this time, a segment of this end saves a packet that only acknowledges. */
+  #ackDueMs = 0;
   readonly #unread: Segment[] = [];
   /** Writes that the system has not accepted entirely, with the bytes that must leave first. */
   readonly #unsent: { waitingBytes: number; readonly done: () => void }[] = [];
@@ -113,6 +57,7 @@ export class TcpLink implements PeerLink, Handle {
     this.remote = remote;
     this.incoming = incoming;
     process.handles.add(this);
+    process.machine.card.traffic.connections++;
   }
 
   get what(): string {
@@ -120,7 +65,7 @@ export class TcpLink implements PeerLink, Handle {
   }
 
   get unsentBytes(): number {
-    return this.#state === 'open' ? Math.max(0, this.#waitingBytes - SYSTEM_BUFFER_BYTES) : 0;
+    return this.#state === 'open' ? Math.max(0, this.#waitingBytes - this.#bufferedBytes) : 0;
   }
 
   start(events: PeerLinkEvents): void {
@@ -134,10 +79,12 @@ export class TcpLink implements PeerLink, Handle {
       done?.();
       return;
     }
-    const bytes = Buffer.concat(parts);
-    this.process.machine.card.writes++;
-    this.#waiting.push(bytes);
-    this.#waitingBytes += bytes.length;
+    this.process.machine.card.traffic.writes++;
+    for (const part of parts) {
+      if (part.length === 0) continue;
+      this.#waiting.push(isFiller(part) ? part : Buffer.from(part));
+      this.#waitingBytes += part.length;
+    }
     if (done && this.unsentBytes > 0) this.#unsent.push({ waitingBytes: this.#waitingBytes, done });
     else done?.();
     if (this.unsentBytes >= WANTED_UNSENT_BYTES) this.#wasFull = true;
@@ -168,20 +115,22 @@ export class TcpLink implements PeerLink, Handle {
 
   takeSegment(): Segment {
     const parts: Uint8Array[] = [];
+    const mostBytes = this.#segmentBytes;
     let bytes = 0;
-    while (bytes < SEGMENT_BYTES && this.#waiting.length > 0) {
+    while (bytes < mostBytes && this.#waiting.length > 0) {
       const first = this.#waiting[0];
-      const part = first.subarray(0, SEGMENT_BYTES - bytes);
+      const part = first.length <= mostBytes - bytes ? first : first.subarray(0, mostBytes - bytes);
       if (part.length === first.length) this.#waiting.shift();
       else this.#waiting[0] = first.subarray(part.length);
       parts.push(part);
       bytes += part.length;
     }
     if (bytes === 0) this.#state = 'closed';
+    this.#carryAck();
     this.#waitingBytes -= bytes;
     this.#underWay += bytes;
     for (const each of this.#unsent) each.waitingBytes -= bytes;
-    while (this.#unsent[0]?.waitingBytes <= SYSTEM_BUFFER_BYTES) this.process.after(0, this.#unsent.shift()!.done);
+    while (this.#unsent[0]?.waitingBytes <= this.#bufferedBytes) this.process.after(0, this.#unsent.shift()!.done);
     if (this.#wasFull && this.unsentBytes === 0) {
       this.#wasFull = false;
       this.process.after(0, () => this.#state === 'open' && this.#events?.drained());
@@ -195,8 +144,38 @@ export class TcpLink implements PeerLink, Handle {
   }
 
   arrived(segment: Segment): void {
+    this.#countAck(segment);
     this.#unread.push(segment);
     this.#planRead(0);
+  }
+
+  get #segmentBytes(): number {
+    const { card } = this.process.machine;
+    const bytesPerSecond = Math.min(
+      card.bytesPerSecond * card.uploadShare,
+      this.other.process.machine.card.bytesPerSecond,
+    );
+    const bytes = Math.floor((bytesPerSecond * SEGMENT_MS) / 1000);
+    return Math.min(MOST_SEGMENT_BYTES, Math.max(LEAST_SEGMENT_BYTES, bytes));
+  }
+
+  get #bufferedBytes(): number {
+    return BUFFERED_SEGMENTS * this.#segmentBytes;
+  }
+
+  /** Acknowledgements are only counted. They take no time and no bandwidth. */
+  #countAck({ bytes }: Segment): void {
+    const { now } = this.process.world;
+    if (now >= this.#ackDueMs) {
+      this.other.process.machine.card.traffic.received['TCP control']++;
+      this.#ackDueMs = now + DELAYED_ACK_MS;
+    }
+    if (bytes > FRAME_DATA_BYTES) this.#ackDueMs = 0;
+  }
+
+  #carryAck(): void {
+    if (this.process.world.now < this.#ackDueMs) this.other.process.machine.card.traffic.received['TCP control']--;
+    this.#ackDueMs = 0;
   }
 
   #planRead(ms: number): void {
@@ -227,7 +206,7 @@ export class TcpLink implements PeerLink, Handle {
 
   #mayBeReady(): void {
     const hasMore = this.#waitingBytes > 0 || this.#state === 'closing';
-    if (this.#isReady || !hasMore || this.#underWay >= WINDOW_BYTES) return;
+    if (this.#isReady || !hasMore || this.#underWay >= WINDOW_SEGMENTS * this.#segmentBytes) return;
     this.#isReady = true;
     this.process.machine.card.ready(this);
   }

@@ -1,12 +1,15 @@
 import type { PeerLink } from '../../../src/peer/base/transport/peer-transport.ts';
 import { Disk } from './disk.ts';
-import { NetworkCard } from './links.ts';
+import type { Firewall } from './firewall.ts';
 import type { DatagramPort, Network } from './network.ts';
+import { NetworkCard } from './network-card.ts';
 import type { Process } from './process.ts';
 import type { World } from './world.ts';
 
 const QUICKEST_WORK_MS = 0.05;
 const FIRST_FREE_PORT = 40_000;
+/** Machines whose addresses differ only in the last byte. */
+const BLOCK_HOSTS = 250;
 
 export interface TcpListener {
   readonly process: Process;
@@ -27,14 +30,18 @@ export class Machine {
   slowestWorkMs = 0.5;
   /** Work that begins before this time ends after it, as on a disk that hangs. */
   frozenUntilMs = 0;
+  firewall: Firewall | undefined;
+  /** Without power, no packet leaves or arrives. */
+  hasPower = true;
   #nextPort = FIRST_FREE_PORT;
 
   constructor(network: Network, name: string, bytesPerSecond: number) {
     this.world = network.world;
     this.network = network;
     this.name = name;
-    // These addresses are private, so that the peers take each other for neighbours. No real socket is ever opened.
-    this.host = `10.0.0.${network.machines.size + 1}`;
+    const { size } = network.machines;
+    // No real socket is ever opened.
+    this.host = `10.0.${Math.floor(size / BLOCK_HOSTS)}.${(size % BLOCK_HOSTS) + 1}`;
     this.disk = new Disk(this.world);
     this.card = new NetworkCard(this.world.timeline, bytesPerSecond);
     network.machines.set(this.host, this);

@@ -1,10 +1,13 @@
 import type { PeerEndpoint } from '../../../src/bittorrent/magnet.ts';
-import { LATENCY_MS } from './links.ts';
+import { Packet, readPacket, SYN } from '../../../src/net/utp/packet.ts';
+import { MDNS_PORT } from './firewall.ts';
 import type { Machine } from './machine.ts';
+import { LATENCY_MS, type PacketKind } from './network-card.ts';
 import type { World } from './world.ts';
 
 export const LOOPBACK = '127.0.0.1';
 export const ANY_HOST = '0.0.0.0';
+const BEP_14_PORT = 6771;
 
 /** A bound UDP socket. */
 export interface DatagramPort extends PeerEndpoint {
@@ -15,6 +18,24 @@ export interface DatagramPort extends PeerEndpoint {
 
 export function isMulticast(host: string): boolean {
   return Number.parseInt(host, 10) >> 4 === 0b1110;
+}
+
+interface Datagram {
+  readonly sender: Machine;
+  readonly from: PeerEndpoint;
+  readonly to: PeerEndpoint;
+  readonly bytes: Uint8Array;
+  readonly isToMany: boolean;
+}
+
+/** The datagram that `kindOf` has last taken for uTP. */
+const packet = new Packet();
+
+function kindOf({ from, to, bytes }: Datagram): PacketKind {
+  if (to.port === MDNS_PORT || from.port === MDNS_PORT) return 'mDNS';
+  if (to.port === BEP_14_PORT) return 'BEP 14';
+  if (bytes.length <= 1) return 'knock';
+  return readPacket(bytes, 0, bytes.length, packet) ? 'uTP' : 'other UDP';
 }
 
 /** One IPv4 network with multicast and broadcast. */
@@ -42,24 +63,47 @@ export class Network {
 
   /** Decides whether one packet arrives. */
   passes(from: Machine, to: Machine): boolean {
-    return from === to || !(this.isCut(from, to) || this.world.random.chance(this.loss));
+    if (from === to) return true;
+    return from.hasPower && to.hasPower && !this.isCut(from, to) && !this.#happens(this.loss);
   }
 
   sendDatagram(sender: Machine, from: PeerEndpoint, to: PeerEndpoint, bytes: Uint8Array): void {
-    const { random } = this.world;
-    const isToGroup = isMulticast(to.host);
-    const isToMany = isToGroup || to.host.endsWith('.255');
-    const isLocal = from.host === LOOPBACK;
-    for (const machine of isToMany ? this.machines.values() : [this.find(sender, to.host)]) {
-      if (!machine || (isLocal && machine !== sender) || !this.passes(sender, machine)) continue;
-      const bound = [...machine.udp].filter(({ host, port }) => port === to.port && [ANY_HOST, to.host].includes(host));
-      // Of several sockets on one port, Linux gives a unicast datagram to the latest.
-      for (const socket of isToMany ? bound : bound.slice(-1)) {
-        if (isToGroup && !socket.hasJoined(to.host, isLocal ? LOOPBACK : machine.host)) continue;
-        const deliver = () => socket.receive(LATENCY_MS + random.between(0, this.jitterMs), bytes, from);
-        deliver();
-        if (random.chance(this.loss / 4)) deliver();
-      }
+    const isToMany = isMulticast(to.host) || to.host.endsWith('.255');
+    const datagram = { sender, from, to, bytes, isToMany };
+    const isToSelf = this.find(sender, to.host) === sender;
+    if (isToMany || isToSelf) this.#deliver(datagram, sender, LATENCY_MS);
+    if (isToSelf || from.host === LOOPBACK) return;
+    sender.firewall?.sent(this.world.now, from.port, to);
+    this.world.timeline.after(sender.card.sendDatagram(bytes.length), () => this.#forward(datagram));
+  }
+
+  /** The switch sends multicast to all its ports. */
+  #forward(datagram: Datagram): void {
+    const { sender, from, to, bytes, isToMany } = datagram;
+    const kind = kindOf(datagram);
+    const opensConnection = kind === 'uTP' && packet.type === SYN;
+    for (const machine of isToMany ? this.machines.values() : [this.machines.get(to.host)]) {
+      if (!machine || machine === sender || !this.passes(sender, machine)) continue;
+      const afterMs = machine.card.receiveDatagram(bytes.length, kind);
+      if (afterMs === undefined || machine.firewall?.admits(this.world.now, to.port, from) === false) continue;
+      if (opensConnection) for (const { card } of [sender, machine]) card.traffic.connections++;
+      this.#deliver(datagram, machine, afterMs);
     }
+  }
+
+  #deliver({ from, to, bytes, isToMany }: Datagram, machine: Machine, afterMs: number): void {
+    const bound = [...machine.udp].filter(({ host, port }) => port === to.port && [ANY_HOST, to.host].includes(host));
+    const via = from.host === LOOPBACK ? LOOPBACK : machine.host;
+    // Of several sockets on one port, Linux gives a unicast datagram to the latest.
+    for (const socket of isToMany ? bound : bound.slice(-1)) {
+      if (isMulticast(to.host) && !socket.hasJoined(to.host, via)) continue;
+      const deliver = () => socket.receive(afterMs + this.world.random.between(0, this.jitterMs), bytes, from);
+      deliver();
+      if (this.#happens(this.loss / 4)) deliver();
+    }
+  }
+
+  #happens(probability: number): boolean {
+    return probability > 0 && this.world.random.chance(probability);
   }
 }

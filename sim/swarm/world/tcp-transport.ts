@@ -7,9 +7,10 @@ import {
   type PeerTransport,
   PeerTransportError,
 } from '../../../src/peer/base/transport/peer-transport.ts';
-import { LATENCY_MS, TcpLink } from './links.ts';
+import { TcpLink } from './links.ts';
 import type { TcpListener } from './machine.ts';
 import { LOOPBACK } from './network.ts';
+import { LATENCY_MS } from './network-card.ts';
 import type { Process } from './process.ts';
 import { systemError } from './system-error.ts';
 
@@ -34,6 +35,9 @@ export class TcpTransport implements PeerTransport {
       if (signal?.aborted) throw new PeerTransportError('ABORTED', `connecting to ${name} was cancelled`);
       const arrives = target && machine.network.passes(machine, target);
       if (!arrives && !machine.network.refusesAtCuts) continue;
+      if (arrives) target.card.traffic.received['TCP control']++;
+      if (arrives && target !== machine && target.firewall) continue;
+      machine.card.traffic.received['TCP control']++;
       const listener = arrives && target.tcp.get(endpoint.port);
       if (listener) return this.#join(endpoint, listener);
       options.onRefused?.();
@@ -68,6 +72,7 @@ export class TcpTransport implements PeerTransport {
     const far = new TcpLink(listener.process, { host, port: machine.freePort() }, true);
     near.other = far;
     far.other = near;
+    listener.process.machine.card.traffic.received['TCP control']++;
     listener.process.after(LATENCY_MS, () => listener.accept(far));
     return near;
   }

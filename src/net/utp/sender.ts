@@ -8,7 +8,7 @@ import { SendQueue } from './send-queue.ts';
 import { SentPackets } from './sent-packets.ts';
 
 /** A link with longer round trips is probably bridged over the internet, where we must give way. */
-const LONGEST_LAN_MS = 10;
+const LONGEST_LAN_MS = 30;
 /** Take the shortest delay of this time or a round trip, because a busy processor reads packets late (RFC 6817 §2.4.2). */
 const LEAST_DELAY_PERIOD_MS = 50;
 /** Send faster than the window requires, so that pacing never is the limit (BBR and Linux use similar factors). */

@@ -139,14 +139,21 @@ export class MdnsSocket {
     this.#sendEach(this.#notice('question', topic, data), card);
   }
 
+  /** Like `ask`, but a socket that shares several networks with this one hears the question in each of them. */
+  askOnEachCard(topic: string, data: Uint8Array): void {
+    void this.ready.then(() => {
+      for (const card of this.cards) this.ask(topic, data, card);
+    });
+  }
+
   /** Sends an answer without a question, on the same links as `ask`. @throws as `ask` */
   tell(topic: string, data: Uint8Array, card?: string): void {
     this.#sendEach(this.#notice('answer', topic, data), card);
   }
 
-  /** Sends any DNS message on all links. */
-  send(datagram: Uint8Array): void {
-    this.#sendEach(() => datagram);
+  /** Sends any DNS message on the same links as `ask`. */
+  send(datagram: Uint8Array, card?: string): void {
+    this.#sendEach(() => datagram, card);
   }
 
   /** Calls the listener with every DNS response on the links. @returns a function that removes the listener */

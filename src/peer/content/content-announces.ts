@@ -2,13 +2,16 @@ import type { Scope } from '../../runtime/scope.ts';
 import type { AnnouncedContent, AnnouncingStatus } from '../discovery/announcement.ts';
 import { type AnnounceTargets, ContentPresence } from '../discovery/content-presence.ts';
 import { refusalOf } from '../discovery/trackers/tracker-error.ts';
-import type { KnownPeer } from '../swarm/connecting/candidates.ts';
+import type { Candidates, KnownPeer } from '../swarm/connecting/candidates.ts';
 import type { Download } from '../swarm/download.ts';
-import { HeadStart } from '../swarm/head-start.ts';
 import type { MetadataFetch } from '../swarm/metadata-fetch.ts';
 import type { PeerContentOptions } from './content-options.ts';
 import type { ContentState } from './content-state.ts';
+import { GivenNeighbours, type Supply } from './given-neighbours.ts';
 import type { PathKeys } from './signing/path-keys.ts';
+
+/** With fewer connections, a long download may be missing a faster source. */
+const ENOUGH_SESSIONS = 3;
 
 /** What all contents of a peer use to find other peers, and to be found. */
 export interface PeerSources extends AnnounceTargets {
@@ -24,6 +27,7 @@ interface AnnouncingContent extends AnnouncedContent, Pick<PeerContentOptions, '
   readonly state: ContentState;
   readonly isOpening: boolean;
   readonly tiers: readonly (readonly string[])[];
+  readonly candidates: Pick<Candidates, 'busy'>;
   readonly search: MetadataFetch | undefined;
   readonly download: Download | undefined;
   readonly wake: () => void;
@@ -33,7 +37,7 @@ interface AnnouncingContent extends AnnouncedContent, Pick<PeerContentOptions, '
 
 /** Derives from the state of a content whether it is announced, and when it needs more peers. */
 export class ContentAnnounces {
-  readonly headStart: HeadStart | undefined;
+  readonly #neighbours: GivenNeighbours | undefined;
   readonly #content: AnnouncingContent;
   readonly #sources: PeerSources;
   readonly #presence: ContentPresence;
@@ -51,7 +55,7 @@ export class ContentAnnounces {
     this.#isFromLink = options.metainfo === undefined;
     this.#areTrackersTyped = options.areTrackersTyped ?? false;
     this.#notBefore = options.announcedAfter;
-    if (options.neighbours?.length) this.headStart = this.#newHeadStart(options.neighbours);
+    if (options.neighbours?.length) this.#neighbours = this.#relyOn(options.neighbours);
   }
 
   /** The latest replies of the trackers; undefined while it is not announced. */
@@ -70,10 +74,11 @@ export class ContentAnnounces {
     const isUnknown = state === 'checking' || (state === 'metadata' && !this.#isFromLink);
     if (isUnknown || this.isClosed) return;
     this.#wanted = state === 'paused' ? 'absent' : 'present';
+    if (state === 'seeding') this.#neighbours?.completed();
+    else if (state === 'paused' || before === 'seeding') this.#neighbours?.end();
     const lacksMore = before === 'seeding' && state === 'downloading';
     if (state === 'seeding' || lacksMore) this.changed();
     if (lacksMore) this.#presence.announcing?.morePeers();
-    if (state === 'seeding' || state === 'paused') this.headStart?.end();
     this.#apply();
   }
 
@@ -99,7 +104,7 @@ export class ContentAnnounces {
   }
 
   tick(nowMs: number): void {
-    this.#presence.tick(nowMs, this.#isHungry);
+    this.#presence.tick(nowMs, this.#isHungry && !this.#neighbours?.areEnough);
   }
 
   /** Resolves when the trackers know that this peer has left. */
@@ -118,7 +123,7 @@ export class ContentAnnounces {
 
   #apply(): void {
     const content = this.#content;
-    if (this.#wanted !== 'present' || content.sent || this.headStart?.isRunning) {
+    if (this.#wanted !== 'present' || content.sent) {
       this.#presence.setAbsent();
       return;
     }
@@ -126,7 +131,11 @@ export class ContentAnnounces {
     this.#presence.setPresent(
       { tiers: content.tiers, everyTier: this.#isFromLink, areTyped: this.#areTrackersTyped, turn },
       {
-        peers: (peers) => content.addPeers(peers),
+        peers: (peers, { kind }) => {
+          if (kind === 'cluster' && this.#neighbours?.areEnough) this.#neighbours.keepInReserve(peers);
+          else content.addPeers(peers);
+        },
+        isServed: () => this.#neighbours?.areEnough ?? false,
         switched: () => content.download?.connections.leaveSwarm(),
         entered: content.wake,
         counted: content.wake,
@@ -140,21 +149,23 @@ export class ContentAnnounces {
     );
   }
 
-  #newHeadStart(neighbours: readonly KnownPeer[]): HeadStart {
-    const content = this.#content;
-    return new HeadStart(
-      {
-        isWaiting: () => {
-          const { download } = content;
-          if (!download) return !content.isOpening;
-          return download.state === 'downloading' && (!download.picker.isDone || download.manifest.isMissing);
-        },
-        isAnswered: () => content.search?.isAnswered ?? (content.download?.connections.sessions.size ?? 0) > 0,
-        receivedBytes: () => content.download?.connections.downMeter.total ?? 0,
-        retry: () => content.addPeers(neighbours.map((peer) => ({ ...peer, isWaiting: true }))),
-        ended: () => this.#apply(),
-      },
-      content.scope,
-    );
+  get #supply(): Supply {
+    const { download, search, isOpening, candidates } = this.#content;
+    const needsPeers = download
+      ? download.state === 'downloading' && (!download.picker.isDone || download.manifest.isMissing)
+      : !isOpening;
+    if (!needsPeers) return 'not needed';
+    const sessions = download?.connections.sessions.size ?? Number(search?.isAnswered ?? false);
+    if (sessions === 0) return candidates.busy > 0 ? 'connecting' : 'refused';
+    return this.#isHungry || sessions < ENOUGH_SESSIONS ? 'scarce' : 'ample';
+  }
+
+  #relyOn(neighbours: readonly KnownPeer[]): GivenNeighbours {
+    const owner = {
+      supply: () => this.#supply,
+      addPeers: (peers: readonly KnownPeer[]) => this.#content.addPeers(peers),
+      ask: () => this.#presence.announcing?.morePeers(),
+    };
+    return new GivenNeighbours(neighbours, owner, this.#content.scope);
   }
 }

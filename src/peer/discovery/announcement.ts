@@ -58,6 +58,8 @@ export interface AnnounceEvents {
    * must be dropped (BEP 27). Those of the new tracker follow.
    */
   switched?(): void;
+  /** Returns true while the content has the peers that it needs. It then asks the local network nothing. */
+  isServed?(): boolean;
   /** The numbers of seeders or leechers have changed between two announces. */
   counted?(): void;
   /** An announce failed. It is retried automatically. */

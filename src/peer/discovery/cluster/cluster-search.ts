@@ -1,6 +1,7 @@
 import { encodeConnectRequest, encodeScrapeRequest } from '../../../bittorrent/bep15.ts';
 import { INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { isLoopback } from '../../../net/address.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { Network } from '../network/network.ts';
@@ -36,6 +37,8 @@ export const LONGEST_WIDE_MS = 30_000;
 export const RARELY_AFTER_MS = 60_000;
 export const RARE_SEARCH_MS = 15_000;
 export const RARE_WIDE_MS = 120_000;
+/** By this round, a tracker would have answered the group or multicast DNS. */
+const IN_VAIN_ROUND = 4;
 /** How long the first reply waits for a better one: from an older cluster, or over a network instead of loopback. */
 export const CHOICE_MS = 50;
 /** How long a tracker gets to show that it accepts a connection ID of the peer's own cluster. */
@@ -83,6 +86,8 @@ export class ClusterSearch {
   readonly #transactions: UdpTransactions;
   readonly #own: OwnCluster;
   #searches = 0;
+  /** Whether any tracker of the network has ever answered, even one that this peer refuses. */
+  #hasHeardAny = false;
   /** The trackers that have answered and are not refused so far. */
   readonly #promising = new Set<Connection>();
 
@@ -119,6 +124,7 @@ export class ClusterSearch {
     };
     const heard = (answer: UdpAnswer<'connect'>, isInGroup: boolean) => {
       const connection = connectionOf(answer, this.#clock.now());
+      this.#hasHeardAny ||= !isLoopback(answer.from.host);
       const at = endpointKey(answer.from);
       const key = `${answer.socket.host} ${at} ${isInGroup}`;
       if (!connection || checks.has(key) || checks.size >= MAX_CHECKS || (except && at === endpointKey(except))) return;
@@ -180,15 +186,18 @@ export class ClusterSearch {
       await this.#sockets.refresh(signal).catch((error: Error) => this.#network.scope.logger.debug(error.message));
       const startedAtMs = this.#clock.now();
       const isRare = startedAtMs >= rarelyFromMs;
+      const lookout = isFirst && round > 1 && !this.#hasHeardAny ? this.#sockets.lookout : undefined;
+      const spared = lookout?.watchedCards(everyMs) ?? new Set<string>();
+      if (round >= IN_VAIN_ROUND && !signal.aborted) lookout?.tell(spared);
       const isWide = startedAtMs >= wideAtMs && !signal.aborted;
       if (isWide) {
-        await this.#sockets.widen(signal);
+        await this.#sockets.widen(spared, signal);
         widePauseMs = Math.min(2 * widePauseMs, isRare ? RARE_WIDE_MS : LONGEST_WIDE_MS);
         wideAtMs = startedAtMs + widePauseMs;
       } else if (isFirst && round === 2 && !this.#sockets.isByAddress && !signal.aborted) {
-        this.#sockets.askByMdns();
+        this.#sockets.askByMdns(spared);
       }
-      if (!signal.aborted) for (const socket of this.#sockets.all) this.#askOn(socket, ways, isWide);
+      if (!signal.aborted) for (const socket of this.#sockets.except(spared)) this.#askOn(socket, ways, isWide);
       const hasNews = await withTimeout(this.#clock, everyMs, signal, news);
       everyMs = hasNews ? FIRST_SEARCH_MS : Math.min(2 * everyMs, isRare ? RARE_SEARCH_MS : LONGEST_SEARCH_MS);
       if (hasNews) rarelyFromMs = Math.max(rarelyFromMs, startedAtMs + RARELY_AFTER_MS);

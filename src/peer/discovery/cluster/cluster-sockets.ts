@@ -6,6 +6,7 @@ import { encodeServiceQuery } from '../../../net/discovery/service-discovery.ts'
 import { ServiceResolver } from '../../../net/discovery/service-resolver.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { mayAdvertise } from '../../base/named-by-strangers.ts';
+import type { Lookout } from '../local/lookout.ts';
 import type { Network, Sockets } from '../network/network.ts';
 import { ANY_HOST, type OnDatagram, type RequestSocket } from '../network/request-socket.ts';
 import { addressesOf } from '../trackers/tracker-address.ts';
@@ -40,6 +41,8 @@ export interface ClusterLookup {
    * cluster.
    */
   readonly prefersNetwork?: boolean | undefined;
+  /** Lets the peers of a crowd take turns in looking for a first tracker. */
+  readonly lookout?: Lookout | undefined;
 }
 
 /** Remembers the peer's own cluster for the next start. */
@@ -105,6 +108,18 @@ export class ClusterSockets {
     return this.#lookup.group;
   }
 
+  /** Undefined if this peer looks for another tracker than its neighbours do, or has heard of one. */
+  get lookout(): Lookout | undefined {
+    const isOwnSearch = this.isByAddress || this.#lookup.name !== undefined || this.#advertised.size > 0;
+    return isOwnSearch ? undefined : this.#lookup.lookout;
+  }
+
+  /** Returns the sockets, except those that send to the group on one of these cards. */
+  except(spared: ReadonlySet<string>): RequestSocket[] {
+    const links = this.#network.interfaces.chosen.filter(({ card }) => spared.has(card));
+    return this.all.filter(({ toGroup, host }) => !toGroup || !links.some((link) => link.reaches(host)));
+  }
+
   get isByAddress(): boolean {
     return this.#lookup.instances !== undefined;
   }
@@ -155,16 +170,19 @@ export class ClusterSockets {
   /**
    * Looks for instances in other ways, after the group was silent: those that answered in earlier runs, unless the user
    * chose the interfaces, and those that multicast DNS finds. Opens sockets to them.
+   * @param spared cards on which nothing is sent
    * @throws {TrackerError} STOPPED
    */
-  async widen(signal: AbortSignal): Promise<void> {
+  async widen(spared: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
     const { interfaces, memory } = this.#lookup;
     if (this.isByAddress) return;
     if (memory && !interfaces) this.learn(memory.trackers);
     this.#isWide = true;
-    this.askByMdns();
+    this.askByMdns(spared);
     // These get their replies by unicast, which also works where the port of multicast DNS cannot be shared.
-    for (const socket of this.#toGroup?.values() ?? []) socket.send(encodeServiceQuery(TRACKER_SERVICE), MDNS_GROUP);
+    for (const socket of this.except(spared)) {
+      if (socket.toGroup) socket.send(encodeServiceQuery(TRACKER_SERVICE), MDNS_GROUP);
+    }
     await this.#lookUp(signal);
   }
 
@@ -172,10 +190,11 @@ export class ClusterSockets {
    * Asks for instances by multicast DNS, and listens for them until `endSearch`. A firewall admits these replies, but
    * not those to the group, which come from another address than the one that was asked.
    */
-  askByMdns(): void {
+  askByMdns(spared: ReadonlySet<string>): void {
     if (this.#scope.isClosed) return;
     this.#mdns ??= this.#network.borrowMdns(({ datagram, from }) => this.#hearService(datagram, from));
-    this.#mdns.send(encodeServiceQuery(TRACKER_SERVICE));
+    const cards = new Set(this.#network.interfaces.chosen.map(({ card }) => card));
+    for (const card of cards.difference(spared)) this.#mdns.send(encodeServiceQuery(TRACKER_SERVICE), card);
   }
 
   endSearch(): void {

@@ -13,6 +13,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import type { AnnouncedContent, AnnounceEvents } from '../announcement.ts';
 import type { Network, Sockets } from '../network/network.ts';
 import { Allowance } from './allowance.ts';
+import { isComplete, isPublished } from './own-contents.ts';
 
 /** The groups of BEP 14. */
 export const IPV4_GROUP: PeerEndpoint = { host: '239.192.152.143', port: 6771 };
@@ -32,11 +33,17 @@ export const MAX_PEERS = 100;
 /** Announces read per second; the rest are ignored. */
 const HEARD = { total: 200, periodMs: 1_000 };
 const TICK_MS = 1_000;
+/** The time that multicast DNS gets to find a seeder first. */
+const SEEDER_MS = 1_000;
+/** Our cookie starts with this if all contents of the announce are complete. Other clients only compare cookies. */
+const SEEDER_MARK = '5eed5eed';
 
 interface Local {
   readonly content: AnnouncedContent;
   readonly events: AnnounceEvents;
   readonly peers: Set<string>;
+  /** Is asked once, before the first announce. */
+  hasSeeder: (() => boolean) | undefined;
   sent: number;
   dueAtMs: number;
 }
@@ -61,7 +68,7 @@ export class LocalDiscovery {
   constructor(network: Network, scope: Scope, groups: readonly PeerEndpoint[] = [IPV4_GROUP, IPV6_GROUP]) {
     this.#network = network;
     this.#scope = scope;
-    this.#cookie = scope.random.bytes(8).toString('hex');
+    this.#cookie = scope.random.bytes(4).toString('hex');
     this.#allowance = new Allowance(DATAGRAMS, scope.clock);
     this.#heard = new Quota(HEARD, scope.clock);
     this.#groups = groups.map((group) => {
@@ -74,15 +81,31 @@ export class LocalDiscovery {
     this.#opened = this.#open();
     network.onMoved(() => scope.spawn(() => this.#moved()));
     scope.every(TICK_MS, () => this.#send()).unref();
+    scope.every(EVERY_MS, () => this.#forgetPeers()).unref();
     for (const { sockets } of this.#groups) scope.defer(() => sockets.close());
   }
 
-  /** Announces the content until `remove`, unless it is private (BEP 27). */
-  add(content: AnnouncedContent, events: AnnounceEvents): void {
+  /**
+   * Announces the content until `remove`, unless it is private (BEP 27). Everybody who has it connects to whoever
+   * announces it, so a content that has its peers waits.
+   * @param hasSeeder if given, the first announce waits a moment, and a minute longer if this returns true then
+   */
+  add(content: AnnouncedContent, events: AnnounceEvents, hasSeeder?: () => boolean): void {
     const sha1 = formatInfoHash(content.infoHash);
-    const local: Local = { content, events, peers: new Set(), sent: 0, dueAtMs: 0 };
+    const dueAtMs = hasSeeder ? this.#scope.clock.now() + SEEDER_MS : 0;
+    const local: Local = { content, events, peers: new Set(), hasSeeder, sent: 0, dueAtMs };
+    if (events.isServed?.()) this.#postpone(local, SECOND_MS);
     this.#contents.set(sha1, local);
     void this.#opened.then(() => this.#send());
+  }
+
+  /** Sends the first announce of a content now, if that has waited. */
+  hurry(sha1: string): void {
+    const local = this.#contents.get(sha1);
+    if (local?.sent !== 0) return;
+    local.hasSeeder = undefined;
+    local.dueAtMs = 0;
+    this.#send();
   }
 
   remove(sha1: string): void {
@@ -107,25 +130,37 @@ export class LocalDiscovery {
     const now = this.#scope.clock.now();
     // With many contents the allowance is always used up, so they are looked through only once for each datagram.
     if (this.#allowance.left < 1 || this.#groups.every(({ sockets }) => sockets.values().length === 0)) return;
+    for (const local of this.#contents.values()) {
+      if (local.dueAtMs <= now && (local.events.isServed?.() || local.hasSeeder?.())) this.#postpone(local, SECOND_MS);
+    }
     const due = [...this.#contents.values()]
       .filter(({ content, dueAtMs }) => dueAtMs <= now && !content.isPrivate && content.port !== 0)
       .sort((a, b) => a.dueAtMs - b.dueAtMs);
     // Some clients read only the first info-hash, so put several into one datagram only if there are too many.
     const perDatagram = due.length <= this.#allowance.left ? 1 : MAX_ANNOUNCED_HASHES;
     for (let at = 0; at < due.length && this.#allowance.take(); at += perDatagram) {
-      this.#announce(due.slice(at, at + perDatagram), now);
+      this.#announce(due.slice(at, at + perDatagram));
     }
   }
 
-  #announce(some: readonly Local[], now: number): void {
+  #forgetPeers(): void {
+    for (const { peers } of this.#contents.values()) if (peers.size > 0) peers.clear();
+  }
+
+  #postpone(local: Local, ms: number): void {
+    local.dueAtMs = this.#scope.clock.now() + ms;
+    local.hasSeeder = undefined;
+  }
+
+  #announce(some: readonly Local[]): void {
     const infoHashes = some.map(({ content }) => formatInfoHash(content.infoHash));
-    const announce: LocalAnnounce = { port: some[0].content.port, infoHashes, cookie: this.#cookie };
+    const cookie = (some.every(isComplete) ? SEEDER_MARK : '') + this.#cookie;
+    const announce: LocalAnnounce = { port: some[0].content.port, infoHashes, cookie };
     for (const { group, sockets } of this.#groups) {
       for (const socket of sockets.values()) socket.send(encodeLocalAnnounce(announce, group));
     }
     for (const local of some) {
-      local.dueAtMs = now + (local.sent++ === 0 ? SECOND_MS : EVERY_MS);
-      local.peers.clear();
+      this.#postpone(local, local.sent++ === 0 ? SECOND_MS : EVERY_MS);
     }
   }
 
@@ -140,12 +175,17 @@ export class LocalDiscovery {
       return;
     }
     const { port, infoHashes, cookie } = announce;
-    if (cookie === this.#cookie) return;
+    if (cookie?.endsWith(this.#cookie)) return;
     for (const infoHash of infoHashes) {
       const local = this.#contents.get(infoHash);
-      if (!local || local.content.isPrivate || local.peers.size >= MAX_PEERS) continue;
-      local.peers.add(`${host} ${port}`);
-      local.events.peers([{ host, port }], { kind: 'local' });
+      if (!local || local.content.isPrivate) continue;
+      if (cookie?.startsWith(SEEDER_MARK) && isComplete(local)) {
+        // One seeder's announce stands for those of all copies.
+        if (!isPublished(local)) this.#postpone(local, EVERY_MS + SECOND_MS);
+      } else if (local.peers.size < MAX_PEERS) {
+        local.peers.add(`${host} ${port}`);
+        local.events.peers([{ host, port }], { kind: 'local' });
+      }
     }
   }
 }

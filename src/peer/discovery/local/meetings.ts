@@ -1,233 +1,188 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
-import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { Allowance } from './allowance.ts';
-import { encodeNeighbourMessage, MAX_HASHES, parseNeighbourMessage } from './neighbour-messages.ts';
-import type { OwnContent, OwnContents } from './own-contents.ts';
+import { type Inquiry, MeetingAnswers } from './meeting-answers.ts';
+import { MeetingQuestions } from './meeting-questions.ts';
+import { MetPeers } from './met-peers.ts';
+import {
+  encodeNeighbourMessage,
+  MAX_HASHES,
+  type NeighbourMessage,
+  parseNeighbourMessage,
+} from './neighbour-messages.ts';
+import { isComplete, isPublished, type OwnContent, type OwnContents } from './own-contents.ts';
+import type { Roster } from './roster.ts';
 
 const TOPIC = 'sha1';
-/** Contents that are added within this time share a question. The first one does not wait. */
-export const GATHER_MS = 50;
-/**
- * A new download that nobody has answered for asks again after each of these times, because multicast is easily lost.
- */
-export const REPEAT_AFTER_MS = [250, 250, 250, 250, 500, 500, 1_000];
-/**
- * Questions for which no user waits: for complete contents, and for downloads that have been without peers for a while.
- */
-export const SLOW_QUESTIONS = { burst: 10, perSecond: 0.2 };
-export const ANSWERS = { burst: 60, perSecond: 5 };
-/** Peers that are accepted for one content until they are forgotten, and the part of them that one address may name. */
-export const MAX_MET = 100;
-export const MAX_MET_OF_HOST = 20;
-export const FORGET_MS = 5 * 60_000;
+/** The time that a new download needs to be answered, and to connect. */
+const FIRST_CONTACT_MS = 1_500;
 
-/** Addresses whose connections are counted. */
-const MAX_LINKED_HOSTS = 1_000;
-
-/** A peer that was heard for a content. */
-interface Met extends PeerEndpoint {
-  isAnswered: boolean;
-  /**
-   * How many ports of its address have given way to later ones, up to this one. Never more than the connections with
-   * that address.
-   */
-  readonly replaced: number;
+export interface MeetingsOptions {
+  readonly mdns: MdnsSocket;
+  readonly own: OwnContents;
+  readonly roster: Roster;
+  /** Opens the firewall of this machine. */
+  readonly admit: (endpoint: PeerEndpoint) => void;
+  readonly scope: Scope;
 }
 
 /**
  * Lets the peers of a content in one network find each other. A peer names its port and the sha1s that it has or wants.
- * Those that have something to exchange with it answer the same way. Both then open their firewalls for each other, and
- * both try to connect.
+ * Those that have something to exchange with it answer the same way; in a crowd, only a few of them. The asker and the
+ * answerer then open their firewalls for each other, and both try to connect.
  */
 export class Meetings {
   /** Is told each sha1 that a peer wants and this one does not answer for. It may add it, which is then answered. */
   onUnknown: ((sha1: string) => void) | undefined;
-  readonly #mdns: MdnsSocket;
-  readonly #own: OwnContents;
-  readonly #admit: (endpoint: PeerEndpoint) => void;
-  /** What a user waits for, each with the number of questions so far. */
-  readonly #urgent = new Map<OwnContent, number>();
-  readonly #hungry = new Set<OwnContent>();
-  readonly #complete = new Set<OwnContent>();
-  readonly #scope: Scope;
-  readonly #slowQuestions: Allowance;
-  readonly #answers: Allowance;
-  /** By endpoint, oldest first. Idle contents have no entry. */
-  readonly #met = new Map<OwnContent, Map<string, Met>>();
-  /** The number of connections with each address. It is forgotten together with `#met`. */
-  readonly #links = new RecentMap<string, number>(MAX_LINKED_HOSTS);
-  #metSinceMs: number;
-  #isGathering = false;
-  #isWaitingForAllowance = false;
+  readonly #options: MeetingsOptions;
+  readonly #met: MetPeers;
+  readonly #questions: MeetingQuestions;
+  readonly #answers: MeetingAnswers;
 
-  constructor(mdns: MdnsSocket, own: OwnContents, admit: (endpoint: PeerEndpoint) => void, scope: Scope) {
-    this.#scope = scope;
-    this.#slowQuestions = new Allowance(SLOW_QUESTIONS, scope.clock);
-    this.#answers = new Allowance(ANSWERS, scope.clock);
-    this.#metSinceMs = scope.clock.now();
-    this.#mdns = mdns;
-    this.#own = own;
-    this.#admit = admit;
+  constructor(options: MeetingsOptions) {
+    const { mdns, roster, scope } = options;
+    this.#options = options;
+    this.#met = new MetPeers(scope.clock);
+    this.#questions = new MeetingQuestions((some, isRepeat) => this.#ask(some, isRepeat), this.#met, scope);
+    this.#answers = new MeetingAnswers((inquiries) => this.#answer(inquiries), roster, scope);
     mdns.on(TOPIC, (heard) => this.#hear(heard));
   }
 
-  /** Tells the network of a content: immediately if it is incomplete, and otherwise when there is room. */
+  /** Tells the network of a content, unless it has its peers already. */
   begin(own: OwnContent): void {
-    if (isComplete(own)) this.#complete.add(own);
-    else this.#urgent.set(own, 0);
-    this.#send();
+    if (!own.events.isServed?.()) this.#questions.begin(own);
+  }
+
+  /** Asks if a content lacks something again. A finished download says nothing, because those who need it ask. */
+  changed(own: OwnContent): void {
+    const hasAsked = this.#questions.ageOf(own) !== undefined;
+    if (hasAsked && isComplete(own)) this.#questions.end(own);
+    if (!hasAsked && !isComplete(own)) this.begin(own);
+  }
+
+  /** Call this when the machine may be in another network. */
+  moved(): void {
+    for (const own of this.#options.own.all) this.#questions.begin(own);
   }
 
   /** Asks again for a download that has no useful peer. */
   repeat(own: OwnContent): void {
-    this.#forgetOld();
+    this.#met.forgetOld();
     // They do not answer again, and the download may have given them up while a firewall was in the way.
-    for (const { host, port } of this.#met.get(own)?.values() ?? [])
-      own.events.peers([{ host, port }], { kind: 'local' });
-    this.#hungry.add(own);
-    this.#send();
+    for (const { host, port } of this.#met.of(own)) own.events.peers([{ host, port }], { kind: 'local' });
+    if (this.#questions.ageOf(own) === undefined) this.#questions.begin(own);
+    else this.#questions.repeat(own);
+  }
+
+  /** Returns true if it is too early for `repeat`: a new download still asks by itself, or has just met a seeder. */
+  isUnderWay(own: OwnContent): boolean {
+    const isNew = (this.#questions.ageOf(own) ?? FIRST_CONTACT_MS) < FIRST_CONTACT_MS;
+    return isNew && (!this.#met.hasAny(own) || this.hasSeeder(own));
+  }
+
+  hasSeeder(own: OwnContent): boolean {
+    return this.#met.of(own).some(({ isSeeder }) => isSeeder);
   }
 
   /** Call this for each connection with another peer, in either direction. */
   linked(host: string): void {
-    this.#links.set(host, (this.#links.get(host) ?? 0) + 1);
+    this.#met.linked(host);
   }
 
   end(own: OwnContent): void {
-    for (const each of [this.#urgent, this.#hungry, this.#complete, this.#met]) each.delete(own);
+    this.#questions.end(own);
+    this.#met.forget(own);
   }
 
-  #send(): void {
-    if (this.#isGathering || this.#scope.isClosed) return;
-    if (!this.#askUrgently() && !this.#askSlowly()) return;
-    this.#isGathering = true;
-    this.#after(GATHER_MS, () => {
-      this.#isGathering = false;
-      this.#send();
-    });
-  }
-
-  #askUrgently(): boolean {
-    const some = [...this.#urgent.entries().take(MAX_HASHES)];
-    if (some.length === 0) return false;
-    for (const [own] of some) this.#urgent.delete(own);
-    this.#ask(some.map(([own]) => own));
-    for (const [count, alike] of Map.groupBy(some, ([, count]) => count)) {
-      if (count >= REPEAT_AFTER_MS.length) continue;
-      this.#after(REPEAT_AFTER_MS[count], () => {
-        for (const [own] of alike) if (this.#isCurrent(own) && !this.#met.has(own)) this.#urgent.set(own, count + 1);
-        this.#send();
-      });
-    }
-    return true;
-  }
-
-  #askSlowly(): boolean {
-    const queue = this.#hungry.size > 0 ? this.#hungry : this.#complete;
-    if (queue.size === 0 || this.#isWaitingForAllowance) return false;
-    if (!this.#slowQuestions.take()) {
-      this.#isWaitingForAllowance = true;
-      this.#after(this.#slowQuestions.waitMs, () => {
-        this.#isWaitingForAllowance = false;
-        this.#send();
-      });
-      return false;
-    }
-    // A download that knows nobody needs an answer even from those that have answered before.
-    const isRepeat = (own: OwnContent) => queue === this.#hungry && this.#met.has(own);
-    const [first] = queue;
-    const some = [
-      ...queue
-        .values()
-        .filter((own) => isRepeat(own) === isRepeat(first))
-        .take(MAX_HASHES),
-    ];
-    for (const own of some) queue.delete(own);
-    this.#ask(some, isRepeat(first));
-    return true;
-  }
-
-  #ask(some: readonly OwnContent[], isRepeat = false): void {
+  #ask(some: readonly OwnContent[], isRepeat: boolean): void {
     const current = some.filter((own) => this.#isCurrent(own));
-    if (current.length > 0) this.#mdns.ask(TOPIC, messageOf(current, isRepeat));
+    if (current.length > 0) this.#options.mdns.askOnEachCard(TOPIC, messageOf(current, { isRepeat }));
   }
 
-  #hear({ kind, data, host, answer }: Heard): void {
-    const { port, has = [], wants = [], isRepeat } = parseNeighbourMessage(data) ?? {};
+  #hear(heard: Heard): void {
+    const { port, has = [], wants = [], askers, isRepeat = false } = parseNeighbourMessage(heard.data) ?? {};
     if (port === undefined) return;
-    this.#forgetOld();
-    for (const sha1 of wants) if (!this.#own.get(sha1)) this.onUnknown?.(sha1);
-    const endpoint = { host, port };
-    const mine = (sha1s: readonly string[]) => sha1s.flatMap((sha1) => this.#own.get(sha1) ?? []);
-    const common = new Set([...mine(wants), ...mine(has).filter((own) => !isComplete(own))]);
-    const meetings = [...common].slice(0, MAX_HASHES).flatMap((own) => {
-      const met = this.#meet(own, endpoint);
-      return met ? { own, met } : [];
-    });
-    if (meetings.length === 0) return;
-    // Before the answer, so that the other peer finds the way open.
-    this.#admit(endpoint);
-    const isQuestion = kind === 'question';
-    const unanswered = meetings.filter(({ met }) => isQuestion && !(isRepeat && met.isAnswered));
-    if (unanswered.length > 0 && this.#answers.take()) {
-      for (const { met } of unanswered) met.isAnswered = true;
-      answer(messageOf(unanswered.map(({ own }) => own)));
+    const { own: contents, mdns, roster } = this.#options;
+    this.#met.forgetOld();
+    for (const sha1 of wants) if (!contents.get(sha1)) this.onUnknown?.(sha1);
+    const endpoint = { host: heard.host, port };
+    const mine = (sha1s: readonly string[]) => sha1s.flatMap((sha1) => contents.get(sha1) ?? []);
+    const offered = mine(has).filter((own) => !isComplete(own) && !own.events.isServed?.());
+    const common = [...new Set([...mine(wants), ...offered])].slice(0, MAX_HASHES);
+    const unmet = common.filter((own) => !this.#met.get(own, endpoint));
+    if (heard.kind === 'question') {
+      // A seeder that turns up opens its firewall only for those that answer it.
+      const optional = roster.isCrowd ? unmet.filter((own) => !isPublished(own) && !offered.includes(own)) : [];
+      if (roster.isCrowd) for (const own of mine(wants)) this.#questions.overheardQuestion(own);
+      this.#owe(common.map((own) => ({ own, heard, endpoint, isRepeat, isOptional: optional.includes(own) })));
+    } else {
+      if (askers) this.#answers.overheard(heard, askers, has, wants);
+      if (askers?.includes(mdns.sender) ?? true) this.#meet(common, endpoint, false);
+      else for (const own of unmet) this.#questions.overheardAnswer(own);
     }
-    const peer = { ...endpoint, isWaiting: isQuestion && !isRepeat };
-    for (const { own } of meetings) own.events.peers([peer], { kind: 'local' });
+    for (const own of offered) {
+      const met = this.#met.get(own, endpoint);
+      if (met) met.isSeeder = true;
+    }
   }
 
-  /**
-   * Returns undefined if the content has met too many. A peer may have a new port after each restart, so every
-   * connection with an address lets one new port replace its oldest. Questions alone, whose source can be forged, gain
-   * nothing.
-   */
-  #meet(own: OwnContent, { host, port }: PeerEndpoint): Met | undefined {
-    const all = this.#met.get(own) ?? new Map<string, Met>();
-    const key = formatEndpoint({ host, port });
-    if (all.has(key)) return all.get(key);
-    const ofHost = [...all.values().filter((each) => each.host === host)];
-    let replaced = ofHost.at(-1)?.replaced ?? 0;
-    if (all.size >= MAX_MET && ofHost.length === 0) {
-      // The earlier ports of machines that have run many commands must not lock a further machine out.
-      const [earlier] =
-        Map.groupBy(all.values(), (each) => each.host)
-          .values()
-          .find(({ length }) => length > 1) ?? [];
-      if (!earlier) return undefined;
-      all.delete(formatEndpoint(earlier));
-    } else if (all.size >= MAX_MET || ofHost.length >= MAX_MET_OF_HOST) {
-      if (++replaced > (this.#links.get(host) ?? 0)) return undefined;
-      all.delete(formatEndpoint(ofHost[0]));
-    }
-    this.#met.set(own, all.set(key, { host, port, isAnswered: false, replaced }));
-    return all.get(key);
+  #owe(inquiries: readonly Inquiry[]): void {
+    this.#meetAskers(inquiries.filter(({ isOptional }) => !isOptional));
+    this.#answers.owe(inquiries.filter((inquiry) => this.#isOwed(inquiry)));
   }
 
-  #forgetOld(): void {
-    if (this.#scope.clock.now() - this.#metSinceMs <= FORGET_MS) return;
-    this.#metSinceMs = this.#scope.clock.now();
-    this.#met.clear();
-    this.#links.clear();
+  #isOwed({ own, endpoint, isRepeat, isOptional }: Inquiry): boolean {
+    if (isOptional) return !(isRepeat && isEmpty(own));
+    const met = this.#met.get(own, endpoint);
+    return met !== undefined && !(isRepeat && met.isAnswered);
+  }
+
+  #answer(inquiries: readonly Inquiry[]): boolean {
+    const current = inquiries.filter(({ own }) => this.#isCurrent(own));
+    // Before the answer, so that the askers find the way open.
+    this.#meetAskers(current.filter(({ isOptional }) => isOptional));
+    const contents = new Set<OwnContent>();
+    const askers = new Set<string>();
+    for (const { own, endpoint, heard } of current) {
+      const met = this.#met.get(own, endpoint);
+      if (!met) continue;
+      met.isAnswered = true;
+      contents.add(own);
+      askers.add(heard.sender);
+    }
+    if (askers.size > 0) current[0].heard.answer(messageOf([...contents], { askers: [...askers] }));
+    return askers.size > 0;
+  }
+
+  #meetAskers(inquiries: readonly Inquiry[]): void {
+    for (const ofAsker of Map.groupBy(inquiries, ({ endpoint }) => formatEndpoint(endpoint)).values()) {
+      const [{ endpoint, isRepeat }] = ofAsker;
+      const contents = ofAsker.map(({ own }) => own);
+      this.#meet(contents, endpoint, !isRepeat);
+    }
+  }
+
+  /** Opens the firewall for a peer, and passes it on to the contents that have room for it. */
+  #meet(contents: readonly OwnContent[], endpoint: PeerEndpoint, isWaiting: boolean): void {
+    const accepting = contents.filter((own) => this.#met.add(own, endpoint));
+    if (accepting.length > 0) this.#options.admit(endpoint);
+    const peer = { ...endpoint, isWaiting };
+    for (const own of accepting) own.events.peers([peer], { kind: 'local' });
   }
 
   #isCurrent(own: OwnContent): boolean {
-    return this.#own.get(own.sha1) === own && own.content.port !== 0;
-  }
-
-  #after(ms: number, then: () => void): void {
-    this.#scope.after(ms, then).unref();
+    return this.#options.own.get(own.sha1) === own && own.content.port !== 0;
   }
 }
 
-function isComplete({ content }: OwnContent): boolean {
-  return content.progress().left === 0;
+/** Returns true for a download that has nothing to give yet. */
+function isEmpty({ content }: OwnContent): boolean {
+  const { left } = content.progress();
+  return left === undefined || (left > 0 && left === content.size);
 }
 
-function messageOf(some: readonly OwnContent[], isRepeat = false): Uint8Array {
+function messageOf(some: readonly OwnContent[], more: NeighbourMessage): Uint8Array {
   const { has, wants } = Object.groupBy(some, (own) => (isComplete(own) ? 'has' : 'wants'));
   const sha1sOf = (all?: readonly OwnContent[]) => all?.map(({ sha1 }) => sha1);
-  return encodeNeighbourMessage({ port: some[0].content.port, has: sha1sOf(has), wants: sha1sOf(wants), isRepeat });
+  return encodeNeighbourMessage({ port: some[0].content.port, has: sha1sOf(has), wants: sha1sOf(wants), ...more });
 }

@@ -1,20 +1,15 @@
-import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import type { MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import { Quota } from '../../../runtime/quota.ts';
-import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { NameMatch } from '../cluster/find-content.ts';
-import { Allowance } from './allowance.ts';
+import { NAME_TOPIC, NameAnswers } from './name-answers.ts';
 import { NearbyContents } from './nearby-contents.ts';
-import { addressed, encodeNeighbourMessage, firstThatFit, parseNeighbourMessage } from './neighbour-messages.ts';
+import { addressed, encodeNeighbourMessage, parseNeighbourMessage } from './neighbour-messages.ts';
 import { comparable, type OwnContents } from './own-contents.ts';
-import { ANSWER_GAP_MS, ASK_AT_MS, type Roster } from './roster.ts';
+import { ASK_AT_MS, type Roster } from './roster.ts';
 
-const TOPIC = 'name';
 /** These further questions find a `share` that starts after the search. */
 const ASK_LATE_AT_MS = [3_000, 4_500];
-export const NAME_ANSWERS = { burst: 100, perSecond: 40 };
-/** Answers that say "not here". They have their own limit, so that they never crowd out the others. */
-const DENIALS = { burst: 200, perSecond: 100 };
 /** Peers whose answers count in one search. Anybody can pose as any number of them, so one address gets only a part. */
 const ANSWERING = { total: 2_000, perSource: 50 };
 
@@ -41,30 +36,21 @@ export interface NameSearch {
   end(): void;
 }
 
-/**
- * Asks the peers of this network for a name, and answers their questions. A peer without such a content answers only if
- * it is called.
- */
+/** Asks the peers of this network for a name, and answers their questions. */
 export class Names {
   readonly #mdns: MdnsSocket;
   readonly #own: OwnContents;
   readonly #machine: string;
   readonly #roster: Roster;
   readonly #scope: Scope;
-  readonly #allowance: Allowance;
-  readonly #denials: Allowance;
-  /** By name. */
-  readonly #deniedAtMs = new RecentMap<string, number>(DENIALS.burst);
 
   constructor(mdns: MdnsSocket, own: OwnContents, machine: string, roster: Roster, scope: Scope) {
     this.#scope = scope;
-    this.#allowance = new Allowance(NAME_ANSWERS, scope.clock);
-    this.#denials = new Allowance(DENIALS, scope.clock);
     this.#roster = roster;
     this.#mdns = mdns;
     this.#own = own;
     this.#machine = machine;
-    mdns.on(TOPIC, (heard) => heard.kind === 'question' && this.#answer(heard));
+    new NameAnswers(mdns, own, machine, roster, scope);
   }
 
   /** @param onAnswer is called when `found` has grown */
@@ -78,7 +64,15 @@ export class Names {
     const answered = new Set<string>();
     const holders = new Set<string>();
     const quota = new Quota(ANSWERING, this.#scope.clock);
-    const stopListening = this.#mdns.on(TOPIC, ({ kind, data, host, sender }) => {
+    /** The cards on which another peer has asked the same since our last turn, each with the peers that it called. */
+    const overheard = new Map<string, readonly string[]>();
+    const overhear = (data: Uint8Array, card: string) => {
+      const { name: theirs, known = [], called = [] } = parseNeighbourMessage(data) ?? {};
+      const isHeard = (sender: string) => holders.has(sender) || sender === this.#mdns.sender;
+      if (theirs === name && known.every(isHeard)) overheard.set(card, called);
+    };
+    const stopListening = this.#mdns.on(NAME_TOPIC, ({ kind, data, host, sender, card }) => {
+      if (kind === 'question' && this.#roster.isCrowd) overhear(data, card);
       const answer = kind === 'answer' && !holders.has(sender) ? parseNeighbourMessage(data) : undefined;
       if (answer?.name !== name || (!answered.has(sender) && !quota.take(host))) return;
       answered.add(sender);
@@ -91,10 +85,17 @@ export class Names {
     });
     const shared = () => found.all.filter(({ sharedAt }) => sharedAt !== null);
     const ask = (called: readonly string[]) =>
-      this.#mdns.ask(TOPIC, encodeNeighbourMessage({ name, ...addressed(called, holders) }));
+      this.#mdns.ask(NAME_TOPIC, encodeNeighbourMessage({ name, ...addressed(called, holders) }));
     let isHearingAll = false;
     let askedAtMs = 0;
-    const askAgain = () => ask(isHearingAll || !search.hasPublisher ? this.#roster.toCall(answered) : []);
+    const askAgain = () => {
+      const called = isHearingAll || !search.hasPublisher ? this.#roster.toCall(answered) : [];
+      // RFC 6762, section 7.3
+      const isAskedOn = (card: string) =>
+        overheard.has(card) && called.every((each) => overheard.get(card)!.includes(each));
+      if (!this.#mdns.cards.values().every(isAskedOn)) ask(called);
+      overheard.clear();
+    };
     const asking = this.#scope.child();
     const quiet = () => void asking.close();
     const asked = this.#mdns.ready.then(() => {
@@ -124,22 +125,5 @@ export class Names {
       },
     };
     return search;
-  }
-
-  #answer({ data, answer }: Heard): void {
-    const { name, known = [], called = [] } = parseNeighbourMessage(data) ?? {};
-    if (name === undefined || known.includes(this.#mdns.sender) || this.#allowance.waitMs > 0) return;
-    const page = firstThatFit(this.#own.named(name), Buffer.byteLength(name));
-    if (page.contents.length > 0) {
-      this.#allowance.take();
-      answer(encodeNeighbourMessage({ machine: this.#machine, name, ...page }));
-    } else if (called.includes(this.#mdns.sender) && this.#mayDeny(name)) answer(encodeNeighbourMessage({ name }));
-  }
-
-  #mayDeny(name: string): boolean {
-    const deniedAtMs = this.#deniedAtMs.get(name) ?? Number.NEGATIVE_INFINITY;
-    if (this.#scope.clock.now() - deniedAtMs < ANSWER_GAP_MS || !this.#denials.take()) return false;
-    this.#deniedAtMs.set(name, this.#scope.clock.now());
-    return true;
   }
 }

@@ -50,6 +50,8 @@ export interface NeighbourMessage {
   readonly known?: readonly string[] | undefined;
   /** Senders that must answer even if they have nothing. */
   readonly called?: readonly string[] | undefined;
+  /** The senders for which an answer is meant. Releases up to 0.4.0 name none, and answer everybody. */
+  readonly askers?: readonly string[] | undefined;
   /** In the roster: the peers that do not know it, and those that have left. */
   readonly older?: readonly string[] | undefined;
   readonly gone?: readonly string[] | undefined;
@@ -87,6 +89,7 @@ export function encodeNeighbourMessage(message: NeighbourMessage): Uint8Array {
     n: name,
     k: joined(known),
     e: joined(message.called),
+    s: joined(message.askers),
     b: joined(message.older),
     g: joined(message.gone),
     c: contents?.map(rowOf),
@@ -119,6 +122,7 @@ export function parseNeighbourMessage(bytes: Uint8Array): NeighbourMessage | und
     name: textOf(fields.get('n'), MAX_CONTENT_NAME_BYTES),
     known: hexOf(fields.get('k'), SENDER_BYTES),
     called: hexOf(fields.get('e'), SENDER_BYTES),
+    askers: hexOf(fields.get('s'), SENDER_BYTES),
     older: hexOf(fields.get('b'), SENDER_BYTES),
     gone: hexOf(fields.get('g'), SENDER_BYTES),
     contents: Array.isArray(rows) ? rows.flatMap((row) => contentOf(row) ?? []) : undefined,
@@ -149,6 +153,11 @@ export function firstThatFit(all: Iterable<NamedContent>, besides = 0): { conten
     contents.push(content);
   }
   return { contents, hasMore: false };
+}
+
+/** Returns whether one answer holds this many sha1s and askers. */
+export function holds(hashes: number, askers: number): boolean {
+  return hashes * INFO_HASH_BYTES + (askers - 1) * SENDER_BYTES <= MAX_HASHES * INFO_HASH_BYTES;
 }
 
 /** Returns as many senders as fit into a question beside a name. */

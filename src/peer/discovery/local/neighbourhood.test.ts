@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { blockageOf } from './blockage.ts';
-import { MAX_MET, MAX_MET_OF_HOST, SLOW_QUESTIONS } from './meetings.ts';
+import { SLOW_QUESTIONS } from './meeting-questions.ts';
+import { MAX_MET, MAX_MET_OF_HOST } from './met-peers.ts';
 import { encodeNeighbourMessage } from './neighbour-messages.ts';
 import { sha1Of, TestNetwork } from './testing/test-network.ts';
 

@@ -8,9 +8,10 @@ import type { Blockage } from './blockage.ts';
 import { FirewallCheck } from './firewall-check.ts';
 import { listNearby, type NearbyList, serveList } from './lists.ts';
 import { LocalDiscovery } from './local-discovery.ts';
+import { Lookout } from './lookout.ts';
 import { Meetings } from './meetings.ts';
 import { Names } from './names.ts';
-import { learnName, type OwnContent, OwnContents } from './own-contents.ts';
+import { isComplete, learnName, type OwnContent, OwnContents } from './own-contents.ts';
 import { Roster } from './roster.ts';
 
 export interface NeighbourhoodOptions {
@@ -24,6 +25,7 @@ export interface NeighbourhoodOptions {
 /** All that a peer does in its own network without a tracker. */
 export class Neighbourhood {
   readonly names: Names;
+  readonly lookout: Lookout;
   /** Close it last: a peer that has left it must not answer any more. */
   readonly roster: Roster;
   readonly #options: NeighbourhoodOptions;
@@ -45,8 +47,10 @@ export class Neighbourhood {
     this.#options = options;
     this.roster = new Roster(mdns);
     network.onMoved(() => this.roster.begin());
+    this.lookout = new Lookout(mdns, this.roster, scope);
     this.names = new Names(mdns, own, machine, this.roster, scope);
-    this.#meetings = new Meetings(mdns, own, (endpoint) => this.admit(endpoint), scope);
+    this.#meetings = new Meetings({ mdns, own, roster: this.roster, admit: (to) => this.admit(to), scope });
+    network.onMoved(() => this.#meetings.moved());
     serveList(network, own, machine);
     const linked = (host: string) => this.#meetings.linked(host);
     this.#check = new FirewallCheck({ transport, mdns, own, machine, report, linked, isOwnAddress, scope });
@@ -61,14 +65,15 @@ export class Neighbourhood {
   /** Answers for the content, and looks for its other peers, until `stop`. The content must not be private. */
   announce(content: AnnouncedContent, events: AnnounceEvents): Announcing {
     const own = this.#own.add(formatInfoHash(content.infoHash), content, events);
-    this.#otherClients.add(content, events);
-    return new NearbyAnnouncing(own, this.#meetings, this.#remove);
+    const mayHaveSeeder = this.roster.isCrowd && !isComplete(own);
+    this.#otherClients.add(content, events, mayHaveSeeder ? () => this.#meetings.hasSeeder(own) : undefined);
+    return new NearbyAnnouncing(own, this.#meetings, this.#otherClients, this.#remove);
   }
 
   /** Like `announce`, for a swarm without a content, which is of no use to other clients. */
   meet(swarm: AnnouncedContent, events: AnnounceEvents): Announcing {
     const own = this.#own.add(formatInfoHash(swarm.infoHash), swarm, events);
-    return new NearbyAnnouncing(own, this.#meetings, this.#remove);
+    return new NearbyAnnouncing(own, this.#meetings, this.#otherClients, this.#remove);
   }
 
   /** See `Meetings.onUnknown`. There is one listener at a time. */
@@ -107,22 +112,26 @@ export class Neighbourhood {
 class NearbyAnnouncing implements Announcing {
   readonly #own: OwnContent;
   readonly #meetings: Meetings;
+  readonly #otherClients: LocalDiscovery;
   readonly #remove: (own: OwnContent) => void;
 
-  constructor(own: OwnContent, meetings: Meetings, remove: (own: OwnContent) => void) {
+  constructor(own: OwnContent, meetings: Meetings, otherClients: LocalDiscovery, remove: (own: OwnContent) => void) {
     this.#own = own;
     this.#meetings = meetings;
+    this.#otherClients = otherClients;
     this.#remove = remove;
     meetings.begin(own);
   }
 
   changed(): void {
     learnName(this.#own);
-    this.#meetings.begin(this.#own);
+    this.#meetings.changed(this.#own);
   }
 
   morePeers(): void {
+    if (this.#meetings.isUnderWay(this.#own)) return;
     this.#meetings.repeat(this.#own);
+    this.#otherClients.hurry(this.#own.sha1);
   }
 
   async stop(): Promise<boolean> {

@@ -20,6 +20,10 @@ export class OwnContents {
   /** Undefined after a change. */
   #sorted: readonly OwnContent[] | undefined;
 
+  get all(): Iterable<OwnContent> {
+    return this.#bySha1.values();
+  }
+
   get(sha1: string): OwnContent | undefined {
     const own = this.#bySha1.get(sha1);
     return own?.content.isPrivate ? undefined : own;
@@ -66,6 +70,15 @@ export class OwnContents {
     }
     for (; low < sorted.length; low++) if (sorted[low].name) yield described(sorted[low]);
   }
+}
+
+export function isComplete({ content }: Pick<OwnContent, 'content'>): boolean {
+  return content.progress().left === 0;
+}
+
+/** Returns whether this peer's user shares it. */
+export function isPublished({ content }: Pick<OwnContent, 'content'>): boolean {
+  return content.sharedAt !== undefined;
 }
 
 export function learnName(own: OwnContent): void {

@@ -88,6 +88,8 @@ export class Roster {
    * everybody.
    */
   #isWhole = false;
+  /** The cards on which another peer has named this one since the latest call began. */
+  readonly #namedOn = new Set<string>();
 
   /** @param isMember false for a program that only asks, and answers no search */
   constructor(mdns: MdnsSocket, isMember = true) {
@@ -161,9 +163,16 @@ export class Roster {
     void this.#calling?.close();
     const calling = this.#scope.child();
     this.#calling = calling;
+    this.#namedOn.clear();
     const call = () => {
-      if (!this.#isWhole) for (const card of this.#mdns.cards) this.#mdns.ask(TOPIC, this.#message(card), card);
-      else if (this.#isMember) this.#answer(this.#mdns.cards);
+      const cards = this.isCrowd ? this.#mdns.cards.difference(this.#namedOn) : this.#mdns.cards;
+      if (this.#isWhole) {
+        if (this.#isMember) for (const card of cards) this.#tell(card);
+        return;
+      }
+      // The question of another newcomer stands for only one of ours, because its answer may get lost.
+      this.#namedOn.clear();
+      for (const card of cards) this.#mdns.ask(TOPIC, this.#message(card), card);
     };
     let isFirst = false;
     const end = () => {
@@ -187,6 +196,7 @@ export class Roster {
     if (this.#isMember && this.#isWhole && gone.includes(this.#mdns.sender)) this.#answerSoon(card, sender);
     if (!known) return;
     if (known.includes(sender)) this.#gone.delete(sender);
+    if (known.includes(this.#mdns.sender) || known.length > MAX_ROSTER) this.#namedOn.add(card);
     for (const each of known) this.#add(each, { kind: 'member', card });
     for (const each of older) this.#add(each, { kind: 'older', card });
     if (kind === 'question') {
@@ -194,6 +204,7 @@ export class Roster {
       return;
     }
     this.#isWhole = true;
+    if (this.isCrowd) this.#answeredAtMs = this.#scope.clock.now();
     if (!this.#owed.has(card)) return;
     const named = new Set([...known, ...older]);
     const here = [this.#mdns.sender, ...this.#all('member', card), ...this.#all('older', card)];
@@ -241,7 +252,11 @@ export class Roster {
     if (this.#answering) return;
     const gapMs = Math.max(0, this.#answeredAtMs + ANSWER_GAP_MS - this.#scope.clock.now());
     const waitMs = gapMs + SPREAD_MS * this.#membersAhead(card, asker);
-    this.#answering = this.#scope.after(waitMs, () => this.#answer(this.#owed)).unref();
+    // After a stall, the timer fires before the answer of another member is read.
+    const afterInput = () => {
+      this.#answering = this.#scope.soon(() => this.#answer(this.#owed));
+    };
+    this.#answering = this.#scope.after(waitMs, afterInput).unref();
   }
 
   /** Members answer in the order of their IDs, in a circle that starts after the asker. So none is always first. */
@@ -252,8 +267,13 @@ export class Roster {
   }
 
   #answer(cards: Iterable<string>): void {
-    for (const card of cards) this.#mdns.tell(TOPIC, this.#message(card), card);
+    for (const card of cards) this.#tell(card);
     this.#cancelAnswer();
+  }
+
+  #tell(card: string): void {
+    this.#mdns.tell(TOPIC, this.#message(card), card);
+    this.#owed.delete(card);
     this.#answeredAtMs = this.#scope.clock.now();
   }
 

@@ -163,7 +163,7 @@ export class Network {
     const shared = host === ANY_HOST[6] ? this.#mdns : undefined;
     const mdns = shared ?? new MdnsSocket({ interfaces, domain: DOMAIN, network: this.machine, scope: this.scope });
     const stopListening = mdns.onResponse(onResponse);
-    return shared ? { send: (datagram) => shared.send(datagram), close: stopListening } : mdns;
+    return shared ? { send: (datagram, card) => shared.send(datagram, card), close: stopListening } : mdns;
   }
 
   /** Sockets for unicast, which `add` opens on a wildcard address or on one of this machine. */

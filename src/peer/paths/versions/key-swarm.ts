@@ -86,6 +86,10 @@ export class KeySwarm {
     this.#beginSearch();
   }
 
+  get isPublisher(): boolean {
+    return this.#publisherId !== undefined;
+  }
+
   /** Whether this member is the publisher, or has a route to it. */
   get hasPublisher(): boolean {
     return this.#route !== undefined;
@@ -107,7 +111,7 @@ export class KeySwarm {
   }
 
   setPublisher(isPublisher: boolean): void {
-    if (isPublisher === (this.#publisherId !== undefined)) return;
+    if (isPublisher === this.isPublisher) return;
     this.#publisherId = isPublisher ? this.#scope.random.bytes(ID_BYTES).toString('hex') : undefined;
     this.#reroute();
   }
@@ -257,7 +261,7 @@ export class KeySwarm {
   }
 
   #tell(member: MemberLink): void {
-    const isPublisher = this.#publisherId !== undefined;
+    const { isPublisher } = this;
     const isCrowded = isPublisher && ![...this.members.all.values().take(PUBLISHER_NEIGHBOURS)].includes(member);
     member.tell({
       port: this.#host.port,

@@ -25,7 +25,16 @@ export class MemberSearch {
     this.#isFollower = isFollower;
     this.#cluster = sources.cluster;
     const progress = () => ({ uploaded: 0, downloaded: 0, left: Number(this.#isFollower) });
-    this.#announced = { infoHash: members.infoHash, peerId, port, progress };
+    this.#announced = {
+      infoHash: members.infoHash,
+      peerId,
+      port,
+      progress,
+      // The publisher answers first.
+      get sharedAt() {
+        return swarm.isPublisher ? 0 : undefined;
+      },
+    };
     this.#events = {
       peers: (peers) => members.add(peers),
       // A newcomer may be the publisher, or unable to reach us.

@@ -1,0 +1,87 @@
+import type { Scope } from '../../runtime/scope.ts';
+import type { KnownPeer } from '../swarm/connecting/candidates.ts';
+
+/**
+ * What a content gets from its peers. `not needed`: it works on its own files. `scarce`: it has few connections, or
+ * none that offers anything.
+ */
+export type Supply = 'not needed' | 'refused' | 'connecting' | 'scarce' | 'ample';
+
+/** How long a content goes without an ample supply before it asks, by its supply now. */
+export const PATIENCE_MS = { refused: 500, connecting: 2_000, scarce: 5_000 };
+export const STEP_MS = 100;
+/** The cluster replies to a completed download with all that are not yet done. They have their neighbours too. */
+const AFTER_COMPLETION_MS = 2_000;
+
+export interface NeighboursOwner {
+  supply(): Supply;
+  addPeers(peers: readonly KnownPeer[]): void;
+  /** Asks everywhere for peers. */
+  ask(): void;
+}
+
+/**
+ * The neighbours that came with a content: the sender of an offer, or the followers that have named a version. All
+ * receivers begin in the same moment, and if each looked for peers, each would meet all. So a content asks for none
+ * while these neighbours, and those that they introduce, supply it.
+ */
+export class GivenNeighbours {
+  readonly #neighbours: readonly KnownPeer[];
+  readonly #owner: NeighboursOwner;
+  /** Open while the download relies on them. */
+  readonly #scope: Scope;
+  #reserve: readonly KnownPeer[] = [];
+  /** Counted in steps, so that a stall of this process is not held against the neighbours. */
+  #waitedMs = 0;
+  #enoughUntilMs = Number.POSITIVE_INFINITY;
+
+  constructor(neighbours: readonly KnownPeer[], owner: NeighboursOwner, scope: Scope) {
+    this.#neighbours = neighbours;
+    this.#owner = owner;
+    this.#scope = scope.child();
+    this.#scope.every(STEP_MS, () => this.#step());
+  }
+
+  /** Once false, it stays false. */
+  get areEnough(): boolean {
+    return this.#scope.clock.now() < this.#enoughUntilMs;
+  }
+
+  /** Keeps the latest peers from the cluster until they are needed. */
+  keepInReserve(peers: readonly KnownPeer[]): void {
+    if (!this.#scope.isClosed) this.#reserve = peers;
+  }
+
+  completed(): void {
+    this.#endAfter(AFTER_COMPLETION_MS);
+  }
+
+  /** Can be called twice. */
+  end(): void {
+    this.#endAfter(0);
+  }
+
+  #endAfter(ms: number): void {
+    this.#enoughUntilMs = Math.min(this.#enoughUntilMs, this.#scope.clock.now() + ms);
+    this.#reserve = [];
+    void this.#scope.close();
+  }
+
+  #step(): void {
+    const supply = this.#owner.supply();
+    if (supply === 'ample') this.#waitedMs = 0;
+    if (supply === 'ample' || supply === 'not needed') return;
+    this.#waitedMs += STEP_MS;
+    if (this.#waitedMs >= PATIENCE_MS[supply]) this.#giveUp(supply);
+    // A follower passes on the news before it has begun its own download, and refuses us until then.
+    else if (supply !== 'scarce') this.#owner.addPeers(this.#neighbours.map((peer) => ({ ...peer, isWaiting: true })));
+  }
+
+  #giveUp(supply: Supply): void {
+    const reserve = this.#reserve;
+    this.#scope.logger.debug(`asking for more peers than the given neighbours after ${this.#waitedMs} ms: ${supply}`);
+    this.end();
+    this.#owner.addPeers(reserve);
+    this.#owner.ask();
+  }
+}

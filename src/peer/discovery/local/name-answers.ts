@@ -1,0 +1,127 @@
+import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
+import { RecentMap } from '../../../runtime/recent-map.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { Allowance } from './allowance.ts';
+import {
+  encodeNeighbourMessage,
+  firstThatFit,
+  type NamedContent,
+  parseNeighbourMessage,
+} from './neighbour-messages.ts';
+import type { OwnContents } from './own-contents.ts';
+import { ANSWER_GAP_MS, type Roster } from './roster.ts';
+
+export const NAME_TOPIC = 'name';
+export const NAME_ANSWERS = { burst: 100, perSecond: 40 };
+/** Answers that say "not here". They have their own limit, so that they never crowd out the others. */
+const DENIALS = { burst: 200, perSecond: 100 };
+/** In a crowd, a copy waits this long for an answer that says the same (RFC 6762, section 6). */
+const COPY_WAIT = { leastMs: 20, spreadMs: 100 };
+/** Answers of other peers that are remembered, and answers of this one that wait. */
+const MAX_REMEMBERED = 200;
+
+/** What another peer has answered for a name. */
+interface Overheard {
+  readonly sender: string;
+  readonly contents: readonly NamedContent[];
+}
+
+/**
+ * Answers the questions of other peers for a name. A peer without such a content answers only if it is called. In a
+ * crowd, so does a peer whose copies another one has just described.
+ */
+export class NameAnswers {
+  readonly #mdns: MdnsSocket;
+  readonly #own: OwnContents;
+  readonly #machine: string;
+  readonly #roster: Roster;
+  readonly #scope: Scope;
+  readonly #allowance: Allowance;
+  readonly #denials: Allowance;
+  /** These three are by card and name. */
+  readonly #calledAtMs = new RecentMap<string, number>(MAX_REMEMBERED);
+  /** The latest answer that has stood for ours. */
+  readonly #standIns = new RecentMap<string, Overheard>(MAX_REMEMBERED);
+  readonly #waiting = new Map<string, Scope>();
+
+  constructor(mdns: MdnsSocket, own: OwnContents, machine: string, roster: Roster, scope: Scope) {
+    this.#scope = scope;
+    this.#allowance = new Allowance(NAME_ANSWERS, scope.clock);
+    this.#denials = new Allowance(DENIALS, scope.clock);
+    this.#roster = roster;
+    this.#mdns = mdns;
+    this.#own = own;
+    this.#machine = machine;
+    mdns.on(NAME_TOPIC, (heard) => (heard.kind === 'question' ? this.#hearQuestion(heard) : this.#hearAnswer(heard)));
+  }
+
+  #hearQuestion(question: Heard): void {
+    const { name, known = [], called = [] } = parseNeighbourMessage(question.data) ?? {};
+    if (name === undefined || known.includes(this.#mdns.sender) || this.#allowance.waitMs > 0) return;
+    const key = `${question.card} ${name}`;
+    const { contents } = this.#pageOf(name);
+    const isCalled = called.includes(this.#mdns.sender);
+    if (contents.length === 0) {
+      if (isCalled && this.#takeCall(key) && this.#denials.take()) question.answer(encodeNeighbourMessage({ name }));
+      return;
+    }
+    const isPublisher = contents.some(({ sharedAt }) => sharedAt !== null);
+    const standIn = this.#standIns.get(key);
+    const isKnown = standIn && known.includes(standIn.sender) && covers(standIn.contents, contents);
+    if (isPublisher || !this.#roster.isCrowd || (isCalled && this.#takeCall(key))) this.#answer(question, name, key);
+    else if (!isCalled && !isKnown) this.#answerSoon(question, name, key);
+  }
+
+  #hearAnswer({ data, card, sender }: Heard): void {
+    if (this.#waiting.size === 0) return;
+    const { name = '', contents = [] } = parseNeighbourMessage(data) ?? {};
+    const key = `${card} ${name}`;
+    if (!this.#waiting.has(key) || !covers(contents, this.#pageOf(name).contents)) return;
+    this.#standIns.set(key, { sender, contents });
+    this.#stopWaiting(key);
+  }
+
+  #answerSoon(question: Heard, name: string, key: string): void {
+    if (this.#waiting.has(key) || this.#waiting.size >= MAX_REMEMBERED) return;
+    const waiting = this.#scope.child();
+    this.#waiting.set(key, waiting);
+    const waitMs = COPY_WAIT.leastMs + COPY_WAIT.spreadMs * waiting.random.next();
+    // After a stall, the timer fires before the answers of others are read.
+    waiting.after(waitMs, () => waiting.soon(() => this.#answer(question, name, key))).unref();
+  }
+
+  #answer({ answer }: Heard, name: string, key: string): void {
+    this.#stopWaiting(key);
+    if (this.#allowance.take()) answer(encodeNeighbourMessage({ machine: this.#machine, name, ...this.#pageOf(name) }));
+  }
+
+  #stopWaiting(key: string): void {
+    void this.#waiting.get(key)?.close();
+    this.#waiting.delete(key);
+  }
+
+  #pageOf(name: string) {
+    return firstThatFit(this.#own.named(name), Buffer.byteLength(name));
+  }
+
+  /** Returns false if this peer has just answered such a call. Every asker has heard that. */
+  #takeCall(key: string): boolean {
+    const nowMs = this.#scope.clock.now();
+    if (nowMs - (this.#calledAtMs.get(key) ?? Number.NEGATIVE_INFINITY) < ANSWER_GAP_MS) return false;
+    this.#calledAtMs.set(key, nowMs);
+    return true;
+  }
+}
+
+/** Returns whether an asker that knows their contents would decide the same if it knew ours too. */
+function covers(theirs: readonly NamedContent[], ours: readonly NamedContent[]): boolean {
+  return ours.every((our) => theirs.some((their) => standsFor(their, our)));
+}
+
+function standsFor(their: NamedContent, our: NamedContent): boolean {
+  if (their.sha1 !== our.sha1 || their.name !== our.name || their.size !== our.size) return false;
+  if (our.isComplete && !their.isComplete) return false;
+  // A download learns its version a moment after it begins.
+  if (!our.version) return !our.isComplete || !their.version;
+  return their.version !== undefined && Buffer.compare(their.version, our.version) === 0;
+}

@@ -73,7 +73,7 @@ describe('Files on a small disk', () => {
     const files = new DiskFiles({ folder: disk.folder });
     files.resize(['a'], 1_000_000);
     assert.equal(
-      refusal(() => files.write(['a'], 0, new Uint8Array(500_000).fill(1))),
+      refusal(() => files.write(['a'], 0, [new Uint8Array(500_000).fill(1)])),
       'DISK_FULL',
     );
     files.close();

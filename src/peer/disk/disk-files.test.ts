@@ -42,7 +42,7 @@ describe('Files on a disk', () => {
     const path = ['a', 'b', 'c'];
     assert.equal(files.stat(path), undefined);
     files.resize(path, 10);
-    files.write(path, 7, bytes(1, 2, 3));
+    files.write(path, 7, [bytes(1, 2, 3)]);
     const into = new Uint8Array(4);
     files.read(path, 6, into);
     assert.deepEqual(into, bytes(0, 1, 2, 3));
@@ -58,7 +58,7 @@ describe('Files on a disk', () => {
     files.close();
     files.close();
     assert.equal(files.stat(path)?.bytes, 8);
-    files.write(path, 0, bytes(9));
+    files.write(path, 0, [bytes(9)]);
     files.close();
   });
 
@@ -70,13 +70,13 @@ describe('Files on a disk', () => {
     assert.equal(files.stat(path), undefined);
     assert.equal(files.create(path, 3), true);
     assert.deepEqual([files.stat(path)?.bytes, files.length(path), files.length(['a', 'c'])], [3, 3, undefined]);
-    files.write(path, 0, bytes(1, 2, 3));
+    files.write(path, 0, [bytes(1, 2, 3)]);
     assert.equal(files.create(path, 5), false);
     assert.deepEqual([...readFileSync(join(folder, ...path))], [1, 2, 3]);
     // Data goes to the new file, not to the deleted one.
     rmSync(join(folder, ...path));
     assert.equal(files.create(path, 2), true);
-    files.write(path, 0, bytes(4, 5));
+    files.write(path, 0, [bytes(4, 5)]);
     assert.deepEqual([...readFileSync(join(folder, ...path))], [4, 5]);
     // A folder that was missing a moment ago is now a link.
     assert.equal(files.stat(['link', 'new']), undefined);
@@ -113,7 +113,7 @@ describe('Files on a disk', () => {
     const open = () => readdirSync('/proc/self/fd').length;
     const before = process.platform === 'linux' ? open() : 0;
     for (const path of paths) files.resize(path, 1);
-    for (const [i, path] of paths.entries()) files.write(path, 0, bytes(i));
+    for (const [i, path] of paths.entries()) files.write(path, 0, [bytes(i)]);
     if (process.platform === 'linux') assert.ok(open() - before <= MAX_OPEN_FILES);
     files.sync(paths);
     files.close();
@@ -150,7 +150,7 @@ describe('Files on a disk', () => {
     files.resize(['large'], 5 * MIB);
     files.resize(['large'], 3 * MIB);
     files.resize(['large'], 4 * MIB);
-    files.write(['large'], 2 * MIB, new Uint8Array(MIB).fill(7));
+    files.write(['large'], 2 * MIB, [new Uint8Array(MIB).fill(7)]);
     files.sync([['large']]);
     const { size, blocks } = statSync(join(folder, 'large'));
     assert.equal(size, 4 * MIB);
@@ -182,7 +182,7 @@ describe('Files on a disk', () => {
         () => files.open(path),
         () => files.resize(path, 3),
         () => files.read(path, 0, new Uint8Array(1)),
-        () => files.write(path, 0, bytes(1)),
+        () => files.write(path, 0, [bytes(1)]),
       ]) {
         assert.equal(refusal(act), 'LEADS_ELSEWHERE', path.join('/'));
       }
@@ -256,7 +256,7 @@ describe('Files on a disk', () => {
       'MISSING',
     );
     assert.equal(
-      refusal(() => files.write(['b', 'a'], 0, bytes(1))),
+      refusal(() => files.write(['b', 'a'], 0, [bytes(1)])),
       'MISSING',
     );
     files.resize(['a'], 1);
@@ -277,7 +277,7 @@ describe('Files on a disk', () => {
     assert.equal(Buffer.from(into).toString(), 'abc');
     files.sync([['a']]);
     assert.notEqual(
-      refusal(() => files.write(['a'], 0, bytes(1))),
+      refusal(() => files.write(['a'], 0, [bytes(1)])),
       'done',
     );
     files.close();
@@ -302,7 +302,7 @@ describe('Files on a disk', () => {
     files.read(['a'], 0, new Uint8Array(1));
     files.sync([['a']]);
     assert.equal(flags() & (constants.O_RDWR | constants.O_WRONLY), 0);
-    files.write(['a'], 0, bytes(0x62));
+    files.write(['a'], 0, [bytes(0x62)]);
     assert.equal(flags() & constants.O_RDWR, constants.O_RDWR);
     files.read(['a'], 0, new Uint8Array(1));
     files.close();

@@ -34,7 +34,7 @@ import {
   type NewFile,
   type WrittenFile,
 } from './file-layer.ts';
-import { type PunchHole, writeWithHoles } from './holes.ts';
+import { type PunchHole, writeParts } from './holes.ts';
 import { openNew, type Preallocate, SAFE_FLAGS, setLength, writeNew } from './new-file.ts';
 import { RealFolders } from './real-folders.ts';
 import { type RenameCall, renameIfFree } from './rename-file.ts';
@@ -77,7 +77,7 @@ export interface FileCalls {
 
 const PLAIN_FILE: NewFile = { mode: 0o666 };
 /** Shorter writes are left to the system, which combines them until the next sync. */
-const START_WRITING_FROM_BYTES = 32 * 1024;
+const START_WRITING_FROM_BYTES = 256 * 1024;
 
 /**
  * From this many files on, sync the whole file system in one call. This measured 20 times as fast for 1,000 files of
@@ -306,13 +306,16 @@ export class DiskFiles implements FileLayer {
     }
   }
 
-  write(path: FilePath, offset: number, bytes: Uint8Array, identity?: string): void {
+  write(path: FilePath, offset: number, parts: readonly Uint8Array[], identity?: string): void {
     const file = this.#locateToChange(path);
     this.#guard(file.fullPath, () => {
       const fd = this.#descriptor(file, 'write', identity);
-      if (this.#calls.writeDirectly?.(fd, offset, bytes)) return;
-      writeWithHoles(fd, offset, bytes, this.#calls.punchHole);
-      if (bytes.length >= START_WRITING_FROM_BYTES) this.#calls.startWriting?.(fd, offset, bytes.length);
+      const { writeDirectly, punchHole, startWriting } = this.#calls;
+      let start = offset;
+      let done = 0;
+      while (done < parts.length && writeDirectly?.(fd, start, parts[done])) start += parts[done++].length;
+      const bytes = writeParts(fd, start, parts.slice(done), punchHole);
+      if (bytes >= START_WRITING_FROM_BYTES) startWriting?.(fd, start, bytes);
     });
   }
 

@@ -155,11 +155,11 @@ export interface FileLayer {
    */
   readOnce?(path: FilePath, into: Uint8Array, accepts: (state: FileState) => boolean): boolean;
   /**
-   * Writes all of `bytes`, within the length of an existing file. Long runs of zeros become holes.
+   * Writes the parts one after another, within the length of an existing file. Long runs of zeros become holes.
    * @param identity of the expected file; another file in its place is left unchanged
    * @throws {FileError} FILE_EXISTS
    */
-  write(path: FilePath, offset: number, bytes: Uint8Array, identity?: string): void;
+  write(path: FilePath, offset: number, parts: readonly Uint8Array[], identity?: string): void;
   /** Makes these files durable: their bytes, lengths and attributes, and all new names in folders. */
   sync(paths: Iterable<FilePath>): void;
   /** Closes all open files. Later calls open them again. */

@@ -29,7 +29,11 @@ describe('Runs of zeros', () => {
         const expected = Buffer.concat([bytesOf(before), Buffer.alloc(offset + bytes.length, 9)]);
         writeFileSync(join(folder, 'file'), expected);
         const files = new DiskFiles({ folder, calls: isNative ? native : {} });
-        files.write(['file'], offset, bytes);
+        files.write(
+          ['file'],
+          offset,
+          written.map((run) => bytesOf([run])),
+        );
         files.close();
         expected.set(bytes, offset);
         assert.ok(readFileSync(join(folder, 'file')).equals(expected));
@@ -52,6 +56,15 @@ describe('Runs of zeros', () => {
       assert.ok(readFileSync(copy.path('image')).equals(IMAGE));
     });
   }
+
+  it('become holes among pieces that are written together', { skip: process.platform !== 'linux' }, async (t) => {
+    const copy = new TestCopy(t, FILES);
+    await copy.begin();
+    await Promise.all(copy.pieces.map((piece) => copy.put([piece])));
+    await copy.complete();
+    assert.ok(usedBytes(copy.path('image')) <= MOST_BYTES);
+    assert.ok(readFileSync(copy.path('image')).equals(IMAGE));
+  });
 
   it('that a manifest invents do not change the bytes', async (t) => {
     const bytes = randomBytes(4 * PIECE);

@@ -1,4 +1,4 @@
-import { readSync, writeSync } from 'node:fs';
+import { readSync, writeSync, writevSync } from 'node:fs';
 import { areKnownZeros } from '../base/zeros.ts';
 import type { ByteRange } from './file-layer.ts';
 
@@ -38,6 +38,17 @@ export function findHoles(bytes: Uint8Array, offset: number): ByteRange[] {
   return holes;
 }
 
+/**
+ * Returns false only if `findHoles` would find none, with a quarter of its probes. Each probe misses the cache if
+ * another processor has received the bytes.
+ */
+export function mayHaveHoles(bytes: Uint8Array, offset: number): boolean {
+  for (let at = 0; at < bytes.length; at += MIN_HOLE_BYTES) {
+    if (bytes[at] === 0 && areZeros(bytes.subarray(at, at + BLOCK_BYTES - ((offset + at) % BLOCK_BYTES)))) return true;
+  }
+  return false;
+}
+
 /** Returns the ranges of `length` bytes that lie between the holes. @param holes in order */
 export function betweenHoles(holes: readonly ByteRange[], length: number): ByteRange[] {
   const ranges: ByteRange[] = [];
@@ -56,6 +67,29 @@ export function writeWithHoles(fd: number, offset: number, bytes: Uint8Array, pu
     writeAll(fd, bytes.subarray(start, end), offset + start);
   }
   for (const { start, end } of holes) makeHole(fd, offset + start, offset + end, punch);
+}
+
+/** The same for consecutive parts, which take one system call if they have no holes. @returns their total length */
+export function writeParts(
+  fd: number,
+  offset: number,
+  parts: readonly Uint8Array[],
+  punch: PunchHole | undefined,
+): number {
+  let end = offset;
+  let isOneCall = parts.length > 1;
+  for (const part of parts) {
+    isOneCall &&= !mayHaveHoles(part, end);
+    end += part.length;
+  }
+  // A call that fails halfway reports no error, so the parts are then written again.
+  if (isOneCall && writevSync(fd, parts, offset) === end - offset) return end - offset;
+  let at = offset;
+  for (const part of parts) {
+    writeWithHoles(fd, at, part, punch);
+    at += part.length;
+  }
+  return end - offset;
 }
 
 /** @throws the system's error */

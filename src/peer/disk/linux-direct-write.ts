@@ -2,7 +2,7 @@ import { constants } from 'node:fs';
 import koffi from 'koffi';
 import { nativeCall } from '../../net/linux/native-calls.ts';
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts';
-import { areZeros, MIN_HOLE_BYTES, writeAll } from './holes.ts';
+import { mayHaveHoles, writeAll } from './holes.ts';
 
 // Writes that bypass the page cache (O_DIRECT). They take a fraction of the processor time, and do not push the user's
 // other files out of memory. They still need a sync. Load this with `loadNative`.
@@ -50,7 +50,7 @@ export class DirectWrites {
   write(fd: number, offset: number, bytes: Uint8Array): boolean {
     const { length } = bytes;
     const fits = length >= LEAST_BYTES && length % SECTOR_BYTES === 0 && offset % SECTOR_BYTES === 0;
-    if (!fits || this.#lagMs > MOST_LAG_MS || mayHaveHoles(bytes)) return false;
+    if (!fits || this.#lagMs > MOST_LAG_MS || mayHaveHoles(bytes, offset)) return false;
     if (koffi.address(bytes) % BigInt(SECTOR_BYTES) !== 0n) return false;
     if (fstatfs(fd, fileSystem) !== 0 || !FILE_SYSTEMS.has(fileSystem[0])) return false;
     const flags = fcntl(fd, F_GETFL, 0);
@@ -69,15 +69,4 @@ export class DirectWrites {
     this.#lagMs = Math.max(0, this.#lagMs + this.#now() - beganMs - length / LEAST_BYTES_PER_MS);
     return true;
   }
-}
-
-/**
- * Takes a quarter of the probes of `findHoles`. Each one misses the cache, because another processor has received the
- * bytes.
- */
-function mayHaveHoles(bytes: Uint8Array): boolean {
-  for (let at = 0; at < bytes.length; at += MIN_HOLE_BYTES) {
-    if (bytes[at] === 0 && areZeros(bytes.subarray(at, at + SECTOR_BYTES))) return true;
-  }
-  return false;
 }

@@ -86,6 +86,12 @@ export class CachedFiles {
     return { file, offset: span.offset, length };
   }
 
+  /** Returns whether a file with some of these bytes is no longer as it was sealed. */
+  hasChanged(offset: number, length: number): boolean {
+    const indexes = fileSpans(this.#files.all, offset, offset + length).map(({ file }) => file);
+    return unlessFileError(() => this.#files.changed(indexes).size > 0) ?? false;
+  }
+
   /** See `SealedFiles.seal`. */
   seal(seals: Iterable<readonly [number, Seal]>): void {
     this.#files.seal(seals);

@@ -49,6 +49,7 @@ const checkAll = (store: ChunkStore, { content }: Pick<Setting, 'content'>) =>
 const putAll = (store: ChunkStore, { content }: Setting) => {
   for (let piece = 0; piece < content.info.pieceCount; piece++) store.put(piece, content.piece(piece));
 };
+const chunksOf = (content: TestContent, pieces: number[]) => new Map(pieces.map((at) => [at, content.piece(at)]));
 const rows = ({ database, content }: Setting) => database.chunks(content.sha1).map((offset) => offset / PIECE);
 
 describe('The chunk store', () => {
@@ -75,6 +76,32 @@ describe('The chunk store', () => {
     assert.deepEqual(all, content.bytes);
     store.close();
     assert.deepEqual(rows(place), [0, 1, 2, 3, 4]);
+  });
+
+  it('writes consecutive chunks of a file with one call', (t) => {
+    const lengths = ['a', 'b'].map((name) => ({ path: [name], length: 4.5 * PIECE }));
+    const { content, files, open } = setting(t, testContent(lengths, { pieceLength: PIECE }));
+    const { mock } = t.mock.method(files, 'write');
+    const store = open();
+    store.putAll(chunksOf(content, [8, 7, 6, 5, 4, 3, 1, 0]));
+    const writes = mock.calls.map(({ arguments: [, offset, parts] }) => `${parts.length} at ${offset / PIECE}`);
+    assert.deepEqual(writes, ['2 at 0', '1 at 3', '1 at 4', '1 at 0', '4 at 0.5']);
+    assert.deepEqual([...store.have], [0, 1, 3, 4, 5, 6, 7, 8]);
+    assert.deepEqual(files.content(['content', 'b']), content.file(1));
+  });
+
+  it("lets no chunk of a run replace the user's bytes", (t) => {
+    const { content, files, open } = setting(t);
+    const store = open();
+    store.put(0, content.piece(0));
+    const path = store.names.path(0);
+    const edited = files
+      .content(path)
+      .slice()
+      .fill(1, 3 * PIECE, 3 * PIECE + 10);
+    files.place(path, edited);
+    assert.throws(() => store.putAll(chunksOf(content, [1, 2, 3])), isInTheWay);
+    assert.deepEqual(files.content(path), edited);
   });
 
   it('writes rows at the end of a group, after syncing its files', (t) => {
@@ -460,7 +487,7 @@ describe('The chunk store', () => {
       maxLength: 4,
     });
     const act = fc.oneof(
-      { weight: 8, arbitrary: fc.record({ what: fc.constant('put' as const), piece: fc.nat(20) }) },
+      { weight: 8, arbitrary: fc.record({ what: fc.constantFrom('put', 'run'), piece: fc.nat(20) }) },
       {
         weight: 2,
         arbitrary: fc.record({
@@ -508,7 +535,9 @@ describe('The chunk store', () => {
             let store = open();
             for (const { what, piece } of acts) {
               const at = piece % info.pieceCount;
+              const run = [at + 2, at, at + 1].map((each) => each % info.pieceCount);
               if (what === 'put') store.put(at, content.piece(at));
+              else if (what === 'run') store.putAll(chunksOf(content, run));
               else if (what === 'flush') store.flush();
               else if (what === 'recheck') store.doubtAll();
               else if (what === 'damage') {

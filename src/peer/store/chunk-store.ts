@@ -6,6 +6,7 @@ import { wantedPieces } from '../base/file-choice.ts';
 import { type FileLayer, isSameState } from '../disk/file-layer.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import { ChunkRows } from './chunk-rows.ts';
+import { runsOf } from './chunk-runs.ts';
 import { ChunkWriter, type StoreParts } from './chunk-writer.ts';
 import { replaceFiles, surveyFiles } from './claim-files.ts';
 import { readContent } from './content-reader.ts';
@@ -222,17 +223,28 @@ export class ChunkStore {
   }
 
   /**
-   * Writes a verified chunk, and ends the group if it is large enough.
-   * @throws {FileError} if the chunk could not be written, and so is not in the store; FILE_EXISTS if the user has a
+   * Writes verified chunks, and ends the group whenever it is large enough.
+   * @param chunks by piece
+   * @throws {FileError} if a chunk could not be written, and so is not in the store; FILE_EXISTS if the user has a
    *   file there
    * @throws {LostChunksError} if the group could not be made durable
    */
+  putAll(chunks: ReadonlyMap<number, Uint8Array>): void {
+    const { info, rows } = this.#parts;
+    const missing = new Map(chunks);
+    for (const piece of chunks.keys()) if (this.have.has(piece)) missing.delete(piece);
+    for (const run of runsOf(info, missing)) {
+      const pieces = run.chunks.map((_, index) => run.first + index);
+      rows.drop(pieces);
+      for (const piece of pieces) this.doubtful.remove(piece);
+      this.#writer.writeRun(run);
+      if (this.groupBytes >= this.#groupBytes) this.flush();
+    }
+  }
+
+  /** The same for one chunk. */
   put(piece: number, bytes: Uint8Array): void {
-    if (this.have.has(piece)) return;
-    this.#parts.rows.drop([piece]);
-    this.doubtful.remove(piece);
-    this.#writer.write(piece, bytes);
-    if (this.groupBytes >= this.#groupBytes) this.flush();
+    this.putAll(new Map([[piece, bytes]]));
   }
 
   /**

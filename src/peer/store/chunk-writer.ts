@@ -3,6 +3,7 @@ import { LazySet } from '../../runtime/lazy-collections.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { FileError, type NewFile } from '../disk/file-layer.ts';
 import { findHoles } from '../disk/holes.ts';
+import type { ChunkRun } from './chunk-runs.ts';
 import type { ModesAndTimes } from './modes-and-times.ts';
 import type { FileEdits, StoreFiles } from './ownership/file-edits.ts';
 import type { FinalNames } from './ownership/final-names.ts';
@@ -69,8 +70,24 @@ export class ChunkWriter {
     this.#early.delete(piece);
   }
 
-  /** Writes a verified chunk, and adds it to the open group. @throws {FileError} FILE_EXISTS if the user has a file there */
-  write(piece: number, bytes: Uint8Array): void {
+  /**
+   * Writes verified chunks, and adds them to the open group.
+   * @throws {FileError} FILE_EXISTS if the user has a file there
+   */
+  writeRun({ first, chunks }: ChunkRun): void {
+    if (chunks.length === 1) {
+      this.#writeChunk(first, chunks[0]);
+      return;
+    }
+    const [{ file, offset }] = this.spansOf(first);
+    if (this.#ready.has(file) || this.makeReady(file)) this.#requireGap(file, offset, chunks);
+    else this.create([file]);
+    this.#writeParts(file, offset, chunks);
+    for (const index of chunks.keys()) this.#store.rows.join(first + index);
+  }
+
+  /** It may reach into any number of files. */
+  #writeChunk(piece: number, bytes: Uint8Array): void {
     const { info, rows, own, verified } = this.#store;
     const existing: [FileSpan, Uint8Array][] = [];
     const filled = new Map<number, Uint8Array>();
@@ -83,7 +100,7 @@ export class ChunkWriter {
       // For a small file, looking again would cost more than it saves. Renaming finds a file that has appeared meanwhile.
       const isNew = isAll && own.mayCreate && !verified.stateOf(file) && !this.#store.names.isPart(file);
       if (!isNew && (this.#ready.has(file) || this.makeReady(file))) {
-        this.#requireGap(file, offset, part);
+        this.#requireGap(file, offset, [part]);
         if (length === bytes.length || !this.#hasAlready(file, offset, part)) existing.push([span, part]);
         continue;
       }
@@ -98,14 +115,18 @@ export class ChunkWriter {
 
   /** Writes to a file that is ready. */
   writeSpan(index: number, offset: number, bytes: Uint8Array): void {
+    this.#writeParts(index, offset, [bytes]);
+  }
+
+  #writeParts(index: number, offset: number, parts: readonly Uint8Array[]): void {
     const { files, names, own, edits, attributes } = this.#store;
     attributes.written(index);
     edits.change(index, (wasChanged) => {
       if (wasChanged) {
         this.requireLength(index);
-        this.#requireGap(index, offset, bytes);
+        this.#requireGap(index, offset, parts);
       } else attributes.unlock(index);
-      files.write(names.path(index), offset, bytes, own.identityOf(index));
+      files.write(names.path(index), offset, parts, own.identityOf(index));
     });
   }
 
@@ -197,10 +218,14 @@ export class ChunkWriter {
     throw new FileError('MISSING', name, message);
   }
 
-  #requireGap(index: number, offset: number, bytes: Uint8Array): void {
+  #requireGap(index: number, offset: number, parts: readonly Uint8Array[]): void {
     const { own, edits, isWanted } = this.#store;
     try {
-      own.requireGap(index, offset, bytes, isWanted(index), edits.isGuarded(index));
+      let at = offset;
+      for (const bytes of parts) {
+        own.requireGap(index, at, bytes, isWanted(index), edits.isGuarded(index));
+        at += bytes.length;
+      }
     } catch (error) {
       this.#ready.remove(index);
       throw error;

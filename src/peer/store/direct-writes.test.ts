@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { hash, randomFillSync } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import { closeSync, openSync, readdirSync, readSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,15 +17,17 @@ const skip = !direct?.FILE_SYSTEMS.has(statfsSync(tmpdir()).type) && 'needs Linu
 
 test('a piece of a large content bypasses the page cache if nobody will read it soon', { skip }, async (t) => {
   const layout = planContent('content', [{ path: [], length: LARGE_CONTENT_BYTES }], { pieceLength: PIECE });
-  const info = encodeInfo(layout, new Uint8Array(20 * layout.pieceCount), { isPrivate: false });
+  const data = randomBytes(PIECE);
+  const info = encodeInfo(layout, Buffer.alloc(20 * layout.pieceCount, hash('sha1', data, 'buffer')), {
+    isPrivate: false,
+  });
   const sha1 = hash('sha1', info);
   const folder = temporaryFolder();
   const storage = new Storage(temporaryFolder(), inProcessScope());
   await storage.open({ sha1, folder, metainfo: encodeMetainfo(info) }, layout.pieceCount);
-  const bytes = randomFillSync(storage.allocatorOf(sha1)(PIECE)[0]);
-  const isRight = await storage
-    .put(sha1, 3, bytes, hash('sha1', bytes, 'buffer'), false)
-    .finally(() => storage.close());
+  const [bytes] = storage.allocatorOf(sha1)(PIECE);
+  bytes.set(data);
+  const [isRight] = await storage.put(sha1, [{ piece: 3, bytes }], false).finally(() => storage.close());
   const fd = openSync(join(folder, readdirSync(folder)[0]), 'r');
   t.after(() => closeSync(fd));
   assert.deepEqual([isRight, cache.isCached(fd, 3 * PIECE, PIECE)], [true, false]);

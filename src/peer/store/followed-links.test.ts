@@ -40,7 +40,7 @@ test('nothing is changed through an allowed link', () => {
     ['top', 'other'],
   ];
   const changes = [
-    () => files.write(file, 0, Buffer.from('x')),
+    () => files.write(file, 0, [Buffer.from('x')]),
     () => files.resize(file, 0),
     () => files.create(other, 1),
     () => files.createWith(other, Buffer.from('x'), { mode: 0o600 }),

@@ -9,12 +9,13 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { TestClock } from '../../runtime/testing/test-clock.ts';
 import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 import { PEER_FILE, PeerDatabase } from './database.ts';
-import { hashOfPiece } from './piece-hash.ts';
-import { SMALL_CONTENT_BYTES, Storage } from './storage.ts';
+import { Storage } from './storage.ts';
 import { InProcessMachine, inProcessScope } from './testing/in-process-machine.ts';
 import { testContent } from './testing/test-content.ts';
+import { BACKLOG_BYTES, SMALL_CONTENT_BYTES } from './threads/piece-writing.ts';
 
 const PIECE = 16 * 1024;
+const MIB = 1024 * 1024;
 
 test('the log of a peer says how much of a content is there when it opens', async () => {
   const { sha1, metainfo, info, piece } = testContent([{ path: [], length: 3 * PIECE }], { pieceLength: PIECE });
@@ -26,7 +27,7 @@ test('the log of a peer says how much of a content is there when it opens', asyn
     await storage.open({ sha1, folder, metainfo }, info.pieceCount);
     const bytes = new Uint8Array(new SharedArrayBuffer(PIECE));
     bytes.set(piece(0));
-    assert.equal(await storage.put(sha1, 0, bytes, hashOfPiece(info, 0)), true);
+    assert.deepEqual(await storage.put(sha1, [{ piece: 0, bytes }]), [true]);
     await storage.close();
   }
   // It also says if the disk is slow.
@@ -37,10 +38,10 @@ test('the log of a peer says how much of a content is there when it opens', asyn
 });
 
 /**
- * Puts all pieces of a content in one turn, the second with a wrong byte.
+ * Puts the first pieces of a content in one turn, every other one with a wrong byte.
  * @returns the calls to threads, from its opening on
  */
-async function callsToPut(t: TestContext, length: number): Promise<string[]> {
+async function callsToPut(t: TestContext, length: number, putBytes: number): Promise<string[]> {
   const pieceLength = 16 * PIECE;
   const { sha1, metainfo, info, piece } = testContent([{ path: [], length }], { pieceLength });
   const folder = temporaryFolder();
@@ -48,26 +49,38 @@ async function callsToPut(t: TestContext, length: number): Promise<string[]> {
   t.after(() => storage.close());
   const { mock } = t.mock.method(ThreadCalls.prototype, 'call');
   await storage.open({ sha1, folder, metainfo }, info.pieceCount);
-  const pieces = Array.from({ length: info.pieceCount }, (_, index) => index);
+  const pieces = Array.from({ length: putBytes / pieceLength }, (_, index) => index);
   const puts = pieces.map((index) => {
     const bytes = new Uint8Array(new SharedArrayBuffer(pieceLength));
     bytes.set(piece(index));
-    if (index === 1) bytes[0]++;
-    return storage.put(sha1, index, bytes, hashOfPiece(info, index));
+    if (index % 2 === 1) bytes[0]++;
+    return storage.put(sha1, [{ piece: index, bytes }]);
   });
   assert.deepEqual(
     await Promise.all(puts),
-    pieces.map((index) => index !== 1),
+    pieces.map((index) => [index % 2 === 0]),
   );
-  return mock.calls.map(({ arguments: [name, , work] }) => (name === 'run' ? work : name));
+  const calls = mock.calls.map(({ arguments: [name, , work] }) => (name === 'run' ? work : name));
+  await storage.closeContent(sha1);
+  const { have } = await storage.open({ sha1, folder, metainfo }, info.pieceCount);
+  assert.deepEqual(
+    [...have],
+    pieces.filter((index) => index % 2 === 0),
+  );
+  return calls;
 }
 
-test('a small content needs no thread to verify its pieces', async (t) => {
-  assert.deepEqual(await callsToPut(t, SMALL_CONTENT_BYTES), ['open', 'put']);
+test('pieces that arrive together take one call to verify and write them', async (t) => {
+  assert.deepEqual(await callsToPut(t, MIB, MIB), ['open', 'put']);
 });
 
-test('pieces that arrive together take one call to verify them, and one to write them', async (t) => {
-  assert.deepEqual(await callsToPut(t, 2 * SMALL_CONTENT_BYTES), ['open', 'load', 'verify', 'put']);
+test('a small content needs no other thread to verify its pieces', async (t) => {
+  assert.deepEqual(await callsToPut(t, BACKLOG_BYTES + MIB, BACKLOG_BYTES + MIB), ['open', 'put', 'put', 'put']);
+});
+
+test('the pool verifies the pieces that the writing thread has no time for', async (t) => {
+  const calls = await callsToPut(t, SMALL_CONTENT_BYTES + 1, BACKLOG_BYTES + MIB);
+  assert.deepEqual(calls, ['open', 'put', 'put', 'verify', 'put']);
 });
 
 /** Returns a store that has written the first of three pieces, and has not ended its group. */
@@ -80,15 +93,33 @@ async function withOnePiece() {
   const scope = Scope.root({ clock, machine });
   const storage = new Storage(data, scope);
   await storage.open(content, info.pieceCount);
-  await storage.put(sha1, 0, piece(0), hashOfPiece(info, 0));
+  await storage.put(sha1, [{ piece: 0, bytes: piece(0) }]);
   const rows = () => {
     const database = PeerDatabase.open(join(data, PEER_FILE));
     const chunks = database.chunks(sha1);
     database.close();
     return chunks;
   };
-  return { storage, scope, machine, clock, rows, sha1 };
+  return { storage, scope, machine, clock, rows, sha1, piece };
 }
+
+test('a file that has just got its final name is sent without the reading thread', async (t) => {
+  const { storage, machine, clock, sha1, piece } = await withOnePiece();
+  t.after(() => storage.close());
+  const into = new Uint8Array(new SharedArrayBuffer(PIECE));
+  await storage.read(sha1, 0, into);
+  const threads = machine.threads.size;
+  await storage.put(
+    sha1,
+    [1, 2].map((index) => ({ piece: index, bytes: piece(index) })),
+  );
+  // The group ends.
+  await clock.advance(2_000);
+  assert.equal(storage.readCached(sha1, PIECE, into), false);
+  await storage.read(sha1, PIECE, into);
+  assert.deepEqual(into, piece(1));
+  assert.equal(machine.threads.size, threads);
+});
 
 test('a store outlives the tasks of its scope, then saves its chunks and leaves nothing running', async () => {
   const { storage, scope, machine, clock, rows, sha1 } = await withOnePiece();

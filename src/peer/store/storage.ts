@@ -1,4 +1,5 @@
-import { type ContentLayout, fileAt } from '../../bittorrent/content-layout.ts';
+import { fileAt } from '../../bittorrent/content-layout.ts';
+import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { loadNative } from '../../net/platform.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { Scope } from '../../runtime/scope.ts';
@@ -20,13 +21,15 @@ import { type JobKind, Jobs } from './jobs.ts';
 import { infoSavedAs } from './known-info.ts';
 import { readMetainfo } from './local-metainfo.ts';
 import { ChangedFiles } from './ownership/changed-files.ts';
-import { hasHash } from './piece-hash.ts';
 import type { LiveRecord, PlacedRecord } from './stage/records.ts';
 import { Stage, type StageOptions } from './stage/stage.ts';
-import { Batches } from './threads/batches.ts';
 import { PieceHashing } from './threads/piece-hashing.ts';
+import { PieceWriting } from './threads/piece-writing.ts';
 import { Reading } from './threads/reading.ts';
+import { adjacentBuffers } from './threads/shared-buffers.ts';
 import {
+  type ArrivedPiece,
+  type ChunkToWrite,
   type ClaimChoices,
   type ClaimedFiles,
   type ContentToOpen,
@@ -38,11 +41,10 @@ import {
   type PlacedContent,
   type StoreError,
   toStoreError,
-  type VerifiedChunk,
   type WritingCalls,
   type WritingThreadOptions,
 } from './threads/storage-messages.ts';
-import { expectWork, lease, poolOf, withLease } from './threads/thread-pool.ts';
+import { lease, poolOf, withLease } from './threads/thread-pool.ts';
 
 /** The coarsest clock that file systems use for the time of a change (Linux before 6.13 with HZ=100). */
 const CLOCK_TICK_MS = 10;
@@ -50,10 +52,6 @@ const CLOCK_TICK_MS = 10;
 /** The bytes of a manifest that are copied in one step. */
 const COPIED_BYTES = 1024 * 1024;
 
-/**
- * A content up to this size is verified on the calling thread. Starting another one would take twenty times as long.
- */
-export const SMALL_CONTENT_BYTES = 2 * 1024 * 1024;
 /** A smaller content may as well stay in the page cache, where its user finds it. */
 export const LARGE_CONTENT_BYTES = 256 * 1024 * 1024;
 
@@ -90,9 +88,8 @@ export class Storage {
   readonly #hashing: PieceHashing;
   readonly #reading: Reading;
   readonly #stages = new Set<Stage>();
-  readonly #layouts = new Map<string, ContentLayout>();
-  /** Verified chunks on their way to the writing thread, by sha1. */
-  readonly #writes = new Map<string, Batches<VerifiedChunk, void>>();
+  readonly #layouts = new Map<string, TorrentInfo>();
+  readonly #pieces: PieceWriting;
   /** Contents with files that changed since they were sealed, by sha1. */
   readonly #changed = new Map<string, ChangedFiles>();
   readonly #idle: IdleFiles;
@@ -115,6 +112,7 @@ export class Storage {
     this.#scope = scope;
     this.#fileClock = machine.clock;
     this.#hashing = new PieceHashing(scope.child());
+    this.#pieces = new PieceWriting(this.#hashing, (sha1, chunks) => this.#write(sha1, chunks));
     this.#reading = new Reading(scope.child());
     this.#idle = new IdleFiles(scope, (sha1) => this.#forgetFiles(sha1));
     this.#writing = new ThreadCalls(workerUrl('./threads/writing-thread', import.meta.url), {
@@ -155,8 +153,6 @@ export class Storage {
     this.#reading.open(content, states);
     const layout = infoSavedAs(readMetainfo(content.metainfo).info, savedAs, renamed);
     this.#layouts.set(content.sha1, layout);
-    if (!bitfields.have.isFull && !wanted.hashed && layout.size > SMALL_CONTENT_BYTES)
-      expectWork(this.#scope, 'pieces');
     this.#learn(sha1, news);
     if (!bitfields.have.isFull && layout.size >= LARGE_CONTENT_BYTES) {
       this.#hugePages ??= await loadNative(() => import('../disk/linux-huge-pages.ts'));
@@ -164,9 +160,11 @@ export class Storage {
     return { ...opened, unwanted: Bitfield.fromWire(opened.unwanted, layout.files.length), ...bitfields };
   }
 
-  /** Returns how to get memory for the pieces of an open content; undefined if any shared memory will do. */
-  allocatorOf(sha1: string): ((bytes: number) => Uint8Array[]) | undefined {
-    return (this.#layouts.get(sha1)?.size ?? 0) >= LARGE_CONTENT_BYTES ? this.#hugePages?.alignedBuffers : undefined;
+  /** Returns how to get memory for the pieces of an open content. */
+  allocatorOf(sha1: string): (bytes: number) => Uint8Array[] {
+    const size = this.#layouts.get(sha1)?.size ?? 0;
+    if (size >= LARGE_CONTENT_BYTES && this.#hugePages) return this.#hugePages.alignedBuffers;
+    return (bytes) => adjacentBuffers(bytes, size);
   }
 
   /** Returns `ContentVersion.stored` of a content, which need not be open. */
@@ -232,37 +230,35 @@ export class Storage {
   }
 
   /**
-   * Verifies and writes a chunk.
-   * @param bytes in shared memory, or `knownZeros`; must not change until the promise settles
-   * @param hash the expected SHA-1, 20 bytes
-   * @param isReadSoon false if no peer and no reader is likely to want it soon
-   * @returns whether the hash matches
+   * Verifies pieces, and writes the right ones. If one fails, all do. Putting one of the others again does no harm.
+   * @param pieces their bytes must not change until the promise settles
+   * @param isReadSoon false if no peer and no reader is likely to want them soon
+   * @returns for each piece whether its hash matches
    */
-  async put(sha1: string, piece: number, bytes: Uint8Array, hash: Uint8Array, isReadSoon = true): Promise<boolean> {
+  async put(sha1: string, pieces: readonly ArrivedPiece[], isReadSoon = true): Promise<boolean[]> {
     const staged = this.staged(sha1);
-    const sent = sentBytes(bytes);
-    if (staged && (await staged.isStaged())) return await staged.call('put', piece, sent);
-    const size = this.#layouts.get(sha1)?.size ?? 0;
-    if (!(size <= SMALL_CONTENT_BYTES ? hasHash(bytes, hash) : await this.#hashing.verify(bytes, hash))) return false;
-    if (!this.#layouts.has(sha1)) throw notOpen(sha1);
-    const writes = this.#writes.get(sha1) ?? new Batches((chunks: VerifiedChunk[]) => this.#write(sha1, chunks));
-    this.#writes.set(sha1, writes);
-    await writes.add({ piece, bytes: sent, isCold: !isReadSoon && size >= LARGE_CONTENT_BYTES }, bytes.length).result;
-    return true;
+    if (staged && (await staged.isStaged())) {
+      const puts = pieces.map(({ piece, bytes }) => staged.call('put', piece, sentBytes(bytes)));
+      await Promise.allSettled(puts);
+      return await Promise.all(puts);
+    }
+    const info = this.#layouts.get(sha1);
+    if (!info) throw notOpen(sha1);
+    return await this.#pieces.put(sha1, info, pieces, !isReadSoon && info.size >= LARGE_CONTENT_BYTES);
   }
 
-  /** If one chunk fails, all do. Putting one of the others again does no harm. */
-  async #write(sha1: string, chunks: readonly VerifiedChunk[]): Promise<void> {
+  async #write(sha1: string, chunks: readonly ChunkToWrite[]): Promise<boolean[]> {
     this.#ownChanges++;
-    const files = new Set(chunks.flatMap(({ piece }) => this.#outerFiles(sha1, piece)));
-    const endWrite = this.#reading.beginWrite(sha1, [...files]);
+    const endWrite = this.#reading.beginWrite(sha1, this.#outerFiles(sha1, chunks));
     try {
-      this.#learn(sha1, await this.#writing.call('put', sha1, chunks));
+      const { areRight, news } = await this.#writing.call('put', sha1, chunks);
+      this.#learn(sha1, news);
+      this.#wroteMs = this.#fileClock.now();
+      return areRight;
     } finally {
       this.#idle.used(sha1);
       endWrite();
     }
-    this.#wroteMs = this.#fileClock.now();
   }
 
   /**
@@ -347,7 +343,7 @@ export class Storage {
       await this.#changed.get(sha1)?.prove(offset, into.length);
       const ownChanges = this.#ownChanges;
       try {
-        await this.#reading.read(sha1, offset, into).finally(() => this.#idle.used(sha1));
+        await this.#reading.read(sha1, offset, into, () => this.#catchUp(sha1)).finally(() => this.#idle.used(sha1));
         // A change may have been noticed during the read.
         if (!this.#isUnproven(sha1, offset, into.length)) return;
       } catch (error) {
@@ -381,15 +377,19 @@ export class Storage {
   }
 
   /**
-   * Returns the indexes of the files that a piece may share with others. Nobody reads those in between before it is
-   * there.
+   * Returns the indexes of the files that chunks may share with others. Nobody reads those in between before their
+   * chunk is there.
    */
-  #outerFiles(sha1: string, piece: number): number[] {
+  #outerFiles(sha1: string, chunks: readonly ChunkToWrite[]): number[] {
     const layout = this.#layouts.get(sha1);
     if (!layout) return [];
     const { files, pieceLength } = layout;
-    const ends = [piece * pieceLength, Math.min(layout.size, (piece + 1) * pieceLength) - 1];
-    return ends.map((offset) => fileAt(files, offset)).filter((index) => files[index].kind === 'file');
+    const indexes = new Set<number>();
+    for (const { piece } of chunks) {
+      indexes.add(fileAt(files, piece * pieceLength));
+      indexes.add(fileAt(files, Math.min(layout.size, (piece + 1) * pieceLength) - 1));
+    }
+    return [...indexes].filter((index) => files[index].kind === 'file');
   }
 
   /** Seals files as the writing thread left them. */
@@ -399,6 +399,11 @@ export class Storage {
     if (edited.length === 0 || !this.#layouts.has(sha1)) return;
     this.#reopenForHashing(sha1);
     this.#changedFiles(sha1).found(new Map(edited.map((index) => [index, states.get(index)])));
+  }
+
+  /** Seals the files that the writing thread has changed between calls. */
+  async #catchUp(sha1: string): Promise<void> {
+    this.#learn(sha1, await this.#writing.call('news', sha1));
   }
 
   /** Takes the states of files whose chunks the caller will hash again. */
@@ -429,8 +434,7 @@ export class Storage {
         changed: async (indexes) => {
           // Close the open files first, because they may have been replaced.
           await this.#hashing.forgetFiles(sha1);
-          const catchUp = async () => this.#learn(sha1, await this.#writing.call('news', sha1));
-          return await this.#reading.changed(sha1, indexes, catchUp);
+          return await this.#reading.changed(sha1, indexes, () => this.#catchUp(sha1));
         },
         accept: (states) => this.#reading.seal(sha1, states),
         check: (piece) => this.#check(sha1, piece),
@@ -453,8 +457,7 @@ export class Storage {
     this.#forgetChanges(sha1);
     await Promise.all([this.#reading.close(sha1), this.#hashing.closeContent(sha1)]);
     this.#layouts.delete(sha1);
-    this.#writes.get(sha1)?.flush();
-    this.#writes.delete(sha1);
+    this.#pieces.flush();
   }
 
   /** Closes one content cleanly. */
@@ -531,7 +534,7 @@ export class Storage {
 
   async #close(): Promise<void> {
     await Promise.allSettled([...this.#stages].map((stage) => stage.release('nothing')));
-    for (const writes of this.#writes.values()) writes.flush();
+    this.#pieces.flush();
     const closed = this.#scope.close();
     try {
       await this.#writing.call('stop');

@@ -9,7 +9,6 @@ import { areKnownZeros, knownZeros } from '../base/zeros.ts';
 import { peer } from '../content/testing/test-managers.ts';
 import { ChunkRows } from './chunk-rows.ts';
 import { PEER_FILE, PeerDatabase } from './database.ts';
-import { hashOfPiece } from './piece-hash.ts';
 import { MIB, noise, publish } from './reuse/testing/test-versions.ts';
 import { TestPlace } from './stage/testing/test-place.ts';
 import { Storage } from './storage.ts';
@@ -58,16 +57,15 @@ describe('Pieces of zeros', () => {
   it('reach the store without any bytes to look at', async (t) => {
     const put = t.mock.method(Storage.prototype, 'put');
     await (await publish(t, undefined, filesOf(1), { pieceLength: PIECE })).get(await peer(t));
-    const withBytes = put.mock.calls.filter((call) => !areKnownZeros(call.arguments[2]));
-    assert.deepEqual(new Set(withBytes.map((call) => call.arguments[1])), new Set([0, HOLE / PIECE]));
+    const withBytes = put.mock.calls.flatMap((call) => call.arguments[1]).filter(({ bytes }) => !areKnownZeros(bytes));
+    assert.deepEqual(new Set(withBytes.map(({ piece }) => piece)), new Set([0, HOLE / PIECE]));
   });
 
   it('are refused where the torrent has other bytes', async (t) => {
     const copy = new TestCopy(t, filesOf(1));
     await copy.begin();
-    const put = (piece: number) =>
-      copy.storage.put(copy.sha1, piece, knownZeros(PIECE), hashOfPiece(copy.tree.info, piece).slice());
-    assert.deepEqual([await put(0), await put(1)], [false, true]);
+    const zeros = [0, 1].map((piece) => ({ piece, bytes: knownZeros(PIECE) }));
+    assert.deepEqual(await copy.storage.put(copy.sha1, zeros), [false, true]);
   });
 
   it('do not fill a group, so they cause few syncs', (t) => {

@@ -18,7 +18,7 @@ import { Judge } from './judge.ts';
 import { PiecePicker } from './picking/piece-picker.ts';
 import type { Fault } from './picking/trust.ts';
 import { PieceFiller } from './piece-filler.ts';
-import { PieceIntake } from './piece-intake.ts';
+import { type CompletePiece, PieceIntake, type TakenPiece } from './piece-intake.ts';
 import { PublisherCheck } from './versions/publisher-check.ts';
 import type { SessionVersion } from './versions/version-keeper.ts';
 import type { WebSeedProblem } from './web/web-seed.ts';
@@ -88,7 +88,9 @@ export class Download implements DownloadStatus {
   readonly #intake: PieceIntake;
   readonly #events = new Emitter<DownloadEvent>();
   readonly #isSequential: boolean;
-  /** The number of complete pieces that are being verified and written. */
+  /** The pieces that peers have completed in this turn of the event loop. They are stored together. */
+  #batch: CompletePiece[] | undefined;
+  /** The number of batches that are being verified and written. */
   #writes = 0;
   readonly #writesEnded = new Emitter();
 
@@ -122,7 +124,7 @@ export class Download implements DownloadStatus {
       hasManifest: () => this.manifest.hash !== undefined,
       loadManifest: () => storage.manifestBytes(sha1),
       read: (offset, into) => this.read(offset, into),
-      take: (piece) => this.scope.spawn(() => this.#take(piece)),
+      take: (piece) => this.#completed(piece),
       prepared: () => this.connections.planner.fillAll(),
       failed: (error) => content.fail(error),
     });
@@ -324,19 +326,31 @@ export class Download implements DownloadStatus {
     this.#events.emit({ type: 'user-modified' });
   }
 
-  async #take(piece: number): Promise<void> {
+  #completed(piece: number): void {
+    if (this.isClosed) return;
+    const complete = this.#intake.complete(piece);
+    // The pieces that hold the memory will cause new requests when they are done.
+    if (!complete) this.picker.failed(piece);
+    // Other pieces should not wait while its local bytes are read.
+    else if (complete.recipe) this.scope.spawn(() => this.#take([complete]));
+    else if (this.#batch) this.#batch.push(complete);
+    else {
+      this.#batch = [complete];
+      this.scope.spawn(() => this.#take(this.#batch!));
+    }
+  }
+
+  async #take(batch: readonly CompletePiece[]): Promise<void> {
     this.#writes++;
+    if (batch === this.#batch) {
+      // More pieces join it meanwhile.
+      await undefined;
+      this.#batch = undefined;
+    }
     try {
-      const { result, faults } = await this.#intake.take(piece);
-      for (const fault of faults) this.#events.emit({ type: 'fault', ...fault });
-      if (result === 'right') this.#got(piece);
-      else if (result === 'unfilled') this.picker.failed(piece);
-      else {
-        this.picker.wrong(piece);
-        this.connections.needsChanged();
-      }
+      for (const taken of await this.#intake.take(batch)) this.#taken(taken);
     } catch (error) {
-      this.lost([piece, ...((error as StoreError).pieces ?? [])]);
+      this.lost([...batch.map(({ piece }) => piece), ...((error as StoreError).pieces ?? [])]);
       this.filesFailed(error as StoreError);
     }
     this.#writes--;
@@ -345,6 +359,16 @@ export class Download implements DownloadStatus {
       this.content.reconsider();
     }
     this.connections.planner.fillAll();
+  }
+
+  #taken({ piece, result, faults }: TakenPiece): void {
+    for (const fault of faults) this.#events.emit({ type: 'fault', ...fault });
+    if (result === 'right') this.#got(piece);
+    else if (result === 'unfilled') this.picker.failed(piece);
+    else {
+      this.picker.wrong(piece);
+      this.connections.needsChanged();
+    }
   }
 
   async #saveManifest(bytes: Uint8Array): Promise<boolean> {

@@ -1,6 +1,5 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { knownZeros } from '../base/zeros.ts';
-import { hashOfPiece } from '../store/piece-hash.ts';
 import type { Recipe } from '../store/reuse/recipes.ts';
 import type { Storage } from '../store/storage.ts';
 import { SharedBuffers } from '../store/threads/shared-buffers.ts';
@@ -24,8 +23,20 @@ export interface PieceIntakeOptions {
   readonly isReadSoon: () => boolean;
 }
 
+/** A piece that needs nothing more from peers. */
+export interface CompletePiece {
+  readonly piece: number;
+  readonly active: ActivePiece;
+  /** Undefined if it has no local bytes. */
+  readonly recipe: Recipe | undefined;
+  readonly bytes: Uint8Array;
+  /** The memory of `bytes`; undefined if they are `knownZeros`. */
+  readonly buffer: Uint8Array | undefined;
+}
+
 /** The result of verifying a complete piece. */
 export interface TakenPiece {
+  readonly piece: number;
   /** `unfilled`: bytes from this machine were missing or may have been wrong. The piece starts again, and no peer is suspected. */
   readonly result: 'right' | 'wrong' | 'unfilled';
   /** Proof that peers sent corrupt bytes of this piece, now or in an earlier attempt. */
@@ -67,37 +78,51 @@ export class PieceIntake {
   }
 
   /**
-   * Fills in the local bytes of a complete piece, verifies it and writes it to disk. Its memory is free afterwards.
-   * @throws {StoreError} if it could not be written
+   * Takes a piece's memory out of reach of the sessions. The caller must pass the result to `take`.
+   * @returns undefined if there is no memory for its local bytes
    */
-  async take(piece: number): Promise<TakenPiece> {
+  complete(piece: number): CompletePiece | undefined {
     const { picker, filler } = this.#options;
     const active = picker.active(piece);
     const recipe = filler.recipeOf(piece);
     if (active && recipe?.needed.isEmpty && recipe.parts.every(({ kind }) => kind === 'zeros')) {
-      return await this.#put(active, knownZeros(active.length), recipe);
+      return { piece, active, recipe, bytes: knownZeros(active.length), buffer: undefined };
     }
     const buffer = recipe ? this.bufferOf(piece) : this.#byPiece.get(piece);
     // Pieces that were given up while they were verified may still hold all the memory.
-    if (recipe && !buffer) return { result: 'unfilled', faults: [] };
+    if (recipe && !buffer) return undefined;
     if (!active || !buffer) throw new Error(`piece ${piece} is not being downloaded`);
-    const bytes = buffer.subarray(0, active.length);
     this.#byPiece.delete(piece);
+    return { piece, active, recipe, bytes: buffer.subarray(0, active.length), buffer };
+  }
+
+  /**
+   * Fills in the local bytes of pieces, verifies them and writes them to disk. Their memory is free afterwards.
+   * @throws {StoreError} if one could not be written
+   */
+  async take(pieces: readonly CompletePiece[]): Promise<TakenPiece[]> {
+    const { storage, filler, sha1, isReadSoon } = this.#options;
+    const filled: CompletePiece[] = [];
+    const unfilled: TakenPiece[] = [];
     try {
-      if (recipe && !(await filler.fill(recipe, bytes))) return { result: 'unfilled', faults: [] };
-      return await this.#put(active, bytes, recipe);
+      for (const each of pieces) {
+        const { piece, recipe, buffer, bytes } = each;
+        if (!recipe || !buffer || (await filler.fill(recipe, bytes))) filled.push(each);
+        else unfilled.push({ piece, result: 'unfilled', faults: [] });
+      }
+      if (filled.length === 0) return unfilled;
+      const areRight = await storage.put(sha1, filled, isReadSoon());
+      return unfilled.concat(filled.map((each, index) => this.#judge(each, areRight[index])));
     } finally {
-      this.#buffers.giveBack(buffer);
+      for (const { buffer } of pieces) if (buffer) this.#buffers.giveBack(buffer);
     }
   }
 
-  async #put(active: ActivePiece, bytes: Uint8Array, recipe: Recipe | undefined): Promise<TakenPiece> {
-    const { info, storage, filler, judge, sha1, isReadSoon } = this.#options;
-    const { piece } = active;
-    const isRight = await storage.put(sha1, piece, bytes, hashOfPiece(info, piece).slice(), isReadSoon());
+  #judge({ piece, active, recipe, bytes }: CompletePiece, isRight: boolean): TakenPiece {
+    const { filler, judge } = this.#options;
     if (recipe) filler.judged(recipe, isRight, active.length - active.arrivedBytes);
     const faults = judge.judge(piece, bytes, isRight, active.senders());
-    if (isRight) return { result: 'right', faults };
-    return { result: recipe ? 'unfilled' : 'wrong', faults };
+    if (isRight) return { piece, result: 'right', faults };
+    return { piece, result: recipe ? 'unfilled' : 'wrong', faults };
   }
 }

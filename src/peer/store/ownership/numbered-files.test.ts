@@ -36,9 +36,9 @@ class NumberedFiles extends DiskFiles {
     return made && { ...made, state: this.stat(path)!, identity: this.identify(path)!.identity };
   }
 
-  override write(path: FilePath, offset: number, bytes: Uint8Array, identity?: string): void {
+  override write(path: FilePath, offset: number, parts: readonly Uint8Array[], identity?: string): void {
     if (identity !== this.identify(path)?.identity) throw new FileError('FILE_EXISTS', path.join('/'), 'was replaced');
-    super.write(path, offset, bytes);
+    super.write(path, offset, parts);
   }
 }
 

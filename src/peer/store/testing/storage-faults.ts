@@ -129,7 +129,7 @@ export class PowerCutFiles implements FileLayer {
 
   createWith(path: FilePath, bytes: Uint8Array): WrittenFile | undefined {
     if (!this.create(path, bytes.length)) return undefined;
-    this.write(path, 0, bytes);
+    this.write(path, 0, [bytes]);
     return { state: this.stat(path)!, identity: this.#get(path).identity, hasAttributes: true };
   }
 
@@ -172,7 +172,8 @@ export class PowerCutFiles implements FileLayer {
     into.set(bytes.subarray(offset, offset + into.length));
   }
 
-  write(path: FilePath, offset: number, bytes: Uint8Array): void {
+  write(path: FilePath, offset: number, parts: readonly Uint8Array[]): void {
+    const bytes = Buffer.concat(parts);
     const file = this.#get(path);
     if (offset + bytes.length > file.bytes.length) throw new Error('written past the end');
     this.#step('write', path);

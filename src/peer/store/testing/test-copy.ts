@@ -6,7 +6,6 @@ import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { type TestEntry, type TestTree, testManifest } from '../../base/manifest/testing/test-manifest.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
 import { listStates } from '../ownership/state-list.ts';
-import { hashOfPiece } from '../piece-hash.ts';
 import { Storage } from '../storage.ts';
 import type { ContentToOpen, OpenContent } from '../threads/storage-messages.ts';
 import { inProcessScope } from './in-process-machine.ts';
@@ -94,7 +93,7 @@ export class TestCopy {
       const data = this.tree.data.subarray(piece * PIECE, (piece + 1) * PIECE);
       const bytes = new Uint8Array(new SharedArrayBuffer(data.length));
       bytes.set(data);
-      await this.storage.put(this.sha1, piece, bytes, hashOfPiece(this.tree.info, piece).slice());
+      await this.storage.put(this.sha1, [{ piece, bytes }]);
     }
   }
 

@@ -11,7 +11,7 @@ export function useDirectWrites(folder: string): void {
   const files = new DiskFiles({ folder, calls: { writeDirectly: (...values) => direct.write(...values) } });
   const bytes = alignedBuffers(256 * 1024)[0].fill(7);
   files.create(['piece'], bytes.length);
-  files.write(['piece'], 0, bytes);
+  files.write(['piece'], 0, [bytes]);
   files.close();
   assert.ok(readFileSync(join(folder, 'piece')).equals(bytes));
 }

@@ -33,7 +33,7 @@ async function useFiles(folder: string): Promise<void> {
   const paths = Array.from({ length: SYNC_ALL_FROM }, (_, i) => [String(i)]);
   for (const [i, path] of paths.entries()) assert.ok(files.create(path, i < 2 ? BYTES.length : 1));
   assert.equal(files.length(paths[0]), BYTES.length);
-  files.write(paths[0], 0, BYTES);
+  files.write(paths[0], 0, [BYTES]);
   // Written pages stay in the cache until they are synced. An upload that has begun to send them must be able to read them.
   const { isCached, readCached } = await import('../../disk/linux-cached-read.ts');
   const fd = files.descriptor(paths[0]);
@@ -42,8 +42,8 @@ async function useFiles(folder: string): Promise<void> {
     assert.equal(readCached(fd, into, 0), BYTES.length);
     assert.ok(into.equals(BYTES));
   }
-  files.write(paths[1], 0, BYTES);
-  files.write(paths[1], 0, new Uint8Array(BYTES.length));
+  files.write(paths[1], 0, [BYTES]);
+  files.write(paths[1], 0, [new Uint8Array(BYTES.length)]);
   assert.ok(readFileSync(join(folder, '1')).equals(Buffer.alloc(BYTES.length)));
   const { endOfHole } = await import('../../disk/linux-file-calls.ts');
   assert.equal(endOfHole(fd, 0), 0);

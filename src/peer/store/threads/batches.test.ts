@@ -5,7 +5,7 @@ import { BATCH_BYTES, Batches } from './batches.ts';
 
 function recorded() {
   const sent: number[][] = [];
-  const answers: PromiseWithResolvers<string>[] = [];
+  const answers: PromiseWithResolvers<string[]>[] = [];
   const batches = new Batches((pieces: number[]) => {
     sent.push(pieces);
     answers.push(Promise.withResolvers());
@@ -16,25 +16,25 @@ function recorded() {
 
 test('an idle thread gets the pieces of one turn, and a busy one gets the next when it is done', async () => {
   const { batches, sent, answers } = recorded();
-  const [, second] = [batches.add(0, 1), batches.add(1, 1)];
+  const [, second] = [batches.add([0], 1), batches.add([1], 1)];
   for (const piece of [2, 3]) {
     await nextTurn();
-    batches.add(piece, 1);
+    batches.add([piece], 1);
   }
   await nextTurn();
   assert.deepEqual(sent, [[0, 1]]);
-  answers[0].resolve('first');
-  assert.deepEqual([second.index, await second.result], [1, 'first']);
+  answers[0].resolve(['first', 'second']);
+  assert.deepEqual(await second, ['second']);
   await nextTurn();
   assert.deepEqual(sent.slice(1), [[2, 3]]);
 });
 
 test('a full batch does not wait, and a failed one does not hold up the next', async () => {
   const { batches, sent, answers } = recorded();
-  const [first] = [0, 1, 2].map((piece) => batches.add(piece, BATCH_BYTES / 2));
+  const [first, second] = [0, 1, 2].map((piece) => batches.add([piece], BATCH_BYTES / 2));
   assert.deepEqual(sent, [[0, 1]]);
   answers[0].reject(new Error('the disk is full'));
-  await assert.rejects(first.result, /full/);
+  await Promise.all([first, second].map((each) => assert.rejects(each, /full/)));
   await nextTurn();
   assert.deepEqual(sent.slice(1), [[2]]);
 });

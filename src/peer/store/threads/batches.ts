@@ -2,47 +2,62 @@
 export const BATCH_BYTES = 4 * 1024 * 1024;
 
 /**
- * Passes pieces to a thread, several in one call, because each message costs both threads time. An idle thread gets its pieces at the
- * end of this turn. For a busy one they gather until it is done, or until they fill a batch.
+ * Passes pieces to a thread, several in one call, because each message costs both threads time. An idle thread gets its
+ * pieces at the end of this turn. For a busy one they gather until it is done, or until they fill a batch.
  */
 export class Batches<Piece, Result> {
-  readonly #send: (pieces: Piece[]) => Promise<Result>;
-  #next: { readonly pieces: Piece[]; bytes: number; readonly result: PromiseWithResolvers<Result> } | undefined;
+  readonly #send: (pieces: Piece[]) => Promise<readonly Result[]>;
+  #next: Batch<Piece, Result> | undefined;
   #unanswered = 0;
 
-  /** @param send must not throw, but may reject */
-  constructor(send: (pieces: Piece[]) => Promise<Result>) {
+  /** @param send returns a result for each piece */
+  constructor(send: (pieces: Piece[]) => Promise<readonly Result[]>) {
     this.#send = send;
   }
 
-  /** @returns the piece's index in its batch, and the result of the whole batch */
-  add(piece: Piece, bytes: number): { readonly index: number; readonly result: Promise<Result> } {
+  get isIdle(): boolean {
+    return this.#unanswered === 0 && !this.#next;
+  }
+
+  /** @param bytes of all these pieces @returns their results @throws the error of their batch */
+  async add(pieces: readonly Piece[], bytes: number): Promise<Result[]> {
     if (!this.#next) {
-      this.#next = { pieces: [], bytes: 0, result: Promise.withResolvers() };
+      this.#next = { pieces: [], bytes: 0, results: Promise.withResolvers() };
       queueMicrotask(() => this.#sendIfIdle());
     }
     const batch = this.#next;
-    const index = batch.pieces.push(piece) - 1;
+    const first = batch.pieces.length;
+    for (const piece of pieces) batch.pieces.push(piece);
     batch.bytes += bytes;
     if (batch.bytes >= BATCH_BYTES) this.flush();
-    return { index, result: batch.result.promise };
+    return (await batch.results.promise).slice(first, first + pieces.length);
   }
 
   /** Sends the waiting pieces now, so that no later call overtakes them. */
   flush(): void {
-    if (!this.#next) return;
-    const { pieces, result } = this.#next;
+    const batch = this.#next;
     this.#next = undefined;
+    if (batch) void this.#call(batch);
+  }
+
+  async #call({ pieces, results }: Batch<Piece, Result>): Promise<void> {
     this.#unanswered++;
-    this.#send(pieces)
-      .then(result.resolve, result.reject)
-      .then(() => {
-        this.#unanswered--;
-        this.#sendIfIdle();
-      });
+    try {
+      results.resolve(await this.#send(pieces));
+    } catch (error) {
+      results.reject(error);
+    }
+    this.#unanswered--;
+    this.#sendIfIdle();
   }
 
   #sendIfIdle(): void {
     if (this.#unanswered === 0) this.flush();
   }
+}
+
+interface Batch<Piece, Result> {
+  readonly pieces: Piece[];
+  bytes: number;
+  readonly results: PromiseWithResolvers<readonly Result[]>;
 }

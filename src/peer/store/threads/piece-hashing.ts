@@ -1,8 +1,10 @@
+import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { sentBytes } from '../../base/zeros.ts';
+import { hashOfPiece } from '../piece-hash.ts';
 import { Batches } from './batches.ts';
 import type { PieceToVerify } from './piece-calls.ts';
-import { notOpen, type PlacedContent, toStoreError } from './storage-messages.ts';
+import { type ArrivedPiece, notOpen, type PlacedContent, toStoreError } from './storage-messages.ts';
 import { poolOf, type Spread, type Thread, withLease } from './thread-pool.ts';
 
 /**
@@ -39,10 +41,12 @@ export class PieceHashing {
     this.#contents.set(content.sha1, { content, number: poolOf(this.#scope).newNumber(), threads: new Set() });
   }
 
-  /** Returns whether a piece has the expected SHA-1. */
-  async verify(bytes: Uint8Array, hash: Uint8Array): Promise<boolean> {
-    const { index, result } = this.#verifying.add({ bytes: sentBytes(bytes), hash }, bytes.length);
-    return (await result)[index];
+  /** Returns for each piece whether it has the SHA-1 that the torrent gives. @param totalBytes of all pieces */
+  verify(info: TorrentInfo, pieces: readonly ArrivedPiece[], totalBytes: number): Promise<boolean[]> {
+    // A view would take the whole torrent along.
+    const hashOf = (piece: number) => new Uint8Array(hashOfPiece(info, piece));
+    const sent = pieces.map(({ piece, bytes }) => ({ bytes: sentBytes(bytes), hash: hashOf(piece) }));
+    return this.#verifying.add(sent, totalBytes);
   }
 
   /** Hashes a piece on the disk and returns whether it is correct. */

@@ -81,13 +81,20 @@ export class Reading {
     return this.#cachedFiles(this.#contents.get(sha1))?.range(offset, length);
   }
 
-  /** Fills `into` from the disk, after `readCached` returned false. @throws {StoreError} */
-  async read(sha1: string, offset: number, into: Uint8Array): Promise<void> {
+  /**
+   * Fills `into` from the disk, after `readCached` returned false.
+   * @param catchUp as for `changed`
+   * @throws {StoreError}
+   */
+  async read(sha1: string, offset: number, into: Uint8Array, catchUp?: () => Promise<void>): Promise<void> {
     const readable = this.#contents.get(sha1);
     if (!readable) throw notOpen(sha1);
     const cached = this.#cachedFiles(readable);
-    if (cached && !CachedFiles.isReady) {
-      await CachedFiles.makeReady();
+    if (cached && !CachedFiles.isReady) await CachedFiles.makeReady();
+    // Finishing a file changes its state while peers still read it. That alone must not start the thread.
+    if (!readable.opened && cached) {
+      if (cached.hasChanged(offset, into.length)) await catchUp?.();
+      if (this.#contents.get(sha1) !== readable) throw notOpen(sha1);
       if (cached.read(offset, into)) return;
     }
     await this.#openOnThread(readable);

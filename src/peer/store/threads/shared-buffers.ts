@@ -1,3 +1,8 @@
+import { BLOCK_BYTES } from '../../../bittorrent/peer-wire.ts';
+
+/** Of the memory that `adjacentBuffers` allocates for several buffers. */
+const ADJACENT_BYTES = 1024 * 1024;
+
 /**
  * A pool of equally long buffers in shared memory. It grows to `max` buffers. After that, `take` returns none until one is given
  * back.
@@ -34,6 +39,17 @@ export class SharedBuffers {
     this.#taken--;
     this.#free.push(buffer);
   }
+}
+
+/**
+ * Returns at least one buffer. All are views of one `SharedArrayBuffer`, because each of those costs time when it is
+ * allocated, and again in every message.
+ * @param mostBytes that several buffers may have together
+ */
+export function adjacentBuffers(bytes: number, mostBytes: number): Uint8Array[] {
+  const count = Math.max(1, Math.floor(Math.min(mostBytes, ADJACENT_BYTES) / Math.max(bytes, BLOCK_BYTES)));
+  const memory = new SharedArrayBuffer(count * bytes);
+  return Array.from({ length: count }, (_, index) => new Uint8Array(memory, index * bytes, bytes));
 }
 
 function plainBuffers(bytes: number): Uint8Array[] {

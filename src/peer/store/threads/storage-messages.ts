@@ -38,8 +38,8 @@ export interface WritingCalls extends JobCalls {
   /** Checks a manifest against the torrent, and stores it. Returns its hash. */
   saveManifest(sha1: string, bytes: Uint8Array): string;
   storedVersion(sha1: string): StoredVersion | undefined;
-  /** Writes chunks that were verified in memory. */
-  put(sha1: string, chunks: readonly VerifiedChunk[]): FileNews;
+  /** Writes those of the chunks that have the right hash, and says which they are. */
+  put(sha1: string, chunks: readonly ChunkToWrite[]): { readonly areRight: boolean[]; readonly news: FileNews };
   /** Takes the result of hashing a chunk on the disk. Returns false also if its files are too long. */
   checked(sha1: string, piece: number, isRight: boolean): boolean;
   /** Prepares for downloading the missing chunks. */
@@ -68,9 +68,18 @@ export interface WritingCalls extends JobCalls {
   stop(): void;
 }
 
-export interface VerifiedChunk {
+/** A complete piece that is not verified yet. */
+export interface ArrivedPiece {
+  readonly piece: number;
+  /** In shared memory, or `knownZeros`. */
+  readonly bytes: Uint8Array;
+}
+
+export interface ChunkToWrite {
   readonly piece: number;
   readonly bytes: SentBytes;
+  /** Undefined if it has not been hashed yet. */
+  readonly isRight: boolean | undefined;
   /** True if it need not stay in the page cache. */
   readonly isCold: boolean;
 }

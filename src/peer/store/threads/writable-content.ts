@@ -13,8 +13,9 @@ import { condensed, isWorthRetrying } from '../../disk/tree/not-copied.ts';
 import type { AppliedManifest } from '../applied-manifest.ts';
 import type { ChunkStore } from '../chunk-store.ts';
 import type { PeerDatabase } from '../database.ts';
+import { hasHash, hashOfPiece } from '../piece-hash.ts';
 import { requireSpace } from '../require-space.ts';
-import type { ClaimChoices, FileNews, FinishedContent, VerifiedChunk, WritingCalls } from './storage-messages.ts';
+import type { ChunkToWrite, ClaimChoices, FileNews, FinishedContent, WritingCalls } from './storage-messages.ts';
 
 /** A group that does not fill up ends this long after its first chunk. */
 const GROUP_MS = 2_000;
@@ -25,7 +26,7 @@ const SLOW_MS = 2_000;
 export interface Writer {
   readonly scope: Scope;
   readonly database: PeerDatabase;
-  /** Defined only while a chunk is written that need not stay in the page cache. */
+  /** Defined only while chunks are written that need not stay in the page cache. */
   direct?: DirectWrites | undefined;
 }
 
@@ -90,7 +91,7 @@ export class WritableContent {
     return this.#changeInTurns(this.#claim(choices));
   }
 
-  async put(chunks: readonly VerifiedChunk[]): Promise<FileNews> {
+  async put(chunks: readonly ChunkToWrite[]): Promise<ReturnType<WritingCalls['put']>> {
     const { applied } = this.parts;
     if (this.#direct === undefined && chunks.some(({ isCold }) => isCold)) {
       const native = await loadNative(() => import('../../disk/linux-direct-write.ts'));
@@ -176,18 +177,24 @@ export class WritableContent {
     this.#mustCheckSpace = false;
   }
 
-  #put(chunks: readonly VerifiedChunk[]): FileNews {
-    const { store, requireDisks } = this.parts;
+  #put(chunks: readonly ChunkToWrite[]): ReturnType<WritingCalls['put']> {
+    const { info, store, requireDisks } = this.parts;
     requireDisks();
+    const areRight: boolean[] = [];
+    const verified = new Map<number, Uint8Array>();
+    for (const chunk of chunks) {
+      const bytes = receivedBytes(chunk.bytes);
+      const isRight = chunk.isRight ?? hasHash(bytes, hashOfPiece(info, chunk.piece));
+      areRight.push(isRight);
+      if (isRight) verified.set(chunk.piece, bytes);
+    }
+    if (this.#direct && chunks.every(({ isCold }) => isCold)) this.#writer.direct = this.#direct;
     try {
-      for (const { piece, bytes, isCold } of chunks) {
-        this.#writer.direct = isCold && this.#direct ? this.#direct : undefined;
-        store.put(piece, receivedBytes(bytes));
-      }
+      store.putAll(verified);
     } finally {
       this.#writer.direct = undefined;
     }
-    return store.takeNews();
+    return { areRight, news: store.takeNews() };
   }
 
   *#finish(looksForChanges: boolean): Steps<FinishedContent> {

@@ -104,6 +104,20 @@ describe('The chunk store', () => {
     assert.deepEqual(files.content(path), edited);
   });
 
+  it('may still replace a file after a re-check that came before the first chunk', (t) => {
+    const place = setting(t);
+    place.files.place(['content'], Uint8Array.of(1, 2, 3));
+    const store = place.open();
+    checkAll(store, place);
+    store.claim(true);
+    store.doubtAll();
+    checkAll(store, place);
+    store.claim();
+    putAll(store, place);
+    store.flush();
+    assert.deepEqual(place.files.content(['content']), place.content.bytes);
+  });
+
   it('writes rows at the end of a group, after syncing its files', (t) => {
     const place = setting(t);
     const store = place.open();

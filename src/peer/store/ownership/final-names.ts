@@ -26,8 +26,9 @@ export class FinalNames {
     if (isLeftOver) files.remove(names.partPath(index));
     // An abandoned download must not hide the file that the user shares.
     const isIgnored = part && own.isShared && this.#stateAtName(index) && !this.isGivenUp(index);
-    names.setPart(index, part !== undefined && !isLeftOver && !isIgnored);
-    if (names.isPart(index) && !part?.isOfStranger) own.foundPart(index);
+    // The replacement of a file that the user has given up may have no chunk yet.
+    names.setPart(index, part ? !isLeftOver && !isIgnored : this.isGivenUp(index));
+    if (part && names.isPart(index) && !part.isOfStranger) own.foundPart(index);
     if (info.files[index].length > 0) verified.note(index);
   }
 

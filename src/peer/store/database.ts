@@ -380,18 +380,19 @@ export class PeerDatabase {
 
   /** Applies the changes in one durable transaction. @throws {StorageError} if it failed and changed nothing */
   change(sha1: string, change: ContentChange): void {
-    const each = (sql: string, offsets: Iterable<number> = []) => {
-      for (const offset of offsets) this.#run(sql, sha1, offset);
+    const withList = (sql: string, offsets: Iterable<number> = []) => {
+      const list = [...offsets];
+      if (list.length > 0) this.#run(sql, sha1, JSON.stringify(list));
     };
     function* fileEntries() {
       for (const index of change.removeFiles ?? []) yield [index, undefined] as const;
       for (const [index, { bytes, changed }] of change.files ?? []) yield [index, `${bytes} ${changed}`] as const;
     }
     this.#transaction(() => {
-      each('DELETE FROM CHUNK WHERE sha1 = ? AND offset = ?', change.removeChunks);
-      each('INSERT OR IGNORE INTO CHUNK VALUES (?, ?)', change.addChunks);
-      each('DELETE FROM TAIL WHERE sha1 = ? AND offset = ?', change.removeTail);
-      each('INSERT OR IGNORE INTO TAIL VALUES (?, ?)', change.addTail);
+      withList('DELETE FROM CHUNK WHERE sha1 = ? AND offset IN (SELECT value FROM json_each(?))', change.removeChunks);
+      withList('INSERT OR IGNORE INTO CHUNK SELECT ?, value FROM json_each(?)', change.addChunks);
+      withList('DELETE FROM TAIL WHERE sha1 = ? AND offset IN (SELECT value FROM json_each(?))', change.removeTail);
+      withList('INSERT OR IGNORE INTO TAIL SELECT ?, value FROM json_each(?)', change.addTail);
       this.#writeEntries('MADE', sha1, change.made ?? []);
       this.#writeEntries('FILE', sha1, fileEntries());
       if (change.clean !== undefined)

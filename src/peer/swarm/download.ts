@@ -243,8 +243,7 @@ export class Download implements DownloadStatus {
   /** Frees the memory that only transfers need. */
   shrink(): void {
     this.#intake.shrink();
-    this.connections.uploader.shrink();
-    this.connections.turns.shrink();
+    this.connections.exchange.shrink();
   }
 
   // ---- For the loop of its content ----

@@ -90,10 +90,11 @@ export class Reading {
     const readable = this.#contents.get(sha1);
     if (!readable) throw notOpen(sha1);
     const cached = this.#cachedFiles(readable);
-    if (cached && !CachedFiles.isReady) await CachedFiles.makeReady();
     // Finishing a file changes its state while peers still read it. That alone must not start the thread.
-    if (!readable.opened && cached) {
-      if (cached.hasChanged(offset, into.length)) await catchUp?.();
+    const isStale = !readable.opened && cached?.hasChanged(offset, into.length);
+    if (cached && (isStale || !CachedFiles.isReady)) {
+      await CachedFiles.makeReady();
+      if (isStale) await catchUp?.();
       if (this.#contents.get(sha1) !== readable) throw notOpen(sha1);
       if (cached.read(offset, into)) return;
     }

@@ -62,7 +62,8 @@ describe('The database of a peer', () => {
     const database = PeerDatabase.open(join(temporaryFolder(), PEER_FILE));
     database.saveContent(content(DIGITS));
     database.change(DIGITS, { addChunks: [0, 1], addTail: [1] });
-    const broken = [{}] as unknown as number[];
+    // No statement can take this.
+    const broken = [1n] as unknown as number[];
     assert.throws(() => database.change(DIGITS, { removeChunks: [0], addChunks: [2], addTail: broken }), StorageError);
     assert.deepEqual(database.chunks(DIGITS), [0, 1]);
     database.change(DIGITS, { removeChunks: [0, 7], addChunks: [1, 2], removeTail: [1], addTail: [2] });

@@ -22,6 +22,7 @@ import { linkPaths } from './targets/link-paths.ts';
 import { localAnnounces } from './targets/local-announces.ts';
 import { logBatches } from './targets/log-batches.ts';
 import { logFiles } from './targets/log-files.ts';
+import { machineNotice } from './targets/machine-notice.ts';
 import { madeRecords } from './targets/made-records.ts';
 import { magnet } from './targets/magnet.ts';
 import { manifests } from './targets/manifests.ts';
@@ -61,6 +62,7 @@ export const TARGETS: readonly Target[] = [
   consensusMessages,
   encryptedHandshakes,
   contentOffers,
+  machineNotice,
   channelMessages,
   etcdValues,
   extendedMessages,

@@ -15,7 +15,7 @@ export const channelMessages: Target = {
   name: 'channel-messages',
   covers: ['peer/sending/private/channel-messages.ts'],
   refusals: [ChannelError],
-  tokens: ['4:kind', '5:hello', '5:peers', '6:secret', '5:bytes', '4:port'],
+  tokens: ['4:kind', '5:hello', '5:peers', '6:secret', '5:bytes', '4:port', '10:isNewcomer', '15:findsNeighbours'],
   sample(random) {
     const port = random.integer(1, 65_535);
     const proof = exactBytes(random, NONCE_BYTES);

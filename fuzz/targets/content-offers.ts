@@ -18,7 +18,8 @@ export const contentOffers: Target = {
     const texts = () => anyList(random, 5, () => anyText(random));
     if (random.chance(0.3)) {
       const about = { name, labels: texts(), addresses: texts(), version: anyText(random), hasKey: random.chance(0.5) };
-      return encodeMessage({ kind: 'hello', run, machine, instance: challenge, ...about });
+      const newer = random.chance(0.5) && { keyMark: run, member: machine, port: 1 };
+      return encodeMessage({ kind: 'hello', run, machine, instance: challenge, ...about, ...newer });
     }
     if (random.chance(0.5)) {
       const to = texts();

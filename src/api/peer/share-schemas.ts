@@ -200,6 +200,10 @@ export const AcceptOfferSchema = z
 export const MachinesSchema = z
   .object({
     to: z.array(z.string()).meta({ description: 'Whom it is offered to; empty if it is not offered' }),
+    isSearchComplete: z
+      .boolean()
+      .optional()
+      .meta({ description: 'true if every machine that is there has answered; missing while more may appear' }),
     machines: z.array(
       z.object({
         id: z.string().meta({ description: 'Distinguishes machines of the same name' }),

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { Emitter } from '../../runtime/emitter.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
 import { DeliveryWait, everywhere, LATECOMERS_MS, PATIENCE_MS } from './delivery.ts';
 import type { MachineStatus } from './peer-control.ts';
@@ -54,7 +55,8 @@ test('a mistake is not waited for, but the other machines are', () => {
 async function outcome(t: TestContext, timeoutMs: number, machineAt: (ms: number) => Partial<MachineStatus>) {
   const { scope, clock } = testScope(t);
   const machines = async () => [{ ...inStates('downloading')[0], name: 'pc', ...machineAt(clock.now()) }];
-  const ended = everywhere(machines, { timeoutMs }, scope).then(
+  const status = async () => ({ machines: await machines() });
+  const ended = everywhere({ status }, { timeoutMs }, scope).then(
     () => 'done',
     ({ code, message }) => `${clock.now()} ${code} ${message}`,
   );
@@ -77,4 +79,16 @@ test('a time limit spares slow and busy machines, and the wait for latecomers', 
   assert.equal(await outcome(t, 10_000, () => ({})), undefined);
   assert.equal(await outcome(t, 1_000, () => ({ stall: { code: 'PREPARING', message: '', since: 0 } })), undefined);
   assert.equal(await outcome(t, 1_000, () => ({ state: 'done' })), 'done');
+});
+
+test('a complete search ends the wait with the last report, but not while a machine is silent', async (t) => {
+  const { scope, clock } = testScope(t);
+  const settled = new Emitter();
+  let machines = inStates('done', 'silent');
+  const status = async () => ({ machines, isSearchComplete: true });
+  const ended = everywhere({ status, settled }, {}, scope).then(() => 'done');
+  assert.equal(await Promise.race([ended, clock.advance(1_010)]), undefined);
+  machines = inStates('done', 'done');
+  settled.emit();
+  assert.equal(await Promise.race([ended, clock.advance(10)]), 'done');
 });

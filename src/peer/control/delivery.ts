@@ -1,5 +1,6 @@
 // What "done" means for contents that were offered to other machines.
 
+import type { Emitter } from '../../runtime/emitter.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { shownName, withoutCodes } from '../../runtime/text/visible-text.ts';
 import { STALL_MS } from '../content/stall.ts';
@@ -10,7 +11,7 @@ import { isUncountedWork } from './progress-timeout.ts';
 const LOOK_MS = 200;
 /** How long to wait for a machine from the moment that it counts as silent. */
 export const PATIENCE_MS = 30_000;
-/** Nobody knows how many machines have a label. No new one may have answered for this long before the wait ends. */
+/** If it is unknown who is there, no new machine may have answered for this long before the wait ends. */
 export const LATECOMERS_MS = 3_000;
 
 const NOBODY = 'no other machine answered; is `swarmkeeper peer` running there, or is a firewall in the way?';
@@ -39,18 +40,33 @@ export function isRemembered({ id }: MachineStatus): boolean {
   return id.includes('@');
 }
 
-export function delivery(machines: () => Promise<MachineStatus[]>, scope: Scope): Delivery {
-  return { machines, completed: (options) => everywhere(machines, options ?? {}, scope) };
+export interface DeliveryStatus<Machine extends MachineStatus = MachineStatus> {
+  /** One entry for each machine and content. */
+  readonly machines: Machine[];
+  /** True if every machine that is there has answered, so that no latecomer is expected. */
+  readonly isSearchComplete?: boolean | undefined;
+}
+
+export interface DeliverySource<Machine extends MachineStatus = MachineStatus> {
+  status(): Promise<DeliveryStatus<Machine>>;
+  /** Emits when the wait may be over, so that it need not last until the next look. */
+  readonly settled?: Pick<Emitter, 'on'>;
+}
+
+export function delivery(source: DeliverySource, scope: Scope): Delivery {
+  return {
+    machines: async () => (await source.status()).machines,
+    completed: (options) => everywhere(source, options ?? {}, scope),
+  };
 }
 
 /**
  * Resolves when every machine is done.
- * @param machines returns one entry for each machine and content
  * @throws {NotEverywhereError} if the others are complete and some machine declined, stopped or is silent
  * @throws {PeerError} TIMED_OUT if no machine has made progress for `timeoutMs`
  */
 export async function everywhere<Machine extends MachineStatus>(
-  machines: () => Promise<Machine[]>,
+  source: DeliverySource<Machine>,
   { signal, onProgress, timeoutMs = Number.POSITIVE_INFINITY }: WaitOptions<Machine[]>,
   scope: Scope,
 ): Promise<Machine[]> {
@@ -58,16 +74,25 @@ export async function everywhere<Machine extends MachineStatus>(
   const timeout = new DeliveryTimeout(timeoutMs, scope.clock.now());
   for (;;) {
     signal?.throwIfAborted();
-    const all = await machines();
+    const { machines: all, isSearchComplete } = await source.status();
     onProgress?.(all);
-    if (wait.isOver(all, scope.clock.now())) {
+    if (wait.isOver(all, scope.clock.now(), isSearchComplete)) {
       const missing = all.filter(({ state }) => state !== 'done');
       if (missing.length === 0 && all.length > 0) return all;
       throw new NotEverywhereError(missing, all.length);
     }
     if (timeout.hasPassed(all, scope.clock.now())) throw timedOut('sending', timeoutMs, obstacles(all));
-    await scope.sleep(LOOK_MS, signal);
+    await nextLook(source, scope, signal);
   }
+}
+
+/** @throws as `Scope.sleep` */
+async function nextLook({ settled }: DeliverySource, scope: Scope, signal: AbortSignal | undefined): Promise<void> {
+  await using waiting = scope.child();
+  const news = Promise.withResolvers<void>();
+  // The reports for many contents arrive together, and need only one look.
+  if (settled) waiting.defer(settled.on(() => waiting.soon(news.resolve)));
+  await Promise.race([news.promise, waiting.sleep(LOOK_MS, signal)]);
 }
 
 /** For a machine that has no reason yet, because the time limit is shorter than STALL_MS. */
@@ -137,7 +162,7 @@ export class DeliveryWait {
   }
 
   /** Must be called with every look at the machines. */
-  isOver(all: readonly MachineStatus[], nowMs: number): boolean {
+  isOver(all: readonly MachineStatus[], nowMs: number, isSearchComplete = false): boolean {
     const answering = all.filter(({ host }) => host !== null).length;
     if (answering !== this.#answering) this.#latestAtMs = nowMs;
     this.#answering = answering;
@@ -146,6 +171,7 @@ export class DeliveryWait {
     this.#silentAtMs = new Map(silent.map(({ id }) => [id, this.#silentAtMs.get(id) ?? nowMs]));
     if (all.some(({ state }) => state === 'asked' || state === 'downloading')) return false;
     const waitingSince = all.length === 0 ? [this.#startedAtMs] : [...this.#silentAtMs.values()];
-    return waitingSince.every((atMs) => nowMs - atMs >= PATIENCE_MS) && nowMs - this.#latestAtMs >= LATECOMERS_MS;
+    if (waitingSince.some((atMs) => nowMs - atMs < PATIENCE_MS)) return false;
+    return isSearchComplete || nowMs - this.#latestAtMs >= LATECOMERS_MS;
   }
 }

@@ -318,10 +318,11 @@ export class LocalPeer implements PeerControl {
   }
 
   #delivery(sha1: string): Delivery {
-    return delivery(async () => {
+    const status = async () => {
       this.#known(sha1);
-      return this.sentOffers.status(sha1).machines;
-    }, this.#scope);
+      return this.sentOffers.status(sha1);
+    };
+    return delivery({ status, settled: this.sentOffers.settled }, this.#scope);
   }
 
   readonly #statusOf = (content: PeerContent): ContentStatus =>

@@ -1,11 +1,13 @@
 import { join } from 'node:path';
 import { INFO_HASH_DIGITS, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { Emitter } from '../../runtime/emitter.ts';
 import { Scope } from '../../runtime/scope.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { ContentOffers, ContentOffersOptions } from '../sending/content-offers.ts';
 import type { PrivateSenderOptions } from '../sending/private/private-sender.ts';
 import type { Recipients } from '../sending/recipients.ts';
+import type { DeliveryStatus } from './delivery.ts';
 import type { Peer } from './peer.ts';
 import type { MachineStatus, NearbyMachine } from './peer-control.ts';
 import { closedError, PeerError, unknownContent } from './peer-error.ts';
@@ -22,6 +24,8 @@ export interface SentOffersOptions extends Pick<ContentOffersOptions, 'key'> {
  * make.
  */
 export class SentOffers {
+  /** See `DeliverySource`. */
+  readonly settled = new Emitter();
   readonly #peer: Peer;
   readonly #scope: Scope;
   readonly #options: SentOffersOptions;
@@ -58,7 +62,8 @@ export class SentOffers {
     const carrier = sent && new PrivateSender({ peer: this.#peer, key, content, to, ...choices });
     // Receivers compare it with the torrent, so it includes pad files.
     const { size } = download.info;
-    this.#sent.set(sha1, { to, recipients: offers.offer({ infoHash, name, size }, to, carrier) });
+    const expect = (receivers: number) => content.download?.connections.expect(receivers);
+    this.#sent.set(sha1, { to, recipients: offers.offer({ infoHash, name, size, expect }, to, carrier) });
   }
 
   /** Asks machines to follow a content for as long as it is watched. @throws {PeerError} BAD_REQUEST, CLOSED */
@@ -89,7 +94,7 @@ export class SentOffers {
   }
 
   /** Returns whom a content is offered to, and how far the machines are; nobody if it is not offered. */
-  status(sha1: string): { to: string[]; machines: MachineStatus[] } {
+  status(sha1: string): DeliveryStatus & { to: string[] } {
     const { to = [], recipients } = this.#sent.get(this.#idOf(sha1)) ?? {};
     const machines = (recipients?.at(this.#scope.clock.now()) ?? []).map(({ host, reason, ...machine }) => ({
       ...machine,
@@ -98,7 +103,11 @@ export class SentOffers {
     }));
     // A watched path recovers by itself, with its next version.
     const source = this.#idOf(sha1) === sha1 ? this.#peer.contents.get(sha1) : undefined;
-    return { to: [...to], machines: source?.state === 'paused' ? withoutSource(machines, source.reason) : machines };
+    return {
+      to: [...to],
+      machines: source?.state === 'paused' ? withoutSource(machines, source.reason) : machines,
+      ...(recipients?.isSearchComplete() && { isSearchComplete: true }),
+    };
   }
 
   /**
@@ -160,6 +169,7 @@ export class SentOffers {
       port: peer.port,
       seenFile: userFolder && join(userFolder, SEEN_FILE),
       tracker: () => peer.discovery.cluster.tracker?.host,
+      onSettled: () => this.settled.emit(),
       onStalled: (sha1, machine) => this.#connect(sha1, machine),
     }).catch((error) => {
       // The machine may have a network at the next attempt.

@@ -62,8 +62,8 @@ export class Discovery {
       onEvent,
       network.scope,
     );
-    const nearby = localDiscovery ? [mdnsMeeting(network.mdns, scope.clock)] : [];
-    this.meetings = [...nearby, trackerMeeting(this.cluster, network.scope)];
+    const nearby = this.neighbours ? [mdnsMeeting(network, this.neighbours.roster)] : [];
+    this.meetings = [...nearby, trackerMeeting(this.cluster, network)];
   }
 
   /** Tells all trackers that this peer leaves, which takes a few seconds at most. Can be called twice. */

@@ -39,6 +39,8 @@ export interface OfferedContent {
   readonly size: number;
   /** For an offer to follow: returns the fields that change with each version. */
   readonly latest?: () => Pick<Offer, 'size' | 'follow'>;
+  /** Is told how many machines are about to download it, whenever more have answered. */
+  readonly expect?: (receivers: number) => void;
 }
 
 export interface ContentOffersOptions extends MachineSearchOptions {
@@ -48,6 +50,8 @@ export interface ContentOffersOptions extends MachineSearchOptions {
   readonly tracker?: (() => string | undefined) | undefined;
   /** Called with the port for peers of a machine that has accepted a public content, and receives nothing. */
   readonly onStalled?: ((sha1: string, peer: PeerEndpoint) => void) | undefined;
+  /** Called when a delivery may be over: its last machine has finished, or all machines are found. */
+  readonly onSettled?: (() => void) | undefined;
 }
 
 interface Offered {
@@ -109,8 +113,9 @@ export class ContentOffers {
       report: (report, host, reply) => this.#receive(report, host, reply),
       found: (machine) => {
         this.#roster.found(machine);
-        for (const offered of this.#offered.values()) this.#sendTo(machine, offered);
+        for (const offered of this.#offered.values()) this.#sendTo(machine, offered, true);
       },
+      completed: () => options.onSettled?.(),
     };
     this.#search = new MachineSearch({ ...options, scope }, events);
     const seen = seenFile === undefined ? undefined : new SeenMachines(seenFile, circleOf(options), scope);
@@ -136,7 +141,8 @@ export class ContentOffers {
     const offeredAtMs = clock.now();
     const searchedMs = (nowMs: number) => nowMs - offeredAtMs - this.#search.slownessMs;
     const offeredAt = { ms: offeredAtMs, unixMs: clock.unixMs() };
-    const recipients = new Recipients(to, { ids: this.#roster.ids, known, searchedMs, offeredAt, logger });
+    const search = { known, searchedMs, isSearchComplete: () => this.#isSearchComplete };
+    const recipients = new Recipients(to, { ids: this.#roster.ids, ...search, offeredAt, logger });
     const run = random.bytes(TOKEN_BYTES);
     const targets = [...new Set(to.map(sentAs))];
     const offered = { content, to: targets, run, recipients, carrier, stalledAtMs: new Map() };
@@ -144,13 +150,8 @@ export class ContentOffers {
     this.#announced.set(formatInfoHash(carrier?.id ?? content.infoHash), offered);
     if (carrier) carrier.onReport = (report, host, code, reply) => this.#heard(offered, report, host, code, reply);
     // Once is enough for the many files of one command.
-    if (offeredAtMs - this.#begunAtMs >= REPEAT_MS) {
-      this.#begunAtMs = offeredAtMs;
-      this.#roster.begin();
-      this.#search.hurry();
-      this.#seek();
-    }
-    this.#announce(offered);
+    if (offeredAtMs - this.#begunAtMs >= REPEAT_MS || this.#search.isComplete) this.#begin();
+    this.#announce(offered, namesIn(targets));
     return recipients;
   }
 
@@ -168,12 +169,13 @@ export class ContentOffers {
    */
   async machines(): Promise<ListedMachine[]> {
     this.#listedAtMs = this.#scope.clock.now();
-    const sinceMs = this.#searchesSinceMs ?? this.#seek();
+    const sinceMs = this.#searchesSinceMs ?? this.#begin();
     // A machine whose firewall drops multicast DNS may need a second to make itself known, so an empty list gets twice
     // the time.
     const listMs = () => LIST_MS + Math.max(this.#search.slownessMs, this.#search.present.length === 0 ? LIST_MS : 0);
     // Counted, because the answers of a time in which this process stood still are not read yet.
     for (let waitedMs = this.#scope.clock.now() - sinceMs; waitedMs < listMs(); waitedMs += LOOK_MS) {
+      if (this.#isSearchComplete && this.#search.present.length > 0) break;
       await this.#scope.sleep(LOOK_MS);
     }
     return this.#roster.listed;
@@ -184,6 +186,10 @@ export class ContentOffers {
     return this.#scope.close();
   }
 
+  get #isSearchComplete(): boolean {
+    return this.#search.isComplete && !this.#roster.remembersTracker;
+  }
+
   #repeat(): void {
     this.#roster.tick();
     if (this.#offered.size > 0 || this.#scope.clock.now() - this.#listedAtMs < LISTING_MS) this.#seek();
@@ -191,26 +197,48 @@ export class ContentOffers {
       this.#searchesSinceMs = undefined;
       this.#search.rest();
     }
-    for (const offered of this.#offered.values()) this.#announce(offered);
+    for (const offered of this.#offered.values()) this.#announce(offered, this.#repeatedToGroup(offered));
   }
 
   /** @returns when the search began */
-  #seek(): number {
-    this.#search.tick(new Set(this.#offered.values().flatMap(({ to }) => to.filter(isAddress))));
+  #begin(): number {
+    this.#begunAtMs = this.#scope.clock.now();
+    this.#roster.begin();
+    this.#search.hurry();
+    // A call opens this machine's firewall for the knock, so that the other one need not answer to the whole group.
+    return this.#seek(this.#roster.rememberedHosts);
+  }
+
+  /** @param hosts to call besides those in the targets @returns when the search began */
+  #seek(hosts: readonly string[] = []): number {
+    const targets = this.#offered.values().flatMap(({ to }) => to.filter(isAddress));
+    this.#search.tick(new Set([...targets, ...hosts]));
     this.#searchesSinceMs ??= this.#scope.clock.now();
     return this.#searchesSinceMs;
   }
 
-  #announce(offered: Offered): void {
-    const names = offered.to.filter((target) => !isAddress(target));
+  /** Everybody hears the group, so a long list leaves out the machines that get offers of their own. */
+  #repeatedToGroup({ to }: Offered): readonly string[] {
+    const names = namesIn(to);
+    if (inDatagrams(names).length <= 1) return names;
+    const found = this.#search.present.flatMap(({ hello, accepts }) => (accepts ? hello.name.toLowerCase() : []));
+    const direct = new Set(found.flatMap((name) => [name, name.split('.')[0]]));
+    return names.filter((name) => !direct.has(name.toLowerCase()));
+  }
+
+  /** @param names the targets for the group */
+  #announce(offered: Offered, names: readonly string[]): void {
     for (const targets of inDatagrams(names)) this.#search.send(this.#datagramOf(offered, targets));
     for (const machine of this.#search.present) this.#sendTo(machine, offered);
     offered.carrier?.ask((calledAs, host) => this.#offerOf(offered, this.#targetsBeside(offered, calledAs, host)));
   }
 
-  #sendTo(machine: FoundMachine, offered: Offered): void {
+  #sendTo(machine: FoundMachine, offered: Offered, isFirst = false): void {
     if (!machine.accepts) return;
     const own = offered.to.filter((target) => this.#search.includes(machine, target));
+    const { port } = machine.hello;
+    // A machine follows an invitation without waiting for a reply to its report.
+    if (isFirst && port && own.length > 0) this.#admit({ host: machine.mailbox.host, port });
     for (const targets of inDatagrams(own)) this.#search.send(this.#datagramOf(offered, targets), machine);
   }
 
@@ -245,9 +273,13 @@ export class ContentOffers {
     const isChallenge = report.state === 'asked' && this.#options.key !== null;
     const state = isChallenge ? 'downloading' : report.state;
     const now = this.#scope.clock.now();
+    const unfinishedBefore = offered.recipients.unfinished;
     const id = offered.recipients.heard({ ...report, state }, host, now, code);
     if (id === undefined) return;
     this.#roster.reported(id, report, host);
+    const { unfinished } = offered.recipients;
+    if (unfinished > unfinishedBefore) offered.content.expect?.(unfinished);
+    if (unfinished === 0 && unfinishedBefore > 0) this.#options.onSettled?.();
     if (isChallenge) reply({ ...this.#offerOf(offered, [report.calledAs]), echo: report.challenge });
     const { stalledAtMs, content, carrier } = offered;
     if (report.state !== 'downloading' || report.bytesPerSecond > 0 || carrier) stalledAtMs.delete(id);
@@ -269,6 +301,10 @@ export class ContentOffers {
     const from = this.#options.discovery.network.machine.hostname();
     return { kind: 'offer', infoHash, name, size, to, port: this.#options.port, from, run, ...latest?.() };
   }
+}
+
+function namesIn(to: readonly string[]): string[] {
+  return to.filter((target) => !isAddress(target));
 }
 
 function asFollower(machine: KnownMachine): KnownMachine {

@@ -74,6 +74,16 @@ export class MachineRoster {
     return this.#known;
   }
 
+  /** Where machines of this network were seen before. */
+  get rememberedHosts(): string[] {
+    return this.#remembered.map(({ host }) => host).filter((host) => this.#options.search.isOnLink(host));
+  }
+
+  /** True if a tracker has led to machines before. It may be slow to answer today. */
+  get remembersTracker(): boolean {
+    return this.#remembered.some(({ tracker }) => tracker !== undefined);
+  }
+
   /**
    * Call this when the user sends. Machines that have left since the last time are then missed, unless the user has
    * forgotten them.

@@ -1,24 +1,28 @@
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
-import type { Timer } from '../../runtime/clock.ts';
+import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { afterInput } from '../base/after-input.ts';
 import type { Discovery } from '../discovery/discovery.ts';
 import { MAX_MACHINES } from '../discovery/machine-ids.ts';
 import type { Seeking } from '../discovery/machines/meeting.ts';
 import type { Sockets } from '../discovery/network/network.ts';
 import type { RequestSocket } from '../discovery/network/request-socket.ts';
-import { MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
+import { keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
 import { type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import { answersTo, isAddress, isSameAddress } from './targets.ts';
 
-/** The first ticks all ask who is there, because datagrams get lost. Later, only one in EVERY_TICKS does. */
+/** The first ticks all ask who is there, unless that is known. Later, only one in EVERY_TICKS does. */
 const EAGER_TICKS = 4;
 const EVERY_TICKS = 5;
 /**
- * The very first question is repeated at these times, because an access point loses multicast. Even at 300 ms each way,
+ * The very first question is repeated in rounds, because an access point loses multicast. Even at 300 ms each way,
  * the answer to the last one is in time for the list of machines.
  */
-const ASK_AGAIN_AT_MS = [110, 220, 330, 440, 550, 660, 770, 880];
+const ROUND_MS = 110;
+const ROUNDS = 8;
+/** A machine that no roster lists has this many rounds to show itself, which is more than an access point needs. */
+const LEAST_ROUNDS = 5;
 /** A machine that has not answered for this long is not listed. It is still called until it is forgotten. */
 const PRESENT_MS = 12_000;
 const FORGOTTEN_MS = 120_000;
@@ -39,6 +43,8 @@ export interface SearchEvents {
   report(report: Report, host: string, reply: (offer: Offer) => void): void;
   /** A machine has answered for the first time, or has proven that it has the key. */
   found(machine: FoundMachine): void;
+  /** `isComplete` has become true in the first second. Later, nothing is gained by hearing of it immediately. */
+  completed(): void;
 }
 
 /** A machine that has answered a call. */
@@ -62,12 +68,19 @@ export class MachineSearch {
   readonly #sockets: Sockets<RequestSocket>;
   /** By process. */
   readonly #found = new Map<string, FoundMachine>();
-  /** The mailboxes that were called since the last tick for another reason than their hello. */
+  /** The mailboxes that were called in this round or tick. */
   readonly #met = new Set<string>();
+  /** The mailboxes that have sent a hello in this search. */
+  readonly #greeters = new RecentMap<string, true>(MAX_MACHINES);
+  /** The other mailboxes that have made themselves known in this search. */
+  readonly #awaited = new RecentMap<string, PeerEndpoint>(MAX_MET);
+  /** Since the last tick. */
+  #calls = 0;
   #mailbox: RequestSocket | undefined;
   #seekings: readonly Seeking[] = [];
   #ticks = 0;
-  #repeats: readonly Timer[] = [];
+  #rounds = 0;
+  #repeating: Scope | undefined;
 
   constructor(options: MachineSearchOptions, events: SearchEvents) {
     this.#options = options;
@@ -87,7 +100,7 @@ export class MachineSearch {
     const mailbox = await network.openMailbox(0, (...received) => this.#receive(...received));
     this.#mailbox = mailbox;
     this.#scope.defer(() => mailbox.close());
-    this.#seekings = meetings.map((meeting) => meeting.seek(mailbox.port, (machine) => this.#meet(machine)));
+    this.#seekings = meetings.map((meeting) => meeting.seek(mailbox.port, (machine) => this.#heardOf(machine)));
     this.#scope.defer(() => this.rest());
     // Without IPv4 there is no group, and the other ways remain.
     await this.#sockets.refresh();
@@ -102,6 +115,13 @@ export class MachineSearch {
   /** Milliseconds that the slowest way needs to reach all machines. */
   get slownessMs(): number {
     return Math.max(0, ...this.#seekings.map(({ slownessMs }) => slownessMs));
+  }
+
+  /** True if every machine that is there has answered since `hurry`. In many networks, nobody can tell. */
+  get isComplete(): boolean {
+    if (this.#rounds < LEAST_ROUNDS || this.#awaited.size > 0) return false;
+    const coverages = this.#seekings.map(({ coverage }) => coverage);
+    return coverages.includes('complete') && !coverages.includes('open');
   }
 
   isOnLink(host: string): boolean {
@@ -120,29 +140,36 @@ export class MachineSearch {
   /** Call this every second while machines are wanted. @param addresses of machines to call in any case */
   tick(addresses: Iterable<string>): void {
     this.#met.clear();
+    this.#calls = 0;
     const ticks = this.#ticks++;
-    if (ticks >= EAGER_TICKS && ticks % EVERY_TICKS !== 0) return;
+    const isEager = ticks < EAGER_TICKS && !this.isComplete;
+    if (!isEager && ticks % EVERY_TICKS !== 0) return;
     for (const [process, { mailbox, heardAtMs }] of this.#found) {
       if (this.#scope.clock.now() - heardAtMs > FORGOTTEN_MS) this.#found.delete(process);
       else this.#meet(mailbox);
     }
+    if (isEager) for (const mailbox of this.#awaited.values()) this.#meet(mailbox);
     for (const host of addresses) this.#meet({ host, port: MACHINE_PORT });
     this.#toGroup(this.#call());
-    for (const seeking of this.#seekings) seeking.ask();
+    for (const seeking of this.#seekings) seeking.ask(ticks === 0);
     if (ticks > 0) return;
-    this.#endRepeats();
-    this.#repeats = ASK_AGAIN_AT_MS.map((ms) => this.#scope.after(ms, () => this.#askAgain()));
+    const repeating = this.#scope.child();
+    this.#repeating = repeating;
+    repeating.spawn(() => this.#repeat(repeating));
   }
 
-  /** Makes the next ticks ask who is there, as the first ones do. */
+  /** Lets the next tick begin a new search. */
   hurry(): void {
     this.#ticks = 0;
+    this.#rounds = 0;
+    this.#greeters.clear();
+    this.#awaited.clear();
+    void this.#repeating?.close();
   }
 
   /** Leaves the meetings until the next tick. */
   rest(): void {
     this.hurry();
-    this.#endRepeats();
     for (const seeking of this.#seekings) seeking.rest();
   }
 
@@ -152,12 +179,19 @@ export class MachineSearch {
     else this.#toGroup(this.#seal.seal(offer));
   }
 
-  #askAgain(): void {
-    for (const seeking of this.#seekings) seeking.askAgain?.();
-  }
-
-  #endRepeats(): void {
-    for (const timer of this.#repeats) timer.cancel();
+  /** Rounds are counted, because the answers of a time in which this process stood still are not read yet. */
+  async #repeat(scope: Scope): Promise<void> {
+    while (this.#rounds < ROUNDS) {
+      await scope.sleep(ROUND_MS);
+      await afterInput(scope.clock);
+      if (scope.isClosed) return;
+      this.#rounds++;
+      if (this.isComplete) return this.#events.completed();
+      this.#met.clear();
+      // Releases up to 0.4.0 knock at each of these.
+      if (this.#rounds < LEAST_ROUNDS) this.#toGroup(this.#call());
+      for (const seeking of this.#seekings) seeking.askAgain?.();
+    }
   }
 
   #toGroup(datagram: Uint8Array): void {
@@ -171,7 +205,8 @@ export class MachineSearch {
   /** @param hasKnocked true if an earlier call may have met a firewall that is open now */
   #meet(mailbox: PeerEndpoint, hasKnocked = false): void {
     const key = `${formatEndpoint(mailbox)} ${hasKnocked}`;
-    if (this.#met.has(key) || this.#met.size >= MAX_MET + this.#found.size) return;
+    if (this.#met.has(key) || this.#calls >= MAX_MET + this.#found.size) return;
+    this.#calls++;
     this.#met.add(key);
     this.#mailbox?.send(this.#call(), mailbox);
   }
@@ -179,12 +214,25 @@ export class MachineSearch {
   #receive(socket: RequestSocket, datagram: Uint8Array, from: PeerEndpoint): void {
     const opened = this.#seal.open(datagram);
     const message = opened ?? (this.#options.key === null ? undefined : this.#plain.open(datagram));
-    if (message?.kind === 'knock') this.#meet(from, true);
+    if (message?.kind === 'knock') this.#heardOf(from, true);
     else if (message?.kind === 'hello') {
       this.#greeted(message, from, opened !== undefined && message.hasKey === (this.#options.key !== null));
     } else if (opened?.kind === 'report') {
       this.#events.report(opened, from.host, (offer) => socket.send(this.#seal.seal(offer), from));
     }
+  }
+
+  #heardOf(mailbox: PeerEndpoint, hasKnocked = false): void {
+    const name = formatEndpoint(mailbox);
+    // A machine ignores its own calls.
+    const isOwn = this.#options.discovery.network.isOwnAddress(mailbox.host);
+    if (!isOwn && !this.#greeters.has(name)) this.#awaited.set(name, mailbox);
+    this.#meet(mailbox, hasKnocked);
+  }
+
+  #hasSameKey({ keyMark, instance }: Hello): boolean {
+    const { key } = this.#options;
+    return key !== null && keyMark !== undefined && keyMarkOf(key, instance).equals(keyMark);
   }
 
   #greeted(hello: Hello, mailbox: PeerEndpoint, accepts: boolean): void {
@@ -193,6 +241,11 @@ export class MachineSearch {
     const known = this.#found.get(process);
     const heardAtMs = this.#scope.clock.now();
     if (known ? known.accepts && !accepts : this.#found.size >= MAX_MACHINES) return;
+    if (!accepts && this.#hasSameKey(hello)) return;
+    this.#greeters.set(formatEndpoint(mailbox), true);
+    this.#awaited.delete(formatEndpoint(mailbox));
+    const member = hello.member && Buffer.from(hello.member).toString('hex');
+    for (const seeking of this.#seekings) seeking.greeted?.(process, member);
     // A machine with several addresses keeps the one that works.
     const isElsewhere = known !== undefined && known.mailbox.host !== mailbox.host;
     if (isElsewhere && known.accepts === accepts && heardAtMs - known.heardAtMs < PRESENT_MS / 2) return;

@@ -1,7 +1,7 @@
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { DatagramSeal } from '../../cluster/transport/datagram-seal.ts';
-import type { MemberKey } from '../../cluster/transport/member-key.ts';
-import { decodeMessage, encodeMessage, type Message } from './offer-messages.ts';
+import { deriveKey, type MemberKey } from '../../cluster/transport/member-key.ts';
+import { decodeMessage, encodeMessage, type Message, TOKEN_BYTES } from './offer-messages.ts';
 
 /** The UDP port at which a machine can be called by its address alone. */
 export const MACHINE_PORT = 7070;
@@ -11,6 +11,14 @@ const HIGHEST_PORT = 65_535;
 /** Returns the group for offers, given that of the tracker: 239.255.77.69:6971 by default. */
 export function offerGroup({ host, port }: PeerEndpoint): PeerEndpoint {
   return { host, port: port + PORT_DISTANCE > HIGHEST_PORT ? port - PORT_DISTANCE : port + PORT_DISTANCE };
+}
+
+/**
+ * Returns the mark in the plain hello of a process. It tells a seeker with the same key that the sealed hello was lost,
+ * and tells other seekers nothing.
+ */
+export function keyMarkOf(key: MemberKey, instance: Uint8Array): Buffer {
+  return deriveKey(key, Buffer.from(instance).toString('hex'), 'hello').subarray(0, TOKEN_BYTES);
 }
 
 /** Encrypts and authenticates messages with the cluster's key. Without a key they are plain, and prove nothing. */

@@ -7,9 +7,10 @@ import { Quota } from '../../runtime/quota.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { Discovery } from '../discovery/discovery.ts';
+import type { Knock } from '../discovery/machines/meeting.ts';
 import type { Network } from '../discovery/network/network.ts';
 import type { RequestSocket } from '../discovery/network/request-socket.ts';
-import { MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
+import { keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
 import { type Call, type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { Progress } from './received-content.ts';
 import type { Named } from './targets.ts';
@@ -22,6 +23,11 @@ const ANSWERS = { total: 200, periodMs: 1_000 };
 const MAX_SEEKERS = 1_000;
 /** A seeker calls every five seconds. */
 const IN_TOUCH_MS = 8_000;
+/** A busy machine reads several repeats of a question in a row. All within this time get one reply. */
+const REPLY_GAP_MS = 50;
+/** For this long after a hello, the same seeker's calls to the group are repeats for other machines. */
+const GREETED_MS = 900;
+const NO_REPLY = { kind: 'none', atMs: Number.NEGATIVE_INFINITY } as const;
 
 /** The machine that receives offers. */
 export interface Machine extends Named {
@@ -48,13 +54,16 @@ export interface OfferListenerOptions {
 export class OfferListener {
   /** See `Report`. */
   readonly #identity: Pick<Hello, 'machine' | 'instance' | 'name'>;
+  /** The other fields of a hello that never change. */
+  readonly #about: Omit<Hello, 'kind' | 'run' | 'addresses' | 'machine' | 'instance' | 'name'>;
   readonly #options: OfferListenerOptions;
   readonly #network: Network;
   readonly #seal: OfferSeal;
   readonly #plain = new OfferSeal(null);
-  readonly #version = programVersion();
-  /** When each mailbox last called. */
-  readonly #calledAtMs = new RecentMap<string, number>(MAX_SEEKERS);
+  /** The last message to each mailbox. */
+  readonly #replies = new RecentMap<string, { kind: 'knock' | 'hello'; atMs: number }>(MAX_SEEKERS);
+  /** By the `run` of each seeker, which calls the group from another port than its mailbox. */
+  readonly #greetedAtMs = new RecentMap<string, number>(MAX_SEEKERS);
   /** The hosts that a meeting has named. */
   readonly #introduced = new RecentMap<string, true>(MAX_SEEKERS);
   readonly #answers: Quota;
@@ -67,7 +76,17 @@ export class OfferListener {
     const { name, folder } = options.machine;
     const machine = createHash('sha256').update(`${name}\n${folder}`).digest().subarray(0, TOKEN_BYTES);
     this.#identity = { machine, instance: options.scope.random.bytes(TOKEN_BYTES), name };
-    this.#seal = new OfferSeal(options.key);
+    const { key, port } = options;
+    const [member] = options.discovery.meetings.flatMap((meeting) => meeting.member ?? []);
+    this.#about = {
+      labels: options.machine.labels,
+      version: programVersion(),
+      hasKey: key !== null,
+      keyMark: key === null ? undefined : keyMarkOf(key, this.#identity.instance),
+      member: member === undefined ? undefined : Buffer.from(member, 'hex'),
+      port,
+    };
+    this.#seal = new OfferSeal(key);
   }
 
   async listen(): Promise<void> {
@@ -83,7 +102,7 @@ export class OfferListener {
     );
     scope.defer(() => group.close());
     await group.refresh();
-    for (const meeting of meetings) scope.defer(meeting.wait(mailbox.port, (seeker) => this.#meet(seeker)));
+    for (const meeting of meetings) scope.defer(meeting.wait(mailbox.port, (...seeker) => this.#meet(...seeker)));
   }
 
   /** @param names the targets of the offer that include this machine */
@@ -113,31 +132,43 @@ export class OfferListener {
     if (message.kind === 'offer') {
       if (opened) this.#options.onOffer(message, from, isDirect);
     } else if (isDirect) this.#answer(message, from);
-    else this.#knock(from);
+    else if (this.#since(this.#greetedAtMs.get(runOf(message))) >= GREETED_MS) this.#knock(from);
   }
 
-  #meet(seeker: PeerEndpoint): boolean {
+  #meet(seeker: PeerEndpoint, isMissed = false): Knock {
     this.#introduced.set(seeker.host, true);
-    const calledAtMs = this.#calledAtMs.get(formatEndpoint(seeker)) ?? Number.NEGATIVE_INFINITY;
-    return this.#options.scope.clock.now() - calledAtMs >= IN_TOUCH_MS && this.#knock(seeker);
+    const { kind, atMs } = this.#lastReplyTo(seeker);
+    const isRecent = this.#since(atMs) < IN_TOUCH_MS;
+    if ((isRecent && kind === 'hello' && !isMissed) || !this.#knock(seeker)) return 'none';
+    return isRecent && kind === 'knock' ? 'repeated' : 'first';
   }
 
   #knock(seeker: PeerEndpoint): boolean {
-    if (!this.#answers.take()) return false;
+    if (this.#since(this.#lastReplyTo(seeker).atMs) < REPLY_GAP_MS || !this.#answers.take()) return false;
+    this.#replies.set(formatEndpoint(seeker), { kind: 'knock', atMs: this.#options.scope.clock.now() });
     this.#mailbox?.send(this.#plain.seal({ kind: 'knock' }), seeker);
     return true;
   }
 
-  #answer({ run }: Call, seeker: PeerEndpoint): void {
-    if (!this.#answers.take()) return;
-    this.#calledAtMs.set(formatEndpoint(seeker), this.#options.scope.clock.now());
-    const { key, machine } = this.#options;
+  #answer(call: Call, seeker: PeerEndpoint): void {
+    const { kind, atMs } = this.#lastReplyTo(seeker);
+    if ((kind === 'hello' && this.#since(atMs) < REPLY_GAP_MS) || !this.#answers.take()) return;
+    const { key, scope } = this.#options;
+    this.#replies.set(formatEndpoint(seeker), { kind: 'hello', atMs: scope.clock.now() });
+    this.#greetedAtMs.set(runOf(call), scope.clock.now());
     const { addresses } = this.#network.interfaces;
-    const about = { labels: machine.labels, addresses, version: this.#version, hasKey: key !== null };
-    const hello: Hello = { kind: 'hello', run, ...this.#identity, ...about };
+    const hello: Hello = { kind: 'hello', run: call.run, addresses, ...this.#identity, ...this.#about };
     // The sealed one shows a seeker with the same key that it is the same.
     if (key !== null) this.#mailbox?.send(this.#seal.seal(hello), seeker);
     this.#mailbox?.send(this.#plain.seal(hello), seeker);
+  }
+
+  #lastReplyTo(seeker: PeerEndpoint) {
+    return this.#replies.get(formatEndpoint(seeker)) ?? NO_REPLY;
+  }
+
+  #since(atMs = Number.NEGATIVE_INFINITY): number {
+    return this.#options.scope.clock.now() - atMs;
   }
 
   /**
@@ -147,4 +178,8 @@ export class OfferListener {
   #isFromHere(port: number, host: string): boolean {
     return this.#network.isOwnAddress(host) && (!this.#network.isForThisMachine || port === this.#options.port);
   }
+}
+
+function runOf({ run }: Call): string {
+  return Buffer.from(run).toString('hex');
 }

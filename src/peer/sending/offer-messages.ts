@@ -1,5 +1,6 @@
 import { encode } from '../../bittorrent/bencode.ts';
 import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
+import { SENDER_BYTES } from '../../net/discovery/mdns-notice.ts';
 import { VERSION_BYTES } from '../base/versions/version.ts';
 import type { OfferedAs } from '../content/offered-as.ts';
 import * as field from './message-fields.ts';
@@ -100,7 +101,7 @@ const MESSAGES = {
   call: { run, port },
   /** Asks for a call, and opens the sender's firewall for it. */
   knock: {},
-  /** The answer to a call. */
+  /** The answer to a call. Releases up to 0.4.0 send none of the last three fields. */
   hello: {
     run,
     machine,
@@ -111,6 +112,11 @@ const MESSAGES = {
     /** Of its program, such as `0.3.0`. */
     version: field.text('u', MAX_VERSION_BYTES),
     hasKey: field.flag('k'),
+    /** See `keyMarkOf`. */
+    keyMark: field.optional(field.bytes(TOKEN_BYTES, 'q')),
+    /** Its ID in the roster of its network. */
+    member: field.optional(field.bytes(SENDER_BYTES, 'o')),
+    port: field.optional(port),
   },
 };
 

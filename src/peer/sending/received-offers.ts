@@ -160,6 +160,7 @@ export class ReceivedOffers {
   }
 
   #invited(invitation: Offer, from: PeerEndpoint, names: readonly string[]): void {
+    if (this.#invitations.hasChannel(invitation)) return;
     const noChallenge = new Uint8Array(TOKEN_BYTES);
     const report = this.#listener.reportOf(invitation, noChallenge, names, { ...NOTHING, state: 'asked' });
     this.#listener.send(report, from);

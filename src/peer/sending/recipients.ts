@@ -42,6 +42,7 @@ export interface RecipientsOptions {
   readonly known?: () => readonly KnownMachine[];
   /** Returns how long even the slowest way has carried the offer. */
   readonly searchedMs?: (nowMs: number) => number;
+  readonly isSearchComplete?: () => boolean;
   /** When the content was offered: on the clock of `nowMs`, and as Unix time. */
   readonly offeredAt?: { readonly ms: number; readonly unixMs: number };
   readonly logger?: Logger;
@@ -64,6 +65,8 @@ interface Answered {
 
 /** The machines that should download one content, and how far they are. */
 export class Recipients {
+  /** Returns true if no further machine is expected to answer. */
+  readonly isSearchComplete: () => boolean;
   readonly #logger: Logger | undefined;
   readonly #offeredAt: NonNullable<RecipientsOptions['offeredAt']>;
   readonly #to: readonly string[];
@@ -77,10 +80,9 @@ export class Recipients {
   readonly #unanswered: Set<string>;
 
   /** @param to names of machines, labels, addresses, or ALL_MACHINES */
-  constructor(
-    to: readonly string[],
-    { ids = new MachineIds(), known = () => [], searchedMs = () => 0, offeredAt, logger }: RecipientsOptions = {},
-  ) {
+  constructor(to: readonly string[], options: RecipientsOptions = {}) {
+    const { ids = new MachineIds(), known = () => [], searchedMs = () => 0, offeredAt, logger } = options;
+    this.isSearchComplete = options.isSearchComplete ?? (() => false);
     this.#logger = logger;
     this.#offeredAt = offeredAt ?? { ms: 0, unixMs: 0 };
     this.#to = to;
@@ -88,6 +90,12 @@ export class Recipients {
     this.#known = known;
     this.#searchedMs = searchedMs;
     this.#unanswered = new Set(to.filter((target) => !isAll(target)));
+  }
+
+  /** The number of machines that have answered and are still at work, or wait for their users. */
+  get unfinished(): number {
+    const isUnfinished = ({ report }: Answered) => report.state === 'asked' || report.state === 'downloading';
+    return this.#answered.values().reduce((count, each) => count + Number(isUnfinished(each)), 0);
   }
 
   /** @returns the machine's id; undefined if there are too many machines */

@@ -9,6 +9,9 @@ export interface Named {
   readonly labels: readonly string[];
 }
 
+/** A sender compares hundreds of machines with hundreds of targets every second. */
+const targetsOf = new WeakMap<Named, ReadonlySet<string>>();
+
 export function isAddress(target: string): boolean {
   return familyOf(target) !== undefined;
 }
@@ -19,9 +22,14 @@ export function sentAs(target: string): string {
 }
 
 /** Returns whether a target is `all`, or the name or a label of the machine. */
-export function answersTo({ name, labels }: Named, target: string): boolean {
-  const wanted = target.toLowerCase();
-  return [ALL_MACHINES, name, name.split('.')[0], ...labels].some((each) => sentAs(each).toLowerCase() === wanted);
+export function answersTo(machine: Named, target: string): boolean {
+  let targets = targetsOf.get(machine);
+  if (!targets) {
+    const { name, labels } = machine;
+    targets = new Set([ALL_MACHINES, name, name.split('.')[0], ...labels].map((each) => sentAs(each).toLowerCase()));
+    targetsOf.set(machine, targets);
+  }
+  return targets.has(target.toLowerCase());
 }
 
 /** Compares IP addresses in any notation, without their zones. */

@@ -281,12 +281,13 @@ export class ConnectedPeer implements PeerControl {
   }
 
   #delivery(sha1: string): Delivery {
-    return delivery(async () => {
+    const status = async () => {
       const offered = await this.offeredTo(sha1);
       // The offer has ended, perhaps because the content was removed.
       if (offered.to.length === 0) await this.status(sha1);
-      return offered.machines;
-    }, this.#scope);
+      return offered;
+    };
+    return delivery({ status }, this.#scope);
   }
 
   async remove(sha1: string, { deleteFiles = false }: RemoveOptions = {}): Promise<void> {

@@ -95,7 +95,12 @@ export class SendToMachines {
    * TIMED_OUT; INTERRUPTED as soon as `signalled` resolves
    */
   async everywhere(signalled: Promise<unknown>, timeoutMs: number | undefined): Promise<void> {
-    const waited = everywhere(async () => this.#downloads(), { timeoutMs }, this.#scope);
+    const { sentOffers } = this.#peer;
+    const status = async () => ({
+      machines: this.#downloads(),
+      isSearchComplete: this.#sent.keys().every((sha1) => sentOffers.status(sha1).isSearchComplete),
+    });
+    const waited = everywhere({ status, settled: sentOffers.settled }, { timeoutMs }, this.#scope);
     try {
       await Promise.race([waited, signalled.then(() => Promise.reject(interrupted()))]);
       process.off('exit', failAtExit);

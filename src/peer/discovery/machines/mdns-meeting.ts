@@ -1,74 +1,72 @@
-import type { MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
-import type { Clock } from '../../../runtime/clock.ts';
-import { RecentMap } from '../../../runtime/recent-map.ts';
-import { ANSWER_GAP_MS } from '../local/roster.ts';
-import { MAX_MACHINES } from '../machine-ids.ts';
+import type { Heard } from '../../../net/discovery/mdns-socket.ts';
+import { ANSWER_GAP_MS, type Roster } from '../local/roster.ts';
+import type { Network } from '../network/network.ts';
+import { encodeMachineNotice, parseMachineNotice, TOPIC } from './machine-notice.ts';
 import type { Meeting } from './meeting.ts';
-
-const TOPIC = 'machines';
-/** A later first answer has passed an access point. */
-const PROMPT_MS = 250;
-/**
- * An access point also holds and loses the ARP requests that come before a call, and they are repeated only once a
- * second.
- */
-const WIRELESS_MS = 1_500;
+import { RollCall } from './roll-call.ts';
 
 /**
- * A meeting by multicast DNS, which default firewalls admit. The question and the answer each hold the port of a
- * mailbox in two bytes. Each side then sends to the other's mailbox, so that both firewalls take the other's datagrams
- * for replies.
+ * A meeting by multicast DNS, which default firewalls admit. The question holds the port of the seeker's mailbox, and
+ * each machine knocks there. Everybody hears an answer, so a machine sends one only if the seeker's firewall drops its
+ * knock. The seeker then calls it, and both firewalls take the other side's datagrams for replies.
  */
-export function mdnsMeeting(mdns: Pick<MdnsSocket, 'on' | 'ask'>, clock: Clock): Meeting {
+export function mdnsMeeting(network: Network, roster: Roster): Meeting {
+  const { mdns, scope } = network;
+  let machine: { readonly port: number; readonly onSeeker: Parameters<Meeting['wait']>[1] } | undefined;
+  let answeredAtMs = Number.NEGATIVE_INFINITY;
+
+  const answer = (heard: Heard, port: number) => {
+    if (scope.clock.now() - answeredAtMs < ANSWER_GAP_MS) return;
+    answeredAtMs = scope.clock.now();
+    heard.answer(encodeMachineNotice({ port }));
+  };
+  const asked = (heard: Heard) => {
+    const question = parseMachineNotice(heard.data);
+    if (!question?.port) return;
+    const isMissed = question.missed.includes(mdns.sender);
+    if (!machine) {
+      if (isMissed) answer(heard, 0);
+      return;
+    }
+    const knock = machine.onSeeker({ host: heard.host, port: question.port }, isMissed);
+    if (knock === 'repeated' || (knock === 'first' && !question.prefersKnock)) answer(heard, machine.port);
+  };
+  // A busy machine first reads the call that may have arrived meanwhile.
+  mdns.on(TOPIC, (heard) => heard.kind === 'question' && scope.soon(() => asked(heard)));
+
   return {
+    member: mdns.sender,
     seek(port, onMachine) {
-      let stopListening: (() => void) | undefined;
-      let slownessMs = 0;
-      const listen = () => {
-        const sinceMs = clock.now();
-        const prompt = new RecentMap<string, true>(MAX_MACHINES);
-        slownessMs = 0;
-        return mdns.on(TOPIC, ({ kind, data, host, sender }) => {
-          if (kind !== 'answer' || portOf(data) === 0) return;
-          if (clock.now() - sinceMs < PROMPT_MS) prompt.set(sender, true);
-          else if (!prompt.has(sender)) slownessMs = WIRELESS_MS;
-          onMachine({ host, port: portOf(data) });
-        });
+      let call: RollCall | undefined;
+      const ask = (prefersKnock: boolean) => {
+        call ??= new RollCall(network, roster, onMachine);
+        mdns.ask(TOPIC, encodeMachineNotice({ port, prefersKnock, missed: call.missed }));
       };
-      const ask = () => {
-        stopListening ??= listen();
-        mdns.ask(TOPIC, bytesOf(port));
+      const rest = () => {
+        call?.close();
+        call = undefined;
       };
       return {
         get slownessMs() {
-          return slownessMs;
+          return call?.slownessMs ?? 0;
         },
-        ask,
-        askAgain: ask,
-        rest() {
-          stopListening?.();
-          stopListening = undefined;
+        get coverage() {
+          return call?.isComplete ? 'complete' : 'open';
         },
+        ask(isFirst) {
+          if (isFirst) rest();
+          ask(isFirst);
+        },
+        askAgain: () => ask(true),
+        greeted: (process, member) => call?.greeted(process, member),
+        rest,
       };
     },
     wait(port, onSeeker) {
-      let answeredAtMs = Number.NEGATIVE_INFINITY;
-      return mdns.on(TOPIC, ({ kind, data, host, answer }) => {
-        const theirs = portOf(data);
-        if (kind !== 'question' || theirs === 0 || !onSeeker({ host, port: theirs })) return;
-        if (clock.now() - answeredAtMs < ANSWER_GAP_MS) return;
-        answeredAtMs = clock.now();
-        answer(bytesOf(port));
-      });
+      machine = { port, onSeeker };
+      return () => {
+        machine = undefined;
+      };
     },
   };
-}
-
-function bytesOf(port: number): Uint8Array {
-  return Uint8Array.of(port >> 8, port & 0xff);
-}
-
-/** Returns 0 if there is none. Later releases may append more bytes. */
-function portOf(data: Uint8Array): number {
-  return data.length < 2 ? 0 : (data[0] << 8) | data[1];
 }

@@ -2,9 +2,9 @@ import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { MACHINES_SWARM } from '../../../bittorrent/machines-swarm.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { isLoopback } from '../../../net/address.ts';
-import type { Scope } from '../../../runtime/scope.ts';
 import { newPeerId } from '../../base/new-peer-id.ts';
 import type { Announcing } from '../announcement.ts';
+import type { Network } from '../network/network.ts';
 import type { PeerInfoRequester } from '../peer-info-requester.ts';
 import { ignoreTrackerError } from '../trackers/tracker-error.ts';
 import type { Meeting } from './meeting.ts';
@@ -17,14 +17,14 @@ const LOOK_MS = 2_000;
 /** As many as a tracker gives. */
 const WANTED = 200;
 
-type Requester = Pick<PeerInfoRequester, 'tracker' | 'locate' | 'announce' | 'count'>;
+type Requester = Pick<PeerInfoRequester, 'tracker' | 'expectedForMs' | 'answersNow' | 'locate' | 'announce' | 'count'>;
 
 /**
  * A meeting in a swarm of the cluster, for networks without multicast and for other networks. Seekers are its leechers.
  * Machines join as seeders while it has a leecher, so an idle network leaves nothing in the tracker. A tracker on
  * loopback knows no other machine.
  */
-export function trackerMeeting(requester: Requester, scope: Scope): Meeting {
+export function trackerMeeting(requester: Requester, { scope, settings }: Network): Meeting {
   const infoHash = parseInfoHash(MACHINES_SWARM);
   const isUseful = () => requester.tracker !== undefined && !isLoopback(requester.tracker.host);
   const member = (port: number, left: number, onPeer: (peer: PeerEndpoint) => void) => {
@@ -50,12 +50,15 @@ export function trackerMeeting(requester: Requester, scope: Scope): Meeting {
       const { ask, leave } = member(port, 1, onMachine);
       let isWanted = false;
       let isLocating = false;
+      /** True once a tracker has had its time to answer, and none has. */
+      let isAlone = false;
       const rest = () => {
         isWanted = false;
         leave();
       };
       const locate = async () => {
         isLocating = true;
+        isAlone = !(await requester.answersNow(requester.expectedForMs).catch(ignoreTrackerError));
         // Without a tracker, the next `ask` looks again.
         await requester.locate().catch(ignoreTrackerError);
         isLocating = false;
@@ -64,6 +67,12 @@ export function trackerMeeting(requester: Requester, scope: Scope): Meeting {
       return {
         get slownessMs() {
           return isUseful() ? LOOK_MS : 0;
+        },
+        get coverage() {
+          // No machine is listed before it has looked for seekers, so a tracker never knows who is missing.
+          if (requester.tracker) return isUseful() ? 'open' : 'unused';
+          const isExpected = settings.instances !== undefined || requester.expectedForMs !== 0;
+          return isAlone && !isExpected ? 'unused' : 'open';
         },
         ask() {
           isWanted = true;

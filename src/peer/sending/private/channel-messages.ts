@@ -30,6 +30,8 @@ const MESSAGES = {
     port: field.integer('port', 1, 65_535),
     /** Missing for release 0.3.0. */
     takesPass: field.flag(),
+    /** True if it learns of neighbours where it gets its pieces. Missing for releases up to 0.4.0. */
+    findsNeighbours: field.flag(),
   },
   /** What a sender says about itself and its run, before the first offer. Release 0.3.0 does not send it. */
   terms: {
@@ -54,7 +56,11 @@ const MESSAGES = {
   accept: { proof: field.optional(NONCE) },
   joined: {},
   refused: {},
-  peers: { peers: field.list(ENDPOINT, (peers) => peers.slice(0, MAX_PEERS_TOLD)) },
+  peers: {
+    peers: field.list(ENDPOINT, (peers) => peers.slice(0, MAX_PEERS_TOLD)),
+    /** True if these wait for the recipient to connect. Up to release 0.4.0, that holds for the first such message. */
+    isNewcomer: field.flag(),
+  },
   /** A message of a later release. */
   unknown: {},
 };

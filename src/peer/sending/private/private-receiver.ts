@@ -38,6 +38,10 @@ export class PrivateReceiver {
     this.#pairings = new Allowance(PAIRINGS, options.scope.clock);
   }
 
+  hasChannel(invitation: Offer): boolean {
+    return this.#answered.has(formatInfoHash(invitation.infoHash));
+  }
+
   invited(invitation: Offer, host: string, calledAs: string): void {
     const id = formatInfoHash(invitation.infoHash);
     const sender = { host, port: invitation.port };
@@ -72,7 +76,7 @@ export class PrivateReceiver {
     const channel = new Channel(link, SILENCE_MS, scope);
     await channel.talk(async () => {
       if (key === null && !this.#pairings.take()) return channel.close('too many codes were tried');
-      channel.send({ kind: 'hello', calledAs, port: peer.port, takesPass: true });
+      channel.send({ kind: 'hello', calledAs, port: peer.port, takesPass: true, findsNeighbours: true });
       const code = key === null ? await pairAsRecipient(channel) : undefined;
       await new Visit(channel, sender, code, this.#options).listen();
     });

@@ -1,5 +1,4 @@
 import { INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
-import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
@@ -9,12 +8,12 @@ import type { TlsKey } from '../../base/encryption/psk-tls.ts';
 import type { Access } from '../../base/encryption/sent-keys.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { Allowance } from '../../discovery/local/allowance.ts';
-import { neighboursOf } from '../neighbours.ts';
 import { decodeMessage, encodeMessage, type Offer, type Report } from '../offer-messages.ts';
 import type { SendingPeer } from '../sending-peer.ts';
 import { sentAs } from '../targets.ts';
 import { Channel, channelKey } from './channel.ts';
 import { NONCE_BYTES } from './channel-messages.ts';
+import { Introductions, type Joined } from './introductions.ts';
 import { keyOfPass, keyOfSecret, proofOfKey, provesKey, signChannel } from './proofs.ts';
 import { PAIRINGS, pairAsSender } from './short-code.ts';
 
@@ -47,14 +46,10 @@ export interface PrivateSenderOptions {
   readonly confirm?: ((question: CodeQuestion) => Promise<boolean>) | undefined;
 }
 
-interface Guest {
+interface Guest extends Joined {
   readonly channel: Channel;
   readonly calledAs: string;
   readonly code: string | undefined;
-  /** Where its peer listens. */
-  readonly endpoint: PeerEndpoint;
-  /** False for release 0.3.0, which knows only the secret of the content as a key. */
-  readonly takesPass: boolean;
   /** Its latest one. */
   report: Report | undefined;
   /** What the sender's user has said about its code. */
@@ -80,8 +75,8 @@ export class PrivateSender {
   readonly #channels = new SilentConnections<Channel>({ total: MAX_CHANNELS, perSource: MAX_CHANNELS }, (channel) =>
     channel.close('there are too many channels'),
   );
-  /** In the order in which they joined. */
   readonly #guests = new Set<Guest>();
+  readonly #introductions: Introductions;
   readonly #pairings: Allowance;
   /** New for each run, so that nothing that a machine has learned in an earlier one gets it a byte. */
   readonly #pass: Uint8Array;
@@ -95,6 +90,8 @@ export class PrivateSender {
     this.#scope = scope;
     this.#options = options;
     this.#pairings = new Allowance(PAIRINGS, scope.clock);
+    const needsSwarm = () => options.content.download?.connections.needsSwarm ?? true;
+    this.#introductions = new Introductions(needsSwarm, scope.random.next);
     this.id = scope.random.bytes(INFO_HASH_BYTES);
     this.#pass = scope.random.bytes(NONCE_BYTES);
     this.#key = keyOfPass(this.#pass, options.content.infoHash);
@@ -111,13 +108,14 @@ export class PrivateSender {
       stopListening();
       this.#access.release();
     });
-    scope.every(INTRODUCE_MS, () => this.#introduceAll());
+    scope.every(INTRODUCE_MS, () => this.#introductions.repeat());
   }
 
   /** Sends the offer to each connected machine. */
   ask(offerFor: (calledAs: string, host: string) => Offer): void {
     this.#offerFor = offerFor;
     for (const guest of this.#guests) this.#offerTo(guest);
+    this.#introductions.update();
   }
 
   /** Recipients that were admitted continue, until the content is sent again. */
@@ -131,12 +129,12 @@ export class PrivateSender {
 
   async #greet(channel: Channel): Promise<void> {
     const { peer, key, to, content, confirm } = this.#options;
-    const { calledAs, port, takesPass = false } = await channel.expect('hello');
+    const { calledAs, port, takesPass = false, findsNeighbours = false } = await channel.expect('hello');
     if (!to.some((target) => sentAs(target) === calledAs)) return channel.close('the machine was not invited');
     if (key === null && !this.#pairings.take()) return channel.close('too many codes were tried');
     const code = key === null ? await pairAsSender(channel) : undefined;
     const confirms = confirm !== undefined && code !== undefined;
-    const about = { channel, calledAs, code, endpoint: { host: channel.host, port }, takesPass };
+    const about = { channel, calledAs, code, endpoint: { host: channel.host, port }, takesPass, findsNeighbours };
     const guest: Guest = { ...about, ...NEWCOMER, verdict: confirms ? 'unasked' : 'yes' };
     this.#guests.add(guest);
     channel.send({ kind: 'proof', bytes: channel.proofOf(content.sent!.secret) });
@@ -145,7 +143,10 @@ export class PrivateSender {
     channel.send({ kind: 'terms', proof: proofOfKey(channel, 'sender', this.#key), confirms, ...signed });
     if (this.#mayUpdate(guest)) this.#sendVersion(guest);
     this.#offerTo(guest);
-    await this.#serve(guest).finally(() => this.#guests.delete(guest));
+    await this.#serve(guest).finally(() => {
+      this.#guests.delete(guest);
+      this.#introductions.leave(guest);
+    });
   }
 
   /**
@@ -189,6 +190,7 @@ export class PrivateSender {
     }
     const shown = { ...report, ...this.#remarkOn(guest, report) };
     this.onReport?.(shown, guest.channel.host, guest.code, (offer) => this.#offerTo(guest, offer));
+    this.#introductions.update();
   }
 
   /** Returns what the sender knows better than the machine's report. */
@@ -241,24 +243,7 @@ export class PrivateSender {
   }
 
   #introduceNew(guest: Guest): void {
-    if (this.#guests.delete(guest)) this.#guests.add(guest);
-    const others = this.#neighboursOf(guest);
-    introduce(guest, others);
-    for (const other of others) introduce(other, [guest]);
-  }
-
-  #introduceAll(): void {
-    for (const guest of this.#guests) introduce(guest, this.#neighboursOf(guest));
-  }
-
-  /** Only guests with the same key can be neighbours. */
-  #neighboursOf(guest: Guest): Guest[] {
-    const joined = [...this.#guests].filter(
-      ({ isAdmitted, hasJoined, takesPass }) => isAdmitted && hasJoined && takesPass === guest.takesPass,
-    );
-    const at = joined.indexOf(guest);
-    if (at < 0) return [];
-    return neighboursOf(joined, at).filter((other) => [other, guest].some(({ report }) => report?.state !== 'done'));
+    if (guest.isAdmitted && guest.hasJoined) this.#introductions.join(guest);
   }
 }
 
@@ -271,7 +256,3 @@ const NO_CODE =
   'its release shows no code for a download that it has begun; remove that download there, and send again';
 const BESIDE =
   'its release cannot keep replaced files, so any earlier copy stays beside this one; --mirror replaces it';
-
-function introduce({ channel }: Guest, others: readonly Guest[]): void {
-  if (others.length > 0) channel.send({ kind: 'peers', peers: others.map(({ endpoint }) => endpoint) });
-}

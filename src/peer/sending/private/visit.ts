@@ -113,7 +113,7 @@ export class Visit {
         else if (message.kind === 'pass') this.#pass ??= message.bytes;
         else if (message.kind === 'secret') this.#secret.resolve(message.bytes);
         else if (message.kind === 'refused') this.#end('refused');
-        else if (message.kind === 'peers') this.#introduced(message.peers);
+        else if (message.kind === 'peers') this.#introduced(message.peers, message.isNewcomer);
       }
     } finally {
       this.#end('ended');
@@ -298,7 +298,7 @@ export class Visit {
     scope.spawn(() => signingSenders.add(version!.key).catch(failed));
   }
 
-  #introduced(peers: readonly PeerEndpoint[]): void {
+  #introduced(peers: readonly PeerEndpoint[], isNewcomer = this.#isNewcomer): void {
     const { host } = this.#sender;
     // A link-local address is on the link of the sender.
     const zone = host.slice(withoutZone(host).length);
@@ -306,7 +306,7 @@ export class Visit {
       .filter((each) => mayTellOf(each, withoutZone(host)))
       .map((each) => (each.host.startsWith('fe80:') ? { ...each, host: each.host + zone } : each));
     if (!this.#content || !this.#hasJoined) return;
-    this.#meet(this.#content, allowed, this.#isNewcomer ? 0 : NEWCOMER_MS);
+    this.#meet(this.#content, allowed, isNewcomer ? 0 : NEWCOMER_MS);
     this.#isNewcomer = false;
   }
 

@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { testScope } from '../../../runtime/testing/test-scope.ts';
+import { ENOUGH_NEIGHBOURS, FIRST_NEIGHBOURS } from '../../swarm/neighbours/neighbour-graph.ts';
+import { Introductions } from './introductions.ts';
+
+/** Thirty recipients, each with its index as its port. `told` has `isNewcomer` by the port of each neighbour. */
+function crowd(t: TestContext, isOlder: (index: number) => boolean, needsSwarm = () => true) {
+  const introductions = new Introductions(needsSwarm, testScope(t).scope.random.next);
+  const all = Array.from({ length: 30 }, (_, port) => {
+    const told = new Map<number, boolean>();
+    const send = ({ peers, isNewcomer }) => {
+      for (const peer of peers) told.set(peer.port, isNewcomer);
+    };
+    const about = { takesPass: true, findsNeighbours: !isOlder(port), report: undefined };
+    return { told, channel: { send }, endpoint: { host: '192.0.2.1', port }, ...about };
+  });
+  for (const recipient of all) introductions.join(recipient);
+  return { introductions, all };
+}
+
+test('older recipients meet once a swarm is needed, and one of each pair connects', (t) => {
+  let needsSwarm = false;
+  const { introductions, all } = crowd(
+    t,
+    () => true,
+    () => needsSwarm,
+  );
+  introductions.repeat();
+  assert.ok(all.every(({ told }) => told.size === 0));
+  needsSwarm = true;
+  introductions.update();
+  for (const { told, endpoint } of all) {
+    assert.ok(told.size >= FIRST_NEIGHBOURS && told.size <= ENOUGH_NEIGHBOURS);
+    for (const [other, connects] of told) assert.equal(all[other].told.get(endpoint.port), !connects);
+  }
+});
+
+test('one older recipient gets a few newer neighbours, and others when these leave', (t) => {
+  const { introductions, all } = crowd(t, (index) => index === 0);
+  const [older, ...newer] = all;
+  const first = [...older.told.keys()];
+  assert.ok(first.length >= FIRST_NEIGHBOURS && first.length <= ENOUGH_NEIGHBOURS);
+  assert.deepEqual(new Set(newer.flatMap(({ told }) => [...told.keys()])), new Set([0]));
+  for (const port of first) introductions.leave(all[port]);
+  introductions.repeat();
+  assert.equal(older.told.size, first.length + FIRST_NEIGHBOURS);
+});

@@ -41,6 +41,13 @@ export class SentOffers {
     this.#options = options;
   }
 
+  /** Looks for machines while a content is still being hashed, so that its delivery can end sooner. */
+  prepare(): void {
+    // The offer tries again, and reports the failure.
+    const failed = (error: unknown) => this.#scope.logger.debug(`cannot look for machines yet: ${error}`);
+    this.#scope.spawn(() => this.#opened().then((offers) => offers.search(), failed));
+  }
+
   /**
    * Offers a content. If it is offered already, that is a new offer: the machines check it again, and ask again.
    * A sent content is offered privately, and the machines of its earlier offer get nothing more unless this one
@@ -55,11 +62,11 @@ export class SentOffers {
     const { infoHash, sha1, name = sha1, download, isPrivate, sent } = content;
     if (!download?.have.isFull) throw new PeerError('NOT_COMPLETE', 'only a complete content can be sent');
     if (isPrivate && !sent) throw new PeerError('PRIVATE', 'peers of a private torrent meet only at its trackers');
-    const { PrivateSender } = await import('../sending/private/private-sender.ts');
+    const { PrivateSender } = sent ? await import('../sending/private/private-sender.ts') : {};
     const offers = await this.#opened();
     if (!this.#peer.contents.get(sha1)) throw unknownContent(sha1);
     const { key } = this.#options;
-    const carrier = sent && new PrivateSender({ peer: this.#peer, key, content, to, ...choices });
+    const carrier = PrivateSender && new PrivateSender({ peer: this.#peer, key, content, to, ...choices });
     // Receivers compare it with the torrent, so it includes pad files.
     const { size } = download.info;
     const expect = (receivers: number) => content.download?.connections.expect(receivers);

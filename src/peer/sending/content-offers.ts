@@ -149,10 +149,16 @@ export class ContentOffers {
     this.#offered.set(sha1, offered);
     this.#announced.set(formatInfoHash(carrier?.id ?? content.infoHash), offered);
     if (carrier) carrier.onReport = (report, host, code, reply) => this.#heard(offered, report, host, code, reply);
-    // Once is enough for the many files of one command.
-    if (offeredAtMs - this.#begunAtMs >= REPEAT_MS || this.#search.isComplete) this.#begin();
-    this.#announce(offered, namesIn(targets));
+    this.search();
+    this.#search.callAt(targets.filter(isAddress));
+    this.#announce(offered, true);
     return recipients;
+  }
+
+  /** Begins a new search for machines. Each offer does so, unless one has just begun. */
+  search(): void {
+    // Once is enough for the many files of one command.
+    if (this.#scope.clock.now() - this.#begunAtMs >= REPEAT_MS || this.#search.isComplete) this.#begin();
   }
 
   /** Ends an offer. Machines that have begun to download continue. */
@@ -195,9 +201,10 @@ export class ContentOffers {
     if (this.#offered.size > 0 || this.#scope.clock.now() - this.#listedAtMs < LISTING_MS) this.#seek();
     else if (this.#searchesSinceMs !== undefined) {
       this.#searchesSinceMs = undefined;
+      this.#begunAtMs = Number.NEGATIVE_INFINITY;
       this.#search.rest();
     }
-    for (const offered of this.#offered.values()) this.#announce(offered, this.#repeatedToGroup(offered));
+    for (const offered of this.#offered.values()) this.#announce(offered, false);
   }
 
   /** @returns when the search began */
@@ -205,14 +212,15 @@ export class ContentOffers {
     this.#begunAtMs = this.#scope.clock.now();
     this.#roster.begin();
     this.#search.hurry();
+    const sinceMs = this.#seek();
     // A call opens this machine's firewall for the knock, so that the other one need not answer to the whole group.
-    return this.#seek(this.#roster.rememberedHosts);
+    this.#search.callAt(this.#roster.rememberedHosts);
+    return sinceMs;
   }
 
-  /** @param hosts to call besides those in the targets @returns when the search began */
-  #seek(hosts: readonly string[] = []): number {
-    const targets = this.#offered.values().flatMap(({ to }) => to.filter(isAddress));
-    this.#search.tick(new Set([...targets, ...hosts]));
+  /** @returns when the search began */
+  #seek(): number {
+    this.#search.tick(new Set(this.#offered.values().flatMap(({ to }) => to.filter(isAddress))));
     this.#searchesSinceMs ??= this.#scope.clock.now();
     return this.#searchesSinceMs;
   }
@@ -226,14 +234,14 @@ export class ContentOffers {
     return names.filter((name) => !direct.has(name.toLowerCase()));
   }
 
-  /** @param names the targets for the group */
-  #announce(offered: Offered, names: readonly string[]): void {
+  #announce(offered: Offered, isFirst: boolean): void {
+    const names = isFirst ? namesIn(offered.to) : this.#repeatedToGroup(offered);
     for (const targets of inDatagrams(names)) this.#search.send(this.#datagramOf(offered, targets));
-    for (const machine of this.#search.present) this.#sendTo(machine, offered);
+    for (const machine of this.#search.present) this.#sendTo(machine, offered, isFirst);
     offered.carrier?.ask((calledAs, host) => this.#offerOf(offered, this.#targetsBeside(offered, calledAs, host)));
   }
 
-  #sendTo(machine: FoundMachine, offered: Offered, isFirst = false): void {
+  #sendTo(machine: FoundMachine, offered: Offered, isFirst: boolean): void {
     if (!machine.accepts) return;
     const own = offered.to.filter((target) => this.#search.includes(machine, target));
     const { port } = machine.hello;

@@ -7,24 +7,24 @@ import { TOPIC } from '../discovery/machines/machine-notice.ts';
 import { trackerMeeting } from '../discovery/machines/tracker-meeting.ts';
 import { OfferSeal } from './offer-datagrams.ts';
 import type { Recipients } from './recipients.ts';
-import { Room, SENDER } from './testing/room.ts';
+import { SENDER, TestRoom } from './testing/test-room.ts';
 
 const QUICK_MS = 600;
 const SECOND = '192.0.2.2';
 
-async function roomOf(t: TestContext, machines: number): Promise<Room> {
-  const room = new Room(t);
+async function roomOf(t: TestContext, machines: number): Promise<TestRoom> {
+  const room = new TestRoom(t);
   for (let number = 1; number <= machines; number++) await room.machine(number);
   return room;
 }
 
 /** Returns the machines that the delivery waits for after this time; undefined if it still expects others. */
-async function foundAfter(ms: number, { lan }: Room, recipients: Recipients): Promise<string[] | undefined> {
+async function foundAfter(ms: number, { lan }: TestRoom, recipients: Recipients): Promise<string[] | undefined> {
   await lan.pass(ms);
   return recipients.isSearchComplete() ? recipients.at(lan.clock.now()).map(({ name }) => name) : undefined;
 }
 
-async function multicastsToFind(machines: number, room: Room, seenFile?: string): Promise<number> {
+async function multicastsToFind(machines: number, room: TestRoom, seenFile?: string): Promise<number> {
   const sender = await room.sender({ seenFile });
   const before = room.lan.multicasts;
   assert.equal((await foundAfter(QUICK_MS, room, sender.offer('lab')))?.length, machines);
@@ -51,7 +51,7 @@ test("a `get`, a machine with another key and the sender's own peer do not delay
   assert.deepEqual(await foundAfter(QUICK_MS, room, (await room.sender()).offer('lab')), ['pc-1']);
 });
 
-const OBSTACLES: Record<string, (room: Room) => void> = {
+const OBSTACLES: Record<string, (room: TestRoom) => void> = {
   'hears no multicast': ({ lan }) => {
     lan.holds = (_, to) => (to === SECOND ? undefined : 0);
   },

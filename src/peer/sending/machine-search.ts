@@ -142,20 +142,26 @@ export class MachineSearch {
     this.#met.clear();
     this.#calls = 0;
     const ticks = this.#ticks++;
-    const isEager = ticks < EAGER_TICKS && !this.isComplete;
-    if (!isEager && ticks % EVERY_TICKS !== 0) return;
+    const isDue = ticks % EVERY_TICKS === 0;
+    const isEager = ticks < EAGER_TICKS;
+    if (isDue || isEager) this.callAt(addresses);
+    if (!isDue && (!isEager || this.isComplete)) return;
     for (const [process, { mailbox, heardAtMs }] of this.#found) {
       if (this.#scope.clock.now() - heardAtMs > FORGOTTEN_MS) this.#found.delete(process);
       else this.#meet(mailbox);
     }
     if (isEager) for (const mailbox of this.#awaited.values()) this.#meet(mailbox);
-    for (const host of addresses) this.#meet({ host, port: MACHINE_PORT });
     this.#toGroup(this.#call());
     for (const seeking of this.#seekings) seeking.ask(ticks === 0);
     if (ticks > 0) return;
     const repeating = this.#scope.child();
     this.#repeating = repeating;
     repeating.spawn(() => this.#repeat(repeating));
+  }
+
+  /** Calls machines by their addresses alone. */
+  callAt(addresses: Iterable<string>): void {
+    for (const host of addresses) this.#meet({ host, port: MACHINE_PORT });
   }
 
   /** Lets the next tick begin a new search. */
@@ -218,6 +224,8 @@ export class MachineSearch {
     else if (message?.kind === 'hello') {
       this.#greeted(message, from, opened !== undefined && message.hasKey === (this.#options.key !== null));
     } else if (opened?.kind === 'report') {
+      // Release 0.2.0 never sends a hello, so nobody can tell how many such machines there are.
+      if (!opened.instance) this.#awaited.set(formatEndpoint(from), from);
       this.#events.report(opened, from.host, (offer) => socket.send(this.#seal.seal(offer), from));
     }
   }

@@ -70,6 +70,7 @@ export class SendToMachines {
     this.#view = view;
     this.#json = json;
     this.#purpose = purpose;
+    peer.sentOffers.prepare();
     this.#scope.every(LOOK_MS, () => this.#report());
     if (purpose === 'wait') process.on('exit', failAtExit);
     if (purpose === 'follow') return;

@@ -14,7 +14,7 @@ import { OfferListener } from '../offer-listener.ts';
 export const SENDER = '192.0.2.200';
 
 /** Machines in memory that answer a sender's calls, and ignore its offers. They meet only by multicast DNS. */
-export class Room {
+export class TestRoom {
   readonly lan: TestNetwork;
   readonly key = generateMemberKey();
   /** What senders have sent to the group for offers. */

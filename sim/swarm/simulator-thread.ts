@@ -2,6 +2,7 @@
 
 import { enableCompileCache, registerHooks } from 'node:module';
 import { Socket } from 'node:net';
+import { inspect } from 'node:util';
 import { parentPort, workerData } from 'node:worker_threads';
 import { plant } from './planted-faults.ts';
 import type { Job, SimulatorOptions } from './simulator.ts';
@@ -21,6 +22,8 @@ const STAND_INS: Record<string, string> = {
   'bittorrent/metainfo-create.ts': './stand-ins/metainfo-create.ts',
   'peer/disk/copy-bytes.ts': './stand-ins/copy-bytes.ts',
   'peer/store/piece-hash.ts': './stand-ins/piece-hash.ts',
+  'peer/store/threads/reading.ts': './stand-ins/reading.ts',
+  'peer/store/threads/shared-buffers.ts': './stand-ins/shared-buffers.ts',
 };
 
 const { fault, isHollow, isTraced } = workerData as SimulatorOptions;
@@ -63,6 +66,6 @@ process.on('uncaughtException', (error) => {
 
 parentPort!.on('message', async (job: Job) => {
   const print = isTraced ? (line: string) => parentPort!.postMessage(line) : undefined;
-  const outcome = await ('swarm' in job ? simulateSwarm(job.swarm, print) : runSeed(job.seed, print));
-  parentPort!.postMessage(outcome);
+  const outcome = 'swarm' in job ? simulateSwarm(job.swarm, print) : runSeed(job.seed, print);
+  parentPort!.postMessage(await outcome.catch((error) => new Error(inspect(error))));
 });

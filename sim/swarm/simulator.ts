@@ -50,6 +50,7 @@ export class Simulator implements AsyncDisposable {
     this.#worker.postMessage(job);
     try {
       for await (const [message] of on(this.#worker, 'message', { close: ['exit'] })) {
+        if (message instanceof Error) throw message;
         if (typeof message !== 'string') return message;
         console.log(message);
       }

@@ -14,6 +14,8 @@ const RETRANSMIT_MS = 300;
 const SEGMENT_MS = 1;
 const LEAST_SEGMENT_BYTES = 8 * 1024;
 const MOST_SEGMENT_BYTES = 64 * 1024;
+/** On a fast link, the program reads up to this much of a long block at once. */
+const READ_BYTES = 256 * 1024;
 /** Full segments of one link that may be under way. A full receiver thus slows its senders down, as TCP does. */
 const WINDOW_SEGMENTS = 4;
 /** What a system buffers for each connection, so that the program sees these bytes as sent. */
@@ -24,6 +26,7 @@ const DELAYED_ACK_MS = 40;
 /** What a link sends at a time. One without bytes ends the connection. */
 interface Segment {
   readonly parts: readonly Uint8Array[];
+  /** On the wire. `parts` may also have the bytes of earlier segments, or leave its own to a later one. */
   readonly bytes: number;
 }
 
@@ -45,6 +48,8 @@ export class TcpLink implements PeerLink, Handle {
   #wasFull = false;
   readonly #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
+  /** Bytes of the first waiting part that have left, but that a later segment hands over. */
+  #heldBytes = 0;
   #underWay = 0;
   /** Until this time, a segment of this end saves a packet that only acknowledges. */
   #ackDueMs = 0;
@@ -119,11 +124,15 @@ export class TcpLink implements PeerLink, Handle {
     let bytes = 0;
     while (bytes < mostBytes && this.#waiting.length > 0) {
       const first = this.#waiting[0];
-      const part = first.length <= mostBytes - bytes ? first : first.subarray(0, mostBytes - bytes);
-      if (part.length === first.length) this.#waiting.shift();
-      else this.#waiting[0] = first.subarray(part.length);
-      parts.push(part);
-      bytes += part.length;
+      const end = Math.min(first.length, this.#heldBytes + mostBytes - bytes);
+      bytes += end - this.#heldBytes;
+      this.#heldBytes = 0;
+      if (end === first.length) parts.push(this.#waiting.shift()!);
+      else if (mostBytes === MOST_SEGMENT_BYTES && end < READ_BYTES) this.#heldBytes = end;
+      else {
+        parts.push(first.subarray(0, end));
+        this.#waiting[0] = first.subarray(end);
+      }
     }
     if (bytes === 0) this.#state = 'closed';
     this.#carryAck();
@@ -145,6 +154,10 @@ export class TcpLink implements PeerLink, Handle {
 
   arrived(segment: Segment): void {
     this.#countAck(segment);
+    if (segment.bytes > 0 && segment.parts.length === 0) {
+      this.other.#acknowledged(segment.bytes);
+      return;
+    }
     this.#unread.push(segment);
     this.#planRead(0);
   }
@@ -195,10 +208,14 @@ export class TcpLink implements PeerLink, Handle {
     const { parts, bytes } = this.#unread.shift()!;
     if (bytes === 0) this.close();
     for (const part of parts) if (this.#state === 'open') this.#events.chunk(part);
-    this.other.#underWay -= bytes;
-    this.other.#mayBeReady();
+    this.other.#acknowledged(bytes);
     this.#planRead(0);
   };
+
+  #acknowledged(bytes: number): void {
+    this.#underWay -= bytes;
+    this.#mayBeReady();
+  }
 
   #reportClosed(): void {
     this.process.after(0, () => this.#events?.closed(undefined));

@@ -5,6 +5,13 @@ import { Timeline } from '../../timeline.ts';
 /** The Unix time at which every run begins. */
 export const EPOCH_MS = Date.UTC(2026, 0, 1);
 
+/** Whether an immediate counts while it runs is up to Node. */
+const OWN_IMMEDIATES = await new Promise<number>((resolve) => setImmediate(() => resolve(countImmediates())));
+
+function countImmediates(): number {
+  return process.getActiveResourcesInfo().filter((kind) => kind === 'Immediate').length;
+}
+
 /** A check has failed. */
 export class Violation extends Error {
   readonly check: string;
@@ -99,8 +106,8 @@ export class World {
 
   readonly #step = (): void => {
     if (this.#isOver) return;
-    // Node's TLS uses the real `setImmediate`. That work belongs to the present event. One immediate is this call.
-    const isBusy = process.getActiveResourcesInfo().filter((kind) => kind === 'Immediate').length > 1;
+    // Node's TLS uses the real `setImmediate`. That work belongs to the present event.
+    const isBusy = countImmediates() > OWN_IMMEDIATES;
     try {
       if (!isBusy) this.#nextEvent();
       setImmediate(this.#step);

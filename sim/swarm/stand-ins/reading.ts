@@ -1,0 +1,11 @@
+import { Reading as RealReading } from '../../../src/peer/store/threads/reading.ts';
+import { isFiller } from '../world/payload.ts';
+
+export * from '../../../src/peer/store/threads/reading.ts';
+
+export class Reading extends RealReading {
+  /** Filler is always in the page cache. */
+  override readCached(sha1: string, offset: number, into: Uint8Array): boolean {
+    return isFiller(into) || super.readCached(sha1, offset, into);
+  }
+}

@@ -32,6 +32,7 @@ import { metainfo } from './targets/metainfo.ts';
 import { neighbourMessages } from './targets/neighbour-messages.ts';
 import { opentrackerFiles } from './targets/opentracker-files.ts';
 import { optionValues } from './targets/option-values.ts';
+import { otherAddresses } from './targets/other-addresses.ts';
 import { peerWire } from './targets/peer-wire.ts';
 import { passkeyLists, privateBatches, privateRequests } from './targets/private-trackers.ts';
 import { proxiedClients } from './targets/proxied-clients.ts';
@@ -98,6 +99,7 @@ export const TARGETS: readonly Target[] = [
   udpReplies,
   udpRequests,
   updateRecords,
+  otherAddresses,
   urlData,
   utpForgeries,
   utpPackets,

@@ -78,7 +78,7 @@ export class NegotiatedLink implements PeerLink {
   }
 
   get isNearby(): boolean {
-    return this.#link.isNearby ?? false;
+    return this.#link.isNearby;
   }
 
   get unsentBytes(): number {

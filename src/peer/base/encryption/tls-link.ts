@@ -130,7 +130,7 @@ export class TlsLink implements PeerLink {
   }
 
   get isNearby(): boolean {
-    return this.#stream.link.isNearby ?? false;
+    return this.#stream.link.isNearby;
   }
 
   get unsentBytes(): number {

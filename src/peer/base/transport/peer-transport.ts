@@ -92,7 +92,7 @@ export interface PeerLink {
   /** Undefined for links inside this process. */
   readonly transport?: TransportName | undefined;
   /** True if the peer is on our link, or answers quickly (`net/nearby.ts`). It may become true later. */
-  readonly isNearby?: boolean;
+  readonly isNearby: boolean;
   /** True if all bytes are encrypted. */
   readonly isEncrypted?: boolean;
   /** Bytes that `write` accepted and the link has not sent yet. */

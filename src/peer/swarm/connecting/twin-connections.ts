@@ -4,6 +4,7 @@ import { sourceNetwork } from '../../../net/source-network.ts';
 import { LazyMap } from '../../../runtime/lazy-collections.ts';
 import { isSwarmkeeper } from '../../base/new-peer-id.ts';
 import type { PeerSession } from '../session/peer-session.ts';
+import type { FasterNetwork } from './faster-network.ts';
 
 export const CONNECTED_ALREADY = 'the peer is already connected';
 const REPLACED = 'it delivered nothing, and another connection to the peer works';
@@ -15,17 +16,20 @@ export const MAX_TWINS = 4;
  * connections close. Like most clients, we keep the one opened by the side with the larger peer ID. aria2 keeps the one
  * on which it first received the other side's handshake.
  *
- * A silent connection keeps no other one out. Both stay until one of them delivers.
+ * A silent connection keeps no other one out. Both stay until one of them delivers. Connections over different
+ * networks also stay while `FasterNetwork` compares them.
  */
 export class TwinConnections {
   readonly #peerId: Uint8Array;
+  readonly #faster: FasterNetwork | undefined;
   /** Pairs that the peer may decide about: our connection, then its own. There are never more than sessions. */
   readonly #undecided = new LazyMap<PeerSession, PeerSession>();
   /** New connections, each with the silent ones that it may replace. */
   readonly #trials = new LazyMap<PeerSession, readonly PeerSession[]>();
 
   /** @param peerId our own peer ID */
-  constructor(peerId: Uint8Array) {
+  constructor(peerId: Uint8Array, faster?: FasterNetwork) {
+    this.#faster = faster;
     this.#peerId = peerId;
   }
 
@@ -34,7 +38,8 @@ export class TwinConnections {
     const twins = [...sessions].filter((other) => areTwins(session, other));
     if (twins.length >= MAX_TWINS) return false;
     for (const other of twins) {
-      const loser = other.health.isSilent ? undefined : this.#loser(session, other);
+      if (other.health.isSilent || this.#faster?.enter(session, other)) continue;
+      const loser = this.#loser(session, other);
       if (loser === session) return false;
       loser?.close(CONNECTED_ALREADY);
     }

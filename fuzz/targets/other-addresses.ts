@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import {
+  encodeOtherAddresses,
+  MAX_OTHER_ADDRESSES,
+  parseOtherAddresses,
+} from '../../src/bittorrent/other-addresses.ts';
+import type { Target } from '../target.ts';
+
+/** The addresses that a neighbour has in other networks. */
+export const otherAddresses: Target = {
+  name: 'other-addresses',
+  covers: ['bittorrent/other-addresses.ts'],
+  refusals: [],
+  tokens: ['\x04', '\x10'],
+  sample(random) {
+    const host = () => `${random.chance(0.5) ? '192.0.2.' : '2001:db8::'}${random.integer(0, 255)}`;
+    return encodeOtherAddresses(Array.from({ length: random.integer(0, MAX_OTHER_ADDRESSES) }, host));
+  },
+  check(input) {
+    const hosts = parseOtherAddresses(input);
+    assert.ok(hosts.length <= MAX_OTHER_ADDRESSES);
+    assert.deepEqual(parseOtherAddresses(encodeOtherAddresses(hosts)), hosts);
+  },
+};

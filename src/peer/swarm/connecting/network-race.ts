@@ -1,0 +1,54 @@
+import type { PeerSession } from '../session/peer-session.ts';
+
+export const SLOWER_NETWORK = 'another network leads to the peer at least as fast';
+/** Time for further connections to open, in ticks of a second. */
+const ENTRY_TICKS = 10;
+const MEASURED_TICKS = 2;
+/** The other end decides only if the judge fails to. If both did, each could close another connection. */
+const FALLBACK_TICKS = 10;
+
+/** Compares the connections to one peer by the pieces that they carry at the same time, and keeps the fastest. */
+export class NetworkRace {
+  /** True once the peer has named its addresses. */
+  hasAddresses = false;
+  readonly #neededTicks: number;
+  /** Each with the bytes that it had carried when the measurement began. The oldest is first, and wins a tie. */
+  readonly #rivals = new Map<PeerSession, number>();
+  #entryTicks = ENTRY_TICKS;
+  #measuredTicks = 0;
+
+  /** @param isJudge true at exactly one end */
+  constructor(first: PeerSession, isJudge: boolean) {
+    this.#neededTicks = isJudge ? MEASURED_TICKS : FALLBACK_TICKS;
+    this.enter(first);
+  }
+
+  /** True while further connections may enter. */
+  get isOpen(): boolean {
+    return this.#entryTicks > 0;
+  }
+
+  enter(session: PeerSession): void {
+    this.#rivals.set(session, 0);
+    this.#measuredTicks = 0;
+  }
+
+  /** Call this every second. */
+  tick(): void {
+    const rivals = this.#rivals;
+    this.#entryTicks--;
+    for (const session of rivals.keys()) if (session.isClosed) rivals.delete(session);
+    if (rivals.size < 2) return;
+    // The first bytes of a new connection only fill buffers, so the measurement begins at its first tick.
+    if (this.#measuredTicks === 0) for (const session of rivals.keys()) rivals.set(session, carriedBy(session));
+    if (this.#measuredTicks++ < this.#neededTicks) return;
+    this.#entryTicks = 0;
+    const score = (session: PeerSession) => (session.health.isSilent ? -1 : carriedBy(session) - rivals.get(session)!);
+    const ranked = [...rivals.keys()].sort((a, b) => score(b) - score(a));
+    for (const loser of ranked.slice(1)) loser.close(SLOWER_NETWORK);
+  }
+}
+
+function carriedBy({ downMeter, upMeter }: PeerSession): number {
+  return downMeter.total + upMeter.total;
+}

@@ -19,7 +19,7 @@ import type { Target } from '../target.ts';
 
 const textOf = (lines: number) => Buffer.from(Array.from({ length: lines }, (_, i) => `file ${i * i}\n`).join(''));
 const BLOB = textOf(1_000);
-const HELD = { hash: hash('sha256', BLOB), refers: false, isLimited: true, load: async () => BLOB };
+const HELD = { hash: hash('sha256', BLOB), isLimited: true, load: async () => BLOB };
 const TREE = await buildTree(BLOB, SYSTEM_CLOCK);
 const KNOWN = knownBlocks(textOf(500), SYSTEM_CLOCK);
 const server = new BlobServer(new RateLimiter(Number.POSITIVE_INFINITY, 0), Scope.root());
@@ -38,7 +38,7 @@ export const blobMessages: Target = {
     assert.deepEqual(Buffer.from(encodeBlobMessage(parseBlobMessage(written)!)), Buffer.from(written));
     if (message.type === 'status') return;
     if (message.type === 'open' || message.type === 'request') {
-      const answer = await server.answer(HELD, message, '192.0.2.1', () => true);
+      const answer = await server.answer(HELD, message, () => true);
       assert.ok(answer.type === 'reject' || answer.data.length <= PART_BYTES);
       return;
     }
@@ -49,7 +49,7 @@ export const blobMessages: Target = {
       maxBytes: 4 * BLOB.length,
       known: KNOWN,
       port: undefined,
-      ask: async (question) => first.pop() ?? (await server.answer(HELD, question, '192.0.2.1', () => true)),
+      ask: async (question) => first.pop() ?? (await server.answer(HELD, question, () => true)),
     });
     assert.ok(BLOB.equals(fetched as Uint8Array));
   },

@@ -27,7 +27,7 @@ export interface BlobStatus {
   readonly seeksManifest: boolean;
   /** True if it claims to share the content from its own files. */
   readonly isOrigin: boolean;
-  /** True if this connection carries only the info dictionary, and no pieces. */
+  /** True while it has no download that could exchange pieces. */
   readonly isVisit: boolean;
 }
 

@@ -4,9 +4,10 @@ import type { Scope } from '../../runtime/scope.ts';
 import { failureReason } from '../base/transport/failure-reason.ts';
 import type { PeerLink, PeerTransport } from '../base/transport/peer-transport.ts';
 import type { Handshakes } from '../swarm/connecting/handshakes.ts';
+import type { OpenedLink } from '../swarm/connecting/link-owner.ts';
 import { ROOM_NEEDED, sessionToEnd } from '../swarm/connecting/make-room.ts';
 import type { Traffic } from '../swarm/connections.ts';
-import type { PeerSession } from '../swarm/session/peer-session.ts';
+import { nextToDial } from '../swarm/neighbours/dial-choice.ts';
 import type { PeerContent } from './peer-content.ts';
 
 /** Maximum number of connections for all contents together. */
@@ -37,16 +38,16 @@ export class Dialer {
   /** Opens connections for a content if it needs more peers. */
   connect(content: PeerContent): void {
     const { handshakes, isHere } = this.#options;
-    const { candidates, scope, wake } = content;
-    const connections = content.download?.connections;
-    content.search?.askMore();
-    while (candidates.size > 0 && connections?.acceptsPeers && connections.seeksPeers) {
+    const { candidates, scope, wake, linkOwner } = content;
+    while (candidates.size > 0 && linkOwner?.seeksPeers) {
       if (!this.#mayConnect) return void this.#crowdedOut.add(content);
-      const endpoint = candidates.next(scope.clock.now(), (each) => handshakes.isFree(each, wake));
+      const endpoint = nextToDial(scope.clock.now(), candidates, linkOwner.demand, (each) =>
+        handshakes.isFree(each, wake),
+      );
       if (!endpoint) return;
       // A tracker that knows several addresses of ours returns the others.
       if (isHere(endpoint)) candidates.forget(endpoint);
-      else if (connections.isConnectedTo(endpoint)) candidates.ended(scope.clock.now(), endpoint, true);
+      else if (linkOwner.isConnectedTo(endpoint)) candidates.ended(scope.clock.now(), endpoint, true);
       else scope.spawn((signal) => this.#greet(content, endpoint, signal));
     }
   }
@@ -69,7 +70,8 @@ export class Dialer {
   }
 
   get #connections(): number {
-    return this.#connecting + this.#options.traffic.sessions.size;
+    const { sessions, earlyLinks } = this.#options.traffic;
+    return this.#connecting + sessions.size + earlyLinks.size;
   }
 
   get #mayConnect(): boolean {
@@ -84,6 +86,8 @@ export class Dialer {
     await session?.greeted;
     endHandshake();
     this.connectCrowdedOut();
+    // Other addresses may have waited for the outcome.
+    this.connect(content);
   }
 
   /** Never rejects. */
@@ -91,11 +95,12 @@ export class Dialer {
     content: PeerContent,
     endpoint: PeerEndpoint,
     signal: AbortSignal,
-  ): Promise<PeerSession | undefined> {
-    const { infoHash, sha1, candidates, scope } = content;
+  ): Promise<OpenedLink | undefined> {
+    const { infoHash, sha1, candidates, scope, sent } = content;
     try {
       const link = await this.#options.transportFor(content).connect(endpoint, { infoHash, signal });
-      const session = content.download!.connections.open(link);
+      // The metadata may have revealed meanwhile that the content needs a key.
+      const session = content.sent && !sent ? undefined : content.linkOwner?.open(link);
       if (session) session.start();
       else {
         link.close();

@@ -18,6 +18,7 @@ import { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { Storage } from '../store/storage.ts';
 import type { OpenContent } from '../store/threads/storage-messages.ts';
 import { BlobServer } from '../swarm/blobs/blob-server.ts';
+import type { KnownPeer } from '../swarm/connecting/candidates.ts';
 import { Handshakes } from '../swarm/connecting/handshakes.ts';
 import { IncomingHandshakes } from '../swarm/connecting/incoming-handshakes.ts';
 import type { Traffic } from '../swarm/connections.ts';
@@ -126,6 +127,7 @@ export class DownloadManager implements ContentHost {
     this.#networkScope = this.scope.child();
     this.traffic = {
       sessions: new Set(),
+      earlyLinks: new Set(),
       downMeter: new SpeedMeter(this.scope.clock.now()),
       upMeter: new SpeedMeter(this.scope.clock.now()),
     };
@@ -142,7 +144,7 @@ export class DownloadManager implements ContentHost {
         findInfoHash: (hidden) => {
           const content = this.contents.getHidden(hidden);
           if (!content) return this.#otherSwarms?.findInfoHash(hidden);
-          const accepts = content.download?.connections.acceptsPeers || content.search?.isClosed === false;
+          const accepts = content.state !== 'paused' || content.linkOwner !== undefined;
           return accepts && !content.sent ? content.infoHash : undefined;
         },
       },
@@ -272,6 +274,7 @@ export class DownloadManager implements ContentHost {
       webSeeds,
       keepsEdits,
       candidates,
+      meet: (peers) => this.#meet(content, peers),
       traffic: this.traffic,
       transport: this.transport,
       peerId: this.peerId,
@@ -298,10 +301,13 @@ export class DownloadManager implements ContentHost {
       infoHash: content.infoHash,
       candidates: content.candidates,
       peerId: this.peerId,
-      transport: this.#transportFor(content),
-      handshakes: this.#handshakes,
+      transport: this.transport,
+      earlyLinks: this.traffic.earlyLinks,
       server: this.#blobServer,
-      port: content.isPrivate ? undefined : this.#listener?.port,
+      port: this.#listener?.port,
+      isPrivate: content.isPrivate,
+      dial: () => this.#dialer.connect(content),
+      meet: (peers) => this.#meet(content, peers),
       earlier: (name) => this.#earlier(content, 'torrent', name),
     });
   }
@@ -406,12 +412,15 @@ export class DownloadManager implements ContentHost {
     this.sentKeys.close(content);
   }
 
-  #transportFor(content: PeerContent): Pick<PeerTransport, 'connect' | 'avoid'> {
+  #transportFor(content: PeerContent): Pick<PeerTransport, 'connect'> {
     if (!content.sent) return this.transport;
-    return {
-      connect: (endpoint, options) => this.sentKeys.connect(content, endpoint, options),
-      avoid: (endpoint, name) => this.transport.avoid?.(endpoint, name),
-    };
+    return { connect: (endpoint, options) => this.sentKeys.connect(content, endpoint, options) };
+  }
+
+  #meet(content: PeerContent, peers: readonly KnownPeer[]): void {
+    if (peers.length === 0 || (content.isPrivate && !content.sent)) return;
+    for (const peer of peers) this.#options.transport?.admit?.(peer);
+    content.addPeers(peers);
   }
 
   /** Returns what takes over an incoming link, or why it is refused. */
@@ -421,10 +430,11 @@ export class DownloadManager implements ContentHost {
     if (this.#proven.get(link) !== (content?.sent && content)) return 'it has no key for this content';
     if (!content) return this.#otherSwarms?.accept(infoHash, link) ?? 'this peer does not have the content';
     if (!this.#dialer.makeRoomFor(link)) return 'this peer has too many connections';
-    const connections = content.download?.connections;
-    if (!connections?.acceptsPeers) return content.search?.accept(link) ?? `the content is in state ${content.state}`;
+    content.holdLinks();
+    const { linkOwner } = content;
+    if (!linkOwner) return `the content is in state ${content.state}`;
     this.contents.wake(content);
-    return connections.open(link) ?? 'the content has too many connections';
+    return linkOwner.open(link) ?? 'the content has too many connections';
   }
 
   #tick(): void {

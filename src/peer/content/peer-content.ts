@@ -5,6 +5,7 @@ import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Metainfo, Sent } from '../../bittorrent/metainfo.ts';
 import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
+import { isOnLink } from '../../net/nearby.ts';
 import { Emitter } from '../../runtime/emitter.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { Bitfield } from '../base/bitfield.ts';
@@ -15,6 +16,7 @@ import type { UpdateStatus } from '../store/stage/update-status.ts';
 import { CHANGES, type Storage } from '../store/storage.ts';
 import type { StoreError } from '../store/threads/storage-messages.ts';
 import { Candidates, type KnownPeer } from '../swarm/connecting/candidates.ts';
+import type { LinkOwner } from '../swarm/connecting/link-owner.ts';
 import type { Download, DownloadEvent } from '../swarm/download.ts';
 import type { DownloadOwner, Problem } from '../swarm/download-status.ts';
 import type { MetadataFetch } from '../swarm/metadata-fetch.ts';
@@ -68,12 +70,12 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   readonly sha1: string;
   readonly folder: string;
   /** Known addresses of its peers, from all sources. The search for metadata and the download both use them. */
-  readonly candidates = new Candidates();
+  readonly candidates = new Candidates((host) => isOnLink(host, this.#manager.scope.clock));
   /** Set by its `VersionedPath` if it replaces an earlier download. */
   update: UpdateStatus | undefined;
   readonly versions: VersionKeeper;
   readonly stalls = new StallWatch(this, () => this.#events.emit({ type: 'stall' }));
-  /** The search for its metadata, unless it is paused. It passes the metadata on for a while after it has found it. */
+  /** The search for its metadata. It also holds the connections while the files are opened and checked. */
   search: MetadataFetch | undefined;
   #options: PeerContentOptions;
   readonly #manager: ContentHost;
@@ -191,6 +193,13 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   /** Undefined until the metadata is known. */
   get download(): Download | undefined {
     return this.#download;
+  }
+
+  /** What takes its new connections now, if anything. */
+  get linkOwner(): LinkOwner | undefined {
+    if (this.search?.isClosed === false) return this.search;
+    const connections = this.#download?.connections;
+    return connections?.acceptsPeers ? connections : undefined;
   }
 
   get name(): string | undefined {
@@ -414,6 +423,11 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     this.wake();
   }
 
+  /** Lets peers wait while its files are opened or checked. Some clients return only a minute after a refusal. */
+  holdLinks(): void {
+    if (!this.linkOwner && this.hasTorrent && this.state !== 'paused') this.search = this.#manager.newSearch(this);
+  }
+
   /** Tells the trackers immediately that this machine has new addresses, and tries all known peers again. */
   moved(): void {
     this.#announces.changed();
@@ -516,10 +530,13 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
 
   async findTorrent(signal: AbortSignal): Promise<void> {
     const search = this.#manager.newSearch(this);
+    this.search?.close();
     this.search = search;
     const closing = addAbortListener(signal, () => search.close());
     const infoBytes = await search.run().finally(() => closing[Symbol.dispose]());
     if (infoBytes) this.#learn(encodeMetainfo(infoBytes, { trackers: this.tiers }));
+    // These connections have proven no key.
+    if (this.sent && !this.#options.sent) search.close();
   }
 
   async openFiles(): Promise<void> {
@@ -548,16 +565,14 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     if (isSame || this.scope.isClosed) return;
     this.#followed = { state, reason, isOpen };
     this.stalls.restart();
-    // A preview pauses as soon as it has the metadata, which other peers may be waiting for.
-    if (state === 'paused' && !(this.isPreview && this.hasTorrent)) {
-      this.search?.close();
-      this.search = undefined;
-    }
+    if (state === 'paused') this.#pauseSearch();
+    if (state === 'seeding' && before?.state === 'downloading') this.candidates.markStale();
     this.#announces.followState(before?.state);
     if (before?.state === 'paused') this.candidates.retryAll();
     this.wake();
     if (download) download.followState(before?.state === 'paused');
     else this.#events.emit({ type: 'state', state, reason });
+    this.#handOverLinks();
     if (isOpen && !before?.isOpen && !this.#options.metainfo) {
       this.#announces.changed();
       this.#events.emit({ type: 'metainfo', metainfo: this.#torrent! });
@@ -567,6 +582,23 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   release(): void {
     this.search?.close();
     this.#download?.close();
+  }
+
+  #pauseSearch(): void {
+    // A preview pauses as soon as it has the metadata, which other peers may be waiting for.
+    if (this.isPreview && this.hasTorrent) this.search?.passOnAndClose();
+    else {
+      this.search?.close();
+      this.search = undefined;
+    }
+  }
+
+  #handOverLinks(): void {
+    const connections = this.#download?.connections;
+    if (!this.search || !connections?.acceptsPeers) return;
+    this.search.handOver((link) => connections.open(link));
+    this.search = undefined;
+    this.wake();
   }
 
   #rest(): Promise<void> {

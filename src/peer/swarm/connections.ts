@@ -1,3 +1,4 @@
+import type { Introduction } from '../../bittorrent/introductions.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { ExchangedPeer } from '../../bittorrent/peer-exchange.ts';
 import { peerPriority } from '../../bittorrent/peer-priority.ts';
@@ -7,14 +8,21 @@ import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import { describeLink, type PeerLink, type PeerTransport } from '../base/transport/peer-transport.ts';
 import type { BlobChannel } from './blobs/blob-channel.ts';
 import type { BlockSource } from './block-source.ts';
-import { Candidates } from './connecting/candidates.ts';
+import { Candidates, type KnownPeer } from './connecting/candidates.ts';
 import { Failover, NO_DATA } from './connecting/failover.ts';
-import { ROOM_NEEDED, replaceable, sessionToEnd } from './connecting/make-room.ts';
+import type { LinkOwner } from './connecting/link-owner.ts';
+import { ENOUGH_TO_SEED, MAX_SESSIONS, ROOM_NEEDED, replaceable, sessionToEnd } from './connecting/make-room.ts';
 import { CONNECTED_ALREADY, TwinConnections } from './connecting/twin-connections.ts';
 import type { DownloadStatus } from './download-status.ts';
 import type { RateLimiter } from './exchange/rate-limiter.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
 import type { Judge } from './judge.ts';
+import type { Demand } from './neighbours/dial-choice.ts';
+import { PEER_IS_FULL } from './neighbours/introduction-receiver.ts';
+import { takesIntroductions } from './neighbours/neighbour.ts';
+import { MAX_WITH_GUESTS } from './neighbours/neighbour-limit.ts';
+import { demandOf } from './neighbours/neighbour-search.ts';
+import { Neighbours } from './neighbours/neighbours.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import type { Random } from './picking/availability.ts';
 import { PieceExchange } from './piece-exchange.ts';
@@ -26,14 +34,15 @@ import type { UploadedContent } from './uploader.ts';
 import type { WebSeedProblem } from './web/web-seed.ts';
 import { WebSeeds } from './web/web-seeds.ts';
 
-export const MAX_SESSIONS = 80;
-/** A seeder stops opening connections at this number, to leave room for incoming ones. */
-export const ENOUGH_TO_SEED = MAX_SESSIONS / 2;
+export { MAX_SESSIONS };
+
 const OTHER_TRACKER = 'the private torrent changed to another tracker';
 
 /** What the connections of all contents add up to. */
 export interface Traffic {
   readonly sessions: Set<PeerSession>;
+  /** The links of contents whose download is not ready. */
+  readonly earlyLinks: Set<PeerLink>;
   readonly downMeter: SpeedMeter;
   readonly upMeter: SpeedMeter;
 }
@@ -44,6 +53,8 @@ export interface ConnectionsOptions {
   /** Hears of links that deliver nothing. */
   readonly transport?: Pick<PeerTransport, 'avoid'>;
   readonly traffic?: Traffic;
+  /** Opens the firewall for introduced peers, and connects to them. */
+  readonly meet: (peers: readonly KnownPeer[]) => void;
   /** Our own, 20 bytes. */
   readonly peerId: Uint8Array;
   /** Returns the port on which we listen. */
@@ -72,7 +83,7 @@ export interface ConnectedParts {
  * The connections of one content: decides which peers to accept, which to disconnect if there is no room, and which
  * addresses to try again. Sessions report here what several parts must know.
  */
-export class Connections implements SessionOwner {
+export class Connections implements SessionOwner, LinkOwner {
   /** Each session has a scope below this one. */
   readonly scope: Scope;
   readonly sessions = new Map<PeerNumber, PeerSession>();
@@ -95,6 +106,9 @@ export class Connections implements SessionOwner {
   readonly #traffic: Traffic | undefined;
   readonly #twins: TwinConnections;
   readonly #failover: Failover;
+  readonly #meet: ConnectionsOptions['meet'];
+  /** Defined while there are sessions, so that idle contents stay small. */
+  #neighbours: Neighbours | undefined;
   #nextNumber = 1;
   /** Our address as a peer last reported it. */
   #ownHost = '0.0.0.0';
@@ -106,6 +120,7 @@ export class Connections implements SessionOwner {
     this.peerId = options.peerId;
     this.#port = options.port;
     this.#parts = parts;
+    this.#meet = options.meet;
     this.#twins = new TwinConnections(options.peerId);
     this.candidates = options.candidates ?? new Candidates();
     this.#failover = new Failover(this.candidates, options.transport);
@@ -166,6 +181,10 @@ export class Connections implements SessionOwner {
     return state === 'seeding' && this.sessions.size < ENOUGH_TO_SEED;
   }
 
+  get demand(): Demand {
+    return demandOf(this, this.#neighbours?.search.extra);
+  }
+
   /** The number of connected peers that are incomplete. */
   get leechers(): number {
     let leechers = 0;
@@ -184,6 +203,12 @@ export class Connections implements SessionOwner {
     for (const { extensions } of this.sessions.values()) if (extensions.blobs) yield extensions.blobs;
   }
 
+  /** See `Introducer.refer`. */
+  refer(asker: BlobChannel, hash: string): PeerEndpoint[] {
+    const session = this.sessions.values().find(({ extensions }) => extensions.blobs === asker);
+    return session ? this.#neighbours!.introducer.refer(session, hash) : [];
+  }
+
   /** Starts a session on the link. @returns undefined if there is no room or the download wants no peers */
   open(link: PeerLink): PeerSession | undefined {
     const refusal = this.#refusalOf(link);
@@ -191,6 +216,7 @@ export class Connections implements SessionOwner {
       this.scope.logger.debug(`${this.download.info.name}: ${describeLink(link)} refused: ${refusal}`);
       return undefined;
     }
+    this.#neighbours ??= new Neighbours(this, this.#meet);
     const session = new PeerSession(this.#nextNumber++, link, this);
     this.sessions.set(session.number, session);
     this.sources.set(session.number, session);
@@ -221,6 +247,8 @@ export class Connections implements SessionOwner {
     }
     if (this.sessions.size === 0) this.candidates.forgetReserve();
     this.#twins.settle();
+    if (this.sessions.size === 0) this.#neighbours = undefined;
+    this.#neighbours?.tick(now);
     this.webSeeds?.tick(now);
     this.exchange.tick(now);
   }
@@ -277,7 +305,17 @@ export class Connections implements SessionOwner {
     return this.#twins.admit(session, this.sessions.values()) ? undefined : CONNECTED_ALREADY;
   }
 
-  stalled({ link, endpoint = link.remote, health }: PeerSession): void {
+  helloHeard(): void {
+    this.#neighbours?.helloHeard();
+  }
+
+  introductionHeard(session: PeerSession, introduction: Introduction): void {
+    this.#neighbours?.hear(session, introduction);
+  }
+
+  stalled(session: PeerSession): void {
+    const { link, endpoint = link.remote, health } = session;
+    this.#neighbours?.search.lost(session);
     this.#failover.stalled(this.download.now(), link, endpoint, health.liveness);
   }
 
@@ -303,9 +341,11 @@ export class Connections implements SessionOwner {
     for (const { host, port } of peers) this.candidates.add({ host, port, isHearsay: true });
   }
 
-  *knownPeers(): IterableIterator<ExchangedPeer> {
-    for (const { endpoint, isEstablished, link, pieces } of this.sessions.values()) {
+  *knownPeers(receiver: PeerSession): IterableIterator<ExchangedPeer> {
+    for (const session of this.sessions.values()) {
+      const { endpoint, isEstablished, link, pieces } = session;
       if (!endpoint || !isEstablished) continue;
+      if (takesIntroductions(receiver) && takesIntroductions(session)) continue;
       yield { ...endpoint, seed: pieces.bits.isFull, utp: link.transport === 'utp', reachable: !link.incoming };
     }
   }
@@ -320,7 +360,8 @@ export class Connections implements SessionOwner {
     this.#traffic?.sessions.delete(session);
     this.brake.forget(session.link);
     this.exchange.left(session);
-    if (!session.link.incoming) this.#endedWith(session);
+    this.#neighbours?.left(session);
+    this.#endedWith(session);
     this.#failOver(session, cause);
   }
 
@@ -329,7 +370,8 @@ export class Connections implements SessionOwner {
     if (!this.acceptsPeers) return `the content is ${this.scope.isClosed ? 'closed' : state}`;
     // The tracker may have changed while we were connecting.
     if (info.isPrivate && !link.incoming && !this.candidates.has(link.remote)) return OTHER_TRACKER;
-    if (this.sessions.size >= MAX_SESSIONS && !this.#makeRoomFor(link)) return 'the content has too many connections';
+    const limit = link.isNearby ? MAX_WITH_GUESTS : MAX_SESSIONS;
+    if (this.sessions.size >= limit && !this.#makeRoomFor(link)) return 'the content has too many connections';
     return undefined;
   }
 
@@ -356,12 +398,13 @@ export class Connections implements SessionOwner {
     return isIntroducing ? isSwarmkeeper(peerId!) : blobs !== undefined && manifest.needs(blobs);
   }
 
-  #endedWith({ link: { remote }, pieces, isTalking, upMeter, extensions }: PeerSession): void {
-    const now = this.download.now();
-    if (this.download.state !== 'seeding') this.candidates.ended(now, remote, isTalking && !extensions.isVisit);
+  #endedWith({ link, endpoint, pieces, isTalking, upMeter, extensions, endReason }: PeerSession): void {
+    const isSeeding = this.download.state === 'seeding';
     // Two seeders have nothing to exchange. If the user wanted only some of the files, more may follow.
-    else if (pieces.bits.isFull && this.download.have.isFull) this.candidates.forget(remote);
-    else this.candidates.ended(now, remote, upMeter.total > 0);
+    if (endpoint && isSeeding && pieces.bits.isFull && this.download.have.isFull) this.candidates.forget(endpoint);
+    if (link.incoming) return;
+    const wasUseful = isSeeding ? upMeter.total > 0 : isTalking && !extensions.isVisit && endReason !== PEER_IS_FULL;
+    this.candidates.ended(this.download.now(), link.remote, wasUseful);
   }
 
   /** Ends a session of little use, or the one with the lowest priority if the new peer has a higher one (BEP 40). */

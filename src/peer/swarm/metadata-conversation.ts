@@ -5,8 +5,11 @@ import {
   encodeExtendedHandshake,
   parseExtendedHandshake,
   UT_METADATA,
+  UT_PEX,
 } from '../../bittorrent/extension-protocol.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import { parseIntroduction, SK_NEIGHBOURS } from '../../bittorrent/introductions.ts';
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import {
   encodeMetadataMessage,
   MAX_METADATA_BYTES,
@@ -17,16 +20,21 @@ import {
 import { encodeExtended, encodeHandshake, HAVE_NONE, type Handshake } from '../../bittorrent/peer-wire.ts';
 import { PeerWireParser, type PeerWireReceiver } from '../../bittorrent/peer-wire-parser.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import {
   describeLink,
   type PeerLink,
-  type PeerLinkEvents,
+  type PeerTransportError,
   WANTED_UNSENT_BYTES,
 } from '../base/transport/peer-transport.ts';
 import { BlobChannel, type BlobHolder } from './blobs/blob-channel.ts';
+import { Backlog } from './connecting/backlog.ts';
+import type { Candidates, KnownPeer } from './connecting/candidates.ts';
 import { type Failover, NO_DATA } from './connecting/failover.ts';
-import { Liveness } from './session/liveness.ts';
+import type { LinkHeir, OpenedLink } from './connecting/link-owner.ts';
+import { IntroductionReceiver, PEER_IS_FULL } from './neighbours/introduction-receiver.ts';
+import { SUPPLIED } from './session/exchange-messages.ts';
+import { CLIENT_NAME, OUR_NUMBERS } from './session/extension-numbers.ts';
+import { HEARTBEAT_TICKS, Liveness } from './session/liveness.ts';
 import { MessageWriter } from './session/message-writer.ts';
 import { CLOSED_BEFORE_HANDSHAKE, CLOSED_BY_PEER, type EndCause } from './session/peer-session.ts';
 
@@ -35,9 +43,11 @@ export const METADATA_MS = 30_000;
 const TICK_MS = 1_000;
 /** Requests in flight to one peer. */
 const MAX_REQUESTED = 4;
-/** The message IDs that peers must use for the extensions when they write to us. */
-const OUR_METADATA = 1;
-const OUR_BLOBS = 2;
+/** The extensions whose messages are handled here. All other messages wait for the session. */
+const HANDLED = [UT_METADATA, SK_BLOBS, SK_NEIGHBOURS];
+const HANDLED_NUMBERS = new Set(HANDLED.map((name) => OUR_NUMBERS.get(name)!));
+/** Some peers decide by our first extended handshake whether they use the other two. */
+const NAMED = [...HANDLED, UT_PEX, SUPPLIED];
 /**
  * The peer IDs of releases 0.1.0 and 0.2.0. They need no list of pieces. For an empty content, they take "have none"
  * for "have all", and close the connection as one between two seeders.
@@ -56,9 +66,13 @@ export interface ConversationOwner {
   /** The port on which we listen. */
   readonly port: number | undefined;
   readonly holder: BlobHolder;
-  /** The peer's handshake has arrived. */
-  greeted(): void;
-  /** The peer offers the metadata by BEP 9. Call `requestMetadata` or `end`. */
+  readonly candidates: Candidates;
+  /** True if the content is known to be private. */
+  readonly isPrivate: boolean;
+  /** Returns whether we still lack the metadata. */
+  isSeeking(): boolean;
+  meet(peers: readonly KnownPeer[]): void;
+  /** The peer offers the metadata by BEP 9. Call `requestMetadata` to get it. */
   offered(): void;
   /** A part of the metadata has arrived by BEP 9. */
   received(bytes: number): void;
@@ -66,15 +80,19 @@ export interface ConversationOwner {
   completed(bytes: Uint8Array): boolean;
   /** The peer owes us an answer, and has become silent. */
   stalled(): void;
+  /** The link has closed. This is not called after `handOver`. */
   ended(): void;
 }
 
-/** A connection to one peer that carries only metadata. The peer stays choked, and its other messages do not matter. */
-export class MetadataConversation implements PeerWireReceiver {
+/**
+ * A connection to one peer until our download is ready. It carries the metadata and introductions. The peer stays
+ * choked, and its other messages are kept for the session that inherits the link.
+ */
+export class MetadataConversation implements PeerWireReceiver, OpenedLink {
   readonly scope: Scope;
   readonly link: PeerLink;
   readonly liveness = new Liveness();
-  readonly events: PeerLinkEvents;
+  readonly greeted: Promise<void>;
   /** The port on which the peer says that it listens. */
   listenPort: number | undefined;
   /** The size of the metadata as the peer says; 0 if it lacks it. */
@@ -86,6 +104,14 @@ export class MetadataConversation implements PeerWireReceiver {
   /** True once its extended handshake has arrived. */
   hasIntroduced = false;
   readonly #owner: ConversationOwner;
+  readonly #greet: () => void;
+  readonly #out: MessageWriter;
+  readonly #introductions: IntroductionReceiver;
+  readonly #parser = new PeerWireParser(this);
+  /** Undefined after `handOver`. */
+  #backlog: Backlog | undefined = new Backlog(HANDLED_NUMBERS);
+  /** A link keeps its first callbacks, so they are passed on to this. */
+  #heir: LinkHeir | undefined;
   /** The peer's message ID for BEP 9. */
   #number: number | undefined;
   /** Pieces received so far. Memory is used only for received bytes, not for the size that the peer claims. */
@@ -98,29 +124,24 @@ export class MetadataConversation implements PeerWireReceiver {
   constructor(link: PeerLink, owner: ConversationOwner) {
     this.link = link;
     this.#owner = owner;
+    this.#out = new MessageWriter(link);
+    this.#introductions = new IntroductionReceiver(link.remote.host);
+    const greeted = Promise.withResolvers<void>();
+    this.greeted = greeted.promise;
+    this.#greet = greeted.resolve;
     this.scope = owner.scope.child();
     this.scope.logger.debug(`${describeLink(link)} opened for the metadata of ${formatInfoHash(owner.infoHash)}`);
     this.scope.signal.addEventListener('abort', () => this.#closed());
     this.scope.every(TICK_MS, () => this.#tick());
     const features = { extended: true, fast: true, dht: false };
     link.write([encodeHandshake({ infoHash: owner.infoHash, peerId: owner.peerId, features })]);
-    const parser = new PeerWireParser(this);
-    this.events = {
-      chunk: (bytes) => {
-        if (this.scope.isClosed) return;
-        this.#heardBytes += bytes.length;
-        try {
-          parser.push(bytes);
-        } catch (error) {
-          this.end((error as Error).message, 'peer');
-        }
-      },
-      drained: () => {},
-      closed: (error) => {
-        if (error) this.end(error.message, 'broken');
-        else this.end(this.isEstablished ? CLOSED_BY_PEER : CLOSED_BEFORE_HANDSHAKE, 'peer');
-      },
-    };
+  }
+
+  /** The address at which others reach the peer. Undefined if it connected to us and has not named its port. */
+  get endpoint(): PeerEndpoint | undefined {
+    const { link, listenPort } = this;
+    if (!link.incoming) return link.remote;
+    return listenPort === undefined ? undefined : { host: link.remote.host, port: listenPort };
   }
 
   /** True if the peer looks for the metadata too. Whichever end gets it first passes it on. */
@@ -141,49 +162,114 @@ export class MetadataConversation implements PeerWireReceiver {
     for (let i = 0; i < MAX_REQUESTED; i++) this.#request();
   }
 
+  start(): void {
+    this.link.start(this);
+  }
+
+  /** Ends the conversation, and leaves the link open for a session. */
+  handOver(heir: LinkHeir): void {
+    const backlog = this.#backlog!.bytes;
+    this.#backlog = undefined;
+    this.#heir = heir;
+    this.#out.flush();
+    void this.scope.close(this.#endReason);
+    heir.resume({ backlog, blobs: this.blobs });
+  }
+
+  // ---- Callbacks of the link ----
+
+  chunk(bytes: Uint8Array): void {
+    this.#heir?.chunk(bytes);
+    if (this.scope.isClosed) return;
+    const backlog = this.#backlog!;
+    this.#heardBytes += bytes.length;
+    backlog.push(bytes);
+    try {
+      this.#parser.push(bytes);
+    } catch (error) {
+      this.end((error as Error).message, 'peer');
+    }
+    if (backlog.isOverfull) this.end('the peer sent too much before the download was ready');
+  }
+
+  target(): Uint8Array | undefined {
+    return this.#heir?.target?.();
+  }
+
+  filled(count: number): void {
+    this.#heir?.filled?.(count);
+  }
+
+  drained(): void {
+    this.#heir?.drained();
+  }
+
+  closed(error: PeerTransportError | undefined): void {
+    if (this.#heir) this.#heir.closed(error);
+    else if (error) this.end(error.message, 'broken');
+    else this.end(this.isEstablished ? CLOSED_BY_PEER : CLOSED_BEFORE_HANDSHAKE, 'peer');
+  }
+
+  // ---- Messages from the peer ----
+
   handshake({ infoHash, peerId, features }: Handshake): void {
     this.isEstablished = true;
-    this.#owner.greeted();
-    const { holder, port } = this.#owner;
-    if (!features.extended || !infoHash.every((byte, i) => byte === this.#owner.infoHash[i])) {
-      this.end(features.extended ? 'the peer sent a handshake for another content' : NOT_OFFERED, 'peer');
+    this.#greet();
+    if (Buffer.compare(infoHash, this.#owner.infoHash) !== 0) {
+      this.end('the peer sent a handshake for another content', 'peer');
       return;
     }
-    const extensions = new Map([[UT_METADATA, OUR_METADATA]]);
-    const handshake: ExtendedHandshake = isSwarmkeeper(peerId)
-      ? {
-          extensions: extensions.set(SK_BLOBS, OUR_BLOBS),
-          blobs: encodeBlobMessage({ type: 'status', ...holder.status }),
-          ...(port && { port }),
-        }
-      : { extensions };
-    const out = new MessageWriter(this.link);
     // BEP 6 requires a list of pieces, immediately after the handshake.
-    if (features.fast && !WANTS_NO_LIST.test(String.fromCharCode(...peerId))) out.signal(HAVE_NONE);
-    out.parts([encodeExtended(EXTENDED_HANDSHAKE, encodeExtendedHandshake(handshake))]);
+    if (features.fast && !WANTS_NO_LIST.test(String.fromCharCode(...peerId))) this.#out.signal(HAVE_NONE);
+    if (features.extended) this.#sayHello();
+    else this.#begin({ extensions: new Map() });
   }
 
   extended(extension: number, payload: Uint8Array): void {
-    if (this.scope.isClosed) return;
     if (extension === EXTENDED_HANDSHAKE) this.#begin(parseExtendedHandshake(payload));
-    else if (extension === OUR_METADATA) this.#take(payload);
-    else if (extension === OUR_BLOBS) this.blobs?.hear(payload);
+    else if (extension === OUR_NUMBERS.get(UT_METADATA)) this.#take(payload);
+    else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.blobs?.hear(payload);
+    else if (extension === OUR_NUMBERS.get(SK_NEIGHBOURS)) this.#hearIntroduction(payload);
+  }
+
+  #sayHello(): void {
+    const { holder, port, isPrivate } = this.#owner;
+    const extensions = new Map([...OUR_NUMBERS].filter(([name]) => NAMED.includes(name)));
+    if (isPrivate) extensions.delete(UT_PEX);
+    const blobs = encodeBlobMessage({ type: 'status', ...holder.status });
+    const handshake = { extensions, client: CLIENT_NAME, blobs, ...(port && { port }) };
+    this.#out.parts([encodeExtended(EXTENDED_HANDSHAKE, encodeExtendedHandshake(handshake))]);
+  }
+
+  #hearIntroduction(payload: Uint8Array): void {
+    const introduction = parseIntroduction(payload);
+    if (introduction?.type === 'full') {
+      this.#owner.candidates.turnedAway(this.endpoint ?? this.link.remote);
+      this.end(PEER_IS_FULL);
+    } else if (introduction) this.#owner.meet(this.#introductions.hear(this.scope.clock.now(), introduction));
   }
 
   #tick(): void {
     const { link, liveness } = this;
     const { failover } = this.#owner;
-    const isWaiting = !this.hasIntroduced || this.#nextPiece > 0 || this.blobs?.isWaiting === true;
+    const isSeeking = this.#owner.isSeeking();
+    const isWaiting = !this.hasIntroduced || (isSeeking && (this.#nextPiece > 0 || this.blobs?.isWaiting === true));
     const wasSilent = liveness.isSilent;
     liveness.tick(link.arrivedBytes ?? this.#heardBytes, isWaiting);
     if (liveness.isSilent && !wasSilent && this.isEstablished) this.#owner.stalled();
-    const isLate = liveness.ageTicks * TICK_MS >= METADATA_MS;
+    // While we wait for an answer, our silence tells the peer that the link may be dead.
+    if (!isWaiting && liveness.ageTicks % HEARTBEAT_TICKS === 0) this.#out.keepAlive();
+    const isLate = (isSeeking || isWaiting) && liveness.ageTicks * TICK_MS >= METADATA_MS;
     if (!isLate && !failover.mayRestart(link, liveness)) return;
     if (liveness.isSilent) this.end(this.isEstablished ? NO_DATA : 'no handshake came', 'silence');
     else this.end('the peer did not send the file list in time', 'peer');
   }
 
   #closed(): void {
+    this.#parser.stop();
+    this.#pieces.clear();
+    this.#greet();
+    if (this.#heir) return;
     this.scope.logger.debug(`${describeLink(this.link)} closed: ${this.#endReason}`);
     this.link.close();
     this.#owner.ended();
@@ -201,7 +287,7 @@ export class MetadataConversation implements PeerWireReceiver {
       this.blobs = new BlobChannel(holder, {
         scope: this.scope,
         remote: this.link.remote,
-        send: (payload) => this.link.write([encodeExtended(number, payload)]),
+        send: (payload) => this.#out.parts([encodeExtended(number, payload)]),
         hasRoom: () => this.link.unsentBytes < WANTED_UNSENT_BYTES,
       });
       // The metadata may have arrived since our handshake.
@@ -210,6 +296,7 @@ export class MetadataConversation implements PeerWireReceiver {
       if (!this.blobs.status) this.end(NOT_OFFERED, 'peer');
       return;
     }
+    if (!this.#owner.isSeeking()) return;
     this.#number = extensions.get(UT_METADATA);
     if (!this.#number || metadataBytes === 0) this.end(NOT_OFFERED, 'peer');
     else if (metadataBytes > MAX_METADATA_BYTES) this.end('the peer offers a file list that is too large', 'peer');
@@ -217,12 +304,14 @@ export class MetadataConversation implements PeerWireReceiver {
   }
 
   #request(): void {
-    if (!this.#number || this.scope.isClosed || this.#nextPiece >= metadataPieceCount(this.totalBytes)) return;
+    if (this.scope.isClosed || !this.#owner.isSeeking()) return;
+    if (!this.#number || this.#nextPiece >= metadataPieceCount(this.totalBytes)) return;
     const message = encodeMetadataMessage({ type: 'request', piece: this.#nextPiece++ });
-    this.link.write([encodeExtended(this.#number, message)]);
+    this.#out.parts([encodeExtended(this.#number, message)]);
   }
 
   #take(payload: Uint8Array): void {
+    if (!this.#owner.isSeeking()) return;
     const message = parseMetadataMessage(payload);
     if (message?.type !== 'data' && message?.type !== 'reject') return;
     const isOfUse =

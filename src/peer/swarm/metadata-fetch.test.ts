@@ -6,12 +6,15 @@ import { encodeMetadataMessage, METADATA_PIECE_BYTES } from '../../bittorrent/me
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
 import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
+import { Dialer } from '../content/dialer.ts';
 import { DownloadManager } from '../content/download-manager.ts';
+import type { PeerContent } from '../content/peer-content.ts';
 import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { type TestContent, testContent } from '../store/testing/test-content.ts';
 import { BlobServer } from './blobs/blob-server.ts';
 import { Candidates } from './connecting/candidates.ts';
 import { Handshakes } from './connecting/handshakes.ts';
+import type { Traffic } from './connections.ts';
 import { RateLimiter } from './exchange/rate-limiter.ts';
 import { MAX_ASKED, MetadataFetch } from './metadata-fetch.ts';
 import { MetadataPeer } from './testing/test-metadata-peer.ts';
@@ -24,13 +27,26 @@ async function scene(t: TestContext) {
   const network = new MemoryPeerNetwork();
   const { scope, clock } = testScope(t);
   const candidates = new Candidates();
+  const transport = network.transport('us');
+  const traffic = { sessions: new Set(), earlyLinks: new Set() } as Traffic;
+  const dialer = new Dialer({
+    scope,
+    traffic,
+    handshakes: new Handshakes(),
+    transportFor: () => transport,
+    isHere: () => false,
+  });
+  const dial = () => dialer.connect({ scope, candidates, linkOwner: search, wake: dial } as unknown as PeerContent);
   const search = new MetadataFetch({
     scope,
     infoHash: content.info.infoHash,
     peerId: PEER_ID,
-    transport: network.transport('us'),
+    transport,
     candidates,
-    handshakes: new Handshakes(),
+    earlyLinks: traffic.earlyLinks,
+    isPrivate: false,
+    dial,
+    meet: () => {},
     server: new BlobServer(new RateLimiter(Number.POSITIVE_INFINITY, 0), scope),
     port: undefined,
     earlier: async () => undefined,
@@ -45,12 +61,12 @@ async function scene(t: TestContext) {
       t.after(() => listener.close());
       candidates.add({ host, port: 1 });
     },
-    /** Lets a peer connect to the running fetch, and resolves when the fetch has closed that link. */
+    /** Lets a peer connect to the running fetch, and resolves when the fetch has closed that link or has succeeded. */
     async call(host: string, shape: (peer: MetadataPeer) => void) {
-      const listener = await network.transport('us').listen('us', 1, (link) => link.start(search.accept(link)!));
+      const listener = await network.transport('us').listen('us', 1, (link) => link.start(search.open(link)!));
       const peer = new MetadataPeer(await network.transport(host).connect({ host: 'us', port: 1 }), content.info);
       shape(peer);
-      await waitFor('the end of the link', () => peer.closed);
+      await waitFor('the outcome', () => peer.closed || search.status.hasInfo);
       await listener.close();
     },
     /** @param stepMs the time that passes in each turn of the event loop */

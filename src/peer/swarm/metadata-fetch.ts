@@ -1,26 +1,23 @@
 import { once } from 'node:events';
 import type { BlobStatus } from '../../bittorrent/blob-messages.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { MAX_METADATA_BYTES } from '../../bittorrent/metadata-exchange.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import { failureReason } from '../base/transport/failure-reason.ts';
-import {
-  describeLink,
-  type PeerLink,
-  type PeerLinkEvents,
-  type PeerTransport,
-} from '../base/transport/peer-transport.ts';
+import { describeLink, type PeerLink, type PeerTransport } from '../base/transport/peer-transport.ts';
 import { sha1 } from '../store/local-metainfo.ts';
 import type { BlobChannel, BlobHolder } from './blobs/blob-channel.ts';
 import { BlobSearch } from './blobs/blob-search.ts';
 import type { BlobServer, HeldBlob } from './blobs/blob-server.ts';
 import { TOP_BYTES } from './blobs/block-tree.ts';
-import type { Candidates } from './connecting/candidates.ts';
-import { Failover } from './connecting/failover.ts';
-import type { Handshakes } from './connecting/handshakes.ts';
+import type { Candidates, KnownPeer } from './connecting/candidates.ts';
+import { Failover, NO_DATA } from './connecting/failover.ts';
+import type { LinkHeir, LinkOwner } from './connecting/link-owner.ts';
+import { MAX_SESSIONS } from './connecting/make-room.ts';
 import { MAX_TWINS } from './connecting/twin-connections.ts';
 import { MetadataConversation } from './metadata-conversation.ts';
+import type { Demand } from './neighbours/dial-choice.ts';
+import { WANTED_NEIGHBOURS } from './neighbours/neighbour-graph.ts';
 
 /**
  * Peers asked at the same time. Each of the other clients is asked for all of the metadata; the first correct copy
@@ -28,7 +25,8 @@ import { MetadataConversation } from './metadata-conversation.ts';
  */
 export const MAX_ASKED = 5;
 /** Many known peers are gone, and some never answer. After this time, others are asked too. */
-const PATIENCE_MS = 2_000;
+const PATIENCE_TICKS = 2;
+const PATIENCE_MS = 1_000 * PATIENCE_TICKS;
 const MAX_ASKED_WITH_SILENT = 20;
 /** Peers that have connected to us and are asked, and the part of them that may have one address. */
 export const MAX_INCOMING = 10;
@@ -43,7 +41,7 @@ const LOOK_AGAIN_MS = 500;
  */
 const WHOLE_BYTES = 64 * 1024;
 const BEFORE_WHOLE_MS = 1_000;
-/** How long seekers can still connect after the metadata has arrived, while the download opens its files. */
+/** How long seekers can still connect to a preview that has paused. */
 const PASS_ON_MS = 10_000;
 const ARRIVED = 'the metadata has arrived';
 
@@ -52,45 +50,45 @@ export interface MetadataFetchOptions {
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
   readonly peerId: Uint8Array;
-  readonly transport: Pick<PeerTransport, 'connect' | 'avoid'>;
-  /** Call `askMore` after adding some. */
+  readonly transport: Pick<PeerTransport, 'avoid'>;
   readonly candidates: Candidates;
-  readonly handshakes: Handshakes;
+  /** See `Traffic`. */
+  readonly earlyLinks: Set<PeerLink>;
   readonly server: BlobServer;
-  /** The port on which we listen; undefined if peers must not learn of each other. */
+  /** The port on which we listen. */
   readonly port: number | undefined;
+  /** True if the content is known to be private. */
+  readonly isPrivate: boolean;
+  /** Connects to candidates while `seeksPeers` holds. */
+  dial(): void;
+  /** Opens the firewall for introduced peers, and connects to them. */
+  meet(peers: readonly KnownPeer[]): void;
   /** Returns the torrent of an earlier version. @param name of the content, as a peer claims */
   earlier(name: string | undefined): Promise<Uint8Array | undefined>;
-}
-
-interface Attempt {
-  readonly sinceMs: number;
-  conversation?: MetadataConversation;
 }
 
 /**
  * Fetches an info dictionary from peers until one matches the info-hash: from Swarmkeeper peers as a difference, from
  * other clients by BEP 9. A peer that sends anything else is asked again later, like one that did not reply.
+ *
+ * It holds the connections of the content until the download is ready for them. Without `run`, that is all it does.
  */
-export class MetadataFetch implements BlobHolder {
+export class MetadataFetch implements BlobHolder, LinkOwner {
   readonly server: BlobServer;
   /** True once a peer has said that it has a manifest of the content, or that it has heard of one. */
   isManifestNamed = false;
   readonly #options: MetadataFetchOptions;
   readonly #sha1: string;
   readonly #beganMs: number;
-  /** Owns the conversations. It stays open while the metadata is passed on. */
+  /** Owns the conversations. It stays open until they are handed over. */
   readonly #scope: Scope;
-  /** Owns our attempts. It closes when the metadata has arrived. */
-  readonly #asking: Scope;
+  /** Defined from `run` on. It closes when the metadata has arrived. */
+  #asking: Scope | undefined;
   readonly #conversations = new Set<MetadataConversation>();
-  /** Our attempts to connect, until their conversations are over. */
-  readonly #asked = new Set<Attempt>();
   readonly #failover: Failover;
   readonly #search: BlobSearch;
   #earlier: Promise<Uint8Array | undefined> | undefined;
   #found: Uint8Array | undefined;
-  #sender: MetadataConversation | undefined;
   /** Bytes that have arrived by BEP 9. */
   #plainBytes = 0;
 
@@ -101,9 +99,7 @@ export class MetadataFetch implements BlobHolder {
     this.#scope = options.scope.child();
     this.#scope.signal.addEventListener('abort', () => {
       this.#found = undefined;
-      this.#sender = undefined;
     });
-    this.#asking = this.#scope.child();
     this.#beganMs = this.#scope.clock.now();
     this.#failover = new Failover(options.candidates, options.transport);
     this.#search = this.#newSearch();
@@ -116,7 +112,27 @@ export class MetadataFetch implements BlobHolder {
 
   /** True if a peer that we have connected to has answered, or one has sent the metadata. */
   get isAnswered(): boolean {
-    return this.#asking.isClosed || this.#asked.values().some(({ conversation }) => conversation?.hasIntroduced);
+    return !this.#isSeeking || this.#outgoing().some(({ hasIntroduced }) => hasIntroduced);
+  }
+
+  get seeksPeers(): boolean {
+    if (!this.#isSeeking) return false;
+    const { candidates } = this.#options;
+    const seekers = this.#outgoing().filter(({ isSeeker }) => isSeeker);
+    const recent = candidates.busySince(this.#scope.clock.now() - PATIENCE_MS);
+    const asked = recent.filter(({ endpoint }) => !seekers.some((each) => isAt(each, endpoint)));
+    return candidates.busy - seekers.length < MAX_ASKED_WITH_SILENT && asked.length < MAX_ASKED;
+  }
+
+  get demand(): Demand {
+    const neighbours = [...this.#conversations]
+      .filter(({ link, liveness }) => link.isNearby && liveness.ageTicks < PATIENCE_TICKS)
+      .map(({ endpoint, link }) => endpoint ?? link.remote);
+    return { neighbours, wanted: WANTED_NEIGHBOURS };
+  }
+
+  isConnectedTo(endpoint: PeerEndpoint): boolean {
+    return this.#conversations.values().some((each) => isAt(each, endpoint) && !each.liveness.isSilent);
   }
 
   /** Bytes of metadata that have arrived from all peers, as they travelled. */
@@ -131,15 +147,14 @@ export class MetadataFetch implements BlobHolder {
 
   /** Call it once. @returns undefined after `close` */
   async run(): Promise<Uint8Array | undefined> {
-    const asking = this.#asking;
-    asking.every(LOOK_AGAIN_MS, this.askMore);
-    this.askMore();
+    const asking = this.#scope.child();
+    this.#asking = asking;
+    asking.every(LOOK_AGAIN_MS, this.#options.dial);
+    this.#options.dial();
     if (!asking.isClosed) await once(asking.signal, 'abort');
     this.#search.close();
     this.#earlier = undefined;
-    this.#scope.after(PASS_ON_MS, () => this.close()).unref();
-    await asking.close();
-    // Peers that failed here or were cut off may be asked for pieces immediately.
+    // Peers that failed here may still have pieces.
     this.#options.candidates.retryAll();
     return this.#found;
   }
@@ -149,15 +164,29 @@ export class MetadataFetch implements BlobHolder {
     void this.#scope.close();
   }
 
-  /**
-   * Takes over a link that a peer has opened. A peer behind a firewall can only do that.
-   * @returns undefined if it is not wanted
-   */
-  accept(link: PeerLink): PeerLinkEvents | undefined {
-    const incoming = [...this.#conversations].filter((each) => each.link.incoming && !each.isSeeker);
-    const ofHost = incoming.filter((each) => each.link.remote.host === link.remote.host);
+  /** For a content that downloads nothing yet: keeps only the peers that wait for the metadata, and not for long. */
+  passOnAndClose(): void {
+    for (const conversation of this.#conversations) if (!conversation.isSeeker) conversation.end(ARRIVED);
+    this.#scope.after(PASS_ON_MS, () => this.close()).unref();
+  }
+
+  /** Gives all working connections to the download, and closes. @param heirOf returns undefined to refuse a link */
+  handOver(heirOf: (link: PeerLink) => LinkHeir | undefined): void {
+    // If both ends have connected, this order lets the peer IDs decide, so that both keep the same connection.
+    const ordered = [...this.#conversations].sort((a, b) => Number(b.link.incoming) - Number(a.link.incoming));
+    for (const conversation of ordered) {
+      if (conversation.liveness.isSilent) conversation.end(NO_DATA, 'silence');
+      const heir = !conversation.scope.isClosed && heirOf(conversation.link);
+      if (!heir) continue;
+      this.#forget(conversation);
+      conversation.handOver(heir);
+    }
+    this.close();
+  }
+
+  open(link: PeerLink): MetadataConversation | undefined {
     if (this.isClosed) return undefined;
-    if (incoming.length < MAX_INCOMING && ofHost.length < MAX_INCOMING_OF_HOST) return this.#converse(link).events;
+    if (!link.incoming || this.#hasRoomFor(link)) return this.#converse(link);
     this.#scope.logger.debug(`${describeLink(link)} refused: enough peers are asked for the metadata`);
     return undefined;
   }
@@ -175,14 +204,28 @@ export class MetadataFetch implements BlobHolder {
 
   blob(hash: string): HeldBlob | undefined {
     if (hash !== this.#sha1 || !this.#found) return undefined;
-    return { hash, refers: false, isLimited: false, load: async () => this.#found };
+    return { hash, isLimited: false, load: async () => this.#found };
+  }
+
+  get #isSeeking(): boolean {
+    return this.#asking?.isClosed === false;
+  }
+
+  #outgoing(): MetadataConversation[] {
+    return [...this.#conversations].filter(({ link }) => !link.incoming);
+  }
+
+  #hasRoomFor({ remote }: PeerLink): boolean {
+    if (!this.#isSeeking) return this.#conversations.size < MAX_SESSIONS;
+    const incoming = [...this.#conversations].filter((each) => each.link.incoming && !each.isSeeker);
+    const ofHost = incoming.filter((each) => each.link.remote.host === remote.host);
+    return incoming.length < MAX_INCOMING && ofHost.length < MAX_INCOMING_OF_HOST;
   }
 
   #offered(conversation: MetadataConversation): void {
     const waitMs = this.#beganMs + BEFORE_WHOLE_MS - this.#scope.clock.now();
     const request = () => conversation.requestMetadata();
-    if (this.#found) conversation.end(ARRIVED);
-    else if (waitMs <= 0 || conversation.totalBytes <= WHOLE_BYTES) request();
+    if (waitMs <= 0 || conversation.totalBytes <= WHOLE_BYTES) request();
     else {
       const { scope } = conversation;
       this.#earlier ??= this.#options
@@ -192,55 +235,13 @@ export class MetadataFetch implements BlobHolder {
     }
   }
 
-  readonly askMore = (): void => {
-    const { candidates, handshakes } = this.#options;
-    while (this.#mayAskAnother()) {
-      const endpoint = candidates.next(this.#scope.clock.now(), (each) => handshakes.isFree(each, this.askMore));
-      if (!endpoint) return;
-      const attempt = { sinceMs: this.#scope.clock.now() };
-      this.#asked.add(attempt);
-      this.#asking.spawn(async (signal) => {
-        await this.#ask(endpoint, attempt, signal);
-        this.#asked.delete(attempt);
-        this.askMore();
-      });
-    }
-  };
-
-  #mayAskAnother(): boolean {
-    const asked = [...this.#asked.values()].filter(({ conversation }) => !conversation?.isSeeker);
-    const recent = asked.filter(({ sinceMs }) => this.#scope.clock.now() - sinceMs < PATIENCE_MS);
-    return !this.#asking.isClosed && asked.length < MAX_ASKED_WITH_SILENT && recent.length < MAX_ASKED;
-  }
-
-  async #ask(endpoint: PeerEndpoint, attempt: Attempt, signal: AbortSignal): Promise<void> {
-    const { infoHash, transport, handshakes, candidates } = this.#options;
-    const { clock, logger } = this.#scope;
-    const greeted = handshakes.begin(endpoint);
-    const link = await transport.connect(endpoint, { infoHash, signal }).catch((error) => {
-      logger.debug(`cannot connect to ${formatEndpoint(endpoint)}: ${failureReason(error)}`);
-      candidates.failed(clock.now(), endpoint, error);
-    });
-    if (!link) return greeted();
-    if (signal.aborted) link.close();
-    else {
-      attempt.conversation = this.#converse(link, greeted);
-      const over = firstAbort(signal, attempt.conversation.scope.signal);
-      link.start(attempt.conversation.events);
-      await over;
-    }
-    greeted();
-    const { conversation } = attempt;
-    candidates.ended(clock.now(), endpoint, conversation !== undefined && conversation === this.#sender);
-  }
-
-  #converse(link: PeerLink, greeted = () => {}): MetadataConversation {
+  #converse(link: PeerLink): MetadataConversation {
     const conversation: MetadataConversation = new MetadataConversation(link, {
       ...this.#options,
       scope: this.#scope,
       failover: this.#failover,
       holder: this,
-      greeted,
+      isSeeking: () => this.#isSeeking,
       offered: () => this.#offered(conversation),
       received: (bytes) => {
         this.#plainBytes += bytes;
@@ -251,40 +252,39 @@ export class MetadataFetch implements BlobHolder {
         return isRight;
       },
       stalled: () => this.#stalled(conversation),
-      ended: () => this.#conversations.delete(conversation),
+      ended: () => this.#ended(conversation),
     });
     this.#conversations.add(conversation);
+    this.#options.earlyLinks.add(link);
     return conversation;
   }
 
-  #stalled({ link, listenPort, liveness }: MetadataConversation): void {
-    const { host } = link.remote;
-    const port = link.incoming ? listenPort : link.remote.port;
-    const ofHost = [...this.#conversations].filter((each) => each.link.remote.host === host);
-    if (!port || ofHost.length >= MAX_TWINS) return;
+  #forget(conversation: MetadataConversation): void {
+    this.#conversations.delete(conversation);
+    this.#options.earlyLinks.delete(conversation.link);
+  }
+
+  #ended(conversation: MetadataConversation): void {
+    const { link } = conversation;
+    this.#forget(conversation);
+    if (!link.incoming) this.#options.candidates.ended(this.#scope.clock.now(), link.remote, false);
+    if (this.#isSeeking) this.#options.dial();
+  }
+
+  #stalled({ link, endpoint, liveness }: MetadataConversation): void {
+    const ofHost = [...this.#conversations].filter((each) => each.link.remote.host === link.remote.host);
+    if (!endpoint || ofHost.length >= MAX_TWINS) return;
     this.#scope.logger.debug(`${describeLink(link)} delivers nothing; trying other addresses and transports`);
-    this.#failover.stalled(this.#scope.clock.now(), link, { host, port }, liveness);
+    this.#failover.stalled(this.#scope.clock.now(), link, endpoint, liveness);
   }
 
-  /** Ends the fetch. Other seekers stay connected until they have the metadata too. */
   #finish(bytes: Uint8Array, sender: MetadataConversation | undefined): void {
-    if (this.#asking.isClosed) return;
+    if (!this.#isSeeking) return;
     this.#found = bytes;
-    this.#sender = sender;
-    void this.#asking.close();
-    // Other clients wait a minute before they connect again, so the download must connect to them.
-    if (sender) this.#remember(sender);
-    for (const conversation of this.#conversations) {
-      if (conversation.isSeeker) {
-        conversation.blobs?.tellStatus();
-        this.#remember(conversation);
-      } else if (conversation.hasIntroduced || !conversation.link.incoming) conversation.end(ARRIVED);
-    }
-  }
-
-  /** Lets the download connect to a peer that has connected to us. */
-  #remember({ link, listenPort: port, isSeeker }: MetadataConversation): void {
-    if (link.incoming && port) this.#options.candidates.add({ host: link.remote.host, port, isHearsay: isSeeker });
+    void this.#asking!.close();
+    // A preview closes the connection, and other clients wait a minute before they connect again.
+    if (sender?.endpoint) this.#options.candidates.add(sender.endpoint);
+    for (const { isSeeker, blobs } of this.#conversations) if (isSeeker) blobs?.tellStatus();
   }
 
   #conversationOf(channel: BlobChannel): MetadataConversation | undefined {
@@ -295,33 +295,33 @@ export class MetadataFetch implements BlobHolder {
     const conversation = this.#conversationOf(channel);
     const { manifest, isVisit, seeksManifest } = channel.status ?? {};
     if (manifest || (isVisit && seeksManifest)) this.isManifestNamed = true;
+    if (!this.#isSeeking) return;
     if (conversation?.isSeeker) {
       const seekers = [...this.#conversations].filter(({ isSeeker }) => isSeeker);
       if (seekers.length > MAX_SEEKERS) conversation.end('too many peers look for the metadata');
-      else if (this.#found) this.#remember(conversation);
-      this.askMore();
-    } else if (this.#found) conversation?.end(ARRIVED);
+      this.#options.dial();
+    }
     this.#search.review();
   }
 
   #newSearch(): BlobSearch {
-    const { candidates, earlier, port } = this.#options;
+    const { candidates, earlier, port, isPrivate, dial } = this.#options;
     return new BlobSearch({
       scope: this.#scope,
       maxBytes: MAX_METADATA_BYTES,
       channels: () => [...this.#conversations].flatMap((each) => each.blobs ?? []),
       offerOf: ({ status }) => (status?.hasInfo ? this.#sha1 : undefined),
       isSeeking: ({ status }) => status?.hasInfo === false,
-      isMeeting: () => this.#asked.values().some(({ conversation }) => !conversation?.hasIntroduced),
+      isMeeting: () => candidates.busy > this.#outgoing().filter(({ hasIntroduced }) => hasIntroduced).length,
       base: async (channel) => {
         const bytes = this.#conversationOf(channel)?.totalBytes ?? 0;
         // A seeker did not know the size when it introduced itself.
         return bytes === 0 || bytes > TOP_BYTES ? await earlier(channel.status?.name) : undefined;
       },
-      port: () => port,
+      port: () => (isPrivate ? undefined : port),
       referred: (peers) => {
         for (const peer of peers) candidates.add({ ...peer, isHearsay: true, isWaiting: true });
-        this.askMore();
+        dial();
       },
       found: async (bytes, _, channel) => {
         this.#finish(bytes, this.#conversationOf(channel));
@@ -332,11 +332,6 @@ export class MetadataFetch implements BlobHolder {
   }
 }
 
-/** Neither signal may have aborted yet. */
-async function firstAbort(lasting: AbortSignal, brief: AbortSignal): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<unknown>();
-  lasting.addEventListener('abort', resolve);
-  brief.addEventListener('abort', resolve);
-  await promise;
-  lasting.removeEventListener('abort', resolve);
+function isAt({ endpoint }: MetadataConversation, { host, port }: PeerEndpoint): boolean {
+  return endpoint?.host === host && endpoint.port === port;
 }

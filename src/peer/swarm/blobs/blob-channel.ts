@@ -24,7 +24,7 @@ export interface BlobHolder {
   readonly server: BlobServer;
   readonly status: BlobStatus;
   /** Returns undefined unless the blob is one of this content, and is passed on. */
-  blob(hash: string): HeldBlob | undefined;
+  blob(hash: string, asker: BlobChannel): HeldBlob | undefined;
   /** A peer has told its status, or has left. */
   peerChanged(channel: BlobChannel): void;
 }
@@ -43,8 +43,8 @@ export class BlobChannel {
   /** What the peer has told; undefined before that, and once the channel is closed. */
   status: BlobStatus | undefined;
   readonly remote: PeerEndpoint;
-  readonly #holder: BlobHolder;
-  readonly #link: BlobLink;
+  #holder: BlobHolder;
+  #link: BlobLink;
   /** Our questions without an answer, by their IDs. */
   readonly #asked = new Map<number, (answer: BlobAnswer) => void>();
   #nextId = 0;
@@ -61,6 +61,13 @@ export class BlobChannel {
   /** True while the peer owes us an answer. */
   get isWaiting(): boolean {
     return this.#asked.size > 0;
+  }
+
+  /** Continues under the new owner of its connection. Questions that the peer has asked are still answered. */
+  moveTo(holder: BlobHolder, link: BlobLink): this {
+    this.#holder = holder;
+    this.#link = link;
+    return this;
   }
 
   /** Resolves to a rejection if the connection ends first. It never resolves while the peer stays silent. */
@@ -127,9 +134,9 @@ export class BlobChannel {
   }
 
   async #answer(question: BlobQuestion): Promise<BlobAnswer> {
-    const blob = this.#holder.blob(question.hash);
+    const blob = this.#holder.blob(question.hash, this);
     if (!blob || this.#link.scope.isClosed || !this.#link.hasRoom() || ++this.#answers > MAX_ANSWERS) return REJECT;
-    return await this.#holder.server.answer(blob, question, this.remote.host, () => !this.#link.scope.isClosed);
+    return await this.#holder.server.answer(blob, question, () => !this.#link.scope.isClosed);
   }
 
   #send(message: BlobMessage): void {

@@ -8,7 +8,6 @@ import { testScope } from '../../../runtime/testing/test-scope.ts';
 import { BlobChannel, MAX_QUEUED_QUESTIONS } from './blob-channel.ts';
 import { BlobSearch, OVERDUE_MS, REFERRED_WAITING_MS } from './blob-search.ts';
 import { CACHE_BYTES, type HeldBlob } from './blob-server.ts';
-import { CROWD_MS, Referrals } from './referrals.ts';
 import { held, newServer } from './testing/test-transfer.ts';
 
 const NOTHING: BlobStatus = {
@@ -62,13 +61,11 @@ function scene(t: TestContext) {
     const near: BlobChannel = new BlobChannel(holder, { scope, remote: { host, port: 1 }, hasRoom: () => true, send });
     channels.push(near);
     far.tellStatus();
-    return { server, near };
+    return { near };
   };
-  /** Lets another peer be the first that asks a publisher. */
-  const enterBusyPublisher = async () => {
-    const blob = { ...BLOB, refers: true };
-    const { server } = enter('10.0.0.1', { manifest: BLOB.hash, isOrigin: true }, blob);
-    await server.answer(blob, { type: 'open', hash: BLOB.hash, wantsTree: true, port: 7 }, '10.0.0.2', () => true);
+  const enterBusyPublisher = () => {
+    const refer = () => [{ host: '10.0.0.2', port: 7 }];
+    enter('10.0.0.1', { manifest: BLOB.hash, isOrigin: true }, { ...BLOB, refer });
   };
   return { clock, search, state, enter, enterBusyPublisher };
 }
@@ -100,7 +97,7 @@ describe('The search for a blob', () => {
 
   it('waits for a peer to which the publisher refers it, but not forever', async (t) => {
     const { clock, search, state, enter, enterBusyPublisher } = scene(t);
-    await enterBusyPublisher();
+    enterBusyPublisher();
     enter('10.0.0.2', { seeksManifest: true });
     search.review();
     await waitFor('the referral', () => state.referred.length > 0);
@@ -111,7 +108,7 @@ describe('The search for a blob', () => {
 
   it('returns to the publisher without waiting if the other peer is gone', async (t) => {
     const { search, state, enterBusyPublisher } = scene(t);
-    await enterBusyPublisher();
+    enterBusyPublisher();
     search.review();
     assert.equal(await waitFor('the blob', () => state.found), `${BLOB.hash} from 10.0.0.1`);
     assert.equal(state.referred.length, 1);
@@ -135,20 +132,12 @@ describe('A sender of blobs', () => {
       loads++;
       return new Uint8Array(CACHE_BYTES / 4);
     };
-    const ask = (hash: string) => server.answer({ ...BLOB, hash, load }, open(hash), '10.0.0.1', () => true);
+    const ask = (hash: string) => server.answer({ ...BLOB, hash, load }, open(hash), () => true);
     await Promise.all(Array.from({ length: 50 }, () => ask('first')));
     assert.equal(loads, 1);
     await Promise.all(Array.from({ length: 10 }, (_, i) => ask(`other ${i}`)));
     assert.equal(server.bytes, CACHE_BYTES);
     server.close();
     assert.equal(server.bytes, 0);
-  });
-
-  it('serves the first of a crowd, refers each later one to earlier ones, and then starts anew', () => {
-    const referrals = new Referrals();
-    const refer = (nowMs: number, port: number) => referrals.refer(nowMs, { host: 'a', port }).map((each) => each.port);
-    const told = Array.from({ length: 14 }, (_, port) => refer(0, port));
-    assert.deepEqual([told[0], told[1], told[3], told[4], told[13]], [[], [0], [0], [1, 0], [4, 1, 0]]);
-    assert.deepEqual([refer(1, 0), refer(CROWD_MS + 1, 13)], [[], []]);
   });
 });

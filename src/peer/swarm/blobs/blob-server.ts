@@ -6,7 +6,6 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { afterInput } from '../../base/after-input.ts';
 import type { RateLimiter } from '../exchange/rate-limiter.ts';
 import { type BlockTree, buildTree, TOP_BYTES } from './block-tree.ts';
-import { Referrals } from './referrals.ts';
 
 /** Blobs that are kept for further questions. The one that was used last stays even if it is larger. */
 export const CACHE_BYTES = 64 * 1024 * 1024;
@@ -24,8 +23,8 @@ export const REJECT: BlobAnswer = { type: 'reject', peers: [] };
 /** A blob that a content passes on. */
 export interface HeldBlob {
   readonly hash: string;
-  /** True if askers may be referred to each other. */
-  readonly refers: boolean;
+  /** Returns the peers that the asker should turn to; none if it is served here. */
+  readonly refer?: (() => readonly PeerEndpoint[]) | undefined;
   /** True if it counts against the upload rate. */
   readonly isLimited: boolean;
   /** Resolves to undefined if it is gone. */
@@ -34,7 +33,6 @@ export interface HeldBlob {
 
 interface CachedBlob {
   readonly bytes: Uint8Array;
-  readonly referrals: Referrals;
   timer: Timer;
   tree: BlockTree | undefined;
 }
@@ -60,11 +58,10 @@ export class BlobServer {
   }
 
   /**
-   * @param host of the asker
    * @param isWanted returns false once the asker has left
    * @throws as `blob.load`, or if the server closes
    */
-  async answer(blob: HeldBlob, question: BlobQuestion, host: string, isWanted: () => boolean): Promise<BlobAnswer> {
+  async answer(blob: HeldBlob, question: BlobQuestion, isWanted: () => boolean): Promise<BlobAnswer> {
     const { clock } = this.#scope;
     while (blob.isLimited && isWanted() && this.#limiter.waitMs(clock.now()) > MAX_DEBT_MS) {
       await this.#scope.sleep(DEBT_CHECK_MS);
@@ -73,7 +70,7 @@ export class BlobServer {
     const needsTree = question.type === 'open' ? question.wantsTree : question.level > 0;
     const cached = this.#take(blob.hash, needsTree) ?? (await this.#prepare(blob, needsTree, isWanted));
     if (!cached) return REJECT;
-    const peers = blob.refers ? referral(cached, question, host, clock.now()) : [];
+    const peers = blob.refer && isWorthReferring(cached, question) ? blob.refer() : [];
     if (peers.length > 0) return { type: 'reject', peers };
     const answer = answerFrom(needsTree ? cached.tree! : [cached.bytes], question);
     if (blob.isLimited && answer.type === 'data') this.#limiter.take(clock.now(), answer.data.length);
@@ -112,7 +109,7 @@ export class BlobServer {
       this.#drop(oldest);
     }
     const timer = this.#dropLater(hash);
-    const cached = { bytes, referrals: new Referrals(), timer, tree: undefined };
+    const cached = { bytes, timer, tree: undefined };
     this.#blobs.set(hash, cached);
     return cached;
   }
@@ -127,16 +124,9 @@ export class BlobServer {
   }
 }
 
-/** Returns the peers that the asker should turn to; none if it is served here. */
-function referral(
-  { bytes, referrals }: CachedBlob,
-  question: BlobQuestion,
-  host: string,
-  nowMs: number,
-): PeerEndpoint[] {
-  if (question.type !== 'open' || question.port === undefined) return [];
-  if (bytes.length <= (question.wantsTree ? TOP_BYTES : REFERRED_WHOLE_BYTES)) return [];
-  return referrals.refer(nowMs, { host, port: question.port });
+function isWorthReferring({ bytes }: CachedBlob, question: BlobQuestion): boolean {
+  if (question.type !== 'open' || question.port === undefined) return false;
+  return bytes.length > (question.wantsTree ? TOP_BYTES : REFERRED_WHOLE_BYTES);
 }
 
 function answerFrom(tree: BlockTree, question: BlobQuestion): BlobAnswer {

@@ -34,6 +34,7 @@ export interface ManifestOwner {
     readonly isMeeting: boolean;
     readonly sessions: { readonly size: number };
     blobChannels(): Iterable<BlobChannel>;
+    refer(asker: BlobChannel, hash: string): PeerEndpoint[];
   };
 }
 
@@ -169,17 +170,17 @@ export class ManifestExchange implements BlobHolder {
     this.#tellStatus();
   }
 
-  blob(hash: string): HeldBlob | undefined {
-    const { info, sha1, isShared } = this.#owner;
+  blob(hash: string, asker?: BlobChannel): HeldBlob | undefined {
+    const { info, sha1, isShared, connections } = this.#owner;
     // The peers of a private content must not learn of each other from us (BEP 27).
-    const refers = isShared && !info.isPrivate;
-    if (hash === sha1) return { hash, refers, isLimited: false, load: async () => info.infoBytes };
+    const refer = asker && isShared && !info.isPrivate ? () => connections.refer(asker, hash) : undefined;
+    if (hash === sha1) return { hash, refer, isLimited: false, load: async () => info.infoBytes };
     if (hash !== this.status.manifest) return undefined;
     const load = async () => {
       const bytes = await this.#events.load();
       return hash === this.#hash ? bytes : undefined;
     };
-    return { hash, refers, isLimited: true, load };
+    return { hash, refer, isLimited: true, load };
   }
 
   peerChanged({ status }: BlobChannel): void {

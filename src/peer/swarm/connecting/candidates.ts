@@ -1,10 +1,10 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { addressKind } from '../../../net/address-kind.ts';
 import { backoffMs } from '../../../runtime/backoff.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
 import { LazyMap } from '../../../runtime/lazy-collections.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import { failureReason } from '../../base/transport/failure-reason.ts';
-import { isNearby } from '../../base/transport/nearby.ts';
 
 /** Peer addresses kept for one content. */
 export const MAX_CANDIDATES = 2000;
@@ -21,6 +21,8 @@ export const RETRY_MS = 1_000;
 export const LONGEST_RETRY_MS = 60_000;
 /** Wait after a useful connection. */
 export const AFTER_USE_MS = 15_000;
+/** Wait for a peer that is about to connect to us. */
+export const EXPECTED_MS = 2_000;
 /** Addresses that are kept in reserve after MAX_FAILURES. A connected peer refuses us at all its other addresses. */
 const MAX_RESERVE = 64;
 /** Addresses that are tried early because one connection has failed. */
@@ -44,12 +46,29 @@ export interface KnownPeer extends PeerEndpoint {
   readonly isHearsay?: boolean;
   /** True if it has just asked for the content, so that earlier failures need not delay the next attempt. */
   readonly isWaiting?: boolean;
+  /** True if it is about to connect to us. We connect only if it fails to, or there would be two connections. */
+  readonly isDialing?: boolean;
+  /** True if it was introduced to us, or may replace a failing connection. Its next attempt goes before others. */
+  readonly isPreferred?: boolean;
 }
+
+export type CandidateFacts = Readonly<Candidate>;
 
 interface Candidate {
   readonly endpoint: PeerEndpoint;
+  /** True if it is on our link or in a private network. Only a connection shows how far away it really is. */
+  readonly mayBeNearby: boolean;
   isNamed: boolean;
   isHearsay: boolean;
+  isPreferred: boolean;
+  /** True until `next` has turned it into a wait. */
+  isDialing: boolean;
+  /** True if nobody has named it since `markStale`. */
+  isStale: boolean;
+  /** True if it has ended our last connection because it has enough neighbours. */
+  wasFull: boolean;
+  /** When the last attempt began. */
+  triedMs: number | undefined;
   failures: number;
   nextTryMs: number;
   /** True while connecting or connected. */
@@ -75,6 +94,11 @@ export class Candidates {
   #hearsay = 0;
   /** Whose turn it is. */
   #isHearsayNext = false;
+  readonly #isOnLink: (host: string) => boolean;
+
+  constructor(isOnLink: (host: string) => boolean = () => false) {
+    this.#isOnLink = isOnLink;
+  }
 
   get size(): number {
     return this.#byName.size;
@@ -91,11 +115,16 @@ export class Candidates {
   }
 
   /** @returns true if the address is new and was added */
-  add({ host, port, isNamed = false, isHearsay = false, isWaiting = false }: KnownPeer): boolean {
+  add(peer: KnownPeer): boolean {
+    const { host, port, isNamed = false, isHearsay = false, isWaiting = false } = peer;
+    const { isDialing = false, isPreferred = false } = peer;
     const name = formatEndpoint({ host, port });
     const there = this.#byName.get(name);
     if (there && isNamed) there.isNamed = true;
-    if (there && isWaiting) there.nextTryMs = 0;
+    if (there && isWaiting && !isDialing) there.nextTryMs = 0;
+    if (there && isWaiting) there.isDialing = isDialing;
+    if (there && isPreferred && !there.busy) there.isPreferred = true;
+    if (there && !isHearsay) there.isStale = false;
     if (there?.isHearsay && !isHearsay) {
       there.isHearsay = false;
       this.#hearsay--;
@@ -107,6 +136,12 @@ export class Candidates {
       endpoint: { host, port },
       isNamed,
       isHearsay,
+      mayBeNearby: ['private', 'loopback'].includes(addressKind(host)) || this.#isOnLink(host),
+      isPreferred,
+      isDialing,
+      isStale: false,
+      wasFull: false,
+      triedMs: undefined,
       failures: 0,
       nextTryMs: 0,
       busy: false,
@@ -118,23 +153,47 @@ export class Candidates {
   }
 
   /** Returns an address to connect to and marks it busy. Undefined if none is due that `suits`. */
-  next(nowMs: number, suits: (endpoint: PeerEndpoint) => boolean = () => true): PeerEndpoint | undefined {
+  next(
+    nowMs: number,
+    suits: (endpoint: PeerEndpoint, facts: CandidateFacts) => boolean = () => true,
+  ): PeerEndpoint | undefined {
+    const rankOf = ({ isHearsay, isPreferred }: Candidate) =>
+      2 * Number(isHearsay === this.#isHearsayNext) + Number(isPreferred);
     let found: Candidate | undefined;
-    for (const candidate of this.#byName.values()) {
-      if (candidate.busy || candidate.nextTryMs > nowMs || !suits(candidate.endpoint)) continue;
-      found ??= candidate;
-      if (candidate.isHearsay !== this.#isHearsayNext) continue;
-      found = candidate;
-      break;
+    for (const candidate of this.#due(nowMs)) {
+      if ((!found || rankOf(candidate) > rankOf(found)) && suits(candidate.endpoint, candidate)) found = candidate;
     }
     if (!found) return undefined;
     found.busy = true;
+    found.triedMs = nowMs;
+    found.isPreferred = false;
+    found.wasFull = false;
     this.#isHearsayNext = !found.isHearsay;
     // Move it to the end, so that others are tried first next time.
     const name = formatEndpoint(found.endpoint);
     this.#byName.delete(name);
     this.#byName.set(name, found);
     return found.endpoint;
+  }
+
+  /** Returns the busy addresses whose attempt began after this time. */
+  busySince(sinceMs: number): CandidateFacts[] {
+    return [...this.#byName.values().filter(({ busy, triedMs }) => busy && triedMs! > sinceMs)];
+  }
+
+  /** Records that the peer has enough neighbours. */
+  turnedAway(endpoint: PeerEndpoint): void {
+    const candidate = this.#byName.get(formatEndpoint(endpoint));
+    if (candidate) candidate.wasFull = true;
+  }
+
+  /** Call this when the download is complete. The peers that were known until then probably are complete too. */
+  markStale(): void {
+    for (const candidate of this.#byName.values()) candidate.isStale = true;
+  }
+
+  forgetDue(nowMs: number, isUseless: (facts: CandidateFacts) => boolean): void {
+    for (const candidate of this.#due(nowMs)) if (isUseless(candidate)) this.forget(candidate.endpoint);
   }
 
   /** Records that a connection ended. @param useful true if it was worth repeating */
@@ -165,7 +224,7 @@ export class Candidates {
     for (const candidate of alternatives) {
       if (!takeEarlyTry(nowMs, candidate)) continue;
       candidate.failures = 0;
-      this.add({ ...candidate.endpoint, isHearsay: candidate.isHearsay, isWaiting: true });
+      this.add({ ...candidate.endpoint, isHearsay: candidate.isHearsay, isWaiting: true, isPreferred: true });
     }
     return alternatives.filter(({ wasReached }) => wasReached).map(({ endpoint }) => endpoint);
   }
@@ -193,9 +252,9 @@ export class Candidates {
     for (const { endpoint, isNamed } of this.#byName.values()) if (!isNamed) this.forget(endpoint);
   }
 
-  /** Makes all addresses due immediately. */
+  /** Ends the waits after earlier attempts. */
   retryAll(): void {
-    for (const candidate of this.#byName.values()) candidate.nextTryMs = 0;
+    for (const candidate of this.#byName.values()) if (candidate.triedMs !== undefined) candidate.nextTryMs = 0;
   }
 
   /** Removes a useless address: our own, or that of a peer with which we have nothing to exchange. */
@@ -203,6 +262,17 @@ export class Candidates {
     const name = formatEndpoint(endpoint);
     if (this.#byName.get(name)?.isHearsay) this.#hearsay--;
     this.#byName.delete(name);
+  }
+
+  *#due(nowMs: number): Generator<Candidate> {
+    for (const candidate of this.#byName.values()) {
+      if (candidate.isDialing) {
+        // A peer that keeps announcing itself must not delay us for ever.
+        candidate.nextTryMs = Math.min(candidate.nextTryMs || Number.POSITIVE_INFINITY, nowMs + EXPECTED_MS);
+        candidate.isDialing = false;
+      }
+      if (!candidate.busy && candidate.nextTryMs <= nowMs) yield candidate;
+    }
   }
 
   #release(nowMs: number, endpoint: PeerEndpoint, outcome: 'useful' | 'useless' | 'unreached'): void {
@@ -215,7 +285,7 @@ export class Candidates {
     candidate.failures = outcome === 'useful' ? 0 : candidate.failures + 1;
     if (candidate.failures < MAX_FAILURES || candidate.isNamed) return;
     this.forget(endpoint);
-    if (!candidate.wasReached && !isNearby(endpoint.host)) return;
+    if (!candidate.wasReached && !candidate.mayBeNearby) return;
     this.#reserve ??= new RecentMap(MAX_RESERVE);
     this.#reserve.set(name, candidate);
   }
@@ -233,10 +303,13 @@ function takeEarlyTry(nowMs: number, candidate: Candidate): boolean {
 /** One sign is too little: in a public swarm, hundreds of dead addresses have the same port. */
 const ENOUGH_SIGNS = 2;
 
-function signsOfSamePeer({ endpoint, isNamed, wasReached, failures }: Candidate, failing: PeerEndpoint): number {
+function signsOfSamePeer(
+  { endpoint, isNamed, wasReached, failures, mayBeNearby }: Candidate,
+  failing: PeerEndpoint,
+): number {
   const hasSamePort = endpoint.port === failing.port;
   if (hasSamePort && endpoint.host === failing.host) return Number.POSITIVE_INFINITY;
   const hasRefused = wasReached && failures > 0;
-  const signs = [hasSamePort, hasRefused, isNearby(endpoint.host)].filter(Boolean).length;
+  const signs = [hasSamePort, hasRefused, mayBeNearby].filter(Boolean).length;
   return isNamed ? signs + ENOUGH_SIGNS : signs;
 }

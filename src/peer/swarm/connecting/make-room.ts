@@ -1,6 +1,9 @@
 import { sourceNetwork } from '../../../net/source-network.ts';
 import { HANDSHAKE_MS, type PeerSession } from '../session/peer-session.ts';
 
+export const MAX_SESSIONS = 80;
+/** A seeder stops opening connections at this number, to leave room for incoming ones. */
+export const ENOUGH_TO_SEED = MAX_SESSIONS / 2;
 /** Reason for closing the session, for logs. */
 export const ROOM_NEEDED = 'other peers need the place, and this connection was of little use';
 

@@ -1,5 +1,7 @@
 import { pieceBytes } from '../../../bittorrent/content-layout.ts';
+import type { Introduction } from '../../../bittorrent/introductions.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { ExchangedPeer } from '../../../bittorrent/peer-exchange.ts';
 import {
   BITFIELD_HEADER_BYTES,
   BLOCK_BYTES,
@@ -17,7 +19,6 @@ import {
 import { MAX_BLOCK_BYTES, PeerWireParser, type PeerWireReceiver } from '../../../bittorrent/peer-wire-parser.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { Bitfield } from '../../base/bitfield.ts';
-import { isNearby } from '../../base/transport/nearby.ts';
 import {
   describeLink,
   type PeerLink,
@@ -25,6 +26,7 @@ import {
   WANTED_UNSENT_BYTES,
 } from '../../base/transport/peer-transport.ts';
 import type { BlockSource } from '../block-source.ts';
+import type { Handover } from '../connecting/link-owner.ts';
 import type { DownloadStatus } from '../download-status.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
@@ -67,6 +69,11 @@ export interface SessionOwner extends ExtensionsOwner, ArrivalOwner {
   readonly brake: ReceiveBrake;
   /** The handshake is complete. @returns the reason to reject the peer; undefined accepts it */
   admit(session: PeerSession, peerId: Uint8Array): string | undefined;
+  /** The peer's first extended handshake has arrived. */
+  helloHeard(): void;
+  introductionHeard(session: PeerSession, introduction: Introduction): void;
+  /** Returns the peers that we may announce to this one. */
+  knownPeers(receiver: PeerSession): Iterable<ExchangedPeer>;
   /** A block has arrived completely. @param others peers that were asked for it too */
   blockArrived(session: PeerSession, block: Block, others: readonly PeerNumber[]): void;
   /** The peer announced which pieces it has. */
@@ -85,8 +92,6 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   readonly link: PeerLink;
   readonly out: MessageWriter;
   readonly connectedMs: number;
-  /** True if the peer is in a private network. */
-  readonly isNearby: boolean;
   readonly downMeter: SpeedMeter;
   readonly upMeter: SpeedMeter;
   readonly pieces: RemotePieces;
@@ -118,13 +123,14 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   #hasRejectedHuge = false;
   #isExtended = false;
   #sentHandshake = false;
+  /** True if the peer was told that we have no pieces before this session began. */
+  #saidNone = false;
   #heardMs: number;
   #heardBytes = 0;
 
   constructor(number: PeerNumber, link: PeerLink, owner: SessionOwner) {
     this.number = number;
     this.link = link;
-    this.isNearby = isNearby(link.remote.host);
     const greeted = Promise.withResolvers<void>();
     this.greeted = greeted.promise;
     this.#greet = greeted.resolve;
@@ -146,6 +152,8 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
       },
       pieceLost: (piece) => this.#lose(piece),
       seederMet: () => this.haveAll(),
+      helloHeard: () => owner.helloHeard(),
+      introductionHeard: (introduction) => owner.introductionHeard(this, introduction),
       introduced: () => owner.exchange.turns.greeted(this),
       otherHeard: (extension, payload) => owner.exchange.heard(this, extension, payload),
       statusTold: () => {
@@ -160,6 +168,10 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.upMeter = new SpeedMeter(now);
     this.#scope.signal.addEventListener('abort', () => this.close('the content was closed'));
     this.#log('opened');
+  }
+
+  get isNearby(): boolean {
+    return this.link.isNearby === true;
   }
 
   get isClosed(): boolean {
@@ -228,12 +240,19 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.link.start(this);
   }
 
+  /** Starts a session on a link that was opened before the download was ready. */
+  resume({ backlog, blobs }: Handover): void {
+    this.#sentHandshake = true;
+    this.#saidNone = backlog.length >= HANDSHAKE_BYTES;
+    this.extensions.resume(blobs, () => this.chunk(backlog));
+  }
+
   /** Call this every second. */
   tick(nowMs: number): void {
     if (this.isEstablished) this.#checkHealth(nowMs);
     else if (nowMs - this.connectedMs >= HANDSHAKE_MS) this.close('no handshake came', 'silence');
     if (this.isClosed) return;
-    this.extensions.tellPeers(nowMs, this.endpoint ?? this.link.remote);
+    this.extensions.tellPeers(nowMs, this.endpoint ?? this.link.remote, this.#owner.knownPeers(this));
     // The peer's requests may have waited behind many short messages, and the link calls `drained` only if it was full.
     this.drained();
   }
@@ -326,9 +345,9 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     const { firstCopy } = this.#owner.exchange;
     const isHiding = firstCopy.isUnderWay;
     // BEP 6 allows the list of pieces only immediately after the handshake.
-    if (!isHiding) this.#sayPieces();
-    else if (features.fast) this.out.signal(HAVE_NONE);
+    if (!this.#saidNone) this.#sayPieces(isHiding);
     if (features.extended) this.extensions.sayHello({ isHiding });
+    if (this.#saidNone && !isHiding) for (const piece of this.#download.have) this.tellHave(piece);
     if (isHiding) firstCopy.enter(this);
     else this.uploads.offerPieces(this.link.remote.host);
   }
@@ -477,11 +496,11 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.out.parts([encodeHandshake({ infoHash, peerId: this.#owner.peerId, features: OUR_FEATURES })]);
   }
 
-  #sayPieces(): void {
+  #sayPieces(isHiding: boolean): void {
     const { have } = this.#download;
-    if (this.out.supportsFast && (have.isFull || have.count === 0)) {
-      this.out.signal(have.isFull ? HAVE_ALL : HAVE_NONE);
-    } else if (have.count > 0) {
+    if (this.out.supportsFast && (isHiding || have.isFull || have.count === 0)) {
+      this.out.signal(have.isFull && !isHiding ? HAVE_ALL : HAVE_NONE);
+    } else if (have.count > 0 && !isHiding) {
       const message = new Uint8Array(BITFIELD_HEADER_BYTES + have.bytes.length);
       message.set(have.bytes, writeBitfieldHeader(message, 0, have.bytes.length));
       this.out.parts([message]);

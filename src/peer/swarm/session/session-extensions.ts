@@ -1,4 +1,4 @@
-import { encodeBlobMessage, SK_BLOBS } from '../../../bittorrent/blob-messages.ts';
+import { encodeBlobMessage, parseBlobMessage, SK_BLOBS } from '../../../bittorrent/blob-messages.ts';
 import {
   DONTHAVE_BYTES,
   EXTENDED_HANDSHAKE,
@@ -9,6 +9,7 @@ import {
   UT_METADATA,
   UT_PEX,
 } from '../../../bittorrent/extension-protocol.ts';
+import { type Introduction, parseIntroduction, SK_NEIGHBOURS } from '../../../bittorrent/introductions.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import {
   encodeMetadataMessage,
@@ -19,12 +20,13 @@ import {
 import { type ExchangedPeer, encodePeerExchange, parsePeerExchange } from '../../../bittorrent/peer-exchange.ts';
 import { readUint32 } from '../../../bittorrent/peer-wire.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { BlobChannel } from '../blobs/blob-channel.ts';
+import { BlobChannel, type BlobLink } from '../blobs/blob-channel.ts';
 import type { DownloadStatus } from '../download-status.ts';
 import { MAX_QUEUED_REQUESTS } from '../exchange/upload-queue.ts';
 import { PexReceiver } from '../pex/pex-receiver.ts';
 import { PexSender } from '../pex/pex-sender.ts';
-import { EXCHANGE_NUMBERS, exchangeApplies } from './exchange-messages.ts';
+import { exchangeApplies } from './exchange-messages.ts';
+import { CLIENT_NAME, COMPLETE, HEARTBEAT, HUGE_REQUESTS, LARGE_REQUESTS, OUR_NUMBERS } from './extension-numbers.ts';
 
 /** Longest request that all swarmkeeper peers accept. */
 export const LARGE_REQUEST_BYTES = 256 * 1024;
@@ -32,33 +34,6 @@ export const LARGE_REQUEST_BYTES = 256 * 1024;
 const MAX_METADATA_SERVED = 4096;
 /** Versions of one peer that are looked at. Each may cost the check of a signature. */
 const MAX_VERSIONS_HEARD = 20;
-/** Our own extension: swarmkeeper peers may send each other longer requests. It has a name but no messages. */
-const LARGE_REQUESTS = 'sk_large_requests';
-/**
- * The same for requests of up to MAX_BLOCK_BYTES, which release 0.3.0 refuses. A peer that is short of memory rejects
- * them.
- */
-const HUGE_REQUESTS = 'sk_huge_requests';
-/**
- * Our own extension, also without messages: a seeder that hides its pieces tells swarmkeeper peers that it has all of
- * them.
- */
-const COMPLETE = 'sk_complete';
-/** Our own extension, see `Liveness`. Its one message has one byte: 1 if the sender hears the receiver, or 0. */
-const HEARTBEAT = 'sk_heartbeat';
-/** The message IDs that peers must use for extensions when they write to us (BEP 10). */
-const OUR_NUMBERS = new Map([
-  [UT_METADATA, 1],
-  [UT_PEX, 2],
-  [LT_DONTHAVE, 3],
-  [LARGE_REQUESTS, 4],
-  [HUGE_REQUESTS, 12],
-  [COMPLETE, 5],
-  [SK_BLOBS, 6],
-  [HEARTBEAT, 13],
-  ...EXCHANGE_NUMBERS,
-]);
-const CLIENT_NAME = 'Swarmkeeper';
 
 /** What the extensions of a session need from its download. */
 export interface ExtensionsOwner {
@@ -67,8 +42,6 @@ export interface ExtensionsOwner {
   readonly port: number | undefined;
   /** A peer sent addresses of other peers to try. */
   peersTold(peers: readonly PeerEndpoint[]): void;
-  /** Returns the peers that we may announce to others. */
-  knownPeers(): Iterable<ExchangedPeer>;
   /** A peer reported our address as it sees it (BEP 10). */
   ownHostTold(host: string): void;
 }
@@ -85,7 +58,10 @@ export interface ExtensionsEvents {
   pieceLost(piece: number): void;
   /** Both the peer and we have the complete content. */
   seederMet(): void;
-  /** Its first extended handshake has arrived. */
+  /** Its first extended handshake has arrived, which may be that of a visit. */
+  helloHeard(): void;
+  introductionHeard(introduction: Introduction): void;
+  /** `hasIntroduced` has become true. */
   introduced(): void;
   /** Any other message, which may be one of `EXCHANGE_NUMBERS`. */
   otherHeard(extension: number, payload: Uint8Array): void;
@@ -102,11 +78,14 @@ export class SessionExtensions {
   client = '';
   /** The port on which the peer listens, if it says so. */
   listenPort: number | undefined;
-  /** True once its extended handshake has arrived. */
+  /** True once its extended handshake has arrived, and it is no visit. */
   hasIntroduced = false;
   /** Defined if the peer exchanges file lists and manifests in our way. */
   blobs: BlobChannel | undefined;
-  /** True if the peer closes this connection as soon as both ends have the metadata. */
+  /**
+   * True while the peer's download is not ready for pieces. A further extended handshake ends that. Release 0.4.0
+   * closes the connection instead.
+   */
   isVisit = false;
   /** False while the peer says that nothing arrives from us. */
   hearsUs = true;
@@ -122,6 +101,8 @@ export class SessionExtensions {
   #saidBlobs: Uint8Array | undefined;
   #saidVersion: Uint8Array | undefined;
   #versionsHeard = 0;
+  /** True while the backlog of an inherited connection is read. */
+  #isCatchingUp = false;
 
   constructor(owner: ExtensionsOwner, remote: PeerEndpoint, events: ExtensionsEvents) {
     this.#owner = owner;
@@ -148,6 +129,19 @@ export class SessionExtensions {
     return this.#numbers.has(HEARTBEAT);
   }
 
+  /** Continues the channel of an inherited connection. @param catchUp reads its backlog */
+  resume(blobs: BlobChannel | undefined, catchUp: () => void): void {
+    const { manifest } = this.#owner.download;
+    if (manifest) this.blobs = blobs?.moveTo(manifest, this.#blobLink());
+    this.#isCatchingUp = true;
+    catchUp();
+    this.#isCatchingUp = false;
+    if (!this.blobs) return;
+    // Peers without a download, and release 0.4.0, read the status only in the first handshake.
+    this.blobs.tellStatus();
+    manifest?.peerChanged(this.blobs);
+  }
+
   /** Sends our extended handshake. @param isHiding true if the peer must not know yet that we are complete */
   sayHello({ isHiding }: { readonly isHiding: boolean }): void {
     const { info, have, manifest } = this.#owner.download;
@@ -155,11 +149,15 @@ export class SessionExtensions {
     this.#saidVersion = this.#owner.download.version?.encoded;
     const applies: Record<string, boolean> = {
       [UT_PEX]: !info.isPrivate,
+      [SK_NEIGHBOURS]: this.#allowsIntroductions,
       [COMPLETE]: have.isFull,
       ...exchangeApplies(this.#owner.download),
     };
+    const extensions = new Map([...OUR_NUMBERS].filter(([name]) => applies[name] ?? true));
+    // Our first handshake could not know that the content is private.
+    if (this.#isCatchingUp && info.isPrivate) extensions.set(UT_PEX, 0);
     const handshake: ExtendedHandshake = {
-      extensions: new Map([...OUR_NUMBERS].filter(([name]) => applies[name] ?? true)),
+      extensions,
       client: CLIENT_NAME,
       requestQueue: MAX_QUEUED_REQUESTS,
       metadataBytes: info.infoBytes.length,
@@ -207,10 +205,10 @@ export class SessionExtensions {
   }
 
   /** Sends a PEX message if one is due. @param receiver the address at which others reach the peer */
-  tellPeers(nowMs: number, receiver: PeerEndpoint): void {
+  tellPeers(nowMs: number, receiver: PeerEndpoint, known: Iterable<ExchangedPeer>): void {
     const number = this.#numbers.get(UT_PEX);
     if (!number) return;
-    const news = this.#pex?.sender.next(nowMs, this.#owner.knownPeers(), receiver);
+    const news = this.#pex?.sender.next(nowMs, known, receiver);
     if (news) this.#events.send(number, encodePeerExchange(news));
   }
 
@@ -223,17 +221,26 @@ export class SessionExtensions {
     else if (extension === OUR_NUMBERS.get(UT_METADATA)) this.#serveMetadata(payload);
     else if (extension === OUR_NUMBERS.get(UT_PEX)) this.#hearPeers(payload);
     else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.#hearBlobs(payload);
+    else if (extension === OUR_NUMBERS.get(SK_NEIGHBOURS)) this.#hearIntroduction(payload);
     else if (extension === OUR_NUMBERS.get(HEARTBEAT)) this.hearsUs = payload[0] === 1;
     else if (extension === OUR_NUMBERS.get(LT_DONTHAVE) && payload.length === DONTHAVE_BYTES) {
       this.#events.pieceLost(readUint32(payload, 0));
     } else this.#events.otherHeard(extension, payload);
   }
 
+  /** The peers of a private content come only from its tracker (BEP 27). A sent one has none, and needs a key. */
+  get #allowsIntroductions(): boolean {
+    const { isPrivate, sent } = this.#owner.download.info;
+    return !isPrivate || sent !== undefined;
+  }
+
   #hearHello(handshake: ExtendedHandshake): void {
+    const isKnown = this.hasIntroduced || this.isVisit;
     for (const [name, number] of handshake.extensions) {
       if (number === 0) this.#numbers.delete(name);
       else if (OUR_NUMBERS.has(name)) this.#numbers.set(name, number);
     }
+    if (!this.#allowsIntroductions) this.#numbers.delete(SK_NEIGHBOURS);
     if (handshake.client !== undefined) this.client = handshake.client;
     if (handshake.port !== undefined) this.listenPort = handshake.port;
     if (handshake.requestQueue !== undefined) this.#events.requestQueueTold(handshake.requestQueue);
@@ -244,30 +251,39 @@ export class SessionExtensions {
       this.#owner.download.version?.hear(handshake.version, sender);
     }
     this.tellVersion();
-    if (handshake.blobs) this.#openBlobs(handshake.blobs);
+    if (handshake.blobs) this.#hearStatus(handshake.blobs);
     if (this.isComplete && this.#owner.download.have.isFull) this.#events.seederMet();
-    if (this.hasIntroduced) return;
+    if (!isKnown) this.#events.helloHeard();
+    if (this.hasIntroduced || this.isVisit || this.#events.scope.isClosed) return;
     this.hasIntroduced = true;
     this.#events.introduced();
     this.#events.statusTold();
   }
 
-  #openBlobs(status: Uint8Array): void {
+  #hearStatus(payload: Uint8Array): void {
     const { manifest } = this.#owner.download;
-    const number = this.#numbers.get(SK_BLOBS);
-    if (!manifest || !number || this.blobs) return;
-    const { scope, send, hasRoom } = this.#events;
-    this.blobs = new BlobChannel(manifest, {
-      scope,
-      remote: this.#remote,
-      send: (payload) => send(number, payload),
-      hasRoom,
-    });
-    // Until now, we could not tell the peer of changes.
-    const present = encodeBlobMessage({ type: 'status', ...manifest.status });
-    if (this.#saidBlobs && Buffer.compare(this.#saidBlobs, present) !== 0) this.blobs.tellStatus();
-    this.blobs.hear(status);
-    this.isVisit = this.blobs.status?.isVisit ?? false;
+    const status = parseBlobMessage(payload);
+    if (!manifest || !this.#numbers.has(SK_BLOBS) || status?.type !== 'status') return;
+    this.isVisit = status.isVisit && !this.hasIntroduced;
+    // An inherited channel has heard this status, and perhaps later ones.
+    if (this.blobs && this.#isCatchingUp) return;
+    if (!this.blobs) {
+      this.blobs = new BlobChannel(manifest, this.#blobLink());
+      // Until now, we could not tell the peer of changes.
+      const present = encodeBlobMessage({ type: 'status', ...manifest.status });
+      if (this.#saidBlobs && Buffer.compare(this.#saidBlobs, present) !== 0) this.blobs.tellStatus();
+    }
+    this.blobs.hear(payload);
+  }
+
+  #blobLink(): BlobLink {
+    const { scope, hasRoom } = this.#events;
+    return { scope, remote: this.#remote, send: (payload) => this.send(SK_BLOBS, payload), hasRoom };
+  }
+
+  #hearIntroduction(payload: Uint8Array): void {
+    const introduction = this.supports(SK_NEIGHBOURS) && parseIntroduction(payload);
+    if (introduction) this.#events.introductionHeard(introduction);
   }
 
   #hearBlobs(payload: Uint8Array): void {

@@ -12,7 +12,7 @@ export function newServer(bytesPerSecond = Number.POSITIVE_INFINITY): BlobServer
 }
 
 export function held(bytes: Uint8Array): HeldBlob {
-  return { hash: hash('sha256', bytes), refers: false, isLimited: true, load: async () => bytes };
+  return { hash: hash('sha256', bytes), isLimited: true, load: async () => bytes };
 }
 
 /**
@@ -28,7 +28,7 @@ export async function transfer(
   const offered = held(blob);
   let cost = 0;
   const ask = async (question: BlobQuestion) => {
-    const answer = change(await server.answer(offered, question, '192.0.2.1', () => true), question);
+    const answer = change(await server.answer(offered, question, () => true), question);
     for (const message of [question, answer]) cost += encodeBlobMessage({ ...message, id: 1 }).length;
     return answer;
   };

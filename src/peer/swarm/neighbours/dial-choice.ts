@@ -1,0 +1,66 @@
+import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { familyOf } from '../../../net/address.ts';
+import type { CandidateFacts, Candidates } from '../connecting/candidates.ts';
+import { ENOUGH_NEIGHBOURS } from './neighbour-graph.ts';
+
+/** A nearby address that has not answered within this time no longer keeps others waiting. */
+export const DIALING_MS = 1_000;
+
+/** How many nearby peers a content connects to. Distant ones are slow and often gone, so they have no such limit. */
+export interface Demand {
+  /** The nearby peers that count as neighbours now. */
+  readonly neighbours: readonly PeerEndpoint[];
+  readonly wanted: number;
+  /** True for a complete download. It connects only to a few peers that discovery has named since. */
+  readonly isFinished?: boolean;
+  /** Attempts beyond `wanted`, to untried addresses and to any. `nextToDial` counts them down. */
+  readonly extra?: { untried: number; any: number } | undefined;
+}
+
+/** Returns the next address to connect to, and marks it busy. @param isFree see `Handshakes` */
+export function nextToDial(
+  nowMs: number,
+  candidates: Candidates,
+  demand: Demand,
+  isFree: (endpoint: PeerEndpoint) => boolean,
+): PeerEndpoint | undefined {
+  const taken = withAttempts(nowMs, candidates, demand.neighbours);
+  const isWanted = (candidate: CandidateFacts) => isExempt(candidate) || fits(candidate, taken, demand);
+  if (demand.isFinished) candidates.forgetDue(nowMs, (each) => !isWanted(each));
+  const next = (suits: (candidate: CandidateFacts) => boolean) =>
+    candidates.next(nowMs, (endpoint, each) => suits(each) && isFree(endpoint));
+  const wanted = next(isWanted);
+  const { extra } = demand;
+  if (wanted || !extra) return wanted;
+  for (const kind of ['untried', 'any'] as const) {
+    const further = extra[kind] > 0 && next(({ triedMs }) => kind === 'any' || triedMs === undefined);
+    if (!further) continue;
+    extra[kind]--;
+    return further;
+  }
+  return undefined;
+}
+
+function withAttempts(nowMs: number, candidates: Candidates, neighbours: readonly PeerEndpoint[]): PeerEndpoint[] {
+  const names = new Set(neighbours.map(formatEndpoint));
+  const attempts = candidates
+    .busySince(nowMs - DIALING_MS)
+    .filter(({ mayBeNearby, endpoint }) => mayBeNearby && !names.has(formatEndpoint(endpoint)));
+  return [...neighbours, ...attempts.map(({ endpoint }) => endpoint)];
+}
+
+function isExempt({ isNamed, mayBeNearby, wasFull }: CandidateFacts): boolean {
+  return (isNamed || !mayBeNearby) && !wasFull;
+}
+
+function fits(candidate: CandidateFacts, taken: readonly PeerEndpoint[], { wanted, isFinished }: Demand): boolean {
+  if (isFinished && (candidate.isHearsay || candidate.isStale)) return false;
+  if (candidate.wasFull) return taken.length === 0;
+  if (candidate.isPreferred) return taken.length < Math.max(wanted, ENOUGH_NEIGHBOURS + 1);
+  return taken.length < wanted && !taken.some((other) => mayBeOnePeer(candidate.endpoint, other));
+}
+
+/** Most machines are found in both address families, and only a connection would reveal which addresses are whose. */
+function mayBeOnePeer(a: PeerEndpoint, b: PeerEndpoint): boolean {
+  return a.port === b.port && familyOf(a.host) !== familyOf(b.host);
+}

@@ -1,0 +1,82 @@
+import { Backoff } from '../../../runtime/backoff.ts';
+import { ENOUGH_TO_SEED } from '../connecting/make-room.ts';
+import type { PeerSession } from '../session/peer-session.ts';
+import type { Demand } from './dial-choice.ts';
+import { isPublisher, type NeighboursOwner, takesIntroductions, tell } from './neighbour.ts';
+import { FIRST_NEIGHBOURS, WANTED_NEIGHBOURS } from './neighbour-graph.ts';
+
+/** A download that has received nothing for this long looks beyond its neighbours. */
+export const STARVING_TICKS = 3;
+/** It then also returns to one address that it has tried before, this often. */
+const RETURN_TICKS = 3;
+/** Even a download that is supplied tries a new address this often. That peer may be much faster. */
+export const EXPLORE_TICKS = 10;
+/** The waits between questions for more neighbours. A small job is over before the first one. */
+const QUESTIONS = { firstMs: 1_000, longestMs: 60_000 };
+
+export function demandOf(owner: NeighboursOwner, extra: Demand['extra']): Demand {
+  const { state, have, isShared } = owner.download;
+  const working = workingOf(owner);
+  const neighbours = working.map(({ endpoint, link }) => endpoint ?? link.remote);
+  if (isShared) return { neighbours, wanted: ENOUGH_TO_SEED, extra };
+  if (state === 'seeding' && have.isFull) return { neighbours, wanted: FIRST_NEIGHBOURS, isFinished: true };
+  return { neighbours, wanted: WANTED_NEIGHBOURS + Number(working.some(isPublisher)), extra };
+}
+
+/** Decides when a content needs more nearby peers, and asks its neighbours for them. */
+export class NeighbourSearch {
+  /** See `Demand.extra`. It lasts until the next tick. */
+  readonly extra = { untried: 0, any: 0 };
+  readonly #owner: NeighboursOwner;
+  readonly #waits = new Backoff(QUESTIONS);
+  #askedMs: number;
+  #ticks = 0;
+  #emptyTicks = 0;
+  #receivedBytes = 0;
+
+  constructor(owner: NeighboursOwner) {
+    this.#owner = owner;
+    this.#askedMs = owner.download.now();
+  }
+
+  /** Call this every second. */
+  tick(nowMs: number): void {
+    const { download, downMeter } = this.#owner;
+    const isDownloading = download.state === 'downloading';
+    const lacksData = isDownloading && !download.picker.isDone;
+    const isWaiting = lacksData || (isDownloading && download.manifest?.isMissing === true);
+    this.#emptyTicks = isWaiting && downMeter.total === this.#receivedBytes ? this.#emptyTicks + 1 : 0;
+    this.#receivedBytes = downMeter.total;
+    const isStarving = this.#emptyTicks >= STARVING_TICKS;
+    const explores = ++this.#ticks % EXPLORE_TICKS === 0;
+    this.extra.untried = isStarving ? WANTED_NEIGHBOURS : Number(explores);
+    this.extra.any = Number(isStarving && this.#emptyTicks % RETURN_TICKS === 0);
+    if (lacksData && nowMs - this.#askedMs >= this.#waits.delayMs) this.#ask(nowMs, isStarving);
+  }
+
+  /** A neighbour has left or has stalled. */
+  lost({ isNearby, downMeter }: PeerSession): void {
+    if (isNearby && downMeter.total > 0) this.#waits.reset();
+  }
+
+  #ask(nowMs: number, isStarving: boolean): void {
+    const working = workingOf(this.#owner);
+    const publisher = working.find(isPublisher);
+    const neighbours = working.filter((each) => each !== publisher);
+    if (neighbours.length >= WANTED_NEIGHBOURS && !isStarving) return;
+    const introducers = working.filter((each) => takesIntroductions(each) && !each.isIntroducing);
+    if (introducers.length === 0) return;
+    const anyone = introducers[Math.floor(this.#owner.download.scope.random.next() * introducers.length)];
+    // The publisher knows most peers, and which of them have room.
+    const asksPublisher = publisher !== undefined && introducers.includes(publisher) && !isStarving;
+    tell(asksPublisher ? publisher : anyone, 'ask', neighbours);
+    this.#askedMs = nowMs;
+    this.#waits.next();
+  }
+}
+
+function workingOf({ sessions }: NeighboursOwner): PeerSession[] {
+  return [...sessions.values()].filter(
+    ({ isNearby, isEstablished, health }) => isNearby && isEstablished && !health.isStalled,
+  );
+}

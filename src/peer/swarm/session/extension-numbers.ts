@@ -1,0 +1,33 @@
+import { SK_BLOBS } from '../../../bittorrent/blob-messages.ts';
+import { LT_DONTHAVE, UT_METADATA, UT_PEX } from '../../../bittorrent/extension-protocol.ts';
+import { SK_NEIGHBOURS } from '../../../bittorrent/introductions.ts';
+import { EXCHANGE_NUMBERS } from './exchange-messages.ts';
+
+/** Our own extension: swarmkeeper peers may send each other longer requests. It has a name but no messages. */
+export const LARGE_REQUESTS = 'sk_large_requests';
+/**
+ * The same for requests of up to MAX_BLOCK_BYTES, which release 0.3.0 refuses. A peer that is short of memory rejects
+ * them.
+ */
+export const HUGE_REQUESTS = 'sk_huge_requests';
+/**
+ * Our own extension, also without messages: a seeder that hides its pieces tells swarmkeeper peers that it has all of
+ * them.
+ */
+export const COMPLETE = 'sk_complete';
+/** Our own extension, see `Liveness`. Its one message has one byte: 1 if the sender hears the receiver, or 0. */
+export const HEARTBEAT = 'sk_heartbeat';
+/** The message IDs that peers must use for extensions when they write to us (BEP 10). */
+export const OUR_NUMBERS = new Map([
+  [UT_METADATA, 1],
+  [UT_PEX, 2],
+  [LT_DONTHAVE, 3],
+  [LARGE_REQUESTS, 4],
+  [HUGE_REQUESTS, 12],
+  [COMPLETE, 5],
+  [SK_BLOBS, 6],
+  [HEARTBEAT, 13],
+  [SK_NEIGHBOURS, 7],
+  ...EXCHANGE_NUMBERS,
+]);
+export const CLIENT_NAME = 'Swarmkeeper';

@@ -4,6 +4,7 @@ import { encodeVersion, parseVersion, uncheckedVersion } from '../../src/peer/ba
 import {
   encodeSwarmMessage,
   MAX_HOPS,
+  MAX_INTRODUCED,
   MAX_NAME_BYTES,
   MAX_PROBLEM_BYTES,
   MAX_REPORTS_IN_MESSAGE,
@@ -29,7 +30,18 @@ export const versions: Target = {
     const rival = random.pick([undefined, version()]);
     const signs = { isPublisher: random.chance(0.5), beats: random.chance(0.5), below: anyList(random, 4, id) };
     return encodeSwarmMessage({
-      state: { port: random.integer(0, 65_535), version: version(), rival, route, ...signs },
+      state: {
+        port: random.integer(0, 65_535),
+        version: version(),
+        rival,
+        route,
+        ...signs,
+        isAlone: random.chance(0.5),
+      },
+      members: anyList(random, 6, () => ({
+        host: random.pick(['192.0.2.1', 'fe80::1%eth0']),
+        port: random.integer(0, 65_535),
+      })),
       reports: anyList(random, 4, () => ({
         machine: id(),
         run: id(),
@@ -47,7 +59,8 @@ export const versions: Target = {
     const message = parseSwarmMessage(input);
     checkVersion(message?.state?.version ?? input);
     if (!message) return;
-    const { reports = [] } = message;
+    const { reports = [], members = [] } = message;
+    assert.ok(members.length <= MAX_INTRODUCED && members.every(({ port }) => port > 0));
     assert.ok(reports.length <= MAX_REPORTS_IN_MESSAGE);
     for (const { name, problem = '', hops } of reports) {
       assert.ok(Buffer.byteLength(name) <= MAX_NAME_BYTES && Buffer.byteLength(problem) <= MAX_PROBLEM_BYTES);

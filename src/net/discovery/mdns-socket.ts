@@ -313,6 +313,6 @@ function mainOf(links: readonly LocalInterface[], lanAddresses: readonly string[
 }
 
 /** A link-local address in a message is on the same link as the sender of that message. */
-function withZoneOf(address: string, sender: string): string {
+export function withZoneOf(address: string, sender: string): string {
   return /^fe[89ab].:/.test(address) ? address + sender.slice(withoutZone(sender).length) : address;
 }

@@ -1,6 +1,7 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import type { KnownPeer } from '../../swarm/connecting/candidates.ts';
 import { type Inquiry, MeetingAnswers } from './meeting-answers.ts';
 import { MeetingQuestions } from './meeting-questions.ts';
 import { MetPeers } from './met-peers.ts';
@@ -117,7 +118,7 @@ export class Meetings {
       this.#owe(common.map((own) => ({ own, heard, endpoint, isRepeat, isOptional: optional.includes(own) })));
     } else {
       if (askers) this.#answers.overheard(heard, askers, has, wants);
-      if (askers?.includes(mdns.sender) ?? true) this.#meet(common, endpoint, false);
+      if (askers?.includes(mdns.sender) ?? true) this.#meet(common, endpoint);
       else for (const own of unmet) this.#questions.overheardAnswer(own);
     }
     for (const own of offered) {
@@ -158,15 +159,21 @@ export class Meetings {
     for (const ofAsker of Map.groupBy(inquiries, ({ endpoint }) => formatEndpoint(endpoint)).values()) {
       const [{ endpoint, isRepeat }] = ofAsker;
       const contents = ofAsker.map(({ own }) => own);
-      this.#meet(contents, endpoint, !isRepeat);
+      // In a crowd, connecting from both ends costs too much. Elsewhere it gets TCP through a firewall on this side.
+      const isDialing = this.#options.roster.isCrowd && contents.every(isComplete);
+      this.#meet(contents, endpoint, { isWaiting: !isRepeat, isDialing });
     }
   }
 
   /** Opens the firewall for a peer, and passes it on to the contents that have room for it. */
-  #meet(contents: readonly OwnContent[], endpoint: PeerEndpoint, isWaiting: boolean): void {
+  #meet(
+    contents: readonly OwnContent[],
+    endpoint: PeerEndpoint,
+    signs?: Pick<KnownPeer, 'isWaiting' | 'isDialing'>,
+  ): void {
     const accepting = contents.filter((own) => this.#met.add(own, endpoint));
     if (accepting.length > 0) this.#options.admit(endpoint);
-    const peer = { ...endpoint, isWaiting };
+    const peer = { ...endpoint, ...signs };
     for (const own of accepting) own.events.peers([peer], { kind: 'local' });
   }
 

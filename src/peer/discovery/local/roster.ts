@@ -145,11 +145,6 @@ export class Roster {
     this.#tellGone(silent);
   }
 
-  /** Tells the others that these members have not answered, so that no further search waits for them. */
-  tellGone(senders: readonly string[]): void {
-    this.#tellGone(senders.filter((sender) => this.#peers.get(sender)?.kind === 'member'));
-  }
-
   /** Tells the others that this peer is leaving, so that no search waits for it. Can be called twice. */
   close(): void {
     if (this.#scope.isClosed) return;

@@ -37,6 +37,8 @@ export const REPORT_EVERY_MS = 60_000;
 /** Without a route, a member looks for further members after this time. The wait doubles each time. */
 export const FIRST_SEARCH_MS = 1_000;
 export const LONGEST_SEARCH_MS = 60_000;
+/** When a member beside a crowded publisher searches too. The introduced members may be gone, or behind firewalls. */
+const CROWDED_SEARCH_AT_TICKS = [6, 20, 60, 180];
 const MAX_WAITING_REPORTS = 1_000;
 
 export interface KeySwarmEvents {
@@ -71,6 +73,8 @@ export class KeySwarm {
   #searchAtMs = 0;
   /** Since when there is no route. */
   #lostMs = 0;
+  /** Ticks in a row beside a crowded publisher. */
+  #crowdedTicks = 0;
 
   constructor(infoHash: Uint8Array, known: Version, host: SwarmHost, events: KeySwarmEvents, parent: Scope) {
     this.#scope = parent.child();
@@ -145,9 +149,8 @@ export class KeySwarm {
   tick(nowMs: number): void {
     this.members.tick(nowMs);
     if (nowMs - this.#reportedMs >= REPORT_EVERY_MS) this.#sendOwnReport();
-    // One more neighbour lets this member leave a crowded publisher.
-    if (this.members.count === WANTED_NEIGHBOURS && this.members.greeted.some(isCrowdedPublisher))
-      this.members.connect(1);
+    if (this.members.greeted.some(isCrowdedPublisher)) this.#seekOtherNeighbours();
+    else this.#crowdedTicks = 0;
     // The swarm may have fallen apart, with the publisher or a newer version in the other part.
     if (this.#route && this.members.count > 0) return;
     if (nowMs - this.#lostMs >= FIRST_SEARCH_MS && this.members.hasUntried) this.members.connect(WANTED_NEIGHBOURS);
@@ -160,6 +163,13 @@ export class KeySwarm {
   close(): void {
     this.endReports();
     void this.#scope.close();
+  }
+
+  /** With enough of them, this member can leave a crowded publisher. */
+  #seekOtherNeighbours(): void {
+    if (this.members.count === WANTED_NEIGHBOURS) this.members.connect(1);
+    const isDue = CROWDED_SEARCH_AT_TICKS.includes(++this.#crowdedTicks);
+    if (isDue && this.members.count <= WANTED_NEIGHBOURS) this.#events.search();
   }
 
   #beginSearch(): void {
@@ -269,6 +279,7 @@ export class KeySwarm {
       rival: this.rival && encodeVersion(this.rival),
       route: this.#route && isCrowded ? { ...this.#route, hops: CROWDED_HOPS } : this.#route,
       isPublisher,
+      isAlone: this.members.count === 0,
       beats: this.#route !== undefined,
       below: member === this.#parent ? [...this.reached].slice(0, MAX_BELOW).sort() : undefined,
     });

@@ -151,7 +151,7 @@ export class MemberLink implements PeerLinkEvents {
       return;
     }
     this.#heardMs = this.#owner.clock.now();
-    this.#owner.heard(this, { state: message.state, reports: message.reports?.filter(() => this.#reports.take()) });
+    this.#owner.heard(this, { ...message, reports: message.reports?.filter(() => this.#reports.take()) });
   }
 
   #send(payload: Uint8Array): void {

@@ -7,7 +7,7 @@ import { type SwarmHost, WANTED_NEIGHBOURS } from './members.ts';
 /** Where members find each other. Any may be missing. */
 export interface MemberSources {
   readonly cluster?: Pick<PeerInfoRequester, 'announce' | 'count' | 'observed'> | undefined;
-  readonly neighbours?: Pick<Neighbourhood, 'meet' | 'onUnknown'> | undefined;
+  readonly neighbours?: Pick<Neighbourhood, 'meet' | 'onUnknown' | 'admit'> | undefined;
 }
 
 /** Finds the other members of a key's swarm, in the same ways as the peers of a content. Followers are its leechers. */

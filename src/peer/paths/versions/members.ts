@@ -5,6 +5,7 @@ import type { Clock } from '../../../runtime/clock.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { PeerLink, PeerLinkEvents, PeerTransport } from '../../base/transport/peer-transport.ts';
 import { Candidates, type KnownPeer } from '../../swarm/connecting/candidates.ts';
+import { MemberIntroductions } from './member-introductions.ts';
 import { MemberLink, type MemberLinkOwner } from './member-link.ts';
 import type { SwarmMessage } from './swarm-messages.ts';
 
@@ -26,6 +27,8 @@ export interface SwarmHost {
   /** The port on which this peer listens. */
   readonly port: number;
   readonly transport: Pick<PeerTransport, 'connect'>;
+  /** Opens the firewall of this machine. */
+  readonly admit?: (endpoint: PeerEndpoint) => void;
   /** Limits the connections that others have opened. */
   readonly incoming: SilentConnections<MemberLink>;
 }
@@ -46,6 +49,7 @@ export class Members implements MemberLinkOwner {
   readonly all = new Set<MemberLink>();
   readonly #host: SwarmHost;
   readonly #events: MembersEvents;
+  readonly #introductions: MemberIntroductions;
   readonly #candidates = new Candidates();
   /** The candidates that were not tried since they turned up. One of them may be the publisher. */
   readonly #untried = new Set<string>();
@@ -65,6 +69,7 @@ export class Members implements MemberLinkOwner {
     this.peerId = host.peerId;
     this.#host = host;
     this.#events = events;
+    this.#introductions = new MemberIntroductions(scope);
     scope.signal.addEventListener('abort', () => this.#closeAll('this peer leaves the swarm'));
   }
 
@@ -147,6 +152,9 @@ export class Members implements MemberLinkOwner {
     if (endpoint && member.link.incoming) this.#candidates.add(endpoint);
     this.#events.heard(member, message);
     if (message.state) this.#closeTwin(member);
+    if (!this.all.has(member)) return;
+    if (message.state) this.#introductions.greet(member, this.all);
+    if (message.members) this.#addIntroduced(this.#introductions.accept(member, message.members));
   }
 
   closed(member: MemberLink, reason: string): void {
@@ -163,6 +171,11 @@ export class Members implements MemberLinkOwner {
     this.#host.incoming.leave(member);
     this.all.delete(member);
     if (!this.#scope.isClosed) this.#events.closed(member);
+  }
+
+  #addIntroduced(endpoints: readonly PeerEndpoint[]): void {
+    for (const endpoint of endpoints) this.#host.admit?.(endpoint);
+    this.add(endpoints.map((endpoint) => ({ ...endpoint, isHearsay: true })));
   }
 
   /**

@@ -10,7 +10,8 @@ import {
   encode,
 } from '../../../bittorrent/bencode.ts';
 import { within } from '../../../bittorrent/extension-protocol.ts';
-import { formatIp, parseIp } from '../../../net/address.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { formatIp, parseIp, withoutZone } from '../../../net/address.ts';
 import { MAX_VERSION_NUMBER, VERSION_BYTES } from '../../base/versions/version.ts';
 import { shortened } from '../../discovery/local/neighbour-messages.ts';
 
@@ -25,6 +26,8 @@ export const MAX_HOPS = 24;
 export const ID_BYTES = 8;
 /** Of `MemberState.below`. They take half of a message. */
 export const MAX_BELOW = 2_000;
+/** Of `SwarmMessage.members`: the neighbours that a newcomer wants, and one to spare. */
+export const MAX_INTRODUCED = 4;
 
 const STATES = ['current', 'updating', 'paused', 'failed', 'left'] as const;
 export type MachineState = (typeof STATES)[number];
@@ -47,6 +50,8 @@ export interface MemberState {
   readonly route?: Route | undefined;
   /** True if it says that it is the publisher. */
   readonly isPublisher: boolean;
+  /** It has no neighbour yet. In its first state, this asks for `members`. Releases up to 0.4.0 never do. */
+  readonly isAlone?: boolean | undefined;
   /** Promises a message every few seconds to neighbours that promise the same. Release 0.3.0 never does. */
   readonly beats?: boolean | undefined;
   /**
@@ -83,10 +88,12 @@ export interface MachineReport {
 export interface SwarmMessage {
   readonly state?: MemberState | undefined;
   readonly reports?: readonly MachineReport[] | undefined;
+  /** Other members, which the sender introduces. */
+  readonly members?: readonly PeerEndpoint[] | undefined;
 }
 
 /** Shortens names and problems to their limits. */
-export function encodeSwarmMessage({ state, reports }: SwarmMessage): Uint8Array {
+export function encodeSwarmMessage({ state, reports, members }: SwarmMessage): Uint8Array {
   return encode({
     f: FORMAT,
     s: state && {
@@ -96,9 +103,11 @@ export function encodeSwarmMessage({ state, reports }: SwarmMessage): Uint8Array
       r: state.route && Buffer.from(state.route.publisher, 'hex'),
       h: state.route?.hops,
       i: state.isPublisher ? 1 : undefined,
+      a: state.isAlone ? 1 : undefined,
       k: state.beats ? 1 : undefined,
       b: state.below && Buffer.from(state.below.join(''), 'hex'),
     },
+    n: members?.map(({ host, port }) => ({ a: parseIp(withoutZone(host)), p: port })),
     m: reports?.map(({ machine, run, serial, name, host, number, state, problem, hops, isTracked }) => ({
       m: Buffer.from(machine, 'hex'),
       r: Buffer.from(run, 'hex'),
@@ -127,9 +136,23 @@ export function parseSwarmMessage(bytes: Uint8Array): SwarmMessage | undefined {
     throw error;
   }
   if (fields.get('f') !== FORMAT) return undefined;
-  const rows = fields.get('m');
-  const some = Array.isArray(rows) ? rows.slice(0, MAX_REPORTS_IN_MESSAGE) : undefined;
-  return { state: stateOf(fields.get('s')), reports: some?.flatMap((row) => reportOf(row) ?? []) };
+  return {
+    state: stateOf(fields.get('s')),
+    reports: rowsOf(fields.get('m'), MAX_REPORTS_IN_MESSAGE)?.flatMap((row) => reportOf(row) ?? []),
+    members: rowsOf(fields.get('n'), MAX_INTRODUCED)?.flatMap((row) => endpointOf(row) ?? []),
+  };
+}
+
+function rowsOf(value: BencodeValue | undefined, most: number): BencodeValue[] | undefined {
+  return Array.isArray(value) ? value.slice(0, most) : undefined;
+}
+
+function endpointOf(fields: BencodeValue): PeerEndpoint | undefined {
+  if (!(fields instanceof BencodeDictionary)) return undefined;
+  const address = fields.get('a');
+  const host = address instanceof Uint8Array ? formatIp(address) : undefined;
+  const port = within(fields.get('p'), 1, 65_535);
+  return host === undefined || port === undefined ? undefined : { host, port };
 }
 
 function stateOf(fields: BencodeValue | undefined): MemberState | undefined {
@@ -145,6 +168,7 @@ function stateOf(fields: BencodeValue | undefined): MemberState | undefined {
     rival: bytesOf(fields.get('c'), VERSION_BYTES),
     route: publisher === undefined || hops === undefined ? undefined : { publisher, hops },
     isPublisher: fields.get('i') === 1,
+    isAlone: fields.get('a') === 1,
     beats: fields.get('k') === 1,
     below: idsOf(fields.get('b')),
   };

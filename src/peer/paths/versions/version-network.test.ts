@@ -6,6 +6,7 @@ import { testContent, testVersion } from '../../base/versions/testing/test-versi
 import { encodeVersion, type Version } from '../../base/versions/version.ts';
 import { LONGEST_SEARCH_MS, PUBLISHER_NEIGHBOURS } from './key-swarm.ts';
 import { MAX_LISTED_MACHINES } from './machine-list.ts';
+import { ADDRESSES } from './member-introductions.ts';
 import { MemberLink, SILENCE_MS } from './member-link.ts';
 import { MAX_REPORTS_IN_MESSAGE } from './swarm-messages.ts';
 import { type TestMember, TestSwarm } from './testing/test-swarm.ts';
@@ -77,6 +78,39 @@ test('followers that cannot reach each other all stay with the publisher', async
   publisher.publish(testVersion(2));
   await swarm.deliver();
   for (const { heard } of followers) assert.deepEqual(heard, [2]);
+});
+
+test('followers that know only the publisher learn their neighbours from it, and search no further', async (t) => {
+  const { swarm, publisher } = await classroom(t, 0);
+  const machines = await Promise.all(Array.from({ length: 30 }, () => swarm.machine()));
+  const followers = machines.map((machine) => machine.follow(FIRST, [publisher]));
+  await swarm.pass(5_000);
+  const hosts = followers.map(({ following }) => following.swarm.members.greeted.map(({ link }) => link.remote.host));
+  assert.equal(hosts.filter((each) => each.includes(publisher.endpoint.host)).length, PUBLISHER_NEIGHBOURS);
+  for (const [i, { admitted, traffic }] of machines.entries()) {
+    const open = new Set([publisher.endpoint, ...admitted].map(({ host }) => host));
+    assert.ok(hosts[i].length >= 3 && open.isSupersetOf(new Set(hosts[i])), `${hosts[i]}`);
+    assert.equal(traffic.searches, 0);
+  }
+});
+
+test('a follower that reaches none of the introduced members searches for others', async (t) => {
+  const { followers } = await classroom(t, PUBLISHER_NEIGHBOURS + 1, true);
+  assert.equal(followers.at(-1)!.traffic.searches, 1);
+});
+
+test('a stranger can introduce only a few addresses, and none on loopback', async (t) => {
+  const { swarm, publisher } = await classroom(t, 0);
+  const { member, say } = await stranger(swarm, publisher);
+  await say(encodeVersion(FIRST));
+  for (let port = 1; port <= 100; port++) {
+    member.send({ members: ['127.0.0.1', '10.0.9.8'].map((host) => ({ host, port })) });
+    await swarm.deliver();
+  }
+  assert.deepEqual(
+    publisher.admitted.map(({ host }) => host),
+    Array(ADDRESSES.burst).fill('10.0.9.8'),
+  );
 });
 
 test('idle followers send little, with a publisher and without one', async (t) => {
@@ -250,7 +284,10 @@ test('newest answers soon from the publisher, later from followers alone, and no
     await swarm.pass(ms);
     return await news.finally(machine.stop);
   };
-  assert.deepEqual(await ask(publisher, SETTLE_MS), { version: testVersion(3), peers: [publisher.endpoint] });
+  assert.deepEqual(await ask(publisher, SETTLE_MS), {
+    version: testVersion(3),
+    peers: [publisher.endpoint, followers[0].endpoint],
+  });
   await publisher.stop();
   await swarm.pass(1_000);
   assert.deepEqual(await ask(followers[0], NEWEST_WITHIN_MS), {

@@ -44,7 +44,7 @@ const MAX_JOINED_FOR_OTHERS = 200;
 /** Paths for which the cluster is asked each time whether anybody follows them. They fit into one datagram. */
 const OBSERVED_AT_ONCE = 64;
 
-export interface VersionNetworkOptions extends Omit<SwarmHost, 'incoming'>, MemberSources {
+export interface VersionNetworkOptions extends Omit<SwarmHost, 'incoming' | 'admit'>, MemberSources {
   readonly scope: Scope;
   /** Tells this peer from others on the same machine, and is the same in its next run. */
   readonly identity: string;
@@ -118,7 +118,7 @@ export class VersionNetwork {
     this.#run = this.#scope.random.bytes(ID_BYTES).toString('hex');
     const limits = { total: MAX_INCOMING, perSource: Math.ceil(MAX_INCOMING / 2) };
     const incoming = new SilentConnections<MemberLink>(limits, (member) => member.close('too many are connected'));
-    this.#host = { ...options, incoming };
+    this.#host = { ...options, incoming, admit: (endpoint) => options.neighbours?.admit(endpoint) };
     options.neighbours?.onUnknown((id) => void this.#joinAsPublisher(id));
     if (options.cluster) options.cluster.observed = () => this.#observed();
   }

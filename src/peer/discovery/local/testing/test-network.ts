@@ -9,7 +9,7 @@ import type { Scope } from '../../../../runtime/scope.ts';
 import type { TestClock } from '../../../../runtime/testing/test-clock.ts';
 import { testScope } from '../../../../runtime/testing/test-scope.ts';
 import { MemoryPeerNetwork } from '../../../base/transport/testing/memory-peer-transport.ts';
-import type { AnnouncedContent } from '../../announcement.ts';
+import type { AnnouncedContent, AnnounceEvents } from '../../announcement.ts';
 import type { MachineNetwork } from '../../network/machine-network.ts';
 import { Network } from '../../network/network.ts';
 import type { RequestSocket, RequestSocketOptions } from '../../network/request-socket.ts';
@@ -18,6 +18,8 @@ import { Neighbourhood } from '../neighbourhood.ts';
 
 export const PEER_PORT = 6881;
 const STEP_MS = 50;
+
+type ContentChanges = Partial<AnnouncedContent> & Pick<AnnounceEvents, 'isServed'> & { seed?: string; left?: number };
 
 export function sha1Of(text: string): string {
   return createHash('sha1').update(text).digest('hex');
@@ -30,6 +32,8 @@ export function sha1Of(text: string): string {
 export class TestNetwork {
   multicasts = 0;
   unicasts = 0;
+  /** The groups of BEP 14, for machines that are added from now on. */
+  groups: readonly PeerEndpoint[] = [];
   /** Returns true for datagrams that get lost. */
   loses = (_from: string, _kind: 'multicast' | 'unicast') => false;
   /**
@@ -86,17 +90,14 @@ export class TestNetwork {
     const network = this.bareMachine(host, ...further);
     const neighbours = new Neighbourhood({
       network,
-      groups: [],
+      groups: this.groups,
       transport: Object.assign(this.#links.transport(host), {
         admit: (to: PeerEndpoint) => admitted.push(formatEndpoint(to)),
       }),
       onBlockage: () => {},
     });
     /** By default, the machine's user shares it. Its sha1 is that of `seed`. */
-    const add = (
-      name: string,
-      { seed = name, ...changes }: Partial<AnnouncedContent> & { seed?: string; left?: number } = {},
-    ) => {
+    const add = (name: string, { seed = name, isServed, ...changes }: ContentChanges = {}) => {
       const left = 'left' in changes ? changes.left : 0;
       const content = {
         infoHash: parseInfoHash(sha1Of(seed)),
@@ -109,7 +110,7 @@ export class TestNetwork {
         ...changes,
       };
       const peers = new Set<string>();
-      const events = { peers: ([peer]: readonly PeerEndpoint[]) => void peers.add(formatEndpoint(peer)) };
+      const events = { isServed, peers: ([peer]: readonly PeerEndpoint[]) => void peers.add(formatEndpoint(peer)) };
       return { peers, announcing: neighbours.announce(content, events) };
     };
     return { network, neighbours, host, mdns: network.mdns, admitted, add, endpoint: `${host}:${PEER_PORT}` };
@@ -153,12 +154,13 @@ export class TestNetwork {
     return { group: member.group, port: member.port, unsent: 0, send, close: () => void this.#members.delete(member) };
   }
 
-  #open({ host, onDatagram }: RequestSocketOptions): RequestSocket {
+  #open({ host, group, onDatagram }: RequestSocketOptions): RequestSocket {
     const here = { host, port: this.#ports++ };
     const name = formatEndpoint(here);
     const socket: RequestSocket = {
       ...here,
       family: 4,
+      toGroup: group === undefined ? undefined : { broadcast: undefined },
       send: (datagram, to) => {
         this.unicasts++;
         this.#sentTo.add(`${name} ${formatEndpoint(to)}`);

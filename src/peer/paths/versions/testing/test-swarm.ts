@@ -55,7 +55,7 @@ export class TestSwarm {
   async machine({ number = ++this.#count, isFirewalled = false } = {}) {
     const endpoint = { host: `10.0.0.${number}`, port: PORT };
     const transport = this.network.transport(endpoint.host);
-    const traffic = { sentBytes: 0, isUnplugged: false };
+    const traffic = { sentBytes: 0, searches: 0, isUnplugged: false };
     this.#traffic.set(endpoint.host, traffic);
     const reaches = ({ host }: PeerEndpoint) => !traffic.isUnplugged && !this.#traffic.get(host)?.isUnplugged;
     const metered = (link: PeerLink) => {
@@ -75,6 +75,7 @@ export class TestSwarm {
       };
       return link;
     };
+    const admitted: PeerEndpoint[] = [];
     const versions = new VersionNetwork({
       peerId: this.scope.random.bytes(20),
       scope: this.scope,
@@ -84,6 +85,11 @@ export class TestSwarm {
           if (!reaches(to)) throw new Error('no route to host');
           return metered(await transport.connect(to, options));
         },
+      },
+      neighbours: {
+        admit: (other) => admitted.push(other),
+        meet: () => ({ changed() {}, morePeers: () => traffic.searches++, stop: async () => true }),
+        onUnknown() {},
       },
       identity: 'test',
       machine: `pc-${number}`,
@@ -119,6 +125,6 @@ export class TestSwarm {
       following.report({ number: have.number, state: 'current' });
       return { following, heard, problems };
     };
-    return { number, endpoint, versions, traffic, publish, follow, stop };
+    return { number, endpoint, versions, traffic, admitted, publish, follow, stop };
   }
 }

@@ -47,6 +47,9 @@ export class ContentAnnounces {
   readonly #notBefore: Promise<void> | undefined;
   /** `left` is final. */
   #wanted: 'absent' | 'present' | 'left' = 'absent';
+  /** As of the last tick, and whether they had grown since the one before. */
+  #receivedBytes = 0;
+  #isReceiving = false;
 
   constructor(content: AnnouncingContent, sources: PeerSources, options: PeerContentOptions) {
     this.#content = content;
@@ -104,6 +107,9 @@ export class ContentAnnounces {
   }
 
   tick(nowMs: number): void {
+    const bytes = this.#content.download?.connections.downMeter.total ?? 0;
+    this.#isReceiving = bytes !== this.#receivedBytes;
+    this.#receivedBytes = bytes;
     this.#presence.tick(nowMs, this.#isHungry && !this.#neighbours?.areEnough);
   }
 
@@ -114,10 +120,11 @@ export class ContentAnnounces {
     await this.#presence.farewell;
   }
 
-  /** True if no connected peer has anything we need. The tracker may have returned only waiting leechers. */
+  /** True if no connected peer has anything we need, or none sends it. The known peers may be only a few of all. */
   get #isHungry(): boolean {
     const { state, download } = this.#content;
     if (state !== 'downloading') return state === 'metadata';
+    if (!this.#isReceiving) return true;
     return !download!.connections.sessions.values().some(({ requests }) => requests.amInterested);
   }
 

@@ -88,6 +88,8 @@ export class FirewallCheck implements PeerTransport {
     return this.#options.transport.listen(host, port, (link) => onLink(this.#linked(link)));
   }
 
+  readonly admit = (endpoint: PeerEndpoint): void => this.#options.transport.admit?.(endpoint);
+
   readonly avoid: NonNullable<PeerTransport['avoid']> = (endpoint, name) =>
     this.#options.transport.avoid?.(endpoint, name);
 

@@ -17,6 +17,7 @@ import { forwardedMessages } from './targets/forwarded-messages.ts';
 import { httpQueries } from './targets/http-queries.ts';
 import { httpReplies } from './targets/http-replies.ts';
 import { infoHashLists } from './targets/info-hash-lists.ts';
+import { earlyBacklog, introductions } from './targets/introductions.ts';
 import { jsonJobs } from './targets/json-jobs.ts';
 import { linkPaths } from './targets/link-paths.ts';
 import { localAnnounces } from './targets/local-announces.ts';
@@ -58,6 +59,8 @@ export const TARGETS: readonly Target[] = [
   backupHeaders,
   bencode,
   blobMessages,
+  introductions,
+  earlyBacklog,
   brokerMessages,
   byteRanges,
   consensusMessages,

@@ -1,6 +1,7 @@
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { addressKind, isOwnAddress } from '../../net/address-kind.ts';
+import type { LocalInterface } from '../../net/discovery/local-interfaces.ts';
 import { KeyedQueue } from '../../runtime/queue.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { EncryptingTransport, type EncryptionMode } from '../base/encryption/encrypting-transport.ts';
@@ -50,6 +51,8 @@ export interface DownloadManagerOptions {
   readonly transport?: PeerTransport;
   /** Default: asks the system. */
   readonly isOwnAddress?: (host: string) => boolean;
+  /** Returns the interfaces among which the fastest way to a neighbour is chosen. Default: none. */
+  readonly localInterfaces?: () => readonly LocalInterface[];
   /** Default: `allow`. */
   readonly encryption?: EncryptionMode | undefined;
   /** Peers of one content that receive data at the same time. */
@@ -275,6 +278,7 @@ export class DownloadManager implements ContentHost {
       keepsEdits,
       candidates,
       meet: (peers) => this.#meet(content, peers),
+      interfaces: this.#options.localInterfaces,
       traffic: this.traffic,
       transport: this.transport,
       peerId: this.peerId,

@@ -8,8 +8,9 @@ import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import { describeLink, type PeerLink, type PeerTransport } from '../base/transport/peer-transport.ts';
 import type { BlobChannel } from './blobs/blob-channel.ts';
 import type { BlockSource } from './block-source.ts';
-import { Candidates, type KnownPeer } from './connecting/candidates.ts';
+import { Candidates } from './connecting/candidates.ts';
 import { Failover, NO_DATA } from './connecting/failover.ts';
+import { FasterNetwork, type FasterNetworkOptions } from './connecting/faster-network.ts';
 import type { LinkOwner } from './connecting/link-owner.ts';
 import { ENOUGH_TO_SEED, MAX_SESSIONS, ROOM_NEEDED, replaceable, sessionToEnd } from './connecting/make-room.ts';
 import { CONNECTED_ALREADY, TwinConnections } from './connecting/twin-connections.ts';
@@ -47,14 +48,12 @@ export interface Traffic {
   readonly upMeter: SpeedMeter;
 }
 
-export interface ConnectionsOptions {
+export interface ConnectionsOptions extends FasterNetworkOptions {
   /** Default: none so far. */
   readonly candidates?: Candidates;
   /** Hears of links that deliver nothing. */
   readonly transport?: Pick<PeerTransport, 'avoid'>;
   readonly traffic?: Traffic;
-  /** Opens the firewall for introduced peers, and connects to them. */
-  readonly meet: (peers: readonly KnownPeer[]) => void;
   /** Our own, 20 bytes. */
   readonly peerId: Uint8Array;
   /** Returns the port on which we listen. */
@@ -104,6 +103,7 @@ export class Connections implements SessionOwner, LinkOwner {
   readonly #port: () => number | undefined;
   readonly #parts: ConnectedParts;
   readonly #traffic: Traffic | undefined;
+  readonly #faster: FasterNetwork;
   readonly #twins: TwinConnections;
   readonly #failover: Failover;
   readonly #meet: ConnectionsOptions['meet'];
@@ -121,7 +121,8 @@ export class Connections implements SessionOwner, LinkOwner {
     this.#port = options.port;
     this.#parts = parts;
     this.#meet = options.meet;
-    this.#twins = new TwinConnections(options.peerId);
+    this.#faster = new FasterNetwork(this, options);
+    this.#twins = new TwinConnections(options.peerId, this.#faster);
     this.candidates = options.candidates ?? new Candidates();
     this.#failover = new Failover(this.candidates, options.transport);
     this.#traffic = options.traffic;
@@ -146,14 +147,6 @@ export class Connections implements SessionOwner, LinkOwner {
 
   get planner(): RequestPlanner {
     return this.exchange.planner;
-  }
-
-  get uploader(): PieceExchange['uploader'] {
-    return this.exchange.uploader;
-  }
-
-  get turns(): PieceExchange['turns'] {
-    return this.exchange.turns;
   }
 
   /** See `PieceExchange.needsSwarm`. */
@@ -247,6 +240,7 @@ export class Connections implements SessionOwner, LinkOwner {
     }
     if (this.sessions.size === 0) this.candidates.forgetReserve();
     this.#twins.settle();
+    this.#faster.tick();
     if (this.sessions.size === 0) this.#neighbours = undefined;
     this.#neighbours?.tick(now);
     this.webSeeds?.tick(now);
@@ -348,6 +342,11 @@ export class Connections implements SessionOwner, LinkOwner {
       if (takesIntroductions(receiver) && takesIntroductions(session)) continue;
       yield { ...endpoint, seed: pieces.bits.isFull, utp: link.transport === 'utp', reachable: !link.incoming };
     }
+  }
+
+  addressesTold(from: PeerSession['extensions'], payload: Uint8Array): void {
+    const session = this.sessions.values().find(({ extensions }) => extensions === from);
+    if (session) this.#faster.hear(session, payload);
   }
 
   ownHostTold(host: string): void {

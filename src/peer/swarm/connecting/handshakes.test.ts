@@ -95,5 +95,5 @@ it('Several contents and metadata are requested in turn from a peer that accepts
       });
     }),
   );
-  assert.deepEqual([transport.taken, transport.refused], [1.5 * CONTENTS, 0]);
+  assert.deepEqual([transport.taken, transport.refused], [CONTENTS, 0]);
 });

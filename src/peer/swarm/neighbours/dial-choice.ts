@@ -1,10 +1,12 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { familyOf } from '../../../net/address.ts';
 import type { CandidateFacts, Candidates } from '../connecting/candidates.ts';
-import { ENOUGH_NEIGHBOURS } from './neighbour-graph.ts';
+import { WANTED_NEIGHBOURS } from './neighbour-graph.ts';
 
 /** A nearby address that has not answered within this time no longer keeps others waiting. */
 export const DIALING_MS = 1_000;
+/** Preferred addresses are tried up to this number of neighbours. */
+const MAX_WITH_PREFERRED = 2 * WANTED_NEIGHBOURS;
 
 /** How many nearby peers a content connects to. Distant ones are slow and often gone, so they have no such limit. */
 export interface Demand {
@@ -56,7 +58,7 @@ function isExempt({ isNamed, mayBeNearby, wasFull }: CandidateFacts): boolean {
 function fits(candidate: CandidateFacts, taken: readonly PeerEndpoint[], { wanted, isFinished }: Demand): boolean {
   if (isFinished && (candidate.isHearsay || candidate.isStale)) return false;
   if (candidate.wasFull) return taken.length === 0;
-  if (candidate.isPreferred) return taken.length < Math.max(wanted, ENOUGH_NEIGHBOURS + 1);
+  if (candidate.isPreferred) return taken.length < Math.max(wanted, MAX_WITH_PREFERRED);
   return taken.length < wanted && !taken.some((other) => mayBeOnePeer(candidate.endpoint, other));
 }
 

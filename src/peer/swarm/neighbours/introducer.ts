@@ -90,7 +90,9 @@ export class Introducer {
   }
 
   #introduce(session: PeerSession, among: Iterable<PeerSession>, count: number): PeerSession[] {
-    const numbers = [...among].filter((each) => this.#isAvailable(each)).map(({ number }) => number);
+    // A peer has two sessions while one replaces the other.
+    const isOther = ({ peerId }: PeerSession) => Buffer.compare(peerId!, session.peerId!) !== 0;
+    const numbers = [...among].filter((each) => this.#isAvailable(each) && isOther(each)).map(({ number }) => number);
     const chosen = this.#graph.link(session.number, numbers, count).map((each) => this.#owner.sessions.get(each)!);
     // These go first, so that their firewalls are open when the peer connects.
     for (const other of chosen) tell(other, 'expect', [session]);

@@ -1,6 +1,7 @@
 import { SK_BLOBS } from '../../../bittorrent/blob-messages.ts';
 import { LT_DONTHAVE, UT_METADATA, UT_PEX } from '../../../bittorrent/extension-protocol.ts';
 import { SK_NEIGHBOURS } from '../../../bittorrent/introductions.ts';
+import { SK_ADDRESSES } from '../../../bittorrent/other-addresses.ts';
 import { EXCHANGE_NUMBERS } from './exchange-messages.ts';
 
 /** Our own extension: swarmkeeper peers may send each other longer requests. It has a name but no messages. */
@@ -28,6 +29,7 @@ export const OUR_NUMBERS = new Map([
   [SK_BLOBS, 6],
   [HEARTBEAT, 13],
   [SK_NEIGHBOURS, 7],
+  [SK_ADDRESSES, 8],
   ...EXCHANGE_NUMBERS,
 ]);
 export const CLIENT_NAME = 'Swarmkeeper';

@@ -17,6 +17,7 @@ import {
   metadataPieceCount,
   parseMetadataMessage,
 } from '../../../bittorrent/metadata-exchange.ts';
+import { SK_ADDRESSES } from '../../../bittorrent/other-addresses.ts';
 import { type ExchangedPeer, encodePeerExchange, parsePeerExchange } from '../../../bittorrent/peer-exchange.ts';
 import { readUint32 } from '../../../bittorrent/peer-wire.ts';
 import type { Scope } from '../../../runtime/scope.ts';
@@ -44,6 +45,8 @@ export interface ExtensionsOwner {
   peersTold(peers: readonly PeerEndpoint[]): void;
   /** A peer reported our address as it sees it (BEP 10). */
   ownHostTold(host: string): void;
+  /** See `FasterNetwork.hear`. */
+  addressesTold(from: SessionExtensions, payload: Uint8Array): void;
 }
 
 /** What the extensions need from the session itself. */
@@ -222,6 +225,7 @@ export class SessionExtensions {
     else if (extension === OUR_NUMBERS.get(UT_PEX)) this.#hearPeers(payload);
     else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.#hearBlobs(payload);
     else if (extension === OUR_NUMBERS.get(SK_NEIGHBOURS)) this.#hearIntroduction(payload);
+    else if (extension === OUR_NUMBERS.get(SK_ADDRESSES)) this.#owner.addressesTold(this, payload);
     else if (extension === OUR_NUMBERS.get(HEARTBEAT)) this.hearsUs = payload[0] === 1;
     else if (extension === OUR_NUMBERS.get(LT_DONTHAVE) && payload.length === DONTHAVE_BYTES) {
       this.#events.pieceLost(readUint32(payload, 0));

@@ -26,9 +26,7 @@ export interface BlockSource {
   readonly isExact: boolean;
   /** True if it sends any piece on request, although `pieces` may lack some (see `FirstCopy`). */
   readonly hidesPieces: boolean;
-  /** True if it downloads the content too. */
-  readonly isLeecher: boolean;
-  /** True if it is a peer in a private network. */
+  /** See `PeerLink.isNearby`. */
   readonly isNearby: boolean;
   /** True if the arriving block takes too long. */
   readonly isDripping: boolean;

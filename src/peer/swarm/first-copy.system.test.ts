@@ -9,7 +9,6 @@ import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { streamContent } from './content-stream.ts';
-import { CROWD } from './first-copy.ts';
 import { TestPeer } from './testing/test-peer.ts';
 
 const HOST = '127.0.0.1';
@@ -45,12 +44,14 @@ describe('The only peer with a content', () => {
     const receivers = new Map<number, unknown>();
     const repeated: number[] = [];
     const sent = firstCopy.sent.bind(firstCopy);
-    firstCopy.sent = (session, piece, bytes) => {
-      if (firstCopy.isUnderWay && receivers.has(piece) && receivers.get(piece) !== session) repeated.push(piece);
-      receivers.set(piece, session);
-      sent(session, piece, bytes);
+    firstCopy.sent = (session, blocks) => {
+      for (const { piece } of blocks) {
+        if (firstCopy.isUnderWay && receivers.has(piece) && receivers.get(piece) !== session) repeated.push(piece);
+        receivers.set(piece, session);
+      }
+      sent(session, blocks);
     };
-    const leechers = await Promise.all(Array.from({ length: CROWD - 1 }, () => start(t, false)));
+    const leechers = await Promise.all(Array.from({ length: 3 }, () => start(t, false)));
     for (const { manager, download } of leechers) {
       manager.contents.get(download.sha1)!.addPeers([seeder.address, ...leechers.map(({ address }) => address)]);
     }
@@ -91,6 +92,6 @@ describe('The only peer with a content', () => {
     await waitFor('they know all pieces', () =>
       peers.every((peer) => new Set(told(peer)).size === content.info.pieceCount),
     );
-    assert.ok(download.connections.exchange.firstCopy.isUnderWay);
+    assert.ok(download.connections.exchange.firstCopy.hidesFrom(Buffer.alloc(20)));
   });
 });

@@ -1,162 +1,167 @@
+import { type Block, HAVE_ALL } from '../../bittorrent/peer-wire.ts';
+import type { Timer } from '../../runtime/clock.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import type { DownloadStatus } from './download-status.ts';
-import { InitialSeeding } from './exchange/initial-seeding.ts';
-import { SUPPLIED } from './session/exchange-messages.ts';
+import { Offers } from './exchange/offers.ts';
+import { type Demand, OFFERS } from './session/exchange-messages.ts';
 import type { PeerSession } from './session/peer-session.ts';
 
 /** Contents with more pieces are announced as a whole: one message for each piece and peer would be too much. */
 const MOST_PIECES = 65_536;
-/** This many receivers that report their supply are a crowd. Among fewer, a slow one would hold too large a part of the content. */
-export const CROWD = 4;
-/** A crowd has at least this long to pass the first copy around. One that uploads slowly waits this long while we are idle. */
-export const LEAST_HOLD_MS = 5_000;
+/** So are contents that fit into one run, because offers would only cost round trips. */
+const LEAST_BYTES = 256 * 1024;
+/** From this window on, the link is so fast that offers would slow down peers that do not ask for them. */
+const FAST_WINDOW_BYTES = 4 * 1024 * 1024;
+/** A peer that wants its offers may leave them open for this long. Then others get them. */
+export const ABANDONED_MS = 10_000;
 
 /**
- * Sends the first copy of a content that only we have. It hides our pieces from the peers, and announces each piece to one of them.
- * `InitialSeeding` decides to which.
- *
- * On fast links, the first copy has left long before the receivers have passed it around, and they would fetch much of the rest from
- * us. So a receiver in a crowd learns of the other pieces only when it reports that the others do not supply it (`SupplyReports`).
+ * The seeder's rule: pieces that no peer has leave first. It hides our pieces from a new peer and announces only what
+ * `Offers` chooses. Once nothing is left to offer, it announces everything. `SeederDemand` is the receiver's side.
  */
 export class FirstCopy {
-  readonly unsupplied = new WeakSet<PeerSession>();
   readonly #download: DownloadStatus;
+  readonly #needsSwarm: () => boolean;
   /** Sessions that do not know of all our pieces. */
-  readonly #receivers = new LazySet<PeerSession>();
-  /** Receivers that have ignored their offers, and get no more until they have a new piece. They may only be busy. */
-  readonly #resting = new LazySet<PeerSession>();
-  #started: InitialSeeding<PeerSession> | undefined;
-  /** Defined once the first copy has reached a crowd: when to stop hiding, whatever the receivers report. */
-  #holdsUntilMs: number | undefined;
+  readonly #hidden = new LazySet<PeerSession>();
+  /** Those of them that take offers. The others are not ready, or have another supplier. */
+  readonly #takers = new LazySet<PeerSession>();
+  /** Defined while there are takers. */
+  #offers: Offers<PeerSession> | undefined;
+  #planned: Timer | undefined;
+  /** True once peers have had all pieces. From then on, only peers that ask for offers get them. */
+  #hasSpread = false;
   #isOver = false;
 
-  constructor(download: DownloadStatus) {
+  constructor(download: DownloadStatus, needsSwarm: () => boolean) {
     this.#download = download;
+    this.#needsSwarm = needsSwarm;
   }
 
-  /** True if new peers must not know yet which pieces we have. */
+  /** True while any peer takes offers. */
   get isUnderWay(): boolean {
-    const { state, have, info } = this.#download;
-    return !this.#isOver && state === 'seeding' && have.isFull && info.pieceCount <= MOST_PIECES;
+    return this.#takers.size > 0;
   }
 
-  /** Announces all pieces to all peers. Call this also when we receive data, because then others have the content too. */
+  /** Returns whether a new peer must not know yet which pieces we have. */
+  hidesFrom(peerId: Uint8Array): boolean {
+    const { state, have, info, isShared } = this.#download;
+    if (this.#isOver || state !== 'seeding' || !have.isFull) return false;
+    if (info.pieceCount > MOST_PIECES || info.size <= LEAST_BYTES) return false;
+    // The next crowd needs a first copy from the publisher again.
+    return !this.#hasSpread || (isShared && isSwarmkeeper(peerId));
+  }
+
+  /** Stops hiding for good. Call this also when we receive data, because then others have the content too. */
   end(): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    for (const session of this.#receivers) this.#announceAll(session);
-    this.#receivers.clear();
-    this.#resting.clear();
-    this.#started = undefined;
+    for (const session of this.#hidden) this.#reveal(session);
   }
 
-  /** Another peer has all pieces. In a crowd, that is only the first to finish. */
   seederMet(): void {
-    if (this.#holdsUntilMs === undefined && this.#crowd().length < CROWD) this.end();
+    this.#hasSpread = true;
+    this.#plan();
   }
 
   /** The peer sent its handshake, and was told that we have no pieces. */
   enter(session: PeerSession): void {
-    this.#receivers.add(session);
-    // Swarmkeeper confirms each piece to the peer that sent it. Other clients are recognised when they do so.
-    this.#seeding().enter(this.#download.now(), session, isSwarmkeeper(session.peerId!));
-    this.#offer();
+    this.#hidden.add(session);
+    if (!session.isIntroducing || !isSwarmkeeper(session.peerId!)) this.demanded(session, 'offers');
+  }
+
+  /** The peer has named its extensions. */
+  introduced(session: PeerSession): void {
+    if (!asksForOffers(session)) this.demanded(session, 'offers');
+  }
+
+  demanded(session: PeerSession, demand: Demand): void {
+    if (!this.#hidden.has(session)) return;
+    if (demand === 'everything') this.#reveal(session);
+    else if (demand === 'nothing') this.#stopOffering(session);
+    else this.#startOffering(session);
+    this.#plan();
   }
 
   leave(session: PeerSession): void {
-    if (this.#forget(session)) this.#offer();
+    this.#hidden.delete(session);
+    this.#stopOffering(session);
+    this.#plan();
   }
 
-  sent(session: PeerSession, piece: number, bytes: number): void {
-    if (!this.#receivers.has(session)) return;
-    this.#seeding().sent(this.#download.now(), session, piece, bytes);
-    this.#offer();
+  sent(session: PeerSession, blocks: readonly Block[]): void {
+    if (!this.#takers.has(session)) return;
+    const now = this.#download.now();
+    for (const { piece, length } of blocks) this.#offers!.sent(now, session, piece, length);
+    this.#plan();
   }
 
   /** The peer told us that it has a piece. */
-  confirmed(session: PeerSession, piece: number): void {
-    if (!this.#receivers.has(session)) return;
-    if (this.#resting.delete(session)) this.#seeding().enter(this.#download.now(), session, true);
-    this.#seeding().confirmed(this.#download.now(), session, piece);
-    this.#offer();
+  confirmed(nowMs: number, session: PeerSession, piece: number): void {
+    if (!this.#offers) return;
+    this.#offers.confirmed(nowMs, session, piece);
+    this.#plan();
   }
 
   /** Call this every second. */
   tick(nowMs: number): void {
-    if (this.#receivers.size === 0) return;
-    for (const session of this.#seeding().tick(nowMs, ({ uploads }) => uploads.isInterested)) {
-      // Its requests may still wait for the disk or for the upload rate.
-      if (session.uploads.queue.size > 0) continue;
-      this.#seeding().leave(session);
-      this.#resting.add(session);
+    for (const { peer, ageMs } of this.#offers?.tick(nowMs) ?? []) {
+      // Its requests may still wait for the disk, the link or the upload rate.
+      if (peer.uploads.queue.size > 0 || peer.link.unsentBytes > 0) continue;
+      // Other clients cannot say that they want other pieces, such as those of a single file.
+      const wantsOffers = asksForOffers(peer) || (peer.uploads.isInterested && peer.upMeter.bytesPerSecond(nowMs) > 0);
+      if (!wantsOffers || ageMs >= ABANDONED_MS) this.#reveal(peer);
     }
-    const isCrowd = this.#holdsUntilMs !== undefined || this.#crowd().length >= CROWD;
-    for (const session of this.#receivers) {
-      const wantsMore = this.#holdsUntilMs !== undefined || this.#resting.has(session);
-      if (wantsMore && !(isCrowd && isPatient(session) && !this.unsupplied.has(session))) this.#release(session);
-    }
-    this.#offer();
+    this.#plan();
   }
 
-  #seeding(): InitialSeeding<PeerSession> {
+  #startOffering(session: PeerSession): void {
     const { info, picker } = this.#download;
-    this.#started ??= new InitialSeeding({
-      layout: info,
-      holders: (piece) => picker.availability.of(piece),
-      has: ({ pieces }, piece) => pieces.bits.has(piece),
+    this.#takers.add(session);
+    this.#offers ??= new Offers({ layout: info, holders: (piece) => picker.availability.of(piece) });
+    this.#offers.enter(this.#download.now(), session, {
+      confirms: isSwarmkeeper(session.peerId!),
+      isPrompt: session.isNearby && asksForOffers(session),
     });
-    return this.#started;
   }
 
-  #crowd(): PeerSession[] {
-    return [...this.#receivers].filter((session) => isPatient(session) && !session.hidesPieces);
+  #stopOffering(session: PeerSession): void {
+    this.#takers.delete(session);
+    this.#offers?.leave(session);
+    if (this.#takers.size === 0) this.#offers = undefined;
   }
 
-  #offer(): void {
-    if (this.#isOver) return;
-    const [seeding, now] = [this.#seeding(), this.#download.now()];
-    if (seeding.isFast || this.#holdsUntilMs !== undefined) {
-      for (const session of this.#receivers) if (!isPatient(session)) this.#release(session);
-      if (this.#receivers.size === 0 || now >= (this.#holdsUntilMs ?? Number.POSITIVE_INFINITY)) this.end();
+  /** Decides once for all messages that arrive together, and after the pieces of a closed session are forgotten. */
+  #plan(): void {
+    if (!this.#offers) return;
+    this.#planned ??= this.#download.scope.soon(() => {
+      this.#planned = undefined;
+      if (this.#offers) this.#offer(this.#offers);
+    });
+  }
+
+  #offer(offers: Offers<PeerSession>): void {
+    if (this.#hasSpread || offers.window >= FAST_WINDOW_BYTES) {
+      for (const session of this.#takers) if (!asksForOffers(session)) this.#reveal(session);
     }
-    if (this.#isOver) return;
-    for (let next = seeding.next(now); next; next = seeding.next(now)) next.peer.tellHave(next.piece);
-    if (this.#holdsUntilMs === undefined && seeding.isOver(now)) this.#hold(now);
+    const now = this.#download.now();
+    for (let run = offers.next(now); run; run = offers.next(now)) run.peer.tellHaves(run.pieces);
+    // Any earlier, all peers would request the last pieces at the same time, and each would get them late.
+    if (!offers.isExhausted || (offers.isSending && this.#needsSwarm())) return;
+    this.#hasSpread = true;
+    for (const session of this.#takers) this.#reveal(session);
   }
 
-  /** Leaves the rest to the crowd, but no longer than we would need to send a copy to each of them. */
-  #hold(nowMs: number): void {
-    const crowd = this.#crowd();
-    if (crowd.length < CROWD) {
-      this.end();
-      return;
-    }
-    const tookMs = nowMs - Math.min(...crowd.map(({ connectedMs }) => connectedMs));
-    this.#holdsUntilMs = nowMs + Math.max(LEAST_HOLD_MS, crowd.length * tookMs);
-    this.#seeding().repeatRare();
-    this.#offer();
-  }
-
-  #release(session: PeerSession): void {
-    this.#forget(session);
-    this.#announceAll(session);
-  }
-
-  /** @returns false if it was not a receiver */
-  #forget(session: PeerSession): boolean {
-    if (!this.#receivers.delete(session)) return false;
-    this.#resting.delete(session);
-    this.#seeding().leave(session);
-    return true;
-  }
-
-  #announceAll(session: PeerSession): void {
-    for (const piece of this.#download.have) session.tellHave(piece);
+  #reveal(session: PeerSession): void {
+    const { have } = this.#download;
+    this.#hidden.delete(session);
+    this.#stopOffering(session);
+    if (asksForOffers(session) && have.isFull) session.out.signal(HAVE_ALL);
+    else session.tellHaves(have);
   }
 }
 
-/** Returns whether the peer will tell us if it needs more than our offers. Distant peers upload too little to supply each other. */
-function isPatient({ isNearby, isIntroducing, peerId, extensions }: PeerSession): boolean {
-  return isNearby && (isIntroducing ? isSwarmkeeper(peerId!) : extensions.supports(SUPPLIED));
+function asksForOffers({ extensions }: PeerSession): boolean {
+  return extensions.supports(OFFERS);
 }

@@ -244,7 +244,7 @@ describe('A download among hostile peers', { concurrency: 4 }, () => {
     const { network, download } = await scene(t);
     const links: PeerLink[] = [];
     for (let i = 0; i < MAX_SESSIONS + 30; i++) {
-      const link = await network.transport(`10.${i}.0.1`).connect({ host: 'us', port: 6881 });
+      const link = await network.transport(`11.${i}.0.1`).connect({ host: 'us', port: 6881 });
       links.push(new TestPeer(link, hello()).link);
       await until(
         'the peer was accepted or rejected',

@@ -32,7 +32,6 @@ import type { Candidates, KnownPeer } from './connecting/candidates.ts';
 import { type Failover, NO_DATA } from './connecting/failover.ts';
 import type { LinkHeir, OpenedLink } from './connecting/link-owner.ts';
 import { IntroductionReceiver, PEER_IS_FULL } from './neighbours/introduction-receiver.ts';
-import { SUPPLIED } from './session/exchange-messages.ts';
 import { CLIENT_NAME, OUR_NUMBERS } from './session/extension-numbers.ts';
 import { HEARTBEAT_TICKS, Liveness } from './session/liveness.ts';
 import { MessageWriter } from './session/message-writer.ts';
@@ -46,8 +45,8 @@ const MAX_REQUESTED = 4;
 /** The extensions whose messages are handled here. All other messages wait for the session. */
 const HANDLED = [UT_METADATA, SK_BLOBS, SK_NEIGHBOURS];
 const HANDLED_NUMBERS = new Set(HANDLED.map((name) => OUR_NUMBERS.get(name)!));
-/** Some peers decide by our first extended handshake whether they use the other two. */
-const NAMED = [...HANDLED, UT_PEX, SUPPLIED];
+/** Some peers decide by our first extended handshake whether they use peer exchange. */
+const NAMED = [...HANDLED, UT_PEX];
 /**
  * The peer IDs of releases 0.1.0 and 0.2.0. They need no list of pieces. For an empty content, they take "have none"
  * for "have all", and close the connection as one between two seeders.

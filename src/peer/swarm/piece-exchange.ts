@@ -1,132 +1,94 @@
 import type { Block } from '../../bittorrent/peer-wire.ts';
+import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import type { BlockSource } from './block-source.ts';
 import type { ConnectedParts, Connections, ConnectionsOptions } from './connections.ts';
 import { DamageCheck } from './damage-check.ts';
-import { HaveQueue } from './exchange/have-queue.ts';
 import { FirstCopy } from './first-copy.ts';
+import { JobSize } from './job-size.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
+import { PieceNews } from './piece-news.ts';
 import { RequestPlanner } from './request-planner.ts';
-import { EXCHANGE_NUMBERS, SUPPLIED, TURNS } from './session/exchange-messages.ts';
+import { SeederDemand } from './seeder-demand.ts';
+import { EXCHANGE_NUMBERS, OFFERS, parseDemand } from './session/exchange-messages.ts';
 import type { PeerSession } from './session/peer-session.ts';
-import { SupplyReports } from './supply-reports.ts';
-import { TurnTaking } from './turn-taking.ts';
 import { UploadSlots } from './upload-slots.ts';
 import { Uploader } from './uploader.ts';
-
-/** What a link of 100 Mbit/s sends in about a second. */
-const SMALL_JOB_BYTES = 12 * 1024 * 1024;
 
 /** Decides who sends which pieces to whom, among the connections of one content. */
 export class PieceExchange {
   readonly planner: RequestPlanner;
   readonly firstCopy: FirstCopy;
-  readonly turns: TurnTaking;
+  readonly demand: SeederDemand;
   readonly uploadSlots: UploadSlots;
   readonly uploader: Uploader;
   readonly #owner: Connections;
   readonly #parts: ConnectedParts;
-  readonly #supply: SupplyReports;
-  #haves: HaveQueue<PeerSession> | undefined;
-  #expected = 0;
+  readonly #job: JobSize;
+  /** Undefined until a peer must hear of a new piece, which never happens for most contents. */
+  #news: PieceNews | undefined;
 
   constructor(owner: Connections, options: ConnectionsOptions, parts: ConnectedParts) {
     const { download, sessions, sources, downMeter } = owner;
     this.#owner = owner;
     this.#parts = parts;
-    this.#supply = new SupplyReports(owner);
-    this.planner = new RequestPlanner(download, sources, parts.judge, downMeter, (source) =>
-      this.turns.askable(source),
-    );
-    this.firstCopy = new FirstCopy(download);
-    const { planner, firstCopy } = this;
-    this.turns = new TurnTaking({ download, sessions, sources, downMeter, planner, firstCopy }, parts.isUpdate);
+    this.#job = new JobSize(owner);
+    this.demand = new SeederDemand(owner);
+    this.planner = new RequestPlanner(download, sources, parts.judge, downMeter, this.demand);
+    this.firstCopy = new FirstCopy(download, () => this.needsSwarm);
     this.uploadSlots = new UploadSlots(download, sessions, {
       random: options.random,
       slots: options.uploadSlots,
-      hasRoomForAll: () => this.firstCopy.isUnderWay || this.turns.isUnderWay,
+      hasRoomForAll: () => this.firstCopy.isUnderWay,
     });
     this.uploader = new Uploader({
       content: parts.uploaded,
+      pieceLength: download.info.pieceLength,
       limiter: options.uploadLimiter,
       scope: owner.scope,
       damage: new DamageCheck(download, parts.uploaded),
-      sent: (session, piece, bytes) => {
+      sent: (session, blocks, bytes) => {
         session.upMeter.add(download.now(), bytes);
         owner.upMeter.add(download.now(), bytes);
-        this.firstCopy.sent(session, piece, bytes);
-        this.turns.sent(session, piece, bytes);
+        this.firstCopy.sent(session, blocks);
       },
     });
   }
 
   /** False while we can serve all receivers ourselves in about a second. It can become true at any time. */
   get needsSwarm(): boolean {
-    const { download, leechers } = this.#owner;
-    return !download.have.isFull || Math.max(this.#expected, leechers) * download.info.size > SMALL_JOB_BYTES;
+    return this.#job.needsSwarm;
   }
 
-  /** Says how many receivers are about to connect. */
+  get turns(): Pick<this, 'shrink'> {
+    return this;
+  }
+
+  /** Says how many receivers there will be, including those that are connected. */
   expect(receivers: number): void {
-    this.#expected = receivers;
+    this.#job.expect(receivers);
   }
 
   /** Call this every second. */
   tick(nowMs: number): void {
-    this.#haves?.flush();
-    this.turns.tick(nowMs);
+    this.#news?.flush();
     this.planner.tick(nowMs);
     this.uploadSlots.tick(nowMs);
     this.firstCopy.tick(nowMs);
-    this.#supply.tick();
+    this.#job.tick(nowMs);
   }
 
   pieceAdded(piece: number): void {
-    const unaware: PeerSession[] = [];
-    for (const session of this.#owner.sessions.values()) {
-      session.pieces.gotHere(piece);
-      // A seeder that sent us the piece may wait for this before it sends more (see `FirstCopy`).
-      if (session.hidesPieces && session.pieces.bits.has(piece)) session.tellHave(piece);
-      else if (session.needsHave(piece)) unaware.push(session);
-      if (!session.pieces.isInteresting) session.requests.setInterested(false);
-    }
-    if (unaware.length > 0) this.#haves ??= new HaveQueue((session, each) => session.tellHave(each));
-    this.#haves?.add(this.#owner.download.now(), piece, unaware);
-    if (this.#owner.download.picker.isDone) this.#haves?.flush();
+    const { download, sessions } = this.#owner;
+    if (sessions.size === 0) return;
+    for (const session of sessions.values()) session.pieces.gotHere(piece);
+    this.#news ??= new PieceNews(download, sessions);
+    this.#news.add(piece);
   }
 
   pieceRemoved(piece: number): void {
     this.firstCopy.end();
-    this.#haves?.flush();
+    this.#news?.flush();
     for (const session of this.#owner.sessions.values()) session.extensions.tellDontHave(piece);
-  }
-
-  piecesChanged(session: PeerSession): void {
-    if (this.#owner.download.have.isFull && session.pieces.bits.isFull) this.firstCopy.seederMet();
-    else this.planner.update(session);
-  }
-
-  blockArrived(source: BlockSource, block: Block, others: readonly PeerNumber[]): void {
-    this.turns.blockArrived(source);
-    this.firstCopy.end();
-    this.#owner.downMeter.add(this.#owner.download.now(), block.length);
-    for (const number of others) this.#owner.sources.get(number)?.requests.cancel(block);
-    if (this.#owner.download.picker.active(block.piece)?.isComplete) this.#parts.pieceArrived(block.piece);
-    this.planner.fill(source);
-  }
-
-  heard(session: PeerSession, extension: number, payload: Uint8Array): void {
-    if (extension === EXCHANGE_NUMBERS.get(TURNS)) this.turns.told(session, payload[0] === 1);
-    if (extension !== EXCHANGE_NUMBERS.get(SUPPLIED)) return;
-    if (payload[0] === 1) this.firstCopy.unsupplied.delete(session);
-    else this.firstCopy.unsupplied.add(session);
-  }
-
-  left(session: PeerSession): void {
-    this.uploader.waiting.forget(session);
-    this.#haves?.forget(session);
-    this.firstCopy.leave(session);
-    this.turns.leave(session);
-    if (!this.#owner.scope.isClosed && !session.uploads.amChoking) this.uploadSlots.assign();
   }
 
   ratesChanged(): void {
@@ -136,6 +98,55 @@ export class PieceExchange {
   /** Frees the memory that only transfers need. */
   shrink(): void {
     this.uploader.shrink();
-    this.turns.shrink();
+    this.#news?.flush();
+    this.#news = undefined;
+  }
+
+  // ---- Events of sessions ----
+
+  /** The peer was accepted. @param isHiding true if it was told that we have no pieces */
+  entered(session: PeerSession, isHiding: boolean): void {
+    this.#job.entered();
+    if (isHiding) this.firstCopy.enter(session);
+    // A nearby peer is unchoked within a round trip, and scattered pieces would only break up its runs.
+    else if (!session.isNearby || !isSwarmkeeper(session.peerId!))
+      session.uploads.offerPieces(session.link.remote.host);
+  }
+
+  /** The peer has named its extensions. */
+  introduced(session: PeerSession): void {
+    this.firstCopy.introduced(session);
+    this.demand.introduced(session);
+  }
+
+  heard(session: PeerSession, extension: number, payload: Uint8Array): void {
+    if (extension === EXCHANGE_NUMBERS.get(OFFERS)) this.firstCopy.demanded(session, parseDemand(payload));
+  }
+
+  piecesChanged(session: PeerSession): void {
+    if (this.#owner.download.have.isFull && session.pieces.bits.isFull) this.firstCopy.seederMet();
+    else this.planner.update(session);
+    if (session.out.hasBatch) this.#news?.tell(session);
+  }
+
+  blockArrived(source: BlockSource, block: Block, others: readonly PeerNumber[]): void {
+    const { download, downMeter, sources } = this.#owner;
+    downMeter.add(download.now(), block.length);
+    for (const number of others) sources.get(number)?.requests.cancel(block);
+    if (download.picker.active(block.piece)?.isComplete) this.#parts.pieceArrived(block.piece);
+    this.planner.blockArrived(source, block.length);
+    this.firstCopy.end();
+  }
+
+  left(session: PeerSession): void {
+    this.uploader.waiting.forget(session);
+    this.#news?.forget(session);
+    this.firstCopy.leave(session);
+    this.demand.leave(session);
+    this.#job.left();
+    const { scope, download } = this.#owner;
+    if (!scope.isClosed && !session.uploads.amChoking) this.uploadSlots.assign();
+    // Other peers take over its requests.
+    if (download.state === 'downloading') scope.soon(() => this.planner.fillAll());
   }
 }

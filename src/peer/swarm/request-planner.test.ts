@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BLOCK_BYTES } from '../../bittorrent/peer-wire.ts';
+import { Scope } from '../../runtime/scope.ts';
+import { TestClock } from '../../runtime/testing/test-clock.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import type { BlockSource } from './block-source.ts';
@@ -10,7 +12,7 @@ import { SpeedMeter } from './exchange/speed-meter.ts';
 import type { Judge } from './judge.ts';
 import { MAX_REQUESTERS } from './picking/active-piece.ts';
 import { PiecePicker } from './picking/piece-picker.ts';
-import { FIRST_BLOCKED_MS, RequestPlanner, STARVING_MS } from './request-planner.ts';
+import { ENDGAME_MS, FIRST_BLOCKED_MS, RequestPlanner, STARVING_MS } from './request-planner.ts';
 import { SLOW_BLOCK_MS } from './session/block-arrival.ts';
 import { BlockRequests } from './session/block-requests.ts';
 
@@ -21,11 +23,17 @@ const { info } = testContent([{ path: [], length: PIECES * BLOCK_BYTES }], { pie
 function setting(maxActive = PIECES) {
   let nowMs = 0;
   const picker = new PiecePicker({ layout: info, have: new Bitfield(PIECES), random: () => 0, maxActive });
-  const download = { info, picker, state: 'downloading', now: () => nowMs } as unknown as DownloadStatus;
+  const scope = Scope.root({ clock: new TestClock() });
+  const download = { info, picker, scope, state: 'downloading', now: () => nowMs } as unknown as DownloadStatus;
   const sessions = new Map<number, BlockSource>();
   const downMeter = new SpeedMeter(0);
   const judge = { allowance: () => Number.POSITIVE_INFINITY } as unknown as Judge;
-  const planner = new RequestPlanner(download, sessions, judge, downMeter);
+  const planner = new RequestPlanner(download, sessions, judge, downMeter, {
+    update() {},
+    intakeChanged() {},
+    askable: ({ pieces }) => pieces.bits,
+    isOffering: () => false,
+  });
   return {
     picker,
     /** Lets time pass as the download does, second by second. */
@@ -97,7 +105,11 @@ describe('Requests', () => {
   it('for the last block go to another peer if as many as may be asked for it send nothing', () => {
     const { enter, pass, picker } = setting();
     for (let piece = 1; piece < PIECES; piece++) picker.setWanted(piece, false);
-    for (let i = 0; i < MAX_REQUESTERS; i++) assert.equal(enter(0).requests.pipeline.requests, 1);
+    const silent = Array.from({ length: MAX_REQUESTERS }, () => enter(0));
+    const asked = () => silent.filter(({ requests }) => requests.pipeline.requests === 1).length;
+    assert.equal(asked(), 1);
+    pass(ENDGAME_MS);
+    assert.equal(asked(), MAX_REQUESTERS);
     const honest = enter(0);
     assert.equal(honest.requests.pipeline.requests, 0);
     pass(SLOW_BLOCK_MS);

@@ -1,15 +1,15 @@
 import { pieceBytes } from '../../bittorrent/content-layout.ts';
+import type { Timer } from '../../runtime/clock.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
-import type { PieceSet } from '../base/bitfield.ts';
 import type { BlockSource } from './block-source.ts';
 import type { DownloadStatus } from './download-status.ts';
-import { requestBudget } from './exchange/request-budget.ts';
+import { type RequestBudget, requestBudget } from './exchange/request-budget.ts';
 import type { SpeedMeter } from './exchange/speed-meter.ts';
 import type { Judge } from './judge.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import { LONG_SECONDS, type PickFor } from './picking/piece-picker.ts';
+import type { SeederDemand } from './seeder-demand.ts';
 import { SLOW_BLOCK_MS } from './session/block-arrival.ts';
-import { sparedBytes } from './spared-seeds.ts';
 
 /** A peer that has had no blocks of its own to send for this long may be asked for those that slower peers still owe us. */
 export const STARVING_MS = 2_000;
@@ -19,29 +19,43 @@ export const STARVING_MS = 2_000;
  */
 export const FIRST_BLOCKED_MS = 10_000;
 
+/** At the end, a peer waits this long before it is asked for what others owe us. Most of that arrives meanwhile. */
+export const ENDGAME_MS = 250;
+
+/** The weight of the latest turn in the usual burst. */
+const LATEST_WEIGHT = 1 / 8;
+
+type Demand = Pick<SeederDemand, 'update' | 'intakeChanged' | 'askable' | 'isOffering'>;
+
 /** Decides which sources we are interested in, and how much to request from each. `PiecePicker` chooses the blocks. */
 export class RequestPlanner {
   readonly #download: DownloadStatus;
   readonly #sources: ReadonlyMap<PeerNumber, BlockSource>;
   readonly #judge: Judge;
   readonly #downMeter: SpeedMeter;
-  readonly #askable: (source: BlockSource) => PieceSet;
+  readonly #demand: Demand;
+  #endgame: Timer | undefined;
+  /** Sources whose blocks have arrived in this turn of the event loop. */
+  readonly #delivering = new LazySet<BlockSource>();
+  #deliveredBytes = 0;
+  /** The bytes of such a turn, as a moving average. */
+  #burstBytes = 0;
   #blockedMs = FIRST_BLOCKED_MS;
   /** Slow peers whose pieces were given up. After another short wait, they might lose the next ones too. */
   readonly #overtaken = new LazySet<PeerNumber>();
 
   /**
    * @param downMeter measures the data from all peers
-   * @param askable returns which of its pieces a source may be asked for now
+   * @param demand says which of its pieces a source may be asked for now
    */
   constructor(
     download: DownloadStatus,
     sources: ReadonlyMap<PeerNumber, BlockSource>,
     judge: Judge,
     downMeter: SpeedMeter,
-    askable = (source: BlockSource): PieceSet => source.pieces.bits,
+    demand: Demand,
   ) {
-    this.#askable = askable;
+    this.#demand = demand;
     this.#downMeter = downMeter;
     this.#download = download;
     this.#sources = sources;
@@ -55,11 +69,9 @@ export class RequestPlanner {
       if (requests.pipeline.isStalled(nowMs)) {
         requests.isSnubbing = true;
         requests.giveUp();
-        this.update(source);
-      } else if (!requests.amInterested) {
-        // Whether we still need a banned peer depends on the time and on the other peers.
-        this.#setInterest(source);
       }
+      // Whether we still need a banned peer depends on the time and on the other peers.
+      this.#setInterest(source);
     }
     this.#forgetFast(nowMs);
     this.fillAll();
@@ -68,8 +80,16 @@ export class RequestPlanner {
   /** Call this after a change of the peer's pieces, of those that we need, or of what it lets us request. */
   update(source: BlockSource): void {
     if (source.isClosed) return;
-    this.#setInterest(source);
+    // In a crowd, a peer has new pieces again within moments. So only the tick notices that it has none.
+    if (source.pieces.isInteresting || this.#download.state !== 'downloading') this.#setInterest(source);
     this.fill(source);
+  }
+
+  /** Requests more once for all blocks that arrive together. */
+  blockArrived(source: BlockSource, bytes: number): void {
+    if (this.#delivering.size === 0) this.#download.scope.soon(() => this.#refill());
+    this.#delivering.add(source);
+    this.#deliveredBytes += bytes;
   }
 
   fillAll(): void {
@@ -82,37 +102,33 @@ export class RequestPlanner {
     for (const source of sources) this.fill(source);
   }
 
+  /** False while requests wait for the publisher, the manifest, or the search in earlier versions. It starts these. */
+  mayRequest(): boolean {
+    const { publisher, manifest, filler } = this.#download;
+    return !publisher?.holds() && !manifest?.holdsRequests() && filler?.mayRequest() !== false;
+  }
+
   /** Sends more requests if the peer has room for them. */
   fill(source: BlockSource): void {
     const { requests } = source;
     const { state, info, picker } = this.#download;
-    if (state === 'downloading' && source.hidesPieces && picker.urgent.size > 0) this.#findUrgent(source);
-    if (state !== 'downloading' || source.isClosed || !requests.amInterested) return;
-    if (this.#download.publisher?.holds()) return;
-    if (requests.isChoking && requests.allowedPieces.size === 0) return;
-    if (this.#download.manifest?.holdsRequests() || this.#download.filler?.mayRequest() === false) return;
+    if (state !== 'downloading' || source.isClosed) return;
+    this.#demand.update(source);
+    if (picker.urgent.size > 0 && source.hidesPieces) this.#findUrgent(source);
+    if (!source.pieces.isInteresting) requests.idleSinceMs = undefined;
+    if (!requests.amInterested || !source.pieces.isInteresting) return;
+    if ((requests.isChoking && requests.allowedPieces.size === 0) || !this.mayRequest()) return;
     const now = this.#download.now();
-    const budget = requestBudget({
-      bytesPerSecond: this.#downMeter.bytesPerSecond(now),
-      pending: this.#pending(now),
-      pendingHere: requests.pipeline.bytes,
-    });
-    const requestBytes = Math.min(source.requestBytes, budget.requestBytes);
-    // With several peers, ask each for at most half its share of the missing bytes. Later requests can then go to peers that got
-    // the pieces meanwhile, and the slowest peer does not hold up the download.
-    const peers = this.#sources.size;
-    const missing = picker.bytesLeft;
-    const share = peers === 1 ? missing : Math.max(requestBytes, missing / (2 * peers));
-    const spared = sparedBytes(source, this.#sources.values()) - requests.pipeline.bytes;
+    const { bytes: fairBytes, requestBytes } = this.#budgetOf(source, now);
     const allowance = this.#judge.allowance(source, this.#sources);
     // Otherwise a suspect could send any amount before the first verdict.
     const unverified = Number.isFinite(allowance) ? picker.unverifiedOf(source.number) : 0;
     const allowed = (allowance - unverified) * info.pieceLength - requests.pipeline.bytes;
-    const bytes = Math.min(source.room(now, Math.min(budget.bytes, share, spared), requestBytes), allowed);
+    const bytes = Math.min(source.room(now, fairBytes, requestBytes), allowed);
     if (bytes <= 0) return;
     const wanted = {
       peer: source.number,
-      has: this.#askable(source),
+      has: this.#demand.askable(source),
       bytes,
       maxRequestBytes: requestBytes,
       isExact: source.isExact,
@@ -127,15 +143,53 @@ export class RequestPlanner {
     // A peer that takes over from slower ones continues until there are other blocks to request. If it had to wait again after each
     // batch, a few peers that send next to nothing could hold up a piece for minutes.
     const idleMs = now - (requests.idleSinceMs ?? now);
-    requests.send(now, idleMs >= STARVING_MS ? picker.pickAgain(wanted) : blocks);
+    const isEndgame = requests.idleSinceMs !== undefined && picker.isEndgame;
+    const mayRepeat = idleMs >= (isEndgame ? ENDGAME_MS : STARVING_MS);
+    requests.send(now, mayRepeat ? picker.pickAgain(wanted) : blocks);
+    if (isEndgame && !mayRepeat) this.#planEndgame();
     const isBlocked = idleMs >= this.#blockedMs && requests.pipeline.requests === 0 && !wanted.isSuspect;
     if (isBlocked) this.#makeRoom(source, wanted);
   }
 
-  /** A plain loop, because this runs for every block and every peer. */
-  #pending(nowMs: number): number[] {
+  #refill(): void {
+    this.#burstBytes += (this.#deliveredBytes - this.#burstBytes) * (this.#burstBytes === 0 ? 1 : LATEST_WEIGHT);
+    this.#deliveredBytes = 0;
+    this.#demand.intakeChanged();
+    for (const source of this.#delivering) this.fill(source);
+    this.#delivering.clear();
+  }
+
+  #budgetOf(source: BlockSource, nowMs: number): RequestBudget {
+    // The seeder limits its offers itself, and the whole crowd waits for them.
+    if (this.#demand.isOffering(source)) return { bytes: Number.POSITIVE_INFINITY, requestBytes: source.requestBytes };
+    const budget = requestBudget({
+      bytesPerSecond: this.#downMeter.bytesPerSecond(nowMs),
+      burstBytes: this.#burstBytes,
+      isNearby: source.isNearby,
+      pending: this.#pending(nowMs, source.isNearby),
+      pendingHere: source.requests.pipeline.bytes,
+    });
+    const requestBytes = Math.min(source.requestBytes, budget.requestBytes);
+    // With several peers, ask each for at most half its share of the missing bytes. Later requests can then go to peers
+    // that got the pieces meanwhile, and the slowest peer does not hold up the download.
+    const peers = this.#sources.size;
+    const missing = this.#download.picker.bytesLeft;
+    const share = peers === 1 ? missing : Math.ceil(missing / (2 * peers) / requestBytes) * requestBytes;
+    return { bytes: Math.min(budget.bytes, share), requestBytes };
+  }
+
+  #planEndgame(): void {
+    if (this.#sources.size === 1) return;
+    this.#endgame ??= this.#download.scope.after(ENDGAME_MS / 2, () => {
+      this.#endgame = undefined;
+      this.fillAll();
+    });
+  }
+
+  /** Distant peers have a larger budget, which would leave nothing of the budget for nearby ones. */
+  #pending(nowMs: number, isNearby: boolean): number[] {
     const pending: number[] = [];
-    for (const source of this.#sources.values()) pending.push(source.counted(nowMs));
+    for (const source of this.#sources.values()) pending.push(isNearby && !source.isNearby ? 0 : source.counted(nowMs));
     return pending;
   }
 

@@ -52,9 +52,12 @@ export class UploadSlots {
 
   /** Call this if a peer became interested, or is no longer interested. */
   interestChanged(): void {
-    const isWaiting = ({ uploads }: PeerSession) => uploads.isInterested && uploads.amChoking;
-    if ((this.#options.hasRoomForAll() || this.receivers < this.#slots) && this.#sessions.values().some(isWaiting))
-      this.assign();
+    let free = this.#options.hasRoomForAll() ? Number.POSITIVE_INFINITY : this.#slots - this.receivers;
+    // A peer keeps its slot while it lacks interest, which saves a round trip. Its return may be one too many.
+    if (free < 0) this.assign();
+    for (const { uploads } of this.#sessions.values()) {
+      if (uploads.isInterested && uploads.amChoking && free-- > 0) uploads.setChoking(false);
+    }
   }
 
   /** Chooses again. Call this if a slot became free. */

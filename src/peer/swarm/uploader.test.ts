@@ -13,7 +13,8 @@ import { UPLOAD_MEMORY_BYTES, UPLOAD_READ_BYTES, Uploader } from './uploader.ts'
 const KIB = 1024;
 const content = Uint8Array.from({ length: 1024 * KIB }, (_, i) => (i * 7 + (i >> 8)) & 0xff);
 const block = (begin: number, length: number): Block => ({ piece: 0, begin, length });
-const bytesOf = ({ begin, length }: Block) => content.subarray(begin, begin + length);
+const PIECE = 768 * KIB;
+const bytesOf = ({ piece, begin, length }: Block) => content.subarray(piece * PIECE + begin).subarray(0, length);
 
 interface Setting {
   readonly limiter?: RateLimiter;
@@ -63,9 +64,10 @@ function setting({ leaves, isCached = () => true, limiter = new RateLimiter(Numb
       read: async (each, into) => into.set(bytesOf({ ...each, length: into.length })),
       failed: (error) => assert.fail(error),
     },
+    pieceLength: PIECE,
     limiter,
     scope: Scope.root({ clock: new TestClock() }),
-    sent: (_session, _piece, bytes) => {
+    sent: (_session, _blocks, bytes) => {
       total += bytes;
     },
   });
@@ -119,6 +121,13 @@ describe('A requested block', () => {
     assert.ok((await answer(...long, ...short)).equals(answered(...long, ...short)));
     assert.deepEqual(said, [`sent ${256 * KIB}`, `sent ${256 * KIB}`, 'wrote 4']);
     assert.equal(total(), 544 * KIB);
+  });
+
+  it('shares one write with the blocks before it, also across the end of a piece', async () => {
+    const { answer, said } = setting({});
+    const run = [block(PIECE - 16 * KIB, 16 * KIB), { piece: 1, begin: 0, length: 32 * KIB }];
+    assert.ok((await answer(...run)).equals(answered(...run)));
+    assert.deepEqual(said, ['wrote 4']);
   });
 
   it('is read if its file is not cached, or the link cannot send files', async () => {

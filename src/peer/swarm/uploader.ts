@@ -2,6 +2,7 @@ import { BLOCK_HEADER_BYTES, type Block, writeBlockHeader } from '../../bittorre
 import { MAX_BLOCK_BYTES } from '../../bittorrent/peer-wire-parser.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { guardLink } from '../base/transport/link-guard.ts';
 import { type FileRange, WANTED_UNSENT_BYTES } from '../base/transport/peer-transport.ts';
 import { SharedBuffers } from '../store/threads/shared-buffers.ts';
 import type { RateLimiter } from './exchange/rate-limiter.ts';
@@ -24,7 +25,7 @@ export const UPLOAD_MEMORY_BYTES = 16 * 1024 * 1024;
  */
 const LEAST_FILE_BYTES = 64 * 1024;
 
-/** The content that is uploaded. */
+/** The content that is uploaded. A block that is read may reach into the following pieces. */
 export interface UploadedContent {
   /** Returns the file range to send a block from; undefined if the block must be read. */
   cachedRange(block: Block): FileRange | undefined;
@@ -41,12 +42,13 @@ export interface UploadedContent {
 
 export interface UploaderOptions {
   readonly content: UploadedContent;
+  readonly pieceLength: number;
   readonly limiter: RateLimiter;
   readonly scope: Scope;
-  /** Hears of each run of adjacent blocks before it is read. */
+  /** Hears of each block before it is read. */
   readonly damage?: { uploading(session: PeerSession, first: Block, bytes: number): void };
-  /** Called when bytes of the content were sent. */
-  readonly sent: (session: PeerSession, piece: number, bytes: number) => void;
+  /** Called when bytes of the content were sent. It must not write to the session: a block may be half sent. */
+  readonly sent: (session: PeerSession, blocks: readonly Block[], bytes: number) => void;
 }
 
 /** A buffer and its number of current users. */
@@ -86,7 +88,16 @@ export class Uploader {
   /** Call this if the session has queued requests or its link has room again. */
   pump(session: PeerSession): void {
     if (this.#reading.has(session) || session.isClosed || session.uploads.queue.size === 0) return;
-    const { limiter, scope, damage } = this.#options;
+    guardLink(session.link, this.#options.scope.logger, () => this.#sendNextRun(session));
+  }
+
+  /** Frees the memory that no upload uses. */
+  shrink(): void {
+    this.#buffers.shrink(1);
+  }
+
+  #sendNextRun(session: PeerSession): void {
+    const { limiter, scope, damage, pieceLength } = this.#options;
     const { clock } = scope;
     const most = mostUnsentBytes(session.upMeter.bytesPerSecond(clock.now()));
     if (session.link.unsentBytes >= most || this.waiting.holds(session)) return;
@@ -94,14 +105,15 @@ export class Uploader {
     const shared = this.#buffers.take();
     if (!shared && this.#extra.has(session)) return;
     // At a low rate, a long run would keep all other peers waiting until it is paid for.
-    const run = session.uploads.queue.takeRun(shared ? Math.min(UPLOAD_READ_BYTES, limiter.burstBytes) : 1);
+    const runBytes = Math.min(UPLOAD_READ_BYTES, limiter.burstBytes);
+    const run = session.uploads.queue.takeRun(shared ? runBytes : 1, pieceLength);
     if (!shared && run[0].length > LARGE_REQUEST_BYTES) {
       session.out.reject(run[0]);
       scope.soon(() => this.pump(session));
       return;
     }
     limiter.take(clock.now(), bytesOf(run));
-    damage?.uploading(session, run[0], bytesOf(run));
+    for (const block of run) damage?.uploading(session, block, block.length);
     if (!shared) this.#extra.add(session);
     const inUse: BufferInUse = {
       bytes: shared ?? new Uint8Array(new SharedArrayBuffer(bytesOf(run))),
@@ -113,11 +125,6 @@ export class Uploader {
     if (rest.length > 0) scope.spawn(() => this.#readAndSend(session, rest, inUse, at));
     // Not through the scope, because the buffer must return even if that closes.
     else clock.soon(() => this.#finishRun(session, inUse));
-  }
-
-  /** Frees the memory that no upload uses. */
-  shrink(): void {
-    this.#buffers.shrink(1);
   }
 
   /** @returns the blocks that are not cached, and the offset of the free rest of the buffer, which has room for them */
@@ -154,7 +161,7 @@ export class Uploader {
     writeBlockHeader(head, 0, block);
     const sent = session.out.file(head, range);
     if (sent === undefined) return undefined;
-    this.#options.sent(session, block.piece, block.length);
+    this.#options.sent(session, [block], block.length);
     if (sent === block.length) return 0;
     const rest = { ...block, begin: block.begin + sent, length: block.length - sent };
     const bytes = inUse.bytes.subarray(at, at + rest.length);
@@ -176,7 +183,7 @@ export class Uploader {
       this.#options.content.failed(error as Error);
       return;
     }
-    this.#send(session, run, bytes, inUse);
+    guardLink(session.link, this.#options.scope.logger, () => this.#send(session, run, bytes, inUse));
     this.#finishRun(session, inUse);
   }
 
@@ -188,13 +195,14 @@ export class Uploader {
   #send(session: PeerSession, run: readonly Block[], bytes: Uint8Array, inUse: BufferInUse): boolean {
     const headers = new Uint8Array(BLOCK_HEADER_BYTES * run.length);
     const parts: Uint8Array[] = [];
+    let at = 0;
     for (const [i, block] of run.entries()) {
       writeBlockHeader(headers, i * BLOCK_HEADER_BYTES, block);
       parts.push(headers.subarray(i * BLOCK_HEADER_BYTES, (i + 1) * BLOCK_HEADER_BYTES));
-      const at = block.begin - run[0].begin;
       parts.push(bytes.subarray(at, at + block.length));
+      at += block.length;
     }
-    this.#options.sent(session, run[0].piece, bytes.length);
+    this.#options.sent(session, run, bytes.length);
     return this.#write(session, parts, inUse);
   }
 

@@ -1,51 +1,43 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { HaveQueue, MOST_WRITES_AT_ONCE, WRITES_PER_PIECE } from './have-queue.ts';
+import { HaveQueue, LONGEST_WAIT_MS, TOLD_AT_ONCE } from './have-queue.ts';
 
 function swarm(size: number) {
-  const peers = Array.from({ length: size }, () => ({ heard: [] as number[] }));
-  const queue = new HaveQueue<(typeof peers)[0]>((peer, piece) => peer.heard.push(piece));
-  /** Returns the number of peers that were told something. */
-  const add = (nowMs: number, piece: number) => {
-    const before = peers.map(({ heard }) => heard.length);
-    queue.add(nowMs, piece, peers);
-    return peers.filter(({ heard }, i) => heard.length > before[i]).length;
-  };
-  return { peers, queue, add };
+  const peers = Array.from({ length: size }, (): number[] => []);
+  const queue = new HaveQueue<number[]>((peer, pieces) => peer.push(...pieces));
+  const aware = (piece: number) => peers.filter((heard) => heard.includes(piece)).length;
+  return { peers, queue, aware };
 }
 
 describe('The queue of HAVE messages', () => {
-  it('tells all peers immediately while pieces are rare', () => {
-    const { add } = swarm(30);
-    for (let piece = 0; piece < 20; piece++) assert.equal(add(piece * 1000, piece), 30);
+  it('tells the peers in rotation, each of all that it has missed', () => {
+    const { peers, queue, aware } = swarm(3 * TOLD_AT_ONCE);
+    for (let piece = 0; piece < 3; piece++) queue.add(0, [piece], peers);
+    assert.deepEqual([0, 1, 2].map(aware), [3 * TOLD_AT_ONCE, 2 * TOLD_AT_ONCE, TOLD_AT_ONCE]);
+    queue.tellDue(Number.POSITIVE_INFINITY);
+    for (const heard of peers) assert.deepEqual(heard, [0, 1, 2]);
+    assert.equal(queue.dueMs, undefined);
   });
 
-  it('tells a few peers immediately, however quickly pieces arrive', () => {
-    const told = [1, 4, 8, 30].map((size) => {
-      const { add } = swarm(size);
-      return Math.min(...Array.from({ length: 500 }, (_, piece) => add(0, piece)));
+  it('lets the others wait briefly, and less so in a short download', () => {
+    const { peers, queue, aware } = swarm(8);
+    const waits = [0, 50, 60_000].map((nowMs, piece) => {
+      queue.add(nowMs, [piece], peers);
+      const dueMs = queue.dueMs!;
+      queue.tellDue(dueMs - 1);
+      assert.equal(aware(piece), TOLD_AT_ONCE);
+      queue.tellDue(dueMs);
+      assert.equal(aware(piece), peers.length);
+      return dueMs - nowMs;
     });
-    assert.deepEqual(told, [1, 1, 2, WRITES_PER_PIECE]);
-  });
-
-  it('lets many peers take turns, and leaves out nothing', () => {
-    const { peers, queue, add } = swarm(30);
-    const pieces = Array.from({ length: 200 }, (_, piece) => piece);
-    let writes = 0;
-    for (const piece of pieces) {
-      writes += add(piece * 50, piece);
-      for (const { heard } of peers) assert.ok(heard.length > piece - 30 / WRITES_PER_PIECE);
-    }
-    assert.ok(writes <= MOST_WRITES_AT_ONCE + pieces.length * WRITES_PER_PIECE + 10, `${writes} writes`);
-    queue.flush();
-    for (const { heard } of peers) assert.deepEqual(heard, pieces);
+    assert.deepEqual(waits, [0, 5, LONGEST_WAIT_MS]);
   });
 
   it('tells nothing to a peer that has left', () => {
-    const { peers, queue, add } = swarm(MOST_WRITES_AT_ONCE + 2);
-    add(0, 7);
-    queue.forget(peers.at(-1)!);
-    queue.flush();
-    assert.deepEqual([peers.at(-2)!.heard, peers.at(-1)!.heard], [[7], []]);
+    const { peers, queue } = swarm(8);
+    queue.add(0, [0], peers);
+    queue.forget(peers[7]);
+    queue.tellDue(Number.POSITIVE_INFINITY);
+    assert.deepEqual(peers[7], []);
   });
 });

@@ -77,11 +77,11 @@ describe('The upload queue', () => {
   it('returns each request once, and consecutive ones in one run', () => {
     const queue = new UploadQueue();
     for (const one of [block(0, 0), block(0, 1), block(0, 1), block(0, 3), block(1, 4)]) assert.ok(queue.add(one));
-    assert.deepEqual(queue.takeRun(1e9), [block(0, 0), block(0, 1)]);
-    assert.deepEqual(queue.takeRun(1e9), [block(0, 3)]);
+    assert.deepEqual(queue.takeRun(1e9, 6 * BLOCK_BYTES), [block(0, 0), block(0, 1)]);
+    assert.deepEqual(queue.takeRun(1e9, 6 * BLOCK_BYTES), [block(0, 3)]);
     assert.equal(queue.cancel(block(0, 3)), false);
     assert.equal(queue.cancel(block(1, 4)), true);
-    assert.deepEqual(queue.takeRun(1e9), []);
+    assert.deepEqual(queue.takeRun(1e9, 6 * BLOCK_BYTES), []);
   });
 
   it('limits the length of a run, but returns at least one request and loses none', () => {
@@ -95,7 +95,7 @@ describe('The upload queue', () => {
         }
         const taken: string[] = [];
         while (queue.size > 0) {
-          const run = queue.takeRun(blocks * BLOCK_BYTES);
+          const run = queue.takeRun(blocks * BLOCK_BYTES, 6 * BLOCK_BYTES);
           assert.ok(run.length >= 1 && run.length <= Math.max(1, blocks));
           for (const { piece, begin } of run) taken.push(`${piece} ${begin}`);
         }

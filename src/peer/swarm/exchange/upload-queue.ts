@@ -31,15 +31,15 @@ export class UploadQueue {
   }
 
   /**
-   * Takes the next requests that a single read can serve: consecutive blocks of one piece.
+   * Takes the next requests that a single read can serve: consecutive blocks, also of several pieces.
    * @param maxBytes limit for their total size; a single longer request is still taken
    */
-  takeRun(maxBytes: number): Block[] {
+  takeRun(maxBytes: number, pieceLength: number): Block[] {
     const run: Block[] = [];
     let bytes = 0;
     for (const [key, block] of this.#waiting) {
       const last = run.at(-1);
-      if (last && (block.piece !== last.piece || block.begin !== last.begin + last.length)) break;
+      if (last && (block.piece - last.piece) * pieceLength + block.begin !== last.begin + last.length) break;
       if (last && bytes + block.length > maxBytes) break;
       this.#waiting.delete(key);
       run.push(block);

@@ -142,13 +142,15 @@ describe('The picker', () => {
     const [first] = pick(picker, 1, full, BLOCK_BYTES);
     const rest = pick(picker, 2, full);
     assert.equal(rest.length, 7);
-    // All blocks are requested now, so the endgame begins.
-    const doubled = pick(picker, 1, full);
+    assert.ok(picker.isEndgame);
+    const again = (peer: number) =>
+      picker.pickAgain({ peer, has: full, bytes: 2 * PIECE, maxRequestBytes: BLOCK_BYTES });
+    const doubled = again(1);
     assert.deepEqual(new Set(doubled.map(String)), new Set(rest.map(String)));
     assert.equal(doubled.length, 7);
-    assert.equal(pick(picker, 3, full).length, 8);
-    assert.deepEqual(pick(picker, 4, full), [first]);
-    assert.equal(pick(picker, 5, full).length, 0, `at most ${MAX_REQUESTERS} peers for one block`);
+    assert.equal(again(3).length, 8);
+    assert.deepEqual(again(4), [first]);
+    assert.equal(again(5).length, 0, `at most ${MAX_REQUESTERS} peers for one block`);
     assert.deepEqual(receive(picker, 1, first).sort(), [3, 4]);
     assert.deepEqual(receive(picker, 2, rest[0]).sort(), [1, 3]);
   });
@@ -157,6 +159,18 @@ describe('The picker', () => {
     const picker = pickerOf(2);
     pick(picker, 1, some(2, 0));
     assert.deepEqual(pick(picker, 2, some(2, 0)), []);
+    assert.equal(picker.isEndgame, false);
+  });
+
+  it('requests equally rare pieces in runs, which end at a more common one', () => {
+    const picker = pickerOf(40);
+    for (let piece = 0; piece < 40; piece += 5) picker.availability.add(piece);
+    const run = pieces(pick(picker, 1, Bitfield.full(40), 4 * PIECE));
+    assert.equal(run[0] % 5, 1);
+    assert.deepEqual(
+      run,
+      [0, 1, 2, 3].map((step) => run[0] + step),
+    );
   });
 
   it('downloads a wrong piece again', () => {
@@ -206,11 +220,11 @@ describe('The picker', () => {
     const picker = pickerOfWrongPiece();
     pick(picker, 1, Bitfield.full(1));
     const other = { peer: 2, has: Bitfield.full(1), bytes: PIECE, maxRequestBytes: BLOCK_BYTES };
-    assert.deepEqual(picker.pick({ ...other, isLate: () => false }), []);
-    assert.deepEqual(picker.pick({ ...other, isLate: () => true }), [], 'the other one is no better');
-    assert.deepEqual(picker.pick({ ...other, peer: 1, isLate: () => true }), [], 'it would have to start again');
-    assert.equal(picker.pick({ ...other, isLate: (sender) => sender === 1 }).length, 4);
-    assert.deepEqual(picker.pick({ ...other, peer: 1, isLate: () => false }), []);
+    assert.deepEqual(picker.pickAgain({ ...other, isLate: () => false }), []);
+    assert.deepEqual(picker.pickAgain({ ...other, isLate: () => true }), [], 'the other one is no better');
+    assert.deepEqual(picker.pickAgain({ ...other, peer: 1, isLate: () => true }), [], 'it would have to start again');
+    assert.equal(picker.pickAgain({ ...other, isLate: (sender) => sender === 1 }).length, 4);
+    assert.deepEqual(picker.pickAgain({ ...other, peer: 1, isLate: () => false }), []);
   });
 
   it('gives up a piece that takes long to make room for another', () => {

@@ -57,8 +57,8 @@ export const LONG_SECONDS = 60;
 
 /**
  * Decides which blocks to request from which peer: first those of pieces already in progress, then those of the rarest open
- * piece. Once all missing blocks are requested, it requests them from further peers too (endgame). Before that, `pickAgain` does so
- * for idle peers, when slower ones occupy all active pieces.
+ * piece. `pickAgain` requests blocks from further peers too: at the end (endgame), or when slower peers occupy all
+ * active pieces.
  *
  * A piece is open (wanted but not started), active, being verified, complete, or not wanted. After `received`, a piece stays
  * active until `verified` or `wrong` reports the result of its hash check.
@@ -99,6 +99,24 @@ export class PiecePicker {
 
   get activeCount(): number {
     return this.#active.size;
+  }
+
+  /** The number of active pieces that need nothing more from peers. */
+  get arrivedCount(): number {
+    let count = 0;
+    for (const { isComplete } of this.#active.values()) if (isComplete) count++;
+    return count;
+  }
+
+  /** True once all missing blocks are requested. */
+  get isEndgame(): boolean {
+    if (this.availability.openCount > 0) return false;
+    for (const active of this.#active.values()) if (active.openBlocks > 0) return false;
+    return true;
+  }
+
+  get wantsAll(): boolean {
+    return this.#unwanted.count === 0;
   }
 
   /** How many more pieces may begin now. */
@@ -171,14 +189,15 @@ export class PiecePicker {
     }
     if (run) join(({ piece, isOwed }) => piece === run.last || !isOwed);
     else join(({ isExclusive }) => isExclusive || !peer.isSuspect);
-    for (let isFirst = true; bytes > 0; isFirst = false) {
-      const active = this.#begin(peer, this.#choose(peer, isFirst));
-      if (!active) break;
-      askFor(active);
+    for (let isFirst = true; bytes > 0 && this.room > 0; isFirst = false) {
+      const chosen = this.#choose(peer, isFirst);
+      if (chosen === NO_PIECE) break;
+      const { first, end } = this.#runAround(chosen, peer, bytes);
+      for (let piece = first; piece < end && bytes > 0; piece++) askFor(this.#begin(peer, piece)!);
     }
     // Other peers may have left pieces unfinished, and this may be the only one that can finish them.
     if (blocks.length === 0 && (peer.isSuspect || run)) join(() => true);
-    return blocks.length === 0 && this.#isEndgame() ? this.pickAgain(peer) : blocks;
+    return blocks;
   }
 
   /** Begins an open piece that needs no peer. There must be room for it. */
@@ -285,6 +304,21 @@ export class PiecePicker {
     return peer.run ? peer.run.choose(this.availability, peer.has, isFirst) : this.availability.rarest(peer.has);
   }
 
+  /** Adds the adjacent pieces that are as rare, because one read and one write serve consecutive pieces. */
+  #runAround(chosen: number, peer: PickFor, bytes: number): PieceRange {
+    const { availability } = this;
+    const { pieceLength, pieceCount } = this.#layout;
+    const most = peer.run || this.#sequential ? 1 : Math.min(this.room, bytes / pieceLength);
+    const holders = availability.of(chosen);
+    const suits = (piece: number) =>
+      availability.isOpen(piece) && availability.of(piece) <= holders && mayAsk(peer, piece);
+    let first = chosen;
+    let end = chosen + 1;
+    while (end - first < most && end < pieceCount && suits(end)) end++;
+    while (end - first < most && first > 0 && suits(first - 1)) first--;
+    return { first, end };
+  }
+
   #firstOf(has: PieceSet): number {
     const { pieceCount } = this.#layout;
     while (this.#firstOpen < pieceCount && !this.availability.isOpen(this.#firstOpen)) this.#firstOpen++;
@@ -292,12 +326,6 @@ export class PiecePicker {
       if (this.availability.isOpen(piece) && has.has(piece)) return piece;
     }
     return NO_PIECE;
-  }
-
-  #isEndgame(): boolean {
-    if (this.availability.openCount > 0) return false;
-    for (const active of this.#active.values()) if (active.openBlocks > 0) return false;
-    return true;
   }
 }
 

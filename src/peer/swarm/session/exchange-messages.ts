@@ -1,15 +1,23 @@
-import type { DownloadStatus } from '../download-status.ts';
+/**
+ * Our own extension. A receiver tells a seeder that hides its pieces what to announce, in a message of one byte. The
+ * seeder offers pieces with HAVE, and ends its offers with HAVE ALL.
+ */
+export const OFFERS = 'sk_offers';
+export const EXCHANGE_NUMBERS = new Map([[OFFERS, 20]]);
 
-/** See `TurnTaking`. The publisher names it. Its one message has one byte: 1 if the receiver takes turns, or 0. */
-export const TURNS = 'sk_turns';
-/** See `SupplyReports`. Its one message has one byte: 1 if other peers supply the sender, as at first, or 0. */
-export const SUPPLIED = 'sk_supplied';
-export const EXCHANGE_NUMBERS = new Map([
-  [TURNS, 9],
-  [SUPPLIED, 10],
-]);
+/** By their byte. The demand is `nothing` until the first message. */
+const DEMANDS = ['nothing', 'offers', 'everything'] as const;
+export type Demand = (typeof DEMANDS)[number];
 
-/** Returns which of these extensions to name in a handshake. Those that are missing always apply. */
-export function exchangeApplies({ isShared }: DownloadStatus): Record<string, boolean> {
-  return { [TURNS]: isShared };
+export function encodeDemand(demand: Demand): Uint8Array {
+  return Uint8Array.of(DEMANDS.indexOf(demand));
+}
+
+/** Whatever a later release may mean by other bytes, it can do with all pieces. */
+export function parseDemand(payload: Uint8Array): Demand {
+  return DEMANDS[payload[0]] ?? 'everything';
+}
+
+export function exchangeApplies(_download: unknown): Record<string, boolean> {
+  return {};
 }

@@ -36,6 +36,11 @@ export class MessageWriter implements RequestChannel {
     return this.supportsFast;
   }
 
+  /** True if a write is due, so that further short messages cost nothing. */
+  get hasBatch(): boolean {
+    return this.#batch !== undefined;
+  }
+
   request(block: Block): void {
     this.block(REQUEST, block);
   }

@@ -17,8 +17,11 @@ import {
   writeBitfieldHeader,
 } from '../../../bittorrent/peer-wire.ts';
 import { MAX_BLOCK_BYTES, PeerWireParser, type PeerWireReceiver } from '../../../bittorrent/peer-wire-parser.ts';
+import { CodedError } from '../../../runtime/coded-error.ts';
+import { reportBug } from '../../../runtime/report-bug.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { Bitfield } from '../../base/bitfield.ts';
+import { guardLink } from '../../base/transport/link-guard.ts';
 import {
   describeLink,
   type PeerLink,
@@ -114,11 +117,13 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   readonly #download: DownloadStatus;
   readonly #parser = new PeerWireParser(this);
   readonly #arrival: BlockArrival;
-  /** Unfinished pieces of which the peer sent blocks. */
+  /** Unfinished pieces of which the peer sent blocks. Empty for Swarmkeeper, which says if it hides pieces. */
   readonly #sentPieces = new Set<number>();
   #toldPieces = false;
   /** Many HAVE messages may arrive together, and requests are planned once for all of them. */
   #hasNewPieces = false;
+  /** The same for requests, so that one read and one write serve a run of them. */
+  #hasNewRequests = false;
   #saidAll = false;
   #hasRejectedHuge = false;
   #isExtended = false;
@@ -154,7 +159,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
       seederMet: () => this.haveAll(),
       helloHeard: () => owner.helloHeard(),
       introductionHeard: (introduction) => owner.introductionHeard(this, introduction),
-      introduced: () => owner.exchange.turns.greeted(this),
+      introduced: () => owner.exchange.introduced(this),
       otherHeard: (extension, payload) => owner.exchange.heard(this, extension, payload),
       statusTold: () => {
         if (this.#toldPieces && !this.isClosed && download.have.isFull) owner.piecesChanged(this);
@@ -249,12 +254,14 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   /** Call this every second. */
   tick(nowMs: number): void {
-    if (this.isEstablished) this.#checkHealth(nowMs);
-    else if (nowMs - this.connectedMs >= HANDSHAKE_MS) this.close('no handshake came', 'silence');
-    if (this.isClosed) return;
-    this.extensions.tellPeers(nowMs, this.endpoint ?? this.link.remote, this.#owner.knownPeers(this));
-    // The peer's requests may have waited behind many short messages, and the link calls `drained` only if it was full.
-    this.drained();
+    guardLink(this.link, this.#scope.logger, () => {
+      if (this.isEstablished) this.#checkHealth(nowMs);
+      else if (nowMs - this.connectedMs >= HANDSHAKE_MS) this.close('no handshake came', 'silence');
+      if (this.isClosed) return;
+      this.extensions.tellPeers(nowMs, this.endpoint ?? this.link.remote, this.#owner.knownPeers(this));
+      // The peer's requests may have waited behind many short messages, and the link calls `drained` only if it was full.
+      this.drained();
+    });
   }
 
   /**
@@ -269,9 +276,11 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     );
   }
 
-  tellHave(piece: number): void {
-    if (this.needsHave(piece)) this.out.piece(HAVE, piece);
-    this.#sentPieces.delete(piece);
+  tellHaves(pieces: Iterable<number>): void {
+    for (const piece of pieces) {
+      if (this.needsHave(piece)) this.out.piece(HAVE, piece);
+      this.#sentPieces.delete(piece);
+    }
   }
 
   /** Ends the session and releases its requests. Can be called twice. */
@@ -342,14 +351,13 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     // Send our handshake only after accepting the peer. A rejected peer must not learn our ID, or it might drop its
     // other connection to us in favour of this one.
     if (this.link.incoming) this.#sayHello();
-    const { firstCopy } = this.#owner.exchange;
-    const isHiding = firstCopy.isUnderWay;
+    const { exchange } = this.#owner;
+    const isHiding = exchange.firstCopy.hidesFrom(peerId);
     // BEP 6 allows the list of pieces only immediately after the handshake.
     if (!this.#saidNone) this.#sayPieces(isHiding);
     if (features.extended) this.extensions.sayHello({ isHiding });
-    if (this.#saidNone && !isHiding) for (const piece of this.#download.have) this.tellHave(piece);
-    if (isHiding) firstCopy.enter(this);
-    else this.uploads.offerPieces(this.link.remote.host);
+    if (this.#saidNone && !isHiding) this.tellHaves(this.#download.have);
+    exchange.entered(this, isHiding);
   }
 
   choke(): void {
@@ -368,7 +376,6 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   reject(block: Block): void {
     if (!this.requests.rejected(block)) return;
     if (block.length > LARGE_REQUEST_BYTES) this.#hasRejectedHuge = true;
-    this.#owner.exchange.turns.rejected(this, block);
     if (!this.requests.isRefusing) this.#owner.exchange.planner.update(this);
   }
 
@@ -403,10 +410,8 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
         `the peer asked for ${length} bytes at ${begin} of piece ${piece}, which is not a valid request`,
         'peer',
       );
-    } else if (this.#owner.exchange.turns.refuses(this, block)) {
-      this.out.reject(block);
     } else if (this.uploads.add(block)) {
-      this.#owner.exchange.uploader.pump(this);
+      this.#hasNewRequests = true;
     }
   }
 
@@ -419,7 +424,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.#toldPieces = true;
     if (!this.pieces.add(piece)) return;
     this.#hasNewPieces = true;
-    this.#owner.exchange.firstCopy.confirmed(this, piece);
+    this.#owner.exchange.firstCopy.confirmed(this.#heardMs, this, piece);
   }
 
   bitfield(bits: Uint8Array): void {
@@ -430,7 +435,8 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     // Each of these five bytes would make us look at every piece, and a piece can be withdrawn in between.
     if (this.#saidAll) return;
     this.#saidAll = true;
-    this.#hearPieces(Bitfield.full(this.#download.info.pieceCount));
+    this.#owner.exchange.demand.revealed(this);
+    this.#setPieces(Bitfield.full(this.#download.info.pieceCount));
   }
 
   haveNone(): void {
@@ -472,8 +478,13 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
       take();
       if (this.#hasNewPieces && !this.isClosed) this.#owner.piecesChanged(this);
       this.#hasNewPieces = false;
+      if (this.#hasNewRequests) this.drained();
+      this.#hasNewRequests = false;
     } catch (error) {
       this.close((error as Error).message, 'peer');
+      // Each fault of a peer has an error class.
+      if (!(error instanceof CodedError))
+        reportBug(this.#scope.logger, `the ${describeLink(this.link)} was closed`, error);
       return;
     }
     // Our own messages are bounded. Replies are bounded only by how much the peer requests.
@@ -485,7 +496,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   #blockArrived(block: Block, others: readonly PeerNumber[]): void {
-    this.#sentPieces.add(block.piece);
+    if (!this.isExact) this.#sentPieces.add(block.piece);
     this.#owner.blockArrived(this, block, others);
   }
 

@@ -82,7 +82,6 @@ export class WebSession implements BlockSource, ReaderOwner {
   readonly requestBytes = BLOCK_BYTES;
   readonly isExact = false;
   readonly hidesPieces = false;
-  readonly isLeecher = false;
   readonly isNearby = false;
   readonly #scope: Scope;
   readonly #owner: WebSessionOwner;

@@ -1,0 +1,108 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { planContent } from '../../../bittorrent/metainfo-create.ts';
+import { FIRST_WINDOW_BYTES, LATE_MS, LEAST_WINDOW_BYTES, Offers, PROMPT_MS, RUNS } from './offers.ts';
+
+const PIECE = 32 * 1024;
+const RUN = FIRST_WINDOW_BYTES / RUNS / PIECE;
+type Run = NonNullable<ReturnType<Offers<number>['next']>>;
+
+function seeding(peers: number, pieces = 2_000, confirms = true) {
+  const layout = planContent('content', [{ path: [], length: pieces * PIECE }], { pieceLength: PIECE });
+  const holders = new Uint8Array(pieces);
+  const offers = new Offers<number>({ layout, holders: (piece) => holders[piece] });
+  for (let peer = 0; peer < peers; peer++) offers.enter(0, peer, { confirms, isPrompt: true });
+  const offer = (nowMs: number) => {
+    const runs: Run[] = [];
+    for (let run = offers.next(nowMs); run; run = offers.next(nowMs)) runs.push(run);
+    return runs;
+  };
+  const deliver = (nowMs: number, runs: readonly Run[], sentBytes = PIECE) => {
+    for (const { peer, pieces } of runs) {
+      for (const piece of pieces) {
+        offers.sent(nowMs, peer, piece, sentBytes);
+        holders[piece]++;
+        offers.confirmed(nowMs, peer, piece);
+      }
+    }
+  };
+  return { offers, holders, offer, deliver };
+}
+
+const piecesOf = (runs: readonly Run[]) => runs.flatMap(({ pieces }) => pieces);
+
+describe('Offers', () => {
+  it('name each piece once and in order, except those that a peer has', () => {
+    const { offers, holders, offer, deliver } = seeding(20, 500);
+    holders[7] = 1;
+    const all: Run[] = [];
+    while (!offers.isExhausted) {
+      const runs = offer(0);
+      assert.ok(offers.isSending);
+      deliver(0, runs);
+      all.push(...runs);
+    }
+    assert.deepEqual(piecesOf(all), [...holders.keys()].toSpliced(7, 1));
+    assert.equal(new Set(all.map(({ peer }) => peer)).size, 20);
+    assert.equal(offers.isSending, false);
+  });
+
+  it('come in longer runs on a fast link, and in shorter ones on a slow link', () => {
+    const { offers, offer, deliver } = seeding(20);
+    deliver(1, offer(0));
+    const runs = offer(1);
+    assert.equal(runs[0].pieces.length, 2 * RUN);
+    deliver(1 + PROMPT_MS, runs);
+    for (let round = 2; round < 8; round++) deliver((round + 1) * PROMPT_MS, offer(round * PROMPT_MS));
+    assert.equal(offers.window, LEAST_WINDOW_BYTES);
+  });
+
+  it('do not grow with pieces that an update takes from its own disk', () => {
+    const { offers, offer, deliver } = seeding(20);
+    deliver(1, offer(0), 0);
+    assert.equal(offers.window, FIRST_WINDOW_BYTES);
+  });
+
+  it('go to others if their receiver leaves, and so do pieces that only it had', () => {
+    const { offers, holders, offer, deliver } = seeding(1);
+    const first = offer(0);
+    assert.equal(first.length, 2, 'an unknown peer cannot take the whole window');
+    deliver(PROMPT_MS, first.slice(0, 1));
+    holders.fill(0);
+    offers.leave(0);
+    offers.enter(PROMPT_MS, 1, { confirms: true, isPrompt: true });
+    offers.enter(PROMPT_MS, 2, { confirms: true, isPrompt: true });
+    assert.deepEqual(piecesOf(offer(PROMPT_MS)).slice(0, 2 * RUN), piecesOf(first));
+  });
+
+  it('that silent peers hold delay an honest one only until they are late', () => {
+    const { offers, offer } = seeding(RUNS + 1);
+    offer(0);
+    assert.deepEqual(offers.tick(LATE_MS - 1), []);
+    assert.deepEqual(offer(LATE_MS - 1), []);
+    assert.equal(offers.tick(LATE_MS).length, RUNS);
+    assert.deepEqual(
+      offer(LATE_MS).map(({ peer }) => peer),
+      [RUNS, RUNS],
+    );
+  });
+
+  it('go on for a client that never confirms a piece', () => {
+    const { offers, offer } = seeding(1, 2_000, false);
+    for (const piece of piecesOf(offer(0))) offers.sent(1, 0, piece, PIECE);
+    assert.equal(offer(1)[0].pieces[0], 2 * RUN);
+    assert.equal(offers.window, FIRST_WINDOW_BYTES, 'the buffers of the system say nothing about the link');
+  });
+
+  it('seldom go to a peer that passes nothing on', () => {
+    const { holders, offer, deliver } = seeding(2 * RUNS);
+    const counts = new Uint8Array(2 * RUNS);
+    for (let round = 0; round < 40; round++) {
+      const runs = offer(round * PROMPT_MS);
+      deliver((round + 1) * PROMPT_MS, runs);
+      for (const { peer } of runs) counts[peer]++;
+      for (const piece of piecesOf(runs.filter(({ peer }) => peer !== 0))) holders[piece]++;
+    }
+    assert.ok(counts[0] > 1 && counts[0] < counts[1] / 3, String(counts));
+  });
+});

@@ -1,0 +1,226 @@
+import { type ContentLayout, pieceBytes } from '../../../bittorrent/content-layout.ts';
+import { Bitfield } from '../../base/bitfield.ts';
+
+/** The window has room for this many runs. With few at a time, each arrives sooner and is passed on sooner. */
+export const RUNS = 8;
+export const FIRST_WINDOW_BYTES = 2048 * 1024;
+export const LEAST_WINDOW_BYTES = 512 * 1024;
+const MOST_WINDOW_BYTES = 16 * 1024 * 1024;
+const LEAST_WINDOW_PIECES = 4;
+/** The window grows while pieces arrive within this time after their offer, and shrinks otherwise. */
+export const WANTED_MS = 1_500;
+/** The same for a prompt receiver. */
+export const PROMPT_MS = 400;
+/** An offer is late after this time, or after PATIENCE times the usual time if that is longer. */
+export const LATE_MS = 2_000;
+const PATIENCE = 2;
+/** The weight of the latest piece in the usual time. */
+const LATEST_WEIGHT = 1 / 8;
+/** A receiver whose last run has reached nobody else waits this many times as long for the next. */
+const UNSPREAD_HANDICAP = 8;
+
+export interface OffersOptions {
+  readonly layout: ContentLayout;
+  /** Returns how many connected peers have the piece. */
+  readonly holders: (piece: number) => number;
+}
+
+export interface ReceiverTraits {
+  /** True if it tells us when a piece has arrived. For other peers, a piece counts as received once it is sent. */
+  readonly confirms: boolean;
+  /** True if it is nearby, and requests and confirms pieces without delay. */
+  readonly isPrompt: boolean;
+}
+
+/** A piece that was announced to one peer, which has not received it yet. */
+interface Offer {
+  readonly piece: number;
+  readonly bytes: number;
+  readonly sinceMs: number;
+  sentBytes: number;
+  /** A late offer takes no part of the window. */
+  isLate: boolean;
+}
+
+interface Receiver extends ReceiverTraits {
+  readonly enteredMs: number;
+  /** The oldest comes first. */
+  readonly offers: Map<number, Offer>;
+  /** False until a piece has arrived there. Until then, it gets two runs at most. */
+  isProven: boolean;
+  /** The number of its last run among all runs, and the first piece of that run. */
+  last: { readonly run: number; readonly piece: number } | undefined;
+}
+
+/**
+ * Offers each piece that no peer has to a single receiver, which passes it on (after BEP 16).
+ *
+ * Many peers that start together are only as fast as new pieces reach them. Each piece that the seeder sends twice
+ * delays a piece that nobody has yet, and with it the last peer.
+ *
+ * Like a TCP window, the bytes on offer grow while pieces arrive quickly, and the runs grow with them. A slow or
+ * hostile peer keeps the pieces that it was offered, but delays the others only briefly. The caller passes the time.
+ */
+export class Offers<Peer> {
+  readonly #options: OffersOptions;
+  readonly #receivers = new Map<Peer, Receiver>();
+  /** Pieces that are on offer, or were sent to a peer that does not confirm them. */
+  readonly #given: Bitfield;
+  /** Each piece before this one is given or has a holder. Pieces go in order, so that a film can play meanwhile. */
+  #next = 0;
+  #runs = 0;
+  #window = 0;
+  /** Bytes of all offers that are not late. */
+  #offeredBytes = 0;
+  /** How long pieces take from the offer until they arrive, as a moving average. */
+  #usualMs = 0;
+
+  constructor(options: OffersOptions) {
+    this.#options = options;
+    this.#given = new Bitfield(options.layout.pieceCount);
+    this.#setWindow(FIRST_WINDOW_BYTES);
+  }
+
+  /** Bytes that may be on offer. */
+  get window(): number {
+    return this.#window;
+  }
+
+  /** True if each piece has a holder or was offered. */
+  get isExhausted(): boolean {
+    const { layout, holders } = this.#options;
+    while (this.#next < layout.pieceCount && (this.#given.has(this.#next) || holders(this.#next) > 0)) this.#next++;
+    return this.#next === layout.pieceCount;
+  }
+
+  /** True while offered bytes that are not late have yet to be sent. */
+  get isSending(): boolean {
+    const isDue = ({ isLate, sentBytes, bytes }: Offer) => !isLate && sentBytes < bytes;
+    return this.#receivers.values().some(({ offers }) => offers.values().some(isDue));
+  }
+
+  /** Does nothing if the peer has entered already. */
+  enter(nowMs: number, peer: Peer, traits: ReceiverTraits): void {
+    if (this.#receivers.has(peer)) return;
+    this.#receivers.set(peer, { ...traits, enteredMs: nowMs, offers: new Map(), isProven: false, last: undefined });
+  }
+
+  /** Its open offers go to other peers, and so do all pieces that have lost their last holder. */
+  leave(peer: Peer): void {
+    for (const offer of this.#receivers.get(peer)?.offers.values() ?? []) {
+      this.#stopCounting(offer);
+      this.#given.remove(offer.piece);
+    }
+    this.#receivers.delete(peer);
+    this.#next = 0;
+  }
+
+  /** Returns the next run of pieces to announce, and to whom; undefined if enough is on offer. */
+  next(nowMs: number): { readonly peer: Peer; readonly pieces: readonly number[] } | undefined {
+    const { layout } = this.#options;
+    const length = Math.max(1, Math.floor(this.#window / RUNS / layout.pieceLength));
+    if (this.#offeredBytes + length * layout.pieceLength > this.#window || this.isExhausted) return undefined;
+    const peer = this.#choose(length);
+    if (peer === undefined) return undefined;
+    const receiver = this.#receivers.get(peer)!;
+    const pieces: number[] = [];
+    while (pieces.length < length && !this.isExhausted) {
+      const piece = this.#next;
+      const bytes = pieceBytes(layout, piece);
+      receiver.offers.set(piece, { piece, bytes, sinceMs: nowMs, sentBytes: 0, isLate: false });
+      this.#given.add(piece);
+      this.#offeredBytes += bytes;
+      pieces.push(piece);
+    }
+    receiver.last = { run: this.#runs++, piece: pieces[0] };
+    return { peer, pieces };
+  }
+
+  /** Records that a part of a piece was sent. */
+  sent(nowMs: number, peer: Peer, piece: number, bytes: number): void {
+    const receiver = this.#receivers.get(peer);
+    const offer = receiver?.offers.get(piece);
+    if (!receiver || !offer) return;
+    offer.sentBytes += bytes;
+    if (receiver.confirms || offer.sentBytes < offer.bytes) return;
+    this.#settle(receiver, offer);
+    // The system accepts the first bytes long before they arrive, so they prove nothing about the speed of the link.
+    if (nowMs - receiver.enteredMs >= LATE_MS) this.#measure(nowMs, receiver, offer);
+  }
+
+  /** Records that the peer says that it has the piece. */
+  confirmed(nowMs: number, peer: Peer, piece: number): void {
+    const receiver = this.#receivers.get(peer);
+    const offer = receiver?.offers.get(piece);
+    if (!receiver || !offer) return;
+    this.#given.remove(piece);
+    this.#settle(receiver, offer);
+    // An update takes most pieces from its earlier version.
+    if (offer.sentBytes > 0) this.#measure(nowMs, receiver, offer);
+  }
+
+  /**
+   * Call this regularly.
+   * @returns the peers that have only late offers, with the age of the newest
+   */
+  tick(nowMs: number): { readonly peer: Peer; readonly ageMs: number }[] {
+    const lateMs = Math.max(LATE_MS, PATIENCE * this.#usualMs);
+    const late = [];
+    for (const [peer, { offers }] of this.#receivers) {
+      let ageMs = 0;
+      for (const offer of offers.values()) {
+        ageMs = nowMs - offer.sinceMs;
+        if (ageMs >= lateMs) this.#stopCounting(offer);
+      }
+      if (ageMs >= lateMs) late.push({ peer, ageMs });
+    }
+    return late;
+  }
+
+  /** Returns the peer with the fewest offers, and among those the one that has waited longest. */
+  #choose(runLength: number): Peer | undefined {
+    let best: Peer | undefined;
+    let fewest = Number.POSITIVE_INFINITY;
+    let longest = 0;
+    for (const [peer, receiver] of this.#receivers) {
+      const { offers, isProven } = receiver;
+      if (offers.size > fewest || (!isProven && offers.size > runLength)) continue;
+      if (offers.size > 0 && offers.values().next().value!.isLate) continue;
+      const waited = this.#waitedRuns(receiver);
+      if (offers.size === fewest && waited <= longest) continue;
+      best = peer;
+      fewest = offers.size;
+      longest = waited;
+    }
+    return best;
+  }
+
+  #waitedRuns({ last }: Receiver): number {
+    if (!last) return Number.POSITIVE_INFINITY;
+    const hasSpread = this.#options.holders(last.piece) > 1;
+    return (this.#runs - last.run) / (hasSpread ? 1 : UNSPREAD_HANDICAP);
+  }
+
+  #settle(receiver: Receiver, offer: Offer): void {
+    receiver.offers.delete(offer.piece);
+    receiver.isProven = true;
+    this.#stopCounting(offer);
+  }
+
+  #measure(nowMs: number, { isPrompt }: Receiver, { sinceMs, bytes }: Offer): void {
+    const tookMs = nowMs - sinceMs;
+    this.#usualMs += (tookMs - this.#usualMs) * (this.#usualMs === 0 ? 1 : LATEST_WEIGHT);
+    const isQuick = tookMs < (isPrompt ? PROMPT_MS : WANTED_MS);
+    this.#setWindow(this.#window + (isQuick ? bytes : -bytes / 2));
+  }
+
+  #setWindow(bytes: number): void {
+    const least = Math.max(LEAST_WINDOW_BYTES, LEAST_WINDOW_PIECES * this.#options.layout.pieceLength);
+    this.#window = Math.max(least, Math.min(MOST_WINDOW_BYTES, bytes));
+  }
+
+  #stopCounting(offer: Offer): void {
+    if (!offer.isLate) this.#offeredBytes -= offer.bytes;
+    offer.isLate = true;
+  }
+}

@@ -1,0 +1,141 @@
+import type { Timer } from '../../runtime/clock.ts';
+import { LazyMap } from '../../runtime/lazy-collections.ts';
+import { Bitfield } from '../base/bitfield.ts';
+import type { BlockSource } from './block-source.ts';
+import type { DownloadStatus } from './download-status.ts';
+import { IntakeLoad } from './exchange/intake-load.ts';
+import type { SpeedMeter } from './exchange/speed-meter.ts';
+import type { PeerNumber } from './picking/active-piece.ts';
+import { type Demand, encodeDemand, OFFERS } from './session/exchange-messages.ts';
+import type { PeerSession } from './session/peer-session.ts';
+
+/** The other sources are judged at this interval. */
+export const PERIOD_MS = 500;
+/** Below this `IntakeLoad`, pieces spend nearly all their time in the network, so another source would help. */
+const BUSY_LOAD = 0.08;
+
+/** What `SeederDemand` needs from the connections of its download. */
+export interface DemandOwner {
+  readonly download: DownloadStatus;
+  readonly sources: ReadonlyMap<PeerNumber, BlockSource>;
+  /** Of all sources together. */
+  readonly downMeter: Pick<SpeedMeter, 'total'>;
+  readonly isMeeting: boolean;
+  readonly planner: { mayRequest(): boolean; fill(source: BlockSource): void };
+}
+
+/** A seeder that makes offers, or has made them. */
+interface Seeder {
+  readonly session: PeerSession;
+  demand: Demand;
+  /** Defined once it has announced all pieces: those that it had offered before. */
+  offered: Bitfield | undefined;
+  /** Defined from the moment at which we first spare it. */
+  watch: { readonly load: IntakeLoad; readonly timer: Timer } | undefined;
+  /** True if the other sources did not keep us busy in the last period. */
+  isNeeded: boolean;
+}
+
+/**
+ * The receiver's rule: take from the seeder of the first copy only what it offers, unless the other sources leave us
+ * waiting. Only the receiver can tell. To the seeder, a machine that is short of processor time looks like one with
+ * slow neighbours, but more copies help only the second.
+ */
+export class SeederDemand {
+  readonly #owner: DemandOwner;
+  readonly #seeders = new LazyMap<BlockSource, Seeder>();
+
+  constructor(owner: DemandOwner) {
+    this.#owner = owner;
+  }
+
+  /** The peer has named its extensions. */
+  introduced(session: PeerSession): void {
+    if (!session.hidesPieces || session.pieces.bits.isFull || !session.extensions.supports(OFFERS)) return;
+    this.#seeders.set(session, { session, demand: 'nothing', offered: undefined, watch: undefined, isNeeded: false });
+    for (const source of this.#seeders.keys()) this.#owner.planner.fill(source);
+  }
+
+  /** Call this before the pieces of a HAVE ALL are counted. */
+  revealed(session: PeerSession): void {
+    const seeder = this.#seeders.get(session);
+    if (seeder) seeder.offered = Bitfield.fromWire(session.pieces.bits.bytes, session.pieces.bits.size);
+  }
+
+  leave(source: BlockSource): void {
+    this.#seeders.get(source)?.watch?.timer.cancel();
+    this.#seeders.delete(source);
+  }
+
+  /** Call this after pieces have arrived or were stored. */
+  intakeChanged(): void {
+    const { download } = this.#owner;
+    const { picker } = download;
+    for (const { watch } of this.#seeders.values())
+      watch?.load.record(download.now(), picker.arrivedCount, picker.activeCount);
+  }
+
+  /** Tells a seeder what we want from it now, if that has changed. Call this only while downloading. */
+  update(source: BlockSource): void {
+    const seeder = this.#seeders.get(source);
+    if (!seeder || !this.#owner.planner.mayRequest()) return;
+    this.intakeChanged();
+    const demand = this.#demandOf(seeder);
+    if (demand !== seeder.demand && !seeder.offered) seeder.session.extensions.send(OFFERS, encodeDemand(demand));
+    seeder.demand = demand;
+    if (demand === 'everything') this.leave(source);
+    else if (demand === 'nothing' || seeder.offered) seeder.watch ??= this.#watch(seeder);
+  }
+
+  /** Returns whether all that we may request from a source was offered only to us. Others wait for such pieces. */
+  isOffering(source: BlockSource): boolean {
+    const seeder = this.#seeders.get(source);
+    return seeder !== undefined && !seeder.offered;
+  }
+
+  /** Returns the pieces that we may request from a source now. */
+  askable(source: BlockSource): Bitfield {
+    const seeder = this.#seeders.get(source);
+    if (!seeder?.offered || seeder.isNeeded) return source.pieces.bits;
+    const { download, sources } = this.#owner;
+    const isAlone = sources.size === 1 && !this.#owner.isMeeting;
+    // An offered piece may also have been withdrawn.
+    const isSpared = !isAlone && download.picker.urgent.size === 0 && source.pieces.bits.isFull;
+    return isSpared ? seeder.offered : source.pieces.bits;
+  }
+
+  #demandOf({ session, isNeeded }: Seeder): Demand {
+    const { download, sources } = this.#owner;
+    if (!download.picker.wantsAll) return 'everything';
+    let hasOtherSeeder = false;
+    for (const source of sources.values()) {
+      if (source === session) continue;
+      // Two seeders would offer the same pieces.
+      if (source.hidesPieces && !source.pieces.bits.isFull) return 'everything';
+      hasOtherSeeder ||= source.pieces.bits.isFull && !source.run;
+    }
+    return hasOtherSeeder && !isNeeded ? 'nothing' : 'offers';
+  }
+
+  #watch(seeder: Seeder): Seeder['watch'] {
+    const { download, downMeter, planner } = this.#owner;
+    const { session } = seeder;
+    const load = new IntakeLoad(download.now());
+    load.record(download.now(), download.picker.arrivedCount, download.picker.activeCount);
+    let allBefore = downMeter.total;
+    let seederBefore = session.downMeter.total;
+    const timer = download.scope.every(PERIOD_MS, () => {
+      const seederShare = (session.downMeter.total - seederBefore) / Math.max(1, downMeter.total - allBefore);
+      allBefore = downMeter.total;
+      seederBefore = session.downMeter.total;
+      const loadByOthers = load.take(download.now(), PERIOD_MS) * Math.max(0, 1 - seederShare);
+      download.scope.logger.debug(`${download.info.name}: load by other sources: ${loadByOthers.toFixed(2)}`);
+      seeder.isNeeded = loadByOthers < BUSY_LOAD;
+      planner.fill(session);
+      if (download.state === 'downloading') return;
+      timer.cancel();
+      seeder.watch = undefined;
+    });
+    return { load, timer };
+  }
+}

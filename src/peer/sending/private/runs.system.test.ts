@@ -116,6 +116,7 @@ test('a machine that is not admitted learns no key and no other recipient', asyn
   const [pupil, guests] = await Promise.all(['pupil', 'guests'].map((each) => machines.open(each)));
   writeFileSync(machines.path('answer.txt'), 'answer');
   const { content } = await pupil.peer.paths.share(machines.path('answer.txt'), { sentBy: 'pupil' });
+  t.mock.getter(content.download!.connections, 'needsSwarm', () => true);
   const verdicts: boolean[] = [];
   const confirm = async () => verdicts.shift()!;
   const sender = new PrivateSender({ peer: pupil.peer, key: null, content, to: ['all'], confirm });

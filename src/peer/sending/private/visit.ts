@@ -20,12 +20,6 @@ import { ChannelError, type Terms } from './channel-messages.ts';
 import { hasSignedChannel, keyOfPass, keyOfSecret, proofOfKey, provesKey } from './proofs.ts';
 import type { SigningSenders } from './signing-senders.ts';
 
-/**
- * A newcomer has this long to connect to us. If both ends connected at the same time, one TLS handshake would be for
- * nothing.
- */
-const NEWCOMER_MS = 2_000;
-
 /** The places of the updates that were begun as a mirror. No update of a sent content outlives the process. */
 const mirrors = new WeakMap<PeerContent, Place>();
 
@@ -306,15 +300,14 @@ export class Visit {
       .filter((each) => mayTellOf(each, withoutZone(host)))
       .map((each) => (each.host.startsWith('fe80:') ? { ...each, host: each.host + zone } : each));
     if (!this.#content || !this.#hasJoined) return;
-    this.#meet(this.#content, allowed, isNewcomer ? 0 : NEWCOMER_MS);
+    this.#meet(this.#content, allowed, !isNewcomer);
     this.#isNewcomer = false;
   }
 
-  #meet(content: PeerContent, peers: readonly PeerEndpoint[], afterMs = 0): void {
+  /** @param isDialing see `KnownPeer` */
+  #meet(content: PeerContent, peers: readonly PeerEndpoint[], isDialing = false): void {
     for (const each of peers) this.#options.peer.discovery.neighbours?.admit(each);
     // Earlier failures say nothing about this run.
-    const connect = () => content.addPeers(peers.map((each) => ({ ...each, isWaiting: true })));
-    if (afterMs === 0) connect();
-    else this.#options.scope.after(afterMs, () => this.#content === content && connect()).unref();
+    content.addPeers(peers.map((each) => ({ ...each, isWaiting: true, isDialing })));
   }
 }

@@ -1,21 +1,18 @@
 import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
-import type { StoryName } from './scenario/story-names.ts';
+import type { Focus } from './scenario/run-seed.ts';
 
 interface PlantedFault {
   /** By their files below `src/peer/`. Each `right` text must occur there exactly once. */
   readonly edits: Readonly<Record<string, readonly { readonly right: string; readonly wrong: string }[]>>;
-  /** The story in which a test searches for it. */
-  readonly story: StoryName;
-  /** Where that search begins. Set it to the seed that the test reports, so that the next search is short. */
-  readonly firstSeed: number;
+  /** Where a test searches for it. Many seeds must find it there, because each change of the peer changes which do. */
+  readonly focus: Focus;
 }
 
 /** Faults of kinds that the peer once had. They show that the simulation would find the next one. */
 export const FAULTS = {
   'hashing-unguarded': {
-    story: 'get',
-    firstSeed: 228,
+    focus: { story: 'get', actions: ['disk error in recheck'] },
     edits: {
       'content/content-loop.ts': [
         {
@@ -26,8 +23,7 @@ export const FAULTS = {
     },
   },
   'claim-ends-hashing': {
-    story: 'get',
-    firstSeed: 18,
+    focus: { story: 'get', actions: ['pause around recheck'] },
     edits: {
       'content/next-state.ts': [
         {
@@ -44,8 +40,7 @@ export const FAULTS = {
     },
   },
   'thread-after-close': {
-    story: 'copies',
-    firstSeed: 199,
+    focus: { story: 'copies', actions: ['close overtakes'] },
     edits: {
       'swarm/piece-filler.ts': [{ right: 'signal.throwIfAborted();', wrong: '' }],
       'store/reuse/earlier-versions.ts': [
@@ -59,8 +54,7 @@ export const FAULTS = {
     },
   },
   'wait-after-close': {
-    story: 'follow',
-    firstSeed: 87,
+    focus: { story: 'follow', actions: ['ask and close'] },
     edits: {
       'control/awaited-names.ts': [
         { right: 'import type { Scope }', wrong: 'import { Scope }' },
@@ -72,8 +66,7 @@ export const FAULTS = {
     },
   },
   'version-overtakes-switch': {
-    story: 'follow',
-    firstSeed: 1407,
+    focus: { story: 'follow', actions: ['version overtakes'] },
     edits: {
       'paths/following/follower.ts': [
         { right: 'overtaken?.update?.kept.length && !this.#hasArrived(overtaken)', wrong: 'false' },

@@ -13,6 +13,7 @@ const USAGE = `Run whole peers through the commands and faults that seeds choose
   --seed N       run only this seed; may be repeated
   --trace        print the commands, the faults and the debug log of each peer
   --fault NAME   plant a fault, and stop when it is found: ${Object.keys(FAULTS).join(', ')}
+  --focus NAME   use only the story and the actions in which the test searches for that fault
 `;
 
 /** Node keeps the combined signals that a killed peer was listening to, and with them its whole world. */
@@ -25,16 +26,19 @@ const { values } = parseArgs({
     seed: { type: 'string', multiple: true },
     trace: { type: 'boolean', default: false },
     fault: { type: 'string' },
+    focus: { type: 'string' },
     help: { type: 'boolean', default: false },
   },
 });
 const seeds =
   values.seed?.map(Number) ?? Array.from({ length: Number(values.seeds) }, (_, at) => Number(values.from) + at);
 const fault = values.fault as FaultName | undefined;
+const focus = FAULTS[values.focus as FaultName]?.focus;
+const areKnown = [fault, values.focus].every((name) => name === undefined || Object.hasOwn(FAULTS, name));
 const isValid = seeds.length > 0 && seeds.every((seed) => Number.isInteger(seed) && seed >= 0);
 
 if (values.help) console.log(USAGE);
-else if (!isValid || (fault !== undefined && !Object.hasOwn(FAULTS, fault))) {
+else if (!isValid || !areKnown) {
   console.error(USAGE);
   process.exitCode = 2;
 } else await run();
@@ -42,7 +46,8 @@ else if (!isValid || (fault !== undefined && !Object.hasOwn(FAULTS, fault))) {
 async function* outcomes(): AsyncGenerator<SeedOutcome & { readonly seed: number }> {
   for (let at = 0; at < seeds.length; at += SEEDS_PER_THREAD) {
     await using simulator = new Simulator({ fault, isTraced: values.trace });
-    for (const seed of seeds.slice(at, at + SEEDS_PER_THREAD)) yield { seed, ...(await simulator.runSeed(seed)) };
+    for (const seed of seeds.slice(at, at + SEEDS_PER_THREAD))
+      yield { seed, ...(await simulator.runSeed(seed, focus)) };
   }
 }
 

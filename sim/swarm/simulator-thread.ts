@@ -66,6 +66,6 @@ process.on('uncaughtException', (error) => {
 
 parentPort!.on('message', async (job: Job) => {
   const print = isTraced ? (line: string) => parentPort!.postMessage(line) : undefined;
-  const outcome = 'swarm' in job ? simulateSwarm(job.swarm, print) : runSeed(job.seed, print);
+  const outcome = 'swarm' in job ? simulateSwarm(job.swarm, print) : runSeed(job.seed, job.focus, print);
   parentPort!.postMessage(await outcome.catch((error) => new Error(inspect(error))));
 });

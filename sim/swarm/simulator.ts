@@ -2,7 +2,7 @@ import { on } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import type { SwarmOptions, SwarmOutcome } from './crowd/swarm-options.ts';
 import type { FaultName } from './planted-faults.ts';
-import type { SeedOutcome } from './scenario/run-seed.ts';
+import type { Focus, SeedOutcome } from './scenario/run-seed.ts';
 
 /** With hundreds of peers, short-lived objects outlive a young generation of the usual size. */
 const HEAP = { maxYoungGenerationSizeMb: 192 };
@@ -16,7 +16,7 @@ export interface SimulatorOptions {
   readonly isTraced?: boolean;
 }
 
-export type Job = { readonly seed: number } | { readonly swarm: SwarmOptions };
+export type Job = { readonly seed: number; readonly focus: Focus | undefined } | { readonly swarm: SwarmOptions };
 
 /**
  * Runs one simulation at a time. It loads the peer in a thread of its own, because module hooks apply to a whole
@@ -34,8 +34,8 @@ export class Simulator implements AsyncDisposable {
     });
   }
 
-  runSeed(seed: number): Promise<SeedOutcome> {
-    return this.#run({ seed });
+  runSeed(seed: number, focus?: Focus): Promise<SeedOutcome> {
+    return this.#run({ seed, focus });
   }
 
   runSwarm(swarm: SwarmOptions): Promise<SwarmOutcome> {

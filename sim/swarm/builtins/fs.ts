@@ -5,7 +5,7 @@ import { EventEmitter } from 'node:events';
 import { constants, readFileSync as readRealFile } from 'node:fs';
 import type { Access, Disk } from '../world/disk.ts';
 import type { Inode } from '../world/inode.ts';
-import { isFiller } from '../world/payload.ts';
+import { copyFromFile } from '../world/payload.ts';
 import { currentProcess, type Handle } from '../world/process.ts';
 import { systemError } from '../world/system-error.ts';
 import { EntryType, type StatOptions, statsOf } from './stats.ts';
@@ -76,7 +76,7 @@ export function readSync(fd: number, into: Uint8Array, at = 0, length = into.len
   if (file.inode.kind === 'folder') throw systemError('EISDIR', 'read');
   const from = position ?? file.position;
   const bytes = file.inode.bytes.subarray(from, from + length);
-  if (!isFiller(into)) into.set(bytes, at);
+  copyFromFile(bytes, into, at);
   if (typeof position !== 'number') file.position += bytes.length;
   return bytes.length;
 }

@@ -1,7 +1,7 @@
 import { noise } from '../scenario/source.ts';
 import { forcePieceLength } from '../stand-ins/metainfo-create.ts';
 import { PACKET_KINDS, type Traffic, withHeaders } from '../world/network-card.ts';
-import { setPayloadFile } from '../world/payload.ts';
+import { newPayloadFile } from '../world/payload.ts';
 import { World } from '../world/world.ts';
 import { Crowd } from './crowd.ts';
 import { type Job, shareOf, startJob } from './job.ts';
@@ -35,8 +35,7 @@ export async function simulateSwarm(options: SwarmOptions, print?: (line: string
 async function play(crowd: Crowd): Promise<SwarmOutcome> {
   const { world, options } = crowd;
   const { changedOneIn = 1 } = options;
-  const bytes = noise(world.random, options.bytes);
-  setPayloadFile(bytes);
+  const bytes = newPayloadFile(options.bytes) ?? noise(world.random, options.bytes);
   await crowd.startMembers();
   if (changedOneIn === 1) {
     crowd.setUpLinks();

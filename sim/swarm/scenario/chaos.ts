@@ -12,15 +12,20 @@ const STAGES = [/-> (opening|claiming)/, /manifest \w+ has arrived/, /-> finishi
 
 type Action = (user: User) => unknown;
 
+export type ActionName = keyof Chaos['actions'];
+
 /** Chooses the commands and faults of one run, and their moments. */
 export class Chaos {
   readonly #world: World;
   readonly #random: Random;
   readonly #story: Story;
+  readonly #only: readonly string[] | undefined;
   /** The actions that have not ended. */
   #running = 0;
 
-  constructor(world: World, story: Story) {
+  /** @param only the names of the actions to use; by default the seed chooses some */
+  constructor(world: World, story: Story, only?: readonly string[]) {
+    this.#only = only;
     this.#world = world;
     this.#random = world.random;
     this.#story = story;
@@ -36,11 +41,14 @@ export class Chaos {
     const story = this.#story;
     const ask: Action = (user) => story.ask(user);
     // With only some kinds in each run, rare combinations of them become likely.
-    const actions = [ask, ...this.#actions().filter(() => random.chance(0.45))];
+    const kinds = Object.entries(this.actions).filter(([name]) => this.#only?.includes(name) ?? random.chance(0.45));
+    const actions = [ask, ...kinds.map(([, action]) => action)];
     if (random.chance(0.9)) await story.publish();
     for (const user of story.receivers) this.#begin(ask, user);
     let user = random.pick(story.receivers);
-    if (random.chance(0.5)) await this.#overtakeUpdate(user);
+    const overtakers = ['version overtakes', 'version overtakes', 'close overtakes', 'removal overtakes'] as const;
+    const first = random.pick(overtakers.filter((name) => this.#only?.includes(name) ?? true));
+    if (first && (this.#only || random.chance(0.5))) await this.actions[first](user);
     for (let left = random.pick([1, 3, 5, 7, 10, 20]); left > 0; left--) {
       if (random.chance(0.25)) user = random.pick(story.users);
       await this.#anyMoment(user.program);
@@ -49,32 +57,37 @@ export class Chaos {
     }
   }
 
-  #actions(): Action[] {
+  get actions() {
     const story = this.#story;
     const close: Action = ({ program }) => this.#close(program);
-    return [
-      (user) => user.order('pause'),
-      (user) => user.order('resume'),
-      (user) =>
+    const remove: Action = (user) => user.order('remove');
+    const version: Action = () => story.nextVersion();
+    return {
+      pause: (user) => user.order('pause'),
+      resume: (user) => user.order('resume'),
+      'pause around recheck': (user) =>
         this.#inSequence(user, [
           ...this.#random.shuffled([() => user.order('pause'), () => user.recheck()]),
           () => user.order('resume'),
         ]),
-      (user) => user.order('remove'),
-      (user) => user.recheck(),
-      (user) => story.name === 'get' && user !== story.publisher && user.choose(),
-      (user) => user.changeFile('touch'),
-      (user) => user.changeFile(this.#random.pick(['edit', 'edit', 'delete'])),
-      () => story.nextVersion(),
-      () => story.nextVersion().then(() => Promise.all(story.receivers.map((user) => story.fetch(user)))),
+      remove,
+      recheck: (user) => user.recheck(),
+      choose: (user) => story.name === 'get' && user !== story.publisher && user.choose(),
+      touch: (user) => user.changeFile('touch'),
+      edit: (user) => user.changeFile(this.#random.pick(['edit', 'edit', 'delete'])),
+      version,
+      'version for all': () =>
+        story.nextVersion().then(() => Promise.all(story.receivers.map((user) => story.fetch(user)))),
       close,
-      (user) => this.#inSequence(user, [() => story.ask(user), close]),
-      (user) => this.#overtakeUpdate(user),
-      ({ program }) => this.#kill(program),
-      ({ program }) => this.#breakDisk(program),
-      (user) => Promise.all([this.#breakDisk(user.program), user.recheck()]),
-      ({ program }) => this.#disturbNetwork(program),
-    ];
+      'ask and close': (user) => this.#inSequence(user, [() => story.ask(user), close]),
+      'version overtakes': (user) => this.#overtakeUpdate(user, version),
+      'close overtakes': (user) => this.#overtakeUpdate(user, close),
+      'removal overtakes': (user) => this.#overtakeUpdate(user, remove),
+      kill: ({ program }) => this.#kill(program),
+      'disk error': ({ program }) => this.#breakDisk(program),
+      'disk error in recheck': (user) => Promise.all([this.#breakDisk(user.program), user.recheck()]),
+      network: ({ program }) => this.#disturbNetwork(program),
+    } satisfies Record<string, Action>;
   }
 
   #begin(action: Action, user: User): void {
@@ -92,10 +105,8 @@ export class Chaos {
     }
   }
 
-  /**
-   * Holds a peer at one stage of getting a new version, and lets a close, a removal or the next version overtake it.
-   */
-  async #overtakeUpdate(user: User): Promise<void> {
+  /** Holds a peer at one stage of getting a new version, and lets another action overtake it. */
+  async #overtakeUpdate(user: User, overtake: Action): Promise<void> {
     const { program } = user;
     const story = this.#story;
     const random = this.#random;
@@ -105,8 +116,7 @@ export class Chaos {
     await story.nextVersion();
     if (story.name !== 'follow') this.#begin(() => story.ask(user), user);
     await this.#atActivity(program, random.pick(STAGES), 1, () => this.#freeze(program));
-    if (random.chance(0.5)) await story.nextVersion();
-    else await (random.chance(0.5) ? this.#close(program) : user.order('remove'));
+    await overtake(user);
   }
 
   async #close(program: Program): Promise<void> {

@@ -2,7 +2,7 @@ import { PORT } from '../peer-process.ts';
 import { Machine } from '../world/machine.ts';
 import { Network } from '../world/network.ts';
 import { Violation, World } from '../world/world.ts';
-import { Chaos } from './chaos.ts';
+import { type ActionName, Chaos } from './chaos.ts';
 import { checkRecovery, checkRest, checkSeeders, PATIENCE_MS, silenceCheck } from './checks.ts';
 import { Program } from './program.ts';
 import { Story } from './story.ts';
@@ -10,6 +10,12 @@ import { type StoryName, storyOf } from './story-names.ts';
 import { User } from './user.ts';
 
 const LONGEST_RUN_MS = 8 * PATIENCE_MS;
+
+/** Narrows what a seed may choose, so that a search for one kind of fault is short. */
+export interface Focus {
+  readonly story: StoryName;
+  readonly actions: readonly ActionName[];
+}
 
 export interface SeedOutcome {
   readonly story: StoryName;
@@ -25,12 +31,12 @@ export interface SeedOutcome {
  * Runs a few whole peers through the commands and faults of a seed.
  * @param print gets the trace, with the peers' debug logs
  */
-export async function runSeed(seed: number, print?: (line: string) => void): Promise<SeedOutcome> {
+export async function runSeed(seed: number, focus?: Focus, print?: (line: string) => void): Promise<SeedOutcome> {
   const world = new World(seed, print);
-  const story = storyOf(seed);
+  const story = focus?.story ?? storyOf(seed);
   let violation: SeedOutcome['violation'];
   try {
-    await world.run(() => play(world, story));
+    await world.run(() => play(world, story, focus?.actions));
   } catch (error) {
     const isCheck = error instanceof Violation;
     violation = isCheck
@@ -40,7 +46,7 @@ export async function runSeed(seed: number, print?: (line: string) => void): Pro
   return { story, violation, fingerprint: world.fingerprint, events: world.events, simulatedMs: world.now };
 }
 
-async function play(world: World, name: StoryName): Promise<void> {
+async function play(world: World, name: StoryName, actions: readonly ActionName[] | undefined): Promise<void> {
   const { random } = world;
   const network = new Network(world);
   network.jitterMs = random.pick([0, 1, 20]);
@@ -57,7 +63,7 @@ async function play(world: World, name: StoryName): Promise<void> {
   const names = ['ann', 'bob', 'cat', 'dan'].slice(0, random.pick([2, 2, 2, 2, 3, 3, 4]));
   const users = names.map((host) => new User(install(host)));
   const story = new Story(name, users[0], users.slice(1));
-  const chaos = new Chaos(world, story);
+  const chaos = new Chaos(world, story, actions);
   watch(world, users).catch((error) => world.fail(error));
 
   world.log('---', `story ${name} over ${transport}; ann publishes`);

@@ -1,10 +1,14 @@
 // A crowd moves terabytes, and no decision depends on their values. So in a hollow simulation, the peer's buffers for
 // pieces and uploads are all views of one filler, and nothing is copied into them or out of them.
 
+import { createCipheriv } from 'node:crypto';
+
 /** The longest piece. */
 const FILLER_BYTES = 16 * 1024 * 1024;
 /** Zeros would become holes in the file. */
 const FILLER_BYTE = 0xa5;
+
+const CIPHER_BLOCK_BYTES = 16;
 
 const realClone = structuredClone;
 let memory: SharedArrayBuffer | undefined;
@@ -17,9 +21,27 @@ export function leaveOutPayload(): void {
   globalThis.structuredClone = cloneMessage as typeof structuredClone;
 }
 
-/** Names the one file of a run. In a hollow simulation, all its copies on all disks are views of these bytes. */
-export function setPayloadFile(bytes: Buffer): void {
-  if (memory) file = bytes;
+/**
+ * Returns what stands for the one file of a run on all disks; undefined unless the simulation is hollow. Nobody writes
+ * these bytes, so they take no memory.
+ */
+export function newPayloadFile(length: number): Buffer | undefined {
+  file = memory && Buffer.alloc(length);
+  return file;
+}
+
+/** Copies a part of any file. That of the hollow file is computed: the seeder makes a real torrent and manifest. */
+export function copyFromFile(part: Buffer, into: Uint8Array, at: number): void {
+  if (part.buffer !== file?.buffer) into.set(part, at);
+  else if (!isFiller(into)) into.set(noiseAt(part.byteOffset, part.length), at);
+}
+
+function noiseAt(offset: number, length: number): Buffer {
+  const counter = Buffer.alloc(CIPHER_BLOCK_BYTES);
+  counter.writeBigUInt64BE(BigInt(Math.floor(offset / CIPHER_BLOCK_BYTES)), CIPHER_BLOCK_BYTES / 2);
+  const cipher = createCipheriv('aes-128-ctr', Buffer.alloc(CIPHER_BLOCK_BYTES), counter);
+  cipher.update(file!.subarray(0, offset % CIPHER_BLOCK_BYTES));
+  return cipher.update(file!.subarray(0, length));
 }
 
 /** Undefined unless the simulation is hollow. */

@@ -54,11 +54,15 @@ export class Meetings {
     if (!own.events.isServed?.()) this.#questions.begin(own);
   }
 
-  /** Asks if a content lacks something again. A finished download says nothing, because those who need it ask. */
+  /**
+   * Asks if a content lacks something again. Outside a crowd, a download that has asked also tells that it has its
+   * metadata or is complete, because peers that it could not help before may be waiting.
+   */
   changed(own: OwnContent): void {
     const hasAsked = this.#questions.ageOf(own) !== undefined;
     if (hasAsked && isComplete(own)) this.#questions.end(own);
-    if (!hasAsked && !isComplete(own)) this.begin(own);
+    const isNews = hasAsked ? !this.#options.roster.isCrowd : !isComplete(own);
+    if (isNews) this.begin(own);
   }
 
   /** Call this when the machine may be in another network. */

@@ -1,3 +1,4 @@
+import { familyOf } from '../../../net/address.ts';
 import type { Heard, MdnsSocket } from '../../../net/discovery/mdns-socket.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
@@ -15,8 +16,10 @@ export const NAME_TOPIC = 'name';
 export const NAME_ANSWERS = { burst: 100, perSecond: 40 };
 /** Answers that say "not here". They have their own limit, so that they never crowd out the others. */
 const DENIALS = { burst: 200, perSecond: 100 };
-/** In a crowd, a copy waits this long for an answer that says the same (RFC 6762, section 6). */
-const COPY_WAIT = { leastMs: 20, spreadMs: 100 };
+/** In a crowd, all who ask the publisher within this time share an answer. The first one does not wait. */
+const GATHER_MS = 20;
+/** A copy waits up to this much longer, for an answer that says the same (RFC 6762, section 6). */
+const SPREAD_MS = 100;
 /** Answers of other peers that are remembered, and answers of this one that wait. */
 const MAX_REMEMBERED = 200;
 
@@ -38,8 +41,8 @@ export class NameAnswers {
   readonly #scope: Scope;
   readonly #allowance: Allowance;
   readonly #denials: Allowance;
-  /** These three are by card and name. */
-  readonly #calledAtMs = new RecentMap<string, number>(MAX_REMEMBERED);
+  /** These three are by `keyOf`. */
+  readonly #answeredAtMs = new RecentMap<string, number>(MAX_REMEMBERED);
   /** The latest answer that has stood for ours. */
   readonly #standIns = new RecentMap<string, Overheard>(MAX_REMEMBERED);
   readonly #waiting = new Map<string, Scope>();
@@ -58,34 +61,37 @@ export class NameAnswers {
   #hearQuestion(question: Heard): void {
     const { name, known = [], called = [] } = parseNeighbourMessage(question.data) ?? {};
     if (name === undefined || known.includes(this.#mdns.sender) || this.#allowance.waitMs > 0) return;
-    const key = `${question.card} ${name}`;
+    const key = keyOf(question, name);
     const { contents } = this.#pageOf(name);
     const isCalled = called.includes(this.#mdns.sender);
     if (contents.length === 0) {
-      if (isCalled && this.#takeCall(key) && this.#denials.take()) question.answer(encodeNeighbourMessage({ name }));
+      if (isCalled && this.#takeTurn(key) && this.#denials.take()) question.answer(encodeNeighbourMessage({ name }));
       return;
     }
     const isPublisher = contents.some(({ sharedAt }) => sharedAt !== null);
     const standIn = this.#standIns.get(key);
     const isKnown = standIn && known.includes(standIn.sender) && covers(standIn.contents, contents);
-    if (isPublisher || !this.#roster.isCrowd || (isCalled && this.#takeCall(key))) this.#answer(question, name, key);
-    else if (!isCalled && !isKnown) this.#answerSoon(question, name, key);
+    const isUrgent = isPublisher || isCalled;
+    if (!this.#roster.isCrowd || (isUrgent && this.#takeTurn(key))) this.#answer(question, name, key);
+    else if (isPublisher) this.#answerAfter(GATHER_MS, question, name);
+    else if (!isCalled && !isKnown)
+      this.#answerAfter(GATHER_MS + SPREAD_MS * this.#scope.random.next(), question, name);
   }
 
-  #hearAnswer({ data, card, sender }: Heard): void {
+  #hearAnswer(heard: Heard): void {
     if (this.#waiting.size === 0) return;
-    const { name = '', contents = [] } = parseNeighbourMessage(data) ?? {};
-    const key = `${card} ${name}`;
+    const { name = '', contents = [] } = parseNeighbourMessage(heard.data) ?? {};
+    const key = keyOf(heard, name);
     if (!this.#waiting.has(key) || !covers(contents, this.#pageOf(name).contents)) return;
-    this.#standIns.set(key, { sender, contents });
+    this.#standIns.set(key, { sender: heard.sender, contents });
     this.#stopWaiting(key);
   }
 
-  #answerSoon(question: Heard, name: string, key: string): void {
+  #answerAfter(waitMs: number, question: Heard, name: string): void {
+    const key = keyOf(question, name);
     if (this.#waiting.has(key) || this.#waiting.size >= MAX_REMEMBERED) return;
     const waiting = this.#scope.child();
     this.#waiting.set(key, waiting);
-    const waitMs = COPY_WAIT.leastMs + COPY_WAIT.spreadMs * waiting.random.next();
     // After a stall, the timer fires before the answers of others are read.
     waiting.after(waitMs, () => waiting.soon(() => this.#answer(question, name, key))).unref();
   }
@@ -104,13 +110,18 @@ export class NameAnswers {
     return firstThatFit(this.#own.named(name), Buffer.byteLength(name));
   }
 
-  /** Returns false if this peer has just answered such a call. Every asker has heard that. */
-  #takeCall(key: string): boolean {
+  /** Returns false if this peer has just answered for that name without a wait. Every asker has heard that. */
+  #takeTurn(key: string): boolean {
     const nowMs = this.#scope.clock.now();
-    if (nowMs - (this.#calledAtMs.get(key) ?? Number.NEGATIVE_INFINITY) < ANSWER_GAP_MS) return false;
-    this.#calledAtMs.set(key, nowMs);
+    if (nowMs - (this.#answeredAtMs.get(key) ?? Number.NEGATIVE_INFINITY) < ANSWER_GAP_MS) return false;
+    this.#answeredAtMs.set(key, nowMs);
     return true;
   }
+}
+
+/** An answer reaches only one card and one address family. */
+function keyOf({ card, host }: Heard, name: string): string {
+  return `${card} ${familyOf(host)} ${name}`;
 }
 
 /** Returns whether an asker that knows their contents would decide the same if it knew ours too. */
@@ -120,7 +131,7 @@ function covers(theirs: readonly NamedContent[], ours: readonly NamedContent[]):
 
 function standsFor(their: NamedContent, our: NamedContent): boolean {
   if (their.sha1 !== our.sha1 || their.name !== our.name || their.size !== our.size) return false;
-  if (our.isComplete && !their.isComplete) return false;
+  if (our.sharedAt !== null || (our.isComplete && !their.isComplete)) return false;
   // A download learns its version a moment after it begins.
   if (!our.version) return !our.isComplete || !their.version;
   return their.version !== undefined && Buffer.compare(their.version, our.version) === 0;

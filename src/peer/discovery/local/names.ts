@@ -64,12 +64,12 @@ export class Names {
     const answered = new Set<string>();
     const holders = new Set<string>();
     const quota = new Quota(ANSWERING, this.#scope.clock);
-    /** The cards on which another peer has asked the same since our last turn, each with the peers that it called. */
-    const overheard = new Map<string, readonly string[]>();
+    /** The cards on which another peer has asked the same since our last turn (RFC 6762, section 7.3). */
+    const overheard = new Set<string>();
     const overhear = (data: Uint8Array, card: string) => {
-      const { name: theirs, known = [], called = [] } = parseNeighbourMessage(data) ?? {};
+      const { name: theirs, known = [] } = parseNeighbourMessage(data) ?? {};
       const isHeard = (sender: string) => holders.has(sender) || sender === this.#mdns.sender;
-      if (theirs === name && known.every(isHeard)) overheard.set(card, called);
+      if (theirs === name && known.every(isHeard)) overheard.add(card);
     };
     const stopListening = this.#mdns.on(NAME_TOPIC, ({ kind, data, host, sender, card }) => {
       if (kind === 'question' && this.#roster.isCrowd) overhear(data, card);
@@ -90,10 +90,7 @@ export class Names {
     let askedAtMs = 0;
     const askAgain = () => {
       const called = isHearingAll || !search.hasPublisher ? this.#roster.toCall(answered) : [];
-      // RFC 6762, section 7.3
-      const isAskedOn = (card: string) =>
-        overheard.has(card) && called.every((each) => overheard.get(card)!.includes(each));
-      if (!this.#mdns.cards.values().every(isAskedOn)) ask(called);
+      if (called.length > 0 || !overheard.isSupersetOf(this.#mdns.cards)) ask(called);
       overheard.clear();
     };
     const asking = this.#scope.child();

@@ -38,7 +38,7 @@ export const RARELY_AFTER_MS = 60_000;
 export const RARE_SEARCH_MS = 15_000;
 export const RARE_WIDE_MS = 120_000;
 /** By this round, a tracker would have answered the group or multicast DNS. */
-const IN_VAIN_ROUND = 4;
+const UNANSWERED_ROUND = 4;
 /** How long the first reply waits for a better one: from an older cluster, or over a network instead of loopback. */
 export const CHOICE_MS = 50;
 /** How long a tracker gets to show that it accepts a connection ID of the peer's own cluster. */
@@ -188,7 +188,7 @@ export class ClusterSearch {
       const isRare = startedAtMs >= rarelyFromMs;
       const lookout = isFirst && round > 1 && !this.#hasHeardAny ? this.#sockets.lookout : undefined;
       const spared = lookout?.watchedCards(everyMs) ?? new Set<string>();
-      if (round >= IN_VAIN_ROUND && !signal.aborted) lookout?.tell(spared);
+      if (round >= UNANSWERED_ROUND && !signal.aborted) lookout?.tell(spared);
       const isWide = startedAtMs >= wideAtMs && !signal.aborted;
       if (isWide) {
         await this.#sockets.widen(spared, signal);

@@ -3,12 +3,12 @@ import type { Scope } from '../../../runtime/scope.ts';
 import type { Roster } from './roster.ts';
 
 const TOPIC = 'lookout';
-/** A peer that has looked in vain stands for the others for this time, or for two of their rounds if that is longer. */
+/** A peer that has found no tracker stands for the others for this time, or for two of their rounds if that is longer. */
 const WATCHED_MS = 4_000;
 
 /**
  * Lets a crowd share the search for a tracker that does not exist (RFC 6762, section 7.3). Peers do not hear each
- * other's requests to trackers, so a peer says when it looks in vain. The others then leave out their rounds. They
+ * other's requests to trackers, so a peer says when it finds none. The others then leave out their rounds. They
  * resume when it falls silent, because it has found a tracker or has left.
  */
 export class Lookout {

@@ -93,7 +93,7 @@ export class MeetingQuestions {
     for (const each of [this.#asking, this.#urgent, this.#hungry, this.#complete]) each.delete(own);
   }
 
-  /** A further question is due. @returns false if it is left out, because another peer has just asked in vain */
+  /** A further question is due. @returns false if it is left out, because another peer has just asked without an answer */
   #takeTurn(own: OwnContent): boolean {
     const asking = this.#asking.get(own);
     if (!asking) return false;

@@ -44,7 +44,7 @@ import {
   type WritingCalls,
   type WritingThreadOptions,
 } from './threads/storage-messages.ts';
-import { lease, poolOf, withLease } from './threads/thread-pool.ts';
+import { expectWork, lease, poolOf, withLease } from './threads/thread-pool.ts';
 
 /** The coarsest clock that file systems use for the time of a change (Linux before 6.13 with HZ=100). */
 const CLOCK_TICK_MS = 10;
@@ -155,6 +155,7 @@ export class Storage {
     this.#layouts.set(content.sha1, layout);
     this.#learn(sha1, news);
     if (!bitfields.have.isFull && layout.size >= LARGE_CONTENT_BYTES) {
+      if (!wanted.hashed) expectWork(this.#scope, 'pieces');
       this.#hugePages ??= await loadNative(() => import('../disk/linux-huge-pages.ts'));
     }
     return { ...opened, unwanted: Bitfield.fromWire(opened.unwanted, layout.files.length), ...bitfields };

@@ -172,6 +172,7 @@ export class ReceivedOffer {
     this.#consider(false);
     if (nowMs - this.#reportedAtMs < LEAST_REPORT_GAP_MS && !isFirstDirect) return;
     this.#reportedAtMs = nowMs;
+    this.#retrySender();
     this.#report();
   }
 
@@ -317,6 +318,16 @@ export class ReceivedOffer {
     };
     const claimed = { folder, sha1: firstSha1(offer), name: offer.follow && name };
     return exclusively && !visit ? exclusively(claimed, get) : get();
+  }
+
+  /** An offer proves that the sender is there. So a download that receives nothing need not wait for its next try. */
+  #retrySender(): void {
+    const content = this.#state.name === 'accepted' ? this.#content : undefined;
+    if (!content) return;
+    const { state, bytesPerSecond } = this.#progress(content);
+    if (state !== 'downloading' || bytesPerSecond > 0) return;
+    this.#reception.peer.discovery.neighbours?.admit(this.#sender);
+    content.addPeers([{ ...this.#sender, isWaiting: true }]);
   }
 
   /** Answers as a peer without the content would: its user may decline, and with a key it waits for the torrent. */

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { testScope } from '../../runtime/testing/test-scope.ts';
+import { ReceivedOffer } from './received-offer.ts';
+
+test('a download starts with its sender, and tries it again at each offer while it receives nothing', async (t) => {
+  const { scope, clock } = testScope(t);
+  const sender = { host: '192.0.2.1', port: 6881 };
+  const content = { state: 'metadata', on: () => () => {}, addPeers: t.mock.fn() };
+  const download = t.mock.fn(async () => content);
+  const admit = t.mock.fn();
+  const contents = { all: [], download, get: () => (download.mock.callCount() > 0 ? content : undefined) };
+  const offer = { infoHash: new Uint8Array(20), name: 'exam', size: 1, port: sender.port };
+  const received = new ReceivedOffer(offer, sender.host, {
+    scope,
+    key: null,
+    peer: { contents, discovery: { neighbours: { admit } } },
+    listener: { reportOf() {}, send() {} },
+    isOfferedPrivately: () => false,
+  });
+  const repeat = async () => {
+    await clock.advance(1_000);
+    received.heardInDatagram(offer, { ...sender, port: 7070 }, true);
+  };
+  await repeat();
+  assert.equal(admit.mock.callCount(), 0);
+  await received.accept();
+  assert.deepEqual(admit.mock.calls[0].arguments, [sender]);
+  assert.deepEqual(download.mock.calls[0].arguments[0].neighbours, [sender]);
+  await repeat();
+  content.state = 'paused';
+  await repeat();
+  const tries = content.addPeers.mock.calls.flatMap((call) => call.arguments[0]);
+  assert.deepEqual(tries, [{ ...sender, isWaiting: true }]);
+});

@@ -9,6 +9,8 @@ const LONGEST_PAUSE_MS = 3_000;
 /** These match lines of the debug log. */
 const CHANGE_OF_STATE = / -> |^(path|follow|watch|the offer|manifest) /;
 const STAGES = [/-> (opening|claiming)/, /manifest \w+ has arrived/, /-> finishing/, /: switched: /];
+/** A stage has steps that the log does not show. They take about this many events. */
+const STAGE_EVENTS = 8;
 
 type Action = (user: User) => unknown;
 
@@ -115,7 +117,12 @@ export class Chaos {
     for (let edits = random.pick([0, 1, 3]); edits > 0; edits--) user.changeFile('edit');
     await story.nextVersion();
     if (story.name !== 'follow') this.#begin(() => story.ask(user), user);
-    await this.#atActivity(program, random.pick(STAGES), 1, () => this.#freeze(program));
+    const isExact = random.chance(0.5);
+    await this.#atActivity(program, random.pick(STAGES), 1, () => isExact && this.#freeze(program));
+    if (!isExact) {
+      await program.afterEvents(random.integer(1, STAGE_EVENTS));
+      this.#freeze(program);
+    }
     await overtake(user);
   }
 

@@ -64,6 +64,14 @@ export class Program {
     return await state.process.call(() => command(state.peer));
   }
 
+  /** Resolves after this many events of the peer, or when it does not run. */
+  async afterEvents(count: number): Promise<void> {
+    if (this.#state.name !== 'running') return;
+    const { process } = this.#state;
+    let left = count;
+    await process.call(() => process.until(() => left-- === 0)).catch(() => {});
+  }
+
   /** Does nothing unless it is down. A fault may leave it so. */
   async start(): Promise<void> {
     if (this.state !== 'down') return;

@@ -62,6 +62,7 @@ function cloneMessage(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(cloneMessage);
   if (value instanceof Uint8Array) return value.buffer instanceof SharedArrayBuffer ? value : new Uint8Array(value);
+  if (value instanceof Map) return new Map(cloneMessage([...value]) as [unknown, unknown][]);
   if (Object.getPrototypeOf(value) !== Object.prototype) return realClone(value);
   const copy: Record<string, unknown> = { ...value };
   for (const key in copy) copy[key] = cloneMessage(copy[key]);

@@ -41,7 +41,7 @@ export class Dialer {
     const { candidates, scope, wake, linkOwner } = content;
     while (candidates.size > 0 && linkOwner?.seeksPeers) {
       if (!this.#mayConnect) return void this.#crowdedOut.add(content);
-      const endpoint = nextToDial(scope.clock.now(), candidates, linkOwner.demand, (each) =>
+      const endpoint = nextToDial(scope.clock.now(), candidates, linkOwner.dialLimits, (each) =>
         handshakes.isFree(each, wake),
       );
       if (!endpoint) return;

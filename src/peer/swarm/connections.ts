@@ -18,11 +18,11 @@ import type { DownloadStatus } from './download-status.ts';
 import type { RateLimiter } from './exchange/rate-limiter.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
 import type { Judge } from './judge.ts';
-import type { Demand } from './neighbours/dial-choice.ts';
+import type { DialLimits } from './neighbours/dial-choice.ts';
 import { PEER_IS_FULL } from './neighbours/introduction-receiver.ts';
 import { takesIntroductions } from './neighbours/neighbour.ts';
 import { MAX_WITH_GUESTS } from './neighbours/neighbour-limit.ts';
-import { demandOf } from './neighbours/neighbour-search.ts';
+import { dialLimitsOf } from './neighbours/neighbour-search.ts';
 import { Neighbours } from './neighbours/neighbours.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import type { Random } from './picking/availability.ts';
@@ -174,8 +174,8 @@ export class Connections implements SessionOwner, LinkOwner {
     return state === 'seeding' && this.sessions.size < ENOUGH_TO_SEED;
   }
 
-  get demand(): Demand {
-    return demandOf(this, this.#neighbours?.search.extra);
+  get dialLimits(): DialLimits {
+    return dialLimitsOf(this, this.#neighbours?.search.extra);
   }
 
   /** The number of connected peers that are incomplete. */

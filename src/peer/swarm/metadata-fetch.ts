@@ -16,7 +16,7 @@ import type { LinkHeir, LinkOwner } from './connecting/link-owner.ts';
 import { MAX_SESSIONS } from './connecting/make-room.ts';
 import { MAX_TWINS } from './connecting/twin-connections.ts';
 import { MetadataConversation } from './metadata-conversation.ts';
-import type { Demand } from './neighbours/dial-choice.ts';
+import type { DialLimits } from './neighbours/dial-choice.ts';
 import { WANTED_NEIGHBOURS } from './neighbours/neighbour-graph.ts';
 
 /**
@@ -124,7 +124,7 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
     return candidates.busy - seekers.length < MAX_ASKED_WITH_SILENT && asked.length < MAX_ASKED;
   }
 
-  get demand(): Demand {
+  get dialLimits(): DialLimits {
     const neighbours = [...this.#conversations]
       .filter(({ link, liveness }) => link.isNearby && liveness.ageTicks < PATIENCE_TICKS)
       .map(({ endpoint, link }) => endpoint ?? link.remote);

@@ -1,13 +1,13 @@
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { PeerLink, PeerLinkEvents } from '../../base/transport/peer-transport.ts';
 import type { BlobChannel } from '../blobs/blob-channel.ts';
-import type { Demand } from '../neighbours/dial-choice.ts';
+import type { DialLimits } from '../neighbours/dial-choice.ts';
 
 /** Takes the links of one content: its `MetadataFetch` until the download is ready, and then its `Connections`. */
 export interface LinkOwner {
   /** True if we open connections. */
   readonly seeksPeers: boolean;
-  readonly demand: Demand;
+  readonly dialLimits: DialLimits;
   /** Returns whether a working connection exists with the peer at this address. */
   isConnectedTo(endpoint: PeerEndpoint): boolean;
   /** @returns undefined if the link is not wanted */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Candidates, EXPECTED_MS, type KnownPeer } from '../connecting/candidates.ts';
-import { type Demand, DIALING_MS, nextToDial } from './dial-choice.ts';
+import { DIALING_MS, type DialLimits, nextToDial } from './dial-choice.ts';
 
 const at = (host: string, flags: Partial<KnownPeer> = {}) => ({ host, port: 6881, ...flags });
 const many = (prefix: string) => Array.from({ length: 30 }, (_, i) => at(`${prefix}.${i + 1}`));
@@ -9,9 +9,9 @@ const many = (prefix: string) => Array.from({ length: 30 }, (_, i) => at(`${pref
 function knowing(peers: readonly KnownPeer[]) {
   const candidates = new Candidates();
   for (const peer of peers) candidates.add(peer);
-  const dial = (nowMs: number, demand: Partial<Demand> = {}): string[] => {
-    const next = nextToDial(nowMs, candidates, { neighbours: [], wanted: 3, ...demand }, () => true);
-    return next ? [next.host, ...dial(nowMs, demand)] : [];
+  const dial = (nowMs: number, limits: Partial<DialLimits> = {}): string[] => {
+    const next = nextToDial(nowMs, candidates, { neighbours: [], wanted: 3, ...limits }, () => true);
+    return next ? [next.host, ...dial(nowMs, limits)] : [];
   };
   return { candidates, dial };
 }

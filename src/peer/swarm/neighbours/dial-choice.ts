@@ -9,7 +9,7 @@ export const DIALING_MS = 1_000;
 const MAX_WITH_PREFERRED = 2 * WANTED_NEIGHBOURS;
 
 /** How many nearby peers a content connects to. Distant ones are slow and often gone, so they have no such limit. */
-export interface Demand {
+export interface DialLimits {
   /** The nearby peers that count as neighbours now. */
   readonly neighbours: readonly PeerEndpoint[];
   readonly wanted: number;
@@ -23,16 +23,16 @@ export interface Demand {
 export function nextToDial(
   nowMs: number,
   candidates: Candidates,
-  demand: Demand,
+  limits: DialLimits,
   isFree: (endpoint: PeerEndpoint) => boolean,
 ): PeerEndpoint | undefined {
-  const taken = withAttempts(nowMs, candidates, demand.neighbours);
-  const isWanted = (candidate: CandidateFacts) => isExempt(candidate) || fits(candidate, taken, demand);
-  if (demand.isFinished) candidates.forgetDue(nowMs, (each) => !isWanted(each));
+  const taken = withAttempts(nowMs, candidates, limits.neighbours);
+  const isWanted = (candidate: CandidateFacts) => isExempt(candidate) || fits(candidate, taken, limits);
+  if (limits.isFinished) candidates.forgetDue(nowMs, (each) => !isWanted(each));
   const next = (suits: (candidate: CandidateFacts) => boolean) =>
     candidates.next(nowMs, (endpoint, each) => suits(each) && isFree(endpoint));
   const wanted = next(isWanted);
-  const { extra } = demand;
+  const { extra } = limits;
   if (wanted || !extra) return wanted;
   for (const kind of ['untried', 'any'] as const) {
     const further = extra[kind] > 0 && next(({ triedMs }) => kind === 'any' || triedMs === undefined);
@@ -55,7 +55,7 @@ function isExempt({ isNamed, mayBeNearby, wasFull }: CandidateFacts): boolean {
   return (isNamed || !mayBeNearby) && !wasFull;
 }
 
-function fits(candidate: CandidateFacts, taken: readonly PeerEndpoint[], { wanted, isFinished }: Demand): boolean {
+function fits(candidate: CandidateFacts, taken: readonly PeerEndpoint[], { wanted, isFinished }: DialLimits): boolean {
   if (isFinished && (candidate.isHearsay || candidate.isStale)) return false;
   if (candidate.wasFull) return taken.length === 0;
   if (candidate.isPreferred) return taken.length < Math.max(wanted, MAX_WITH_PREFERRED);

@@ -11,55 +11,67 @@ export const WANTED_NEIGHBOURS = 2 * FIRST_NEIGHBOURS;
  * would form a long chain.
  */
 export const ENOUGH_NEIGHBOURS = WANTED_NEIGHBOURS + 2;
+/**
+ * Beyond this distance in the order of arrival, the chance to be chosen falls with the distance. So a few early members
+ * keep room for long, and link the beginning of a large crowd with its end.
+ */
+const EVEN_DISTANCE = 16;
+
+interface Entry<Member> {
+  readonly arrival: number;
+  readonly neighbours: Set<Member>;
+}
 
 /** Chooses neighbours for the members of a crowd. The relation is mutual, as two firewalls need it. Does no I/O. */
 export class NeighbourGraph<Member> {
   readonly #random: () => number;
-  readonly #neighbours = new Map<Member, Set<Member>>();
+  readonly #entries = new Map<Member, Entry<Member>>();
+  #arrivals = 0;
 
   constructor(random: () => number) {
     this.#random = random;
   }
 
   neighboursOf(member: Member): Member[] {
-    return [...(this.#neighbours.get(member) ?? [])];
+    return [...(this.#entries.get(member)?.neighbours ?? [])];
   }
 
   degreeOf(member: Member): number {
-    return this.#neighbours.get(member)?.size ?? 0;
+    return this.#entries.get(member)?.neighbours.size ?? 0;
   }
 
   /** Gives a member up to `count` further neighbours from `among`, and returns them. */
   link(member: Member, among: Iterable<Member>, count = FIRST_NEIGHBOURS): Member[] {
     const own = this.#entryOf(member);
     const excessOf = (other: Member) => Math.max(0, this.degreeOf(other) + 1 - ENOUGH_NEIGHBOURS);
+    const distanceOf = (other: Member) => Math.max(EVEN_DISTANCE, Math.abs(own.arrival - this.#entryOf(other).arrival));
     const chosen = [...among]
-      .filter((other) => other !== member && !own.has(other))
-      .map((other) => ({ other, rank: excessOf(other) + this.#random() }))
-      .sort((a, b) => a.rank - b.rank)
+      .filter((other) => other !== member && !own.neighbours.has(other))
+      .map((other) => ({ other, excess: excessOf(other), lot: distanceOf(other) * this.#random() }))
+      .sort((a, b) => a.excess - b.excess || a.lot - b.lot)
       .slice(0, Math.max(0, count))
       .map(({ other }) => other);
     for (const other of chosen) {
-      own.add(other);
-      this.#entryOf(other).add(member);
+      own.neighbours.add(other);
+      this.#entryOf(other).neighbours.add(member);
     }
     return chosen;
   }
 
   /** The member has left the crowd, so its neighbours have room again. */
   remove(member: Member): void {
-    for (const other of this.neighboursOf(member)) this.#neighbours.get(other)?.delete(member);
+    for (const other of this.neighboursOf(member)) this.#entries.get(other)?.neighbours.delete(member);
     this.forget(member);
   }
 
   /** The member stays with its neighbours, but is never chosen again. */
   forget(member: Member): void {
-    this.#neighbours.delete(member);
+    this.#entries.delete(member);
   }
 
-  #entryOf(member: Member): Set<Member> {
-    const entry = this.#neighbours.get(member) ?? new Set();
-    this.#neighbours.set(member, entry);
+  #entryOf(member: Member): Entry<Member> {
+    const entry = this.#entries.get(member) ?? { arrival: this.#arrivals++, neighbours: new Set<Member>() };
+    this.#entries.set(member, entry);
     return entry;
   }
 }

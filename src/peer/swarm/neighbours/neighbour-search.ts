@@ -1,7 +1,7 @@
 import { Backoff } from '../../../runtime/backoff.ts';
 import { ENOUGH_TO_SEED } from '../connecting/make-room.ts';
 import type { PeerSession } from '../session/peer-session.ts';
-import type { Demand } from './dial-choice.ts';
+import type { DialLimits } from './dial-choice.ts';
 import { isPublisher, type NeighboursOwner, takesIntroductions, tell } from './neighbour.ts';
 import { FIRST_NEIGHBOURS, WANTED_NEIGHBOURS } from './neighbour-graph.ts';
 
@@ -14,7 +14,7 @@ export const EXPLORE_TICKS = 10;
 /** The waits between questions for more neighbours. A small job is over before the first one. */
 const QUESTIONS = { firstMs: 1_000, longestMs: 60_000 };
 
-export function demandOf(owner: NeighboursOwner, extra: Demand['extra']): Demand {
+export function dialLimitsOf(owner: NeighboursOwner, extra: DialLimits['extra']): DialLimits {
   const { state, have, isShared } = owner.download;
   const working = workingOf(owner);
   const neighbours = working.map(({ endpoint, link }) => endpoint ?? link.remote);
@@ -25,7 +25,7 @@ export function demandOf(owner: NeighboursOwner, extra: Demand['extra']): Demand
 
 /** Decides when a content needs more nearby peers, and asks its neighbours for them. */
 export class NeighbourSearch {
-  /** See `Demand.extra`. It lasts until the next tick. */
+  /** See `DialLimits.extra`. It lasts until the next tick. */
   readonly extra = { untried: 0, any: 0 };
   readonly #owner: NeighboursOwner;
   readonly #waits = new Backoff(QUESTIONS);

@@ -26,7 +26,6 @@ import type { DownloadStatus } from '../download-status.ts';
 import { MAX_QUEUED_REQUESTS } from '../exchange/upload-queue.ts';
 import { PexReceiver } from '../pex/pex-receiver.ts';
 import { PexSender } from '../pex/pex-sender.ts';
-import { exchangeApplies } from './exchange-messages.ts';
 import { CLIENT_NAME, COMPLETE, HEARTBEAT, HUGE_REQUESTS, LARGE_REQUESTS, OUR_NUMBERS } from './extension-numbers.ts';
 
 /** Longest request that all swarmkeeper peers accept. */
@@ -154,7 +153,6 @@ export class SessionExtensions {
       [UT_PEX]: !info.isPrivate,
       [SK_NEIGHBOURS]: this.#allowsIntroductions,
       [COMPLETE]: have.isFull,
-      ...exchangeApplies(this.#owner.download),
     };
     const extensions = new Map([...OUR_NUMBERS].filter(([name]) => applies[name] ?? true));
     // Our first handshake could not know that the content is private.

@@ -41,13 +41,11 @@ export class Dialer {
     const { candidates, scope, wake, linkOwner } = content;
     while (candidates.size > 0 && linkOwner?.seeksPeers) {
       if (!this.#mayConnect) return void this.#crowdedOut.add(content);
-      const endpoint = nextToDial(scope.clock.now(), candidates, linkOwner.dialLimits, (each) =>
-        handshakes.isFree(each, wake),
-      );
+      const isFree = (each: PeerEndpoint) => !linkOwner.isConnectedTo(each) && handshakes.isFree(each, wake);
+      const endpoint = nextToDial(scope.clock.now(), candidates, linkOwner.dialLimits, isFree);
       if (!endpoint) return;
       // A tracker that knows several addresses of ours returns the others.
       if (isHere(endpoint)) candidates.forget(endpoint);
-      else if (linkOwner.isConnectedTo(endpoint)) candidates.ended(scope.clock.now(), endpoint, true);
       else scope.spawn((signal) => this.#greet(content, endpoint, signal));
     }
   }

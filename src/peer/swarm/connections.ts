@@ -8,7 +8,7 @@ import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import { describeLink, type PeerLink, type PeerTransport } from '../base/transport/peer-transport.ts';
 import type { BlobChannel } from './blobs/blob-channel.ts';
 import type { BlockSource } from './block-source.ts';
-import { Candidates } from './connecting/candidates.ts';
+import { AFTER_USE_MS, Candidates } from './connecting/candidates.ts';
 import { Failover, NO_DATA } from './connecting/failover.ts';
 import { FasterNetwork, type FasterNetworkOptions } from './connecting/faster-network.ts';
 import type { LinkOwner } from './connecting/link-owner.ts';
@@ -360,7 +360,7 @@ export class Connections implements SessionOwner, LinkOwner {
     this.brake.forget(session.link);
     this.exchange.left(session);
     this.#neighbours?.left(session);
-    this.#endedWith(session);
+    this.#endedWith(session, cause);
     this.#failOver(session, cause);
   }
 
@@ -397,13 +397,14 @@ export class Connections implements SessionOwner, LinkOwner {
     return isIntroducing ? isSwarmkeeper(peerId!) : blobs !== undefined && manifest.needs(blobs);
   }
 
-  #endedWith({ link, endpoint, pieces, isTalking, upMeter, extensions, endReason }: PeerSession): void {
+  #endedWith(session: PeerSession, cause: EndCause): void {
+    const { link, endpoint, pieces, upMeter } = session;
+    const now = this.download.now();
     const isSeeding = this.download.state === 'seeding';
     // Two seeders have nothing to exchange. If the user wanted only some of the files, more may follow.
     if (endpoint && isSeeding && pieces.bits.isFull && this.download.have.isFull) this.candidates.forget(endpoint);
     if (link.incoming) return;
-    const wasUseful = isSeeding ? upMeter.total > 0 : isTalking && !extensions.isVisit && endReason !== PEER_IS_FULL;
-    this.candidates.ended(this.download.now(), link.remote, wasUseful);
+    this.candidates.ended(now, link.remote, isSeeding ? upMeter.total > 0 : hadItsChance(session, cause, now));
   }
 
   /** Ends a session of little use, or the one with the lowest priority if the new peer has a higher one (BEP 40). */
@@ -427,4 +428,11 @@ export class Connections implements SessionOwner, LinkOwner {
     least?.close('there are too many connections, and other peers have priority');
     return least !== undefined;
   }
+}
+
+/** Returns false if a download should soon try the peer again, because the session was cut short. */
+function hadItsChance(session: PeerSession, cause: EndCause, nowMs: number): boolean {
+  const { isTalking, extensions, endReason, downMeter, connectedMs } = session;
+  if (!isTalking || extensions.isVisit || endReason === PEER_IS_FULL || endReason === CONNECTED_ALREADY) return false;
+  return cause === 'us' || downMeter.total > 0 || nowMs - connectedMs >= AFTER_USE_MS;
 }

@@ -31,6 +31,7 @@ import { Backlog } from './connecting/backlog.ts';
 import type { Candidates, KnownPeer } from './connecting/candidates.ts';
 import { type Failover, NO_DATA } from './connecting/failover.ts';
 import type { LinkHeir, OpenedLink } from './connecting/link-owner.ts';
+import { CONNECTED_ALREADY } from './connecting/twin-connections.ts';
 import { IntroductionReceiver, PEER_IS_FULL } from './neighbours/introduction-receiver.ts';
 import { CLIENT_NAME, OUR_NUMBERS } from './session/extension-numbers.ts';
 import { HEARTBEAT_TICKS, Liveness } from './session/liveness.ts';
@@ -70,6 +71,8 @@ export interface ConversationOwner {
   readonly isPrivate: boolean;
   /** Returns whether we still lack the metadata. */
   isSeeking(): boolean;
+  /** Returns whether the peer has just connected to us in another way too. */
+  isDuplicate(): boolean;
   meet(peers: readonly KnownPeer[]): void;
   /** The peer offers the metadata by BEP 9. Call `requestMetadata` to get it. */
   offered(): void;
@@ -98,8 +101,8 @@ export class MetadataConversation implements PeerWireReceiver, OpenedLink {
   totalBytes = 0;
   /** Defined if the peer has our extension, which then replaces BEP 9. */
   blobs: BlobChannel | undefined;
-  /** True once its handshake has arrived. */
-  isEstablished = false;
+  /** Undefined before its handshake. */
+  peerId: Uint8Array | undefined;
   /** True once its extended handshake has arrived. */
   hasIntroduced = false;
   readonly #owner: ConversationOwner;
@@ -132,8 +135,10 @@ export class MetadataConversation implements PeerWireReceiver, OpenedLink {
     this.scope.logger.debug(`${describeLink(link)} opened for the metadata of ${formatInfoHash(owner.infoHash)}`);
     this.scope.signal.addEventListener('abort', () => this.#closed());
     this.scope.every(TICK_MS, () => this.#tick());
-    const features = { extended: true, fast: true, dht: false };
-    link.write([encodeHandshake({ infoHash: owner.infoHash, peerId: owner.peerId, features })]);
+  }
+
+  get isEstablished(): boolean {
+    return this.peerId !== undefined;
   }
 
   /** The address at which others reach the peer. Undefined if it connected to us and has not named its port. */
@@ -162,6 +167,7 @@ export class MetadataConversation implements PeerWireReceiver, OpenedLink {
   }
 
   start(): void {
+    this.#sendHandshake();
     this.link.start(this);
   }
 
@@ -212,12 +218,17 @@ export class MetadataConversation implements PeerWireReceiver, OpenedLink {
   // ---- Messages from the peer ----
 
   handshake({ infoHash, peerId, features }: Handshake): void {
-    this.isEstablished = true;
+    this.peerId = peerId;
     this.#greet();
     if (Buffer.compare(infoHash, this.#owner.infoHash) !== 0) {
       this.end('the peer sent a handshake for another content', 'peer');
       return;
     }
+    if (this.link.incoming && this.#owner.isDuplicate()) {
+      this.end(CONNECTED_ALREADY);
+      return;
+    }
+    if (this.link.incoming) this.#sendHandshake();
     // BEP 6 requires a list of pieces, immediately after the handshake.
     if (features.fast && !WANTS_NO_LIST.test(String.fromCharCode(...peerId))) this.#out.signal(HAVE_NONE);
     if (features.extended) this.#sayHello();
@@ -229,6 +240,11 @@ export class MetadataConversation implements PeerWireReceiver, OpenedLink {
     else if (extension === OUR_NUMBERS.get(UT_METADATA)) this.#take(payload);
     else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.blobs?.hear(payload);
     else if (extension === OUR_NUMBERS.get(SK_NEIGHBOURS)) this.#hearIntroduction(payload);
+  }
+
+  #sendHandshake(): void {
+    const { infoHash, peerId } = this.#owner;
+    this.#out.parts([encodeHandshake({ infoHash, peerId, features: { extended: true, fast: true, dht: false } })]);
   }
 
   #sayHello(): void {

@@ -242,6 +242,7 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
       failover: this.#failover,
       holder: this,
       isSeeking: () => this.#isSeeking,
+      isDuplicate: () => this.#conversations.values().some((other) => isDuplicateOf(conversation, other)),
       offered: () => this.#offered(conversation),
       received: (bytes) => {
         this.#plainBytes += bytes;
@@ -334,4 +335,14 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
 
 function isAt({ endpoint }: MetadataConversation, { host, port }: PeerEndpoint): boolean {
   return endpoint?.host === host && endpoint.port === port;
+}
+
+/**
+ * A neighbour may connect to several of our addresses at once. If we answered on each, the two ends might keep different
+ * connections. A later one is accepted, because the first may have failed.
+ */
+function isDuplicateOf(conversation: MetadataConversation, other: MetadataConversation): boolean {
+  const { link, liveness, peerId } = other;
+  if (other === conversation || !peerId || !link.incoming || !link.isNearby) return false;
+  return liveness.ageTicks < PATIENCE_TICKS && Buffer.compare(peerId, conversation.peerId!) === 0;
 }

@@ -109,6 +109,11 @@ export class Candidates {
     return this.#byName.values().reduce((count, { busy }) => count + Number(busy), 0);
   }
 
+  /** True if there are addresses, and none has been tried yet. */
+  get areUntried(): boolean {
+    return this.size > 0 && this.#byName.values().every(({ triedMs }) => triedMs === undefined);
+  }
+
   /** All addresses, least recently tried first. */
   get endpoints(): KnownPeer[] {
     return [...this.#byName.values()].map(({ endpoint, isNamed }) => (isNamed ? { ...endpoint, isNamed } : endpoint));

@@ -73,11 +73,33 @@ describe('A connection that waits for the download ends', () => {
     await waitFor('its end', () => peer.closed);
   });
 
+  it('without an answer if the peer has just connected in another way', async (t) => {
+    const { otherClient } = await scene(t);
+    const first = await otherClient();
+    const second = await otherClient();
+    await waitFor('its end', () => second.closed);
+    assert.deepEqual([first.closed, second.heard], [false, []]);
+  });
+
   it('if the peer sends too much', async (t) => {
     const peer = await (await scene(t)).otherClient();
     for (let i = 0; i < 16; i++) peer.out.parts([encodeExtended(99, new Uint8Array(MAX_BACKLOG_BYTES / 16))]);
     await waitFor('its end', () => peer.closed);
   });
+});
+
+it('A download soon returns to a peer that has closed the connection before any data', async (t) => {
+  const { network, wanted, open, pass, within } = await scene(t, tree.metainfo);
+  const peers: MetadataPeer[] = [];
+  await network
+    .transport('10.0.1.1')
+    .listen('10.0.1.1', 1, (link) => peers.push(new MetadataPeer(link, tree.info, true)));
+  open();
+  await wanted.settled();
+  wanted.addPeers([{ host: '10.0.1.1', port: 1 }]);
+  await pass(500);
+  peers[0].link.close();
+  await within(2_000, 'a new connection', () => peers.length === 2);
 });
 
 it('A backlog drops handled messages and keep-alives, wherever the stream is cut', () => {

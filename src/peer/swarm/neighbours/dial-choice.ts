@@ -19,7 +19,7 @@ export interface DialLimits {
   readonly extra?: { untried: number; any: number } | undefined;
 }
 
-/** Returns the next address to connect to, and marks it busy. @param isFree see `Handshakes` */
+/** Returns the next address to connect to, and marks it busy. @param isFree returns false to skip an address */
 export function nextToDial(
   nowMs: number,
   candidates: Candidates,

@@ -1,8 +1,9 @@
+import { SK_NEIGHBOURS } from '../../../bittorrent/introductions.ts';
 import { Backoff } from '../../../runtime/backoff.ts';
 import { ENOUGH_TO_SEED } from '../connecting/make-room.ts';
 import type { PeerSession } from '../session/peer-session.ts';
 import type { DialLimits } from './dial-choice.ts';
-import { isPublisher, type NeighboursOwner, takesIntroductions, tell } from './neighbour.ts';
+import { isPublisher, type NeighboursOwner, tell } from './neighbour.ts';
 import { FIRST_NEIGHBOURS, WANTED_NEIGHBOURS } from './neighbour-graph.ts';
 
 /** A download that has received nothing for this long looks beyond its neighbours. */
@@ -64,7 +65,9 @@ export class NeighbourSearch {
     const publisher = working.find(isPublisher);
     const neighbours = working.filter((each) => each !== publisher);
     if (neighbours.length >= WANTED_NEIGHBOURS && !isStarving) return;
-    const introducers = working.filter((each) => takesIntroductions(each) && !each.isIntroducing);
+    const nearby = working.filter(canAnswer);
+    // A peer may take us for nearby although we do not, and then names nobody by PEX.
+    const introducers = nearby.length > 0 ? nearby : [...this.#owner.sessions.values()].filter(canAnswer);
     if (introducers.length === 0) return;
     const anyone = introducers[Math.floor(this.#owner.download.scope.random.next() * introducers.length)];
     // The publisher knows most peers, and which of them have room.
@@ -79,4 +82,8 @@ function workingOf({ sessions }: NeighboursOwner): PeerSession[] {
   return [...sessions.values()].filter(
     ({ isNearby, isEstablished, health }) => isNearby && isEstablished && !health.isStalled,
   );
+}
+
+function canAnswer({ extensions, isIntroducing }: PeerSession): boolean {
+  return extensions.supports(SK_NEIGHBOURS) && !isIntroducing;
 }

@@ -65,7 +65,7 @@ interface Candidate {
   isDialing: boolean;
   /** True if nobody has named it since `markStale`. */
   isStale: boolean;
-  /** True if it has ended our last connection because it has enough neighbours. */
+  /** True if our last connection ended because one end had enough neighbours. */
   wasFull: boolean;
   /** When the last attempt began. */
   triedMs: number | undefined;
@@ -186,7 +186,7 @@ export class Candidates {
     return [...this.#byName.values().filter(({ busy, triedMs }) => busy && triedMs! > sinceMs)];
   }
 
-  /** Records that the peer has enough neighbours. */
+  /** Records that we or the peer have enough neighbours. */
   turnedAway(endpoint: PeerEndpoint): void {
     const candidate = this.#byName.get(formatEndpoint(endpoint));
     if (candidate) candidate.wasFull = true;

@@ -62,8 +62,11 @@ export class NeighbourLimit {
 
   #sendAway(session: PeerSession): void {
     const { download, candidates } = this.#owner;
-    // The publisher calls it back when there is room, in case its neighbours have failed.
-    if (download.isShared && session.endpoint) candidates.add(session.endpoint);
+    // The publisher calls it back when nobody else is left to serve, in case its neighbours are slow.
+    if (download.isShared && session.endpoint) {
+      candidates.add(session.endpoint);
+      candidates.turnedAway(session.endpoint);
+    }
     if (takesIntroductions(session)) {
       this.#introducer.dismiss(session);
       download.scope.after(GRACE_MS, () => session.close(TOO_MANY)).unref();

@@ -14,6 +14,9 @@ const RETURN_TICKS = 3;
 export const EXPLORE_TICKS = 10;
 /** The waits between questions for more neighbours. A small job is over before the first one. */
 const QUESTIONS = { firstMs: 1_000, longestMs: 60_000 };
+/** The first neighbours do not fill a fast link. So a large download asks as soon as a crowd has had time to arrive. */
+const LARGE_BYTES = 64 * 1024 * 1024;
+const ARRIVAL_MS = 200;
 
 export function dialLimitsOf(owner: NeighboursOwner, extra: DialLimits['extra']): DialLimits {
   const { state, have, isShared } = owner.download;
@@ -37,7 +40,10 @@ export class NeighbourSearch {
 
   constructor(owner: NeighboursOwner) {
     this.#owner = owner;
-    this.#askedMs = owner.download.now();
+    const { download } = owner;
+    this.#askedMs = download.now();
+    if (download.picker.bytesLeft < LARGE_BYTES) return;
+    download.scope.after(ARRIVAL_MS, () => this.#ask(download.now(), false)).unref();
   }
 
   /** Call this every second. */

@@ -17,7 +17,3 @@ export function encodeDemand(demand: Demand): Uint8Array {
 export function parseDemand(payload: Uint8Array): Demand {
   return DEMANDS[payload[0]] ?? 'everything';
 }
-
-export function exchangeApplies(_download: unknown): Record<string, boolean> {
-  return {};
-}

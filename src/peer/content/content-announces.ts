@@ -27,7 +27,7 @@ interface AnnouncingContent extends AnnouncedContent, Pick<PeerContentOptions, '
   readonly state: ContentState;
   readonly isOpening: boolean;
   readonly tiers: readonly (readonly string[])[];
-  readonly candidates: Pick<Candidates, 'busy'>;
+  readonly candidates: Pick<Candidates, 'busy' | 'areUntried'>;
   readonly search: MetadataFetch | undefined;
   readonly download: Download | undefined;
   readonly wake: () => void;
@@ -163,6 +163,7 @@ export class ContentAnnounces {
       : !isOpening;
     if (!needsPeers) return 'not needed';
     const sessions = download?.connections.sessions.size ?? Number(search?.isAnswered ?? false);
+    if (sessions === 0 && candidates.areUntried) return 'queued';
     if (sessions === 0) return candidates.busy > 0 ? 'connecting' : 'refused';
     return this.#isHungry || sessions < ENOUGH_SESSIONS ? 'scarce' : 'ample';
   }

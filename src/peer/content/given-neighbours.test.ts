@@ -27,6 +27,8 @@ for (const [poor, ms] of Object.entries(PATIENCE_MS)) {
     clock.tick(10_000);
     supply = 'ample';
     clock.tick(10_000);
+    supply = poor === 'queued' ? 'connecting' : 'queued';
+    clock.tick(1_000);
     supply = poor as Supply;
     clock.tick(ms - 1);
     assert.deepEqual(facts(), [true, 0, false, 1]);

@@ -3,12 +3,12 @@ import type { KnownPeer } from '../swarm/connecting/candidates.ts';
 
 /**
  * What a content gets from its peers. `not needed`: it works on its own files. `scarce`: it has few connections, or
- * none that offers anything.
+ * none that sends anything. `queued`: other contents connect to the same neighbour first.
  */
-export type Supply = 'not needed' | 'refused' | 'connecting' | 'scarce' | 'ample';
+export type Supply = 'not needed' | 'queued' | 'refused' | 'connecting' | 'scarce' | 'ample';
 
-/** How long a content goes without an ample supply before it asks, by its supply now. */
-export const PATIENCE_MS = { refused: 500, connecting: 2_000, scarce: 5_000 };
+/** How long a content bears each poor supply before it asks. */
+export const PATIENCE_MS = { refused: 500, connecting: 2_000, scarce: 5_000, queued: 10_000 };
 export const STEP_MS = 100;
 /** The cluster replies to a completed download with all that are not yet done. They have their neighbours too. */
 const AFTER_COMPLETION_MS = 2_000;
@@ -31,8 +31,8 @@ export class GivenNeighbours {
   /** Open while the download relies on them. */
   readonly #scope: Scope;
   #reserve: readonly KnownPeer[] = [];
-  /** Counted in steps, so that a stall of this process is not held against the neighbours. */
-  #waitedMs = 0;
+  /** Since the supply was last ample. Counted in steps, so that a stall here is not held against the neighbours. */
+  readonly #waitedMs = new Map<Supply, number>();
   #enoughUntilMs = Number.POSITIVE_INFINITY;
 
   constructor(neighbours: readonly KnownPeer[], owner: NeighboursOwner, scope: Scope) {
@@ -69,17 +69,19 @@ export class GivenNeighbours {
 
   #step(): void {
     const supply = this.#owner.supply();
-    if (supply === 'ample') this.#waitedMs = 0;
+    if (supply === 'ample') this.#waitedMs.clear();
     if (supply === 'ample' || supply === 'not needed') return;
-    this.#waitedMs += STEP_MS;
-    if (this.#waitedMs >= PATIENCE_MS[supply]) this.#giveUp(supply);
+    const waitedMs = (this.#waitedMs.get(supply) ?? 0) + STEP_MS;
+    this.#waitedMs.set(supply, waitedMs);
+    if (waitedMs >= PATIENCE_MS[supply]) this.#giveUp(supply);
     // A follower passes on the news before it has begun its own download, and refuses us until then.
-    else if (supply !== 'scarce') this.#owner.addPeers(this.#neighbours.map((peer) => ({ ...peer, isWaiting: true })));
+    else if (supply === 'refused' || supply === 'connecting')
+      this.#owner.addPeers(this.#neighbours.map((peer) => ({ ...peer, isWaiting: true })));
   }
 
   #giveUp(supply: Supply): void {
     const reserve = this.#reserve;
-    this.#scope.logger.debug(`asking for more peers than the given neighbours after ${this.#waitedMs} ms: ${supply}`);
+    this.#scope.logger.debug(`asking for more peers than the given neighbours: ${supply}`);
     this.end();
     this.#owner.addPeers(reserve);
     this.#owner.ask();

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { parseLocalAnnounce } from '../../../bittorrent/local-announce.ts';
 import { DEFAULT_GROUP } from '../../../bittorrent/tracker-service.ts';
 import { testVersion } from '../../base/versions/testing/test-versions.ts';
 import { encodeVersion } from '../../base/versions/version.ts';
@@ -66,6 +67,24 @@ test('such downloads are still found, a few at a time, until a hungry asker know
     await pass(5_000);
   }
   assert.equal(peers.size, SIZE);
+});
+
+test('other clients hear of a download if no seeder answers it, or if it stays hungry', async (t) => {
+  const { network, one, crowd, pass } = await room(t, { hasBep14: true });
+  one.add('film');
+  await pass(1_000);
+  const heard: string[] = [];
+  const client = network.bareMachine().joinGroup(IPV4_GROUP, (datagram) => {
+    if (Buffer.from(datagram).includes('BT-SEARCH')) heard.push(...parseLocalAnnounce(datagram).infoHashes);
+  });
+  await client.refresh();
+  const { announcing } = crowd[0].add('film', WANTED);
+  crowd[0].add('rare', WANTED);
+  await pass(2_000);
+  assert.deepEqual(heard.splice(0), [sha1Of('rare')]);
+  announcing.morePeers();
+  await pass(0);
+  assert.deepEqual(heard, FILM);
 });
 
 test('despite lossy Wi-Fi, each download meets a peer whose firewall is open for it', async (t) => {

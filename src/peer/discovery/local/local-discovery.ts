@@ -92,20 +92,19 @@ export class LocalDiscovery {
    */
   add(content: AnnouncedContent, events: AnnounceEvents, hasSeeder?: () => boolean): void {
     const sha1 = formatInfoHash(content.infoHash);
-    const dueAtMs = hasSeeder ? this.#scope.clock.now() + SEEDER_MS : 0;
-    const local: Local = { content, events, peers: new Set(), hasSeeder, sent: 0, dueAtMs };
-    if (events.isServed?.()) this.#postpone(local, SECOND_MS);
+    const local: Local = { content, events, peers: new Set(), hasSeeder, sent: 0, dueAtMs: 0 };
     this.#contents.set(sha1, local);
-    void this.#opened.then(() => this.#send());
+    if (events.isServed?.()) this.#postpone(local, SECOND_MS);
+    else this.hurry(sha1, hasSeeder);
   }
 
-  /** Sends the first announce of a content now, if that has waited. */
-  hurry(sha1: string): void {
+  /** Sends the first announce of a content, if that is still to come. @param hasSeeder as for `add` */
+  hurry(sha1: string, hasSeeder?: () => boolean): void {
     const local = this.#contents.get(sha1);
     if (local?.sent !== 0) return;
-    local.hasSeeder = undefined;
-    local.dueAtMs = 0;
-    this.#send();
+    local.hasSeeder = hasSeeder;
+    local.dueAtMs = hasSeeder ? this.#scope.clock.now() + SEEDER_MS : 0;
+    void this.#opened.then(() => this.#send());
   }
 
   remove(sha1: string): void {

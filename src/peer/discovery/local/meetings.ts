@@ -82,11 +82,16 @@ export class Meetings {
   /** Returns true if it is too early for `repeat`: a new download still asks by itself, or has just met a seeder. */
   isUnderWay(own: OwnContent): boolean {
     const isNew = (this.#questions.ageOf(own) ?? FIRST_CONTACT_MS) < FIRST_CONTACT_MS;
-    return isNew && (!this.#met.hasAny(own) || this.hasSeeder(own));
+    return isNew && (!this.#met.hasAny(own) || this.#hasSeeder(own));
   }
 
-  hasSeeder(own: OwnContent): boolean {
-    return this.#met.of(own).some(({ isSeeder }) => isSeeder);
+  /**
+   * For a download in a crowd that has met no seeder yet: returns a function that says whether it has by now. Its
+   * announce by BEP 14, which nobody can suppress, waits for that.
+   */
+  awaitSeeder(own: OwnContent): (() => boolean) | undefined {
+    const isAwaited = this.#options.roster.isCrowd && !isComplete(own) && !this.#hasSeeder(own);
+    return isAwaited ? () => this.#hasSeeder(own) : undefined;
   }
 
   /** Call this for each connection with another peer, in either direction. */
@@ -179,6 +184,10 @@ export class Meetings {
     if (accepting.length > 0) this.#options.admit(endpoint);
     const peer = { ...endpoint, ...signs };
     for (const own of accepting) own.events.peers([peer], { kind: 'local' });
+  }
+
+  #hasSeeder(own: OwnContent): boolean {
+    return this.#met.of(own).some(({ isSeeder }) => isSeeder);
   }
 
   #isCurrent(own: OwnContent): boolean {

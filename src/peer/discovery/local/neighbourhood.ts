@@ -11,7 +11,7 @@ import { LocalDiscovery } from './local-discovery.ts';
 import { Lookout } from './lookout.ts';
 import { Meetings } from './meetings.ts';
 import { Names } from './names.ts';
-import { isComplete, learnName, type OwnContent, OwnContents } from './own-contents.ts';
+import { learnName, type OwnContent, OwnContents } from './own-contents.ts';
 import { Roster } from './roster.ts';
 
 export interface NeighbourhoodOptions {
@@ -65,8 +65,7 @@ export class Neighbourhood {
   /** Answers for the content, and looks for its other peers, until `stop`. The content must not be private. */
   announce(content: AnnouncedContent, events: AnnounceEvents): Announcing {
     const own = this.#own.add(formatInfoHash(content.infoHash), content, events);
-    const mayHaveSeeder = this.roster.isCrowd && !isComplete(own);
-    this.#otherClients.add(content, events, mayHaveSeeder ? () => this.#meetings.hasSeeder(own) : undefined);
+    this.#otherClients.add(content, events, this.#meetings.awaitSeeder(own));
     return new NearbyAnnouncing(own, this.#meetings, this.#otherClients, this.#remove);
   }
 
@@ -131,7 +130,7 @@ class NearbyAnnouncing implements Announcing {
   morePeers(): void {
     if (this.#meetings.isUnderWay(this.#own)) return;
     this.#meetings.repeat(this.#own);
-    this.#otherClients.hurry(this.#own.sha1);
+    this.#otherClients.hurry(this.#own.sha1, this.#meetings.awaitSeeder(this.#own));
   }
 
   async stop(): Promise<boolean> {

@@ -10,10 +10,10 @@ import { noiseLines, watchOthers } from './cpu-use.ts';
 import { describeMachine, machineLine } from './machine.ts';
 import { median } from './median.ts';
 import { names, positive, runBenchmark } from './options.ts';
-import { alternate, type Side } from './release/alternate.ts';
+import { alternate, type Paired, type Side } from './release/alternate.ts';
 import { compare, type Round } from './release/compare.ts';
 import { installCheckout, installRelease } from './release/install.ts';
-import { commandMs, type Figure, JOBS, type Sizes } from './release/jobs.ts';
+import { commandMs, JOBS, type Sizes } from './release/jobs.ts';
 import { enterPrivateNetwork } from './transfer/network.ts';
 
 const ALL = Object.keys(JOBS) as (keyof typeof JOBS)[];
@@ -72,12 +72,13 @@ await runBenchmark(async () => {
     now: await installCheckout(join(folder, 'now')),
   };
   const runRound = async (sizes: Sizes, round: number): Promise<Round> => {
-    const figures = { before: [] as Figure[], now: [] as Figure[] };
+    const figures: Paired = { before: [], now: [], ratios: [] };
     for (const job of jobs) {
       const runOnce = (side: Side) => JOBS[job]({ ...sizes, folder, launcher: launchers[side] });
-      const { before, now } = await alternate(sizes.runs[job] ?? 1, round, runOnce);
+      const { before, now, ratios } = await alternate(sizes.runs[job] ?? 1, round, runOnce);
       figures.before.push(...before);
       figures.now.push(...now);
+      figures.ratios.push(...ratios);
     }
     const nodeTimes = Array.from({ length: NODE_RUNS }, () => commandMs([process.execPath, '-e', '0']));
     return { ...figures, nodeMs: median(nodeTimes) };

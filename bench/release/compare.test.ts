@@ -11,6 +11,7 @@ test('a figure has grown if most rounds show more than a tenth', () => {
   const rounds = [figures(109, 60), figures(300, 60), figures(100, 50)].map((now) => ({
     before: figures(100, 50),
     now,
+    ratios: [now[0].value / 100, now[1].value / 50],
     nodeMs: 20,
   }));
   const { table, grown } = compare(rounds, '0.3.0');

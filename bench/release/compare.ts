@@ -1,11 +1,9 @@
 import { median } from '../median.ts';
 import { aligned, format } from '../table.ts';
-import type { Figure } from './jobs.ts';
+import type { Paired } from './alternate.ts';
 
 /** The same figures of both versions, and the processor time of `node -e 0` in that round. */
-export interface Round {
-  readonly before: readonly Figure[];
-  readonly now: readonly Figure[];
+export interface Round extends Paired {
   readonly nodeMs: number;
 }
 
@@ -16,7 +14,7 @@ export function compare(rounds: readonly Round[], release: string): { table: str
   const rows = [['', '', release, 'now', 'ratio', 'of the rounds', `${release} / Node`, 'now / Node']];
   const grown: string[] = [];
   for (const [index, { name, unit, isStart }] of rounds[0].now.entries()) {
-    const ratios = rounds.map(({ before, now }) => now[index].value / before[index].value);
+    const ratios = rounds.map((round) => round.ratios[index]);
     const ratio = median(ratios);
     const bothSides = (divisor: (round: Round) => number) =>
       (['before', 'now'] as const).map((side) =>

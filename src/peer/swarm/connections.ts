@@ -339,7 +339,7 @@ export class Connections implements SessionOwner, LinkOwner {
     for (const session of this.sessions.values()) {
       const { endpoint, isEstablished, link, pieces } = session;
       if (!endpoint || !isEstablished) continue;
-      if (takesIntroductions(receiver) && takesIntroductions(session)) continue;
+      if (takesIntroductions(receiver) && (takesIntroductions(session) || session.isIntroducing)) continue;
       yield { ...endpoint, seed: pieces.bits.isFull, utp: link.transport === 'utp', reachable: !link.incoming };
     }
   }

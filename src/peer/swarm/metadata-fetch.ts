@@ -7,7 +7,7 @@ import type { Scope } from '../../runtime/scope.ts';
 import { describeLink, type PeerLink, type PeerTransport } from '../base/transport/peer-transport.ts';
 import { sha1 } from '../store/local-metainfo.ts';
 import type { BlobChannel, BlobHolder } from './blobs/blob-channel.ts';
-import { BlobSearch } from './blobs/blob-search.ts';
+import { BlobSearch, TOO_SLOW } from './blobs/blob-search.ts';
 import type { BlobServer, HeldBlob } from './blobs/blob-server.ts';
 import { TOP_BYTES } from './blobs/block-tree.ts';
 import type { Candidates, KnownPeer } from './connecting/candidates.ts';
@@ -125,8 +125,11 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
   }
 
   get dialLimits(): DialLimits {
-    const neighbours = [...this.#conversations]
-      .filter(({ link, liveness }) => link.isNearby && liveness.ageTicks < PATIENCE_TICKS)
+    const nearby = [...this.#conversations].filter(({ link }) => link.isNearby);
+    // Only if all of them have said that they lack the metadata do they give way to others.
+    const hasHope = nearby.some(({ isSeeker }) => !isSeeker);
+    const neighbours = nearby
+      .filter(({ liveness }) => hasHope || liveness.ageTicks < PATIENCE_TICKS)
       .map(({ endpoint, link }) => endpoint ?? link.remote);
     return { neighbours, wanted: WANTED_NEIGHBOURS };
   }
@@ -175,7 +178,9 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
     // If both ends have connected, this order lets the peer IDs decide, so that both keep the same connection.
     const ordered = [...this.#conversations].sort((a, b) => Number(b.link.incoming) - Number(a.link.incoming));
     for (const conversation of ordered) {
-      if (conversation.liveness.isSilent) conversation.end(NO_DATA, 'silence');
+      // Its session would not know of the silence, and might keep the replacement out.
+      const isReplaced = conversation.liveness.isSilent && ordered.some((other) => areTwins(conversation, other));
+      if (isReplaced) conversation.end(NO_DATA, 'silence');
       const heir = !conversation.scope.isClosed && heirOf(conversation.link);
       if (!heir) continue;
       this.#forget(conversation);
@@ -328,7 +333,12 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
         this.#finish(bytes, this.#conversationOf(channel));
         return true;
       },
-      failed: (channel, reason) => this.#conversationOf(channel)?.end(reason, 'peer'),
+      failed: (channel, reason) => {
+        const conversation = this.#conversationOf(channel);
+        // We need a busy publisher for the pieces, and connecting again would only add to its work.
+        const isBusy = reason === TOO_SLOW && channel.status?.isOrigin && !conversation?.link.incoming;
+        if (!isBusy) conversation?.end(reason, 'peer');
+      },
     });
   }
 }
@@ -342,7 +352,10 @@ function isAt({ endpoint }: MetadataConversation, { host, port }: PeerEndpoint):
  * connections. A later one is accepted, because the first may have failed.
  */
 function isDuplicateOf(conversation: MetadataConversation, other: MetadataConversation): boolean {
-  const { link, liveness, peerId } = other;
-  if (other === conversation || !peerId || !link.incoming || !link.isNearby) return false;
-  return liveness.ageTicks < PATIENCE_TICKS && Buffer.compare(peerId, conversation.peerId!) === 0;
+  const { link, liveness } = other;
+  return areTwins(conversation, other) && link.incoming && link.isNearby === true && liveness.ageTicks < PATIENCE_TICKS;
+}
+
+function areTwins(a: MetadataConversation, b: MetadataConversation): boolean {
+  return a !== b && a.peerId !== undefined && b.peerId !== undefined && Buffer.compare(a.peerId, b.peerId) === 0;
 }

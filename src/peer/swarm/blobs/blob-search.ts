@@ -13,6 +13,7 @@ export const OVERDUE_MS = 2_000;
 /** So does one without an answer for this long, whatever it has earned. Its connection may be dead. */
 export const UNANSWERED_MS = 5_000;
 const MAX_TRANSFERS = 2;
+export const TOO_SLOW = 'the peer is too slow';
 /**
  * After a referral, the longest wait while connections are being opened, and while a connected peer waits for the blob
  * too.
@@ -94,7 +95,7 @@ export class BlobSearch {
     if (this.#scope.isClosed || this.#isHandingOver) return;
     const next = this.#mayAskAnother() ? this.#choose() : undefined;
     if (next) {
-      if (this.#transfers.size >= MAX_TRANSFERS) this.#giveUp(this.#slowest(), 'the peer is too slow');
+      if (this.#transfers.size >= MAX_TRANSFERS) this.#giveUp(this.#slowest(), TOO_SLOW);
       this.#scope.spawn(() => this.#transfer(next, this.#options.offerOf(next)!));
     }
     if (this.#timer || this.#unasked().length === 0) return;

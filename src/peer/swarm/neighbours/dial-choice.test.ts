@@ -17,11 +17,12 @@ function knowing(peers: readonly KnownPeer[]) {
 }
 
 describe('A content connects', () => {
-  it('to a few nearby peers, and to others if those do not answer', () => {
+  it('to a few nearby peers, and to others if none of those answers', () => {
     const { dial } = knowing(many('10.0.0'));
     const [first, ...silent] = dial(0);
     assert.deepEqual([silent.length, dial(DIALING_MS - 1)], [2, []]);
-    assert.equal(dial(DIALING_MS, { neighbours: [at(first)] }).length, 2);
+    assert.deepEqual(dial(DIALING_MS, { neighbours: [at(first)] }), []);
+    assert.equal(dial(DIALING_MS).length, 3);
   });
 
   it('to all distant peers, and to all that the user has named', () => {

@@ -1,9 +1,10 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { familyOf } from '../../../net/address.ts';
+import { CONNECT_TIMEOUT_MS } from '../../base/transport/peer-transport.ts';
 import type { CandidateFacts, Candidates } from '../connecting/candidates.ts';
 import { WANTED_NEIGHBOURS } from './neighbour-graph.ts';
 
-/** A nearby address that has not answered within this time no longer keeps others waiting. */
+/** Without any neighbour, a nearby address that has not answered within this time no longer keeps others waiting. */
 export const DIALING_MS = 1_000;
 /** Preferred addresses are tried up to this number of neighbours. */
 const MAX_WITH_PREFERRED = 2 * WANTED_NEIGHBOURS;
@@ -45,8 +46,9 @@ export function nextToDial(
 
 function withAttempts(nowMs: number, candidates: Candidates, neighbours: readonly PeerEndpoint[]): PeerEndpoint[] {
   const names = new Set(neighbours.map(formatEndpoint));
+  const patienceMs = neighbours.length > 0 ? CONNECT_TIMEOUT_MS : DIALING_MS;
   const attempts = candidates
-    .busySince(nowMs - DIALING_MS)
+    .busySince(nowMs - patienceMs)
     .filter(({ mayBeNearby, endpoint }) => mayBeNearby && !names.has(formatEndpoint(endpoint)));
   return [...neighbours, ...attempts.map(({ endpoint }) => endpoint)];
 }

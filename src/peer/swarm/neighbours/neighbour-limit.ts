@@ -28,7 +28,7 @@ export class NeighbourLimit {
     if (sessions.size <= MAX_NEIGHBOURS) return;
     const isOld = ({ connectedMs }: PeerSession) => nowMs - connectedMs >= GRACE_MS;
     const counted = [...sessions.values()].filter(
-      (each) => !this.#introducer.isDismissed(each) && (isOld(each) || takesIntroductions(each)),
+      (each) => each.isEstablished && !this.#introducer.isDismissed(each) && (isOld(each) || takesIntroductions(each)),
     );
     const nearby = counted.filter(({ isNearby }) => isNearby);
     const isSeeder = download.have.isFull;

@@ -1,14 +1,16 @@
 import { SK_NEIGHBOURS } from '../../../bittorrent/introductions.ts';
 import { Backoff } from '../../../runtime/backoff.ts';
 import { ENOUGH_TO_SEED } from '../connecting/make-room.ts';
-import type { PeerSession } from '../session/peer-session.ts';
+import { HANDSHAKE_MS, type PeerSession } from '../session/peer-session.ts';
 import type { DialLimits } from './dial-choice.ts';
 import { isPublisher, type NeighboursOwner, tell } from './neighbour.ts';
 import { FIRST_NEIGHBOURS, WANTED_NEIGHBOURS } from './neighbour-graph.ts';
 
-/** A download that has received nothing for this long looks beyond its neighbours. */
+/** A download that has received nothing for this long, and expects nothing, looks beyond its neighbours. */
 export const STARVING_TICKS = 3;
-/** It then also returns to one address that it has tried before, this often. */
+/** A neighbour that has never carried data is replaced only after this much silence. */
+const DEAD_TICKS = 15;
+/** A starving download also returns to one address that it has tried before, this often. */
 const RETURN_TICKS = 3;
 /** Even a download that is supplied tries a new address this often. That peer may be much faster. */
 export const EXPLORE_TICKS = 10;
@@ -54,7 +56,8 @@ export class NeighbourSearch {
     const isWaiting = lacksData || (isDownloading && download.manifest?.isMissing === true);
     this.#emptyTicks = isWaiting && downMeter.total === this.#receivedBytes ? this.#emptyTicks + 1 : 0;
     this.#receivedBytes = downMeter.total;
-    const isStarving = this.#emptyTicks >= STARVING_TICKS;
+    const isStarving =
+      this.#emptyTicks >= STARVING_TICKS && !workingOf(this.#owner).some((each) => isPromising(each, nowMs));
     const explores = ++this.#ticks % EXPLORE_TICKS === 0;
     this.extra.untried = isStarving ? WANTED_NEIGHBOURS : Number(explores);
     this.extra.any = Number(isStarving && this.#emptyTicks % RETURN_TICKS === 0);
@@ -84,12 +87,20 @@ export class NeighbourSearch {
   }
 }
 
+/**
+ * Returns the nearby sessions, except dead ones. A peer that is slow to start may only be busy, and replacing
+ * it would make a busy crowd busier.
+ */
 function workingOf({ sessions }: NeighboursOwner): PeerSession[] {
-  return [...sessions.values()].filter(
-    ({ isNearby, isEstablished, health }) => isNearby && isEstablished && !health.isStalled,
-  );
+  const hasDied = ({ health, downMeter, upMeter }: PeerSession) =>
+    health.isStalled && (downMeter.total + upMeter.total > 0 || health.liveness.quietTicks >= DEAD_TICKS);
+  return [...sessions.values()].filter((each) => each.isNearby && !hasDied(each));
 }
 
-function canAnswer({ extensions, isIntroducing }: PeerSession): boolean {
-  return extensions.supports(SK_NEIGHBOURS) && !isIntroducing;
+function isPromising({ isIntroducing, connectedMs, hidesPieces, pieces }: PeerSession, nowMs: number): boolean {
+  return isIntroducing ? nowMs - connectedMs < HANDSHAKE_MS : hidesPieces || pieces.isInteresting;
+}
+
+function canAnswer({ extensions, isIntroducing, health }: PeerSession): boolean {
+  return extensions.supports(SK_NEIGHBOURS) && !isIntroducing && !health.isStalled;
 }

@@ -10,6 +10,7 @@ import { testContent } from '../../store/testing/test-content.ts';
 import { share } from '../blobs/testing/test-machines.ts';
 import { MAX_SESSIONS } from '../connecting/make-room.ts';
 import type { Download } from '../download.ts';
+import { HANDSHAKE_MS } from '../session/peer-session.ts';
 import { hello } from '../testing/test-download.ts';
 import { TestPeer } from '../testing/test-peer.ts';
 import { testRoom } from '../testing/test-room.ts';
@@ -108,6 +109,18 @@ describe('A download', () => {
     await pass(GRACE_MS + 1_000);
     assert.deepEqual([sizeOf(download), sizeOf(shared)], [MAX_NEIGHBOURS + 30, 1]);
   });
+
+  for (const metainfo of [content.metainfo, undefined]) {
+    it(`${metainfo ? 'with' : 'without'} metadata opens no further connections while its neighbours are slow to answer`, async (t) => {
+      const { machine, network, dials, pass } = testRoom(t);
+      const peers = Array.from({ length: 40 }, (_, i) => ({ host: `10.0.1.${i}`, port: 1 }));
+      for (const { host, port } of peers) await network.transport(host).listen(host, port, () => {});
+      const wanted = await (await machine()).enter({ infoHash, metainfo, folder: temporaryFolder(), peers }, {});
+      await wanted.settled();
+      await pass(HANDSHAKE_MS - 1_000);
+      assert.equal(dials.length, WANTED_NEIGHBOURS);
+    });
+  }
 
   it('looks beyond neighbours that have nothing', async (t) => {
     const { machine, network, get, publisher, shared, pass, within } = await scene(t);

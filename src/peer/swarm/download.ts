@@ -357,7 +357,7 @@ export class Download implements DownloadStatus {
       this.#writesEnded.emit();
       this.content.reconsider();
     }
-    this.connections.planner.fillAll();
+    this.connections.planner.piecesStored();
   }
 
   #taken({ piece, result, faults }: TakenPiece): void {

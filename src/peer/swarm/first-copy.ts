@@ -158,7 +158,7 @@ export class FirstCopy {
     this.#hidden.delete(session);
     this.#stopOffering(session);
     if (asksForOffers(session) && have.isFull) session.out.signal(HAVE_ALL);
-    else session.tellHaves(have);
+    else session.tellHaves([...have]);
   }
 }
 

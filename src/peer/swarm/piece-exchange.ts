@@ -59,10 +59,6 @@ export class PieceExchange {
     return this.#job.needsSwarm;
   }
 
-  get turns(): Pick<this, 'shrink'> {
-    return this;
-  }
-
   /** Says how many receivers there will be, including those that are connected. */
   expect(receivers: number): void {
     this.#job.expect(receivers);

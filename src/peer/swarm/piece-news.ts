@@ -48,7 +48,7 @@ export class PieceNews {
     for (const piece of pieces) this.#forSeeders.push(piece);
     const unaware: PeerSession[] = [];
     for (const session of this.#sessions.values()) {
-      if (!pieces.some((piece) => session.needsHave(piece))) continue;
+      if (session.newsAmong(pieces).length === 0) continue;
       if (!session.hidesPieces) unaware.push(session);
       // The seeder waits for the pieces that it has offered before it offers more.
       else if (pieces.some((piece) => session.pieces.bits.has(piece))) this.#tellSeeders();

@@ -36,6 +36,7 @@ function setting(maxActive = PIECES) {
   });
   return {
     picker,
+    planner,
     /** Lets time pass as the download does, second by second. */
     pass(ms: number) {
       for (const end = nowMs + ms; nowMs < end; ) {
@@ -80,6 +81,18 @@ function setting(maxActive = PIECES) {
 }
 
 describe('Requests', () => {
+  it('do not wait for a tick when a stored piece frees memory, or a failed one is open again', () => {
+    for (const maxActive of [1, PIECES]) {
+      const { enter, planner, picker } = setting(maxActive);
+      const peer = maxActive === 1 ? enter(0, 1) : enter(0);
+      peer.complete(picker.active(0) ? 0 : 1);
+      if (maxActive > 1) picker.failed(0);
+      assert.equal(peer.requests.pipeline.requests, 0);
+      planner.piecesStored();
+      assert.equal(peer.requests.pipeline.requests, 1);
+    }
+  });
+
   it('go to an honest peer although others unchoke us again and again, but send nothing', () => {
     const { enter, pass } = setting();
     const idle = Array.from({ length: 4 }, () => enter());

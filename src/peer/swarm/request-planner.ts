@@ -40,6 +40,9 @@ export class RequestPlanner {
   #deliveredBytes = 0;
   /** The bytes of such a turn, as a moving average. */
   #burstBytes = 0;
+  /** True if a source lacked memory since the last `fillAll`, or waits for the verdict on its pieces. */
+  #waitsForStore = false;
+  #seenReopenings = 0;
   #blockedMs = FIRST_BLOCKED_MS;
   /** Slow peers whose pieces were given up. After another short wait, they might lose the next ones too. */
   readonly #overtaken = new LazySet<PeerNumber>();
@@ -92,7 +95,17 @@ export class RequestPlanner {
     this.#deliveredBytes += bytes;
   }
 
+  /** Call this after pieces were verified and written, or have failed. Most sources do not wait for that. */
+  piecesStored(): void {
+    const { picker } = this.#download;
+    this.#demand.intakeChanged();
+    if (this.#waitsForStore || picker.reopenings !== this.#seenReopenings) this.fillAll();
+    else if (picker.availability.openCount === 0 && !picker.isDone) this.#planEndgame();
+  }
+
   fillAll(): void {
+    this.#waitsForStore = false;
+    this.#seenReopenings = this.#download.picker.reopenings;
     const sources = [...this.#sources.values()];
     // If only one more piece can begin, the fastest peer gets it. A slower one would keep the memory for longer.
     if (this.#download.picker.room <= 1) {
@@ -119,12 +132,14 @@ export class RequestPlanner {
     if (!requests.amInterested || !source.pieces.isInteresting) return;
     if ((requests.isChoking && requests.allowedPieces.size === 0) || !this.mayRequest()) return;
     const now = this.#download.now();
-    const { bytes: fairBytes, requestBytes } = this.#budgetOf(source, now);
+    const { bytes: room, requestBytes } = this.#budgetOf(source, now);
+    if (room <= 0) return;
     const allowance = this.#judge.allowance(source, this.#sources);
     // Otherwise a suspect could send any amount before the first verdict.
     const unverified = Number.isFinite(allowance) ? picker.unverifiedOf(source.number) : 0;
     const allowed = (allowance - unverified) * info.pieceLength - requests.pipeline.bytes;
-    const bytes = Math.min(source.room(now, fairBytes, requestBytes), allowed);
+    const bytes = Math.min(room, allowed);
+    this.#waitsForStore ||= Number.isFinite(allowance);
     if (bytes <= 0) return;
     const wanted = {
       peer: source.number,
@@ -138,6 +153,7 @@ export class RequestPlanner {
       run: source.run,
     };
     const blocks = picker.pick(wanted);
+    this.#waitsForStore ||= picker.room <= 0;
     if (blocks.length > 0) requests.idleSinceMs = undefined;
     else if (requests.pipeline.requests === 0) requests.idleSinceMs ??= now;
     // A peer that takes over from slower ones continues until there are other blocks to request. If it had to wait again after each
@@ -160,22 +176,28 @@ export class RequestPlanner {
   }
 
   #budgetOf(source: BlockSource, nowMs: number): RequestBudget {
-    // The seeder limits its offers itself, and the whole crowd waits for them.
-    if (this.#demand.isOffering(source)) return { bytes: Number.POSITIVE_INFINITY, requestBytes: source.requestBytes };
+    const { pipeline, isSnubbing } = source.requests;
+    // The seeder limits its offers itself, and the whole crowd waits for them. Its recent speed to us means little.
+    if (this.#demand.isOffering(source) && !isSnubbing) {
+      const { requestBytes } = source;
+      const room = source.room(nowMs, Number.POSITIVE_INFINITY, requestBytes);
+      return { bytes: Math.max(room, pipeline.room(undefined, requestBytes)), requestBytes };
+    }
     const budget = requestBudget({
       bytesPerSecond: this.#downMeter.bytesPerSecond(nowMs),
       burstBytes: this.#burstBytes,
       isNearby: source.isNearby,
       pending: this.#pending(nowMs, source.isNearby),
-      pendingHere: source.requests.pipeline.bytes,
+      pendingHere: pipeline.bytes,
     });
     const requestBytes = Math.min(source.requestBytes, budget.requestBytes);
     // With several peers, ask each for at most half its share of the missing bytes. Later requests can then go to peers
     // that got the pieces meanwhile, and the slowest peer does not hold up the download.
     const peers = this.#sources.size;
     const missing = this.#download.picker.bytesLeft;
-    const share = peers === 1 ? missing : Math.ceil(missing / (2 * peers) / requestBytes) * requestBytes;
-    return { bytes: Math.min(budget.bytes, share), requestBytes };
+    const share = peers === 1 ? missing : Math.max(missing / (2 * peers), this.#burstBytes);
+    const fairBytes = Math.min(budget.bytes, Math.ceil(share / requestBytes) * requestBytes);
+    return { bytes: source.room(nowMs, fairBytes, requestBytes), requestBytes };
   }
 
   #planEndgame(): void {

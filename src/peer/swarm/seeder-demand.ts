@@ -10,7 +10,7 @@ import { type Demand, encodeDemand, OFFERS } from './session/exchange-messages.t
 import type { PeerSession } from './session/peer-session.ts';
 
 /** The other sources are judged at this interval. */
-export const PERIOD_MS = 500;
+export const PERIOD_MS = 250;
 /** Below this `IntakeLoad`, pieces spend nearly all their time in the network, so another source would help. */
 const BUSY_LOAD = 0.08;
 
@@ -79,7 +79,6 @@ export class SeederDemand {
   update(source: BlockSource): void {
     const seeder = this.#seeders.get(source);
     if (!seeder || !this.#owner.planner.mayRequest()) return;
-    this.intakeChanged();
     const demand = this.#demandOf(seeder);
     if (demand !== seeder.demand && !seeder.offered) seeder.session.extensions.send(OFFERS, encodeDemand(demand));
     seeder.demand = demand;
@@ -129,8 +128,11 @@ export class SeederDemand {
       allBefore = downMeter.total;
       seederBefore = session.downMeter.total;
       const loadByOthers = load.take(download.now(), PERIOD_MS) * Math.max(0, 1 - seederShare);
-      download.scope.logger.debug(`${download.info.name}: load by other sources: ${loadByOthers.toFixed(2)}`);
-      seeder.isNeeded = loadByOthers < BUSY_LOAD;
+      const isNeeded = loadByOthers < BUSY_LOAD;
+      if (isNeeded !== seeder.isNeeded) {
+        download.scope.logger.debug(`${download.info.name}: the seeder is ${isNeeded ? 'needed' : 'spared'}`);
+      }
+      seeder.isNeeded = isNeeded;
       planner.fill(session);
       if (download.state === 'downloading') return;
       timer.cancel();

@@ -80,6 +80,7 @@ export class PiecePicker {
   readonly #active = new Map<number, ActivePiece>();
   /** No piece before this one is open. */
   #firstOpen = 0;
+  #reopenings = 0;
 
   constructor(options: PiecePickerOptions) {
     const { layout, have, random, maxActive, sequential = false } = options;
@@ -113,6 +114,11 @@ export class PiecePicker {
     if (this.availability.openCount > 0) return false;
     for (const active of this.#active.values()) if (active.openBlocks > 0) return false;
     return true;
+  }
+
+  /** Grows whenever a piece becomes open again. */
+  get reopenings(): number {
+    return this.#reopenings;
   }
 
   get wantsAll(): boolean {
@@ -267,6 +273,7 @@ export class PiecePicker {
   }
 
   #open(piece: number): void {
+    this.#reopenings++;
     this.availability.open(piece);
     this.#firstOpen = Math.min(this.#firstOpen, piece);
   }

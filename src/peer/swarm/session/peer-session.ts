@@ -229,7 +229,9 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   room(nowMs: number, fairBytes: number, requestBytes: number): number {
-    return Math.min(fairBytes, this.requests.room(nowMs, this.downMeter.bytesPerSecond(nowMs), requestBytes));
+    // No request reaches beyond its piece.
+    const longest = Math.min(requestBytes, this.#download.info.pieceLength);
+    return Math.min(fairBytes, this.requests.room(nowMs, this.downMeter.bytesPerSecond(nowMs), longest));
   }
 
   counted(nowMs: number): number {
@@ -269,18 +271,16 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
    * nearly complete swarm. But a seeder that sent us the piece may wait for that before it sends more (BEP 16). So does
    * one that offered us a piece that we then filled ourselves.
    */
-  needsHave(piece: number): boolean {
+  newsAmong(pieces: readonly number[]): readonly number[] {
     const { bits } = this.pieces;
-    return (
-      this.isEstablished && (this.#sentPieces.has(piece) || !bits.has(piece) || (this.hidesPieces && !bits.isFull))
-    );
+    if (!this.isEstablished) return [];
+    if (this.hidesPieces) return bits.isFull ? [] : pieces;
+    return pieces.filter((piece) => !bits.has(piece) || this.#sentPieces.has(piece));
   }
 
-  tellHaves(pieces: Iterable<number>): void {
-    for (const piece of pieces) {
-      if (this.needsHave(piece)) this.out.piece(HAVE, piece);
-      this.#sentPieces.delete(piece);
-    }
+  tellHaves(pieces: readonly number[]): void {
+    for (const piece of this.newsAmong(pieces)) this.out.piece(HAVE, piece);
+    if (this.#sentPieces.size > 0) for (const piece of pieces) this.#sentPieces.delete(piece);
   }
 
   /** Ends the session and releases its requests. Can be called twice. */
@@ -356,7 +356,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     // BEP 6 allows the list of pieces only immediately after the handshake.
     if (!this.#saidNone) this.#sayPieces(isHiding);
     if (features.extended) this.extensions.sayHello({ isHiding });
-    if (this.#saidNone && !isHiding) this.tellHaves(this.#download.have);
+    if (this.#saidNone && !isHiding) this.tellHaves([...this.#download.have]);
     exchange.entered(this, isHiding);
   }
 

@@ -45,13 +45,15 @@ it('sends little more than one copy on fast links', async () => {
   assert.ok(seederCopies < 1.3, `the seeder sent ${seederCopies} copies`);
 });
 
-it('does so even if the machines are far slower than the seeder, or the pieces are long', async () => {
-  const busy = { ...fast, bytesPerSecond: 1_000_000, seederShare: 100 };
-  for (const options of [busy, { ...fast, bytes: 32 * MIB, pieceLength: MIB }]) {
-    const { times, seederCopies } = await simulator.runSwarm(options);
-    assert.ok(times.every(Number.isFinite));
-    assert.ok(seederCopies < 1.5, `the seeder sent ${seederCopies} copies`);
-  }
+it('does so even if the pieces are long', async () => {
+  const { times, seederCopies } = await simulator.runSwarm({ ...fast, bytes: 32 * MIB, pieceLength: MIB });
+  assert.ok(times.every(Number.isFinite));
+  assert.ok(seederCopies < 1.5, `the seeder sent ${seederCopies} copies`);
+});
+
+it('fills the links of machines that are far slower than the seeder', async () => {
+  const { times } = await simulator.runSwarm({ ...fast, bytesPerSecond: 1_000_000, seederShare: 100 });
+  assert.ok(Math.max(...times) < 1.15, `the last machine took ${Math.max(...times)} times the bound`);
 });
 
 it('does not let the others wait for the pieces of a machine that hardly uploads', async () => {
@@ -62,15 +64,15 @@ it('does not let the others wait for the pieces of a machine that hardly uploads
 
 it('does not let a crowd whose machines all upload slowly wait long for an idle seeder', async () => {
   const { times } = await simulator.runSwarm({ ...fast, machines: 4, stingy: 4, bytesPerSecond: 25_000_000 });
-  // The bound is 0.35 s. They would need 25 s to supply each other.
-  assert.ok(Math.max(...times) < 25, `the last machine took ${Math.max(...times)} times the bound`);
+  // The bound is 0.35 s. They would need 25 s to supply each other, and the seeder needs four times the bound.
+  assert.ok(Math.max(...times) < 6, `the last machine took ${Math.max(...times)} times the bound`);
 });
 
-it('serves machines that cannot reach each other, a few seconds later at most', async () => {
+it('serves machines that cannot reach each other, a second later at most', async () => {
   for (const islands of [2, fast.machines]) {
     const { times } = await simulator.runSwarm({ ...fast, islands });
     // The bound is 0.7 s.
-    assert.ok(Math.max(...times) < islands + 6, `the last machine took ${Math.max(...times)} times the bound`);
+    assert.ok(Math.max(...times) < islands + 1.5, `the last machine took ${Math.max(...times)} times the bound`);
   }
 });
 

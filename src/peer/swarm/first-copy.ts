@@ -3,18 +3,19 @@ import type { Timer } from '../../runtime/clock.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import type { DownloadStatus } from './download-status.ts';
-import { Offers } from './exchange/offers.ts';
+import { LEAST_MEASURED_BYTES, Offers } from './exchange/offers.ts';
+import type { JobSize } from './job-size.ts';
 import { type Demand, OFFERS } from './session/exchange-messages.ts';
 import type { PeerSession } from './session/peer-session.ts';
 
 /** Contents with more pieces are announced as a whole: one message for each piece and peer would be too much. */
 const MOST_PIECES = 65_536;
-/** So are contents that fit into one run, because offers would only cost round trips. */
-const LEAST_BYTES = 256 * 1024;
 /** From this window on, the link is so fast that offers would slow down peers that do not ask for them. */
 const FAST_WINDOW_BYTES = 4 * 1024 * 1024;
 /** A peer that wants its offers may leave them open for this long. Then others get them. */
-export const ABANDONED_MS = 10_000;
+const ABANDONED_MS = 10_000;
+/** After the last offer, the peers have this long to confirm theirs. */
+const CONFIRMING_MS = 500;
 
 /**
  * The seeder's rule: pieces that no peer has leave first. It hides our pieces from a new peer and announces only what
@@ -22,7 +23,7 @@ export const ABANDONED_MS = 10_000;
  */
 export class FirstCopy {
   readonly #download: DownloadStatus;
-  readonly #needsSwarm: () => boolean;
+  readonly #job: JobSize;
   /** Sessions that do not know of all our pieces. */
   readonly #hidden = new LazySet<PeerSession>();
   /** Those of them that take offers. The others are not ready, or have another supplier. */
@@ -30,13 +31,15 @@ export class FirstCopy {
   /** Defined while there are takers. */
   #offers: Offers<PeerSession> | undefined;
   #planned: Timer | undefined;
+  /** Runs for CONFIRMING_MS after the last offer. */
+  #confirming: Timer | undefined;
   /** True once peers have had all pieces. From then on, only peers that ask for offers get them. */
   #hasSpread = false;
   #isOver = false;
 
-  constructor(download: DownloadStatus, needsSwarm: () => boolean) {
+  constructor(download: DownloadStatus, job: JobSize) {
     this.#download = download;
-    this.#needsSwarm = needsSwarm;
+    this.#job = job;
   }
 
   /** True while any peer takes offers. */
@@ -48,7 +51,8 @@ export class FirstCopy {
   hidesFrom(peerId: Uint8Array): boolean {
     const { state, have, info, isShared } = this.#download;
     if (this.#isOver || state !== 'seeding' || !have.isFull) return false;
-    if (info.pieceCount > MOST_PIECES || info.size <= LEAST_BYTES) return false;
+    // For a tiny content, offers would only cost round trips.
+    if (info.pieceCount > MOST_PIECES || info.size <= LEAST_MEASURED_BYTES) return false;
     // The next crowd needs a first copy from the publisher again.
     return !this.#hasSpread || (isShared && isSwarmkeeper(peerId));
   }
@@ -119,7 +123,11 @@ export class FirstCopy {
   #startOffering(session: PeerSession): void {
     const { info, picker } = this.#download;
     this.#takers.add(session);
-    this.#offers ??= new Offers({ layout: info, holders: (piece) => picker.availability.of(piece) });
+    this.#offers ??= new Offers({
+      layout: info,
+      holders: (piece) => picker.availability.of(piece),
+      measured: (bytesPerSecond) => this.#job.measured(bytesPerSecond),
+    });
     this.#offers.enter(this.#download.now(), session, {
       confirms: isSwarmkeeper(session.peerId!),
       isPrompt: session.isNearby && asksForOffers(session),
@@ -129,7 +137,10 @@ export class FirstCopy {
   #stopOffering(session: PeerSession): void {
     this.#takers.delete(session);
     this.#offers?.leave(session);
-    if (this.#takers.size === 0) this.#offers = undefined;
+    if (this.#takers.size > 0) return;
+    this.#offers = undefined;
+    this.#confirming?.cancel();
+    this.#confirming = undefined;
   }
 
   /** Decides once for all messages that arrive together, and after the pieces of a closed session are forgotten. */
@@ -146,11 +157,23 @@ export class FirstCopy {
       for (const session of this.#takers) if (!asksForOffers(session)) this.#reveal(session);
     }
     const now = this.#download.now();
-    for (let run = offers.next(now); run; run = offers.next(now)) run.peer.tellHaves(run.pieces);
-    // Any earlier, all peers would request the last pieces at the same time, and each would get them late.
-    if (!offers.isExhausted || (offers.isSending && this.#needsSwarm())) return;
+    for (let run = offers.next(now); run; run = offers.next(now)) {
+      run.peer.tellHaves(run.pieces);
+      if (offers.isExhausted) this.#awaitConfirmations();
+    }
+    // Any earlier, all peers would request the last pieces at the same time, and each would get them late. We would
+    // also not know yet whether they need each other.
+    if (!offers.isExhausted || (this.#confirming && !offers.isSettled)) return;
+    if (offers.isSending && this.#job.needsSwarm) return;
     this.#hasSpread = true;
     for (const session of this.#takers) this.#reveal(session);
+  }
+
+  #awaitConfirmations(): void {
+    this.#confirming ??= this.#download.scope.after(CONFIRMING_MS, () => {
+      this.#confirming = undefined;
+      this.#plan();
+    });
   }
 
   #reveal(session: PeerSession): void {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { describe, it, mock } from 'node:test';
 import { SpeedMeter } from './exchange/speed-meter.ts';
 import { ASSUMED_BYTES_PER_SECOND, type JobOwner, JobSize } from './job-size.ts';
 
@@ -8,15 +8,15 @@ const PIECES = 100;
 
 function seeder(bytesPerSecond = Number.POSITIVE_INFINITY) {
   const download = { have: { isFull: true }, info: { size: SIZE, pieceLength: SIZE / PIECES } };
-  const owner = { download, sessions: new Map(), upMeter: new SpeedMeter(0), uploadLimiter: { bytesPerSecond } };
-  const job = new JobSize(owner as unknown as JobOwner);
+  const owner = { download, sessions: new Map(), uploadLimiter: { bytesPerSecond } };
+  const provedLarge = mock.fn();
+  const job = new JobSize(owner as unknown as JobOwner, provedLarge);
   const enter = (count = 0) => {
-    const upMeter = new SpeedMeter(0, owner.upMeter);
+    const upMeter = new SpeedMeter(0);
     owner.sessions.set(upMeter, { upMeter, pieces: { bits: { count } } });
     job.entered();
-    return upMeter;
   };
-  return { job, enter };
+  return { job, enter, provedLarge };
 }
 
 describe('A job needs a swarm', () => {
@@ -41,16 +41,14 @@ describe('A job needs a swarm', () => {
     assert.equal(job.needsSwarm, true);
   });
 
-  it('once the link turns out to be slow, but not because receivers are slow to begin', () => {
-    const { job, enter } = seeder();
-    const [first, second] = [enter(), enter(), enter()];
-    first.add(0, SIZE);
-    for (const nowMs of [1_000, 2_000]) job.tick(nowMs);
+  it('as soon as the link turns out to be slow', () => {
+    const { job, enter, provedLarge } = seeder();
+    for (let i = 0; i < 3; i++) enter();
+    job.measured(3 * SIZE);
     assert.equal(job.needsSwarm, false);
-    for (const nowMs of [3_000, 4_000]) {
-      second.add(nowMs, SIZE / 10);
-      job.tick(nowMs);
-    }
+    job.measured(2 * SIZE);
+    job.measured(SIZE);
+    assert.equal(provedLarge.mock.callCount(), 1);
     assert.equal(job.needsSwarm, true);
   });
 });

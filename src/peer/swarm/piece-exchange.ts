@@ -31,10 +31,10 @@ export class PieceExchange {
     const { download, sessions, sources, downMeter } = owner;
     this.#owner = owner;
     this.#parts = parts;
-    this.#job = new JobSize(owner);
+    this.#job = new JobSize(owner, () => owner.helloHeard());
     this.demand = new SeederDemand(owner);
     this.planner = new RequestPlanner(download, sources, parts.judge, downMeter, this.demand);
-    this.firstCopy = new FirstCopy(download, () => this.needsSwarm);
+    this.firstCopy = new FirstCopy(download, this.#job);
     this.uploadSlots = new UploadSlots(download, sessions, {
       random: options.random,
       slots: options.uploadSlots,
@@ -70,7 +70,6 @@ export class PieceExchange {
     this.planner.tick(nowMs);
     this.uploadSlots.tick(nowMs);
     this.firstCopy.tick(nowMs);
-    this.#job.tick(nowMs);
   }
 
   pieceAdded(piece: number): void {

@@ -33,7 +33,7 @@ export class PieceNews {
   /** Tells everything. Call this at least every second. */
   flush(): void {
     this.#queueFresh();
-    this.#queue.tellDue(Number.POSITIVE_INFINITY);
+    this.#queue.flush();
     this.#tellSeeders();
   }
 
@@ -67,7 +67,7 @@ export class PieceNews {
     if (dueMs === undefined) return;
     this.#timer ??= this.#download.scope.after(dueMs - this.#download.now(), () => {
       this.#timer = undefined;
-      this.#queue.tellDue(Math.max(dueMs, this.#download.now()));
+      if (this.#queue.dueMs === dueMs) this.#queue.tellNext(this.#download.now());
       this.#planNext();
     });
   }

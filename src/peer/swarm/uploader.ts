@@ -105,7 +105,7 @@ export class Uploader {
     const shared = this.#buffers.take();
     if (!shared && this.#extra.has(session)) return;
     // At a low rate, a long run would keep all other peers waiting until it is paid for.
-    const runBytes = Math.min(UPLOAD_READ_BYTES, limiter.burstBytes);
+    const runBytes = Math.min(UPLOAD_READ_BYTES, limiter.burstBytes, Math.max(most, CACHED_READ_BYTES));
     const run = session.uploads.queue.takeRun(shared ? runBytes : 1, pieceLength);
     if (!shared && run[0].length > LARGE_REQUEST_BYTES) {
       session.out.reject(run[0]);

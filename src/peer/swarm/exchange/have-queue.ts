@@ -1,14 +1,7 @@
-/** This many peers hear of new pieces immediately, so that the pieces spread. */
-export const TOLD_AT_ONCE = 2;
-/** The others hear of them within this time. */
-export const LONGEST_WAIT_MS = 100;
-/** In a short download, they wait only for this share of the time since its first piece. */
-const WAIT_SHARE = 1 / 10;
-
-interface Backlog {
-  readonly dueMs: number;
-  readonly runs: (readonly number[])[];
-}
+/** If no further piece arrives, the next peer is told after this share of the time since the first piece. */
+const STEP_SHARE = 1 / 20;
+export const SHORTEST_STEP_MS = 10;
+export const LONGEST_STEP_MS = 100;
 
 /**
  * Decides when each peer is told of our new pieces. A HAVE in a packet of its own costs both sides as much processor
@@ -18,40 +11,45 @@ interface Backlog {
 export class HaveQueue<Peer> {
   readonly #tell: (peer: Peer, pieces: readonly number[]) => void;
   /** The peer that has waited longest comes first. */
-  readonly #unreported = new Map<Peer, Backlog>();
+  readonly #unreported = new Map<Peer, (readonly number[])[]>();
   #firstMs: number | undefined;
+  #dueMs = 0;
 
   constructor(tell: (peer: Peer, pieces: readonly number[]) => void) {
     this.#tell = tell;
   }
 
-  /** When to call `tellDue`; undefined if nobody waits. */
+  /** When to call `tellNext`; undefined if nobody waits. */
   get dueMs(): number | undefined {
-    return this.#unreported.values().next().value?.dueMs;
+    return this.#unreported.size > 0 ? this.#dueMs : undefined;
   }
 
-  /** Queues pieces that arrived together for these peers, and tells those that are next. */
+  /** Queues pieces that arrived together for these peers, and tells the next one. */
   add(nowMs: number, pieces: readonly number[], peers: readonly Peer[]): void {
-    this.#firstMs ??= nowMs;
-    const dueMs = nowMs + Math.min(LONGEST_WAIT_MS, (nowMs - this.#firstMs) * WAIT_SHARE);
     for (const peer of peers) {
-      const backlog = this.#unreported.get(peer);
-      if (backlog) backlog.runs.push(pieces);
-      else this.#unreported.set(peer, { dueMs, runs: [pieces] });
+      const runs = this.#unreported.get(peer);
+      if (runs) runs.push(pieces);
+      else this.#unreported.set(peer, [pieces]);
     }
-    for (const peer of this.#unreported.keys().take(TOLD_AT_ONCE)) this.tell(peer);
+    this.tellNext(nowMs);
   }
 
-  /** @param nowMs Infinity tells everything */
-  tellDue(nowMs: number): void {
-    for (const [peer, { dueMs }] of this.#unreported) if (dueMs <= nowMs) this.tell(peer);
+  tellNext(nowMs: number): void {
+    this.#firstMs ??= nowMs;
+    this.#dueMs = nowMs + Math.min(LONGEST_STEP_MS, Math.max(SHORTEST_STEP_MS, (nowMs - this.#firstMs) * STEP_SHARE));
+    const [next] = this.#unreported.keys();
+    if (next !== undefined) this.tell(next);
   }
 
   /** Tells this peer now. */
   tell(peer: Peer): void {
-    const runs = this.#unreported.get(peer)?.runs ?? [];
+    const runs = this.#unreported.get(peer);
     this.#unreported.delete(peer);
-    for (const pieces of runs) this.#tell(peer, pieces);
+    if (runs) this.#tell(peer, runs.flat());
+  }
+
+  flush(): void {
+    for (const peer of this.#unreported.keys()) this.tell(peer);
   }
 
   forget(peer: Peer): void {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { planContent } from '../../../bittorrent/metainfo-create.ts';
-import { FIRST_WINDOW_BYTES, LATE_MS, LEAST_WINDOW_BYTES, Offers, PROMPT_MS, RUNS } from './offers.ts';
+import { FIRST_WINDOW_BYTES, HANDLING_MS, LATE_MS, LEAST_WINDOW_BYTES, Offers, PROMPT_MS, RUNS } from './offers.ts';
 
 const PIECE = 32 * 1024;
 const RUN = FIRST_WINDOW_BYTES / RUNS / PIECE;
@@ -10,7 +10,12 @@ type Run = NonNullable<ReturnType<Offers<number>['next']>>;
 function seeding(peers: number, pieces = 2_000, confirms = true) {
   const layout = planContent('content', [{ path: [], length: pieces * PIECE }], { pieceLength: PIECE });
   const holders = new Uint8Array(pieces);
-  const offers = new Offers<number>({ layout, holders: (piece) => holders[piece] });
+  const speeds: number[] = [];
+  const offers = new Offers<number>({
+    layout,
+    holders: (piece) => holders[piece],
+    measured: (speed) => speeds.push(speed),
+  });
   for (let peer = 0; peer < peers; peer++) offers.enter(0, peer, { confirms, isPrompt: true });
   const offer = (nowMs: number) => {
     const runs: Run[] = [];
@@ -26,7 +31,7 @@ function seeding(peers: number, pieces = 2_000, confirms = true) {
       }
     }
   };
-  return { offers, holders, offer, deliver };
+  return { offers, speeds, holders, offer, deliver };
 }
 
 const piecesOf = (runs: readonly Run[]) => runs.flatMap(({ pieces }) => pieces);
@@ -55,6 +60,12 @@ describe('Offers', () => {
     deliver(1 + PROMPT_MS, runs);
     for (let round = 2; round < 8; round++) deliver((round + 1) * PROMPT_MS, offer(round * PROMPT_MS));
     assert.equal(offers.window, LEAST_WINDOW_BYTES);
+  });
+
+  it('measure the link by what has arrived, however much the system accepts at once', () => {
+    const { speeds, offer, deliver } = seeding(20);
+    deliver(HANDLING_MS + 1_000, offer(0));
+    assert.equal(speeds.at(-1), FIRST_WINDOW_BYTES);
   });
 
   it('do not grow with pieces that an update takes from its own disk', () => {

@@ -18,11 +18,17 @@ const PATIENCE = 2;
 const LATEST_WEIGHT = 1 / 8;
 /** A receiver whose last run has reached nobody else waits this many times as long for the next. */
 const UNSPREAD_HANDICAP = 8;
+/** Fewer bytes say nothing about the link. */
+export const LEAST_MEASURED_BYTES = 128 * 1024;
+/** The time that a receiver needs to request, verify and confirm a piece on any link. */
+export const HANDLING_MS = 50;
 
 export interface OffersOptions {
   readonly layout: ContentLayout;
   /** Returns how many connected peers have the piece. */
   readonly holders: (piece: number) => number;
+  /** Hears how fast the link was, at most, while a piece was on its way. */
+  readonly measured: (bytesPerSecond: number) => void;
 }
 
 export interface ReceiverTraits {
@@ -37,6 +43,8 @@ interface Offer {
   readonly piece: number;
   readonly bytes: number;
   readonly sinceMs: number;
+  /** What we had sent to all receivers by then. */
+  readonly totalBefore: number;
   sentBytes: number;
   /** A late offer takes no part of the window. */
   isLate: boolean;
@@ -69,6 +77,7 @@ export class Offers<Peer> {
   /** Each piece before this one is given or has a holder. Pieces go in order, so that a film can play meanwhile. */
   #next = 0;
   #runs = 0;
+  #totalSent = 0;
   #window = 0;
   /** Bytes of all offers that are not late. */
   #offeredBytes = 0;
@@ -78,7 +87,8 @@ export class Offers<Peer> {
   constructor(options: OffersOptions) {
     this.#options = options;
     this.#given = new Bitfield(options.layout.pieceCount);
-    this.#setWindow(FIRST_WINDOW_BYTES);
+    // The first runs should have measured the link while most of the content is still here.
+    this.#setWindow(Math.min(FIRST_WINDOW_BYTES, options.layout.size / RUNS));
   }
 
   /** Bytes that may be on offer. */
@@ -91,6 +101,11 @@ export class Offers<Peer> {
     const { layout, holders } = this.#options;
     while (this.#next < layout.pieceCount && (this.#given.has(this.#next) || holders(this.#next) > 0)) this.#next++;
     return this.#next === layout.pieceCount;
+  }
+
+  /** True if all offers have arrived or are late. */
+  get isSettled(): boolean {
+    return this.#offeredBytes === 0;
   }
 
   /** True while offered bytes that are not late have yet to be sent. */
@@ -127,7 +142,14 @@ export class Offers<Peer> {
     while (pieces.length < length && !this.isExhausted) {
       const piece = this.#next;
       const bytes = pieceBytes(layout, piece);
-      receiver.offers.set(piece, { piece, bytes, sinceMs: nowMs, sentBytes: 0, isLate: false });
+      receiver.offers.set(piece, {
+        piece,
+        bytes,
+        sinceMs: nowMs,
+        totalBefore: this.#totalSent,
+        sentBytes: 0,
+        isLate: false,
+      });
       this.#given.add(piece);
       this.#offeredBytes += bytes;
       pieces.push(piece);
@@ -142,6 +164,7 @@ export class Offers<Peer> {
     const offer = receiver?.offers.get(piece);
     if (!receiver || !offer) return;
     offer.sentBytes += bytes;
+    this.#totalSent += bytes;
     if (receiver.confirms || offer.sentBytes < offer.bytes) return;
     this.#settle(receiver, offer);
     // The system accepts the first bytes long before they arrive, so they prove nothing about the speed of the link.
@@ -207,11 +230,13 @@ export class Offers<Peer> {
     this.#stopCounting(offer);
   }
 
-  #measure(nowMs: number, { isPrompt }: Receiver, { sinceMs, bytes }: Offer): void {
+  #measure(nowMs: number, { isPrompt }: Receiver, { sinceMs, bytes, totalBefore }: Offer): void {
     const tookMs = nowMs - sinceMs;
     this.#usualMs += (tookMs - this.#usualMs) * (this.#usualMs === 0 ? 1 : LATEST_WEIGHT);
     const isQuick = tookMs < (isPrompt ? PROMPT_MS : WANTED_MS);
     this.#setWindow(this.#window + (isQuick ? bytes : -bytes / 2));
+    const sent = this.#totalSent - totalBefore;
+    if (sent >= LEAST_MEASURED_BYTES) this.#options.measured((sent * 1000) / Math.max(0, tookMs - HANDLING_MS));
   }
 
   #setWindow(bytes: number): void {

@@ -94,5 +94,6 @@ it('sends an update about once, whether the machines start together or one after
 
 it('does not let a single machine wait for offers of the pieces that an update needs', async () => {
   const { times } = await withPayload.runSwarm({ ...update, machines: 1 });
-  assert.ok(times[0] < 1.2, `it took ${times[0]} times the bound`);
+  // The bound is 0.11 s, so the round trips at the start and the sync at the end count.
+  assert.ok(times[0] < 1.3, `it took ${times[0]} times the bound`);
 });

@@ -81,6 +81,18 @@ function setting(maxActive = PIECES) {
 }
 
 describe('Requests', () => {
+  it('that were given up may still be answered, but only by the peer that was asked', () => {
+    const { enter } = setting();
+    const { requests } = enter(0);
+    const block = { piece: 0, begin: 0, length: BLOCK_BYTES };
+    requests.stalled();
+    assert.equal(enter(1).requests.expects(0, block), false);
+    assert.equal(requests.expects(0, block), true);
+    requests.stalled();
+    enter(0);
+    assert.equal(requests.expects(0, block), false, 'another peer owes it now');
+  });
+
   it('do not wait for a tick when a stored piece frees memory, or a failed one is open again', () => {
     for (const maxActive of [1, PIECES]) {
       const { enter, planner, picker } = setting(maxActive);

@@ -69,10 +69,7 @@ export class RequestPlanner {
   tick(nowMs: number): void {
     for (const source of this.#sources.values()) {
       const { requests } = source;
-      if (requests.pipeline.isStalled(nowMs)) {
-        requests.isSnubbing = true;
-        requests.giveUp();
-      }
+      if (requests.pipeline.isStalled(nowMs)) requests.stalled();
       // Whether we still need a banned peer depends on the time and on the other peers.
       this.#setInterest(source);
     }

@@ -15,7 +15,13 @@ function receiver() {
   const picker = { wantsAll: true, urgent: new Set(), arrivedCount: 0, activeCount: 10 };
   const planner = { mayRequest: () => true, fill: (session: PeerSession) => demand.update(session) };
   const sources = new Map<number, PeerSession>();
-  const download = { picker, state: 'downloading', scope: Scope.root({ clock }), now: clock.now };
+  const download = {
+    picker,
+    info: { name: 'content' },
+    state: 'downloading',
+    scope: Scope.root({ clock }),
+    now: clock.now,
+  };
   const owner = { download, sources, planner, downMeter: new SpeedMeter(0), isMeeting: false };
   const demand: SeederDemand = new SeederDemand(owner as unknown as DemandOwner);
   const told: Demand[] = [];

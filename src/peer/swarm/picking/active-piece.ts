@@ -107,6 +107,20 @@ export class ActivePiece {
     return this.#block(first, end, isExact);
   }
 
+  /** Undoes `release`. @returns false unless all its blocks are still open to any peer */
+  renew(peer: PeerNumber, block: Block): boolean {
+    // A piece with local bytes may have begun again with other gaps, so the old request may not cover its blocks.
+    const isWhole =
+      block.begin % BLOCK_BYTES === 0 &&
+      (block.length % BLOCK_BYTES === 0 || block.begin + block.length === this.length);
+    if (this.isExclusive || !isWhole) return false;
+    const [first, end] = this.#blocksOf(block);
+    for (let at = first; at < end; at++) if (!this.#isOpen(at)) return false;
+    for (let at = first; at < end; at++) this.#requesters[at * MAX_REQUESTERS] = peer;
+    this.#openCount -= end - first;
+    return true;
+  }
+
   /** Requests a block from `peer` that others owe us already, the one with the fewest requests; undefined if there is none. */
   requestAgain(peer: PeerNumber, isExact = false): Block | undefined {
     if (this.isExclusive) return undefined;

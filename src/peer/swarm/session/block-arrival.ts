@@ -88,7 +88,7 @@ export class BlockArrival {
 
   #begin(nowMs: number, block: Block): void {
     this.#sinceMs = nowMs;
-    const active = this.#requests.pipeline.has(block) ? this.#picker.active(block.piece) : undefined;
+    const active = this.#requests.expects(nowMs, block) ? this.#picker.active(block.piece) : undefined;
     const isWanted = active?.beginBlock(this.#sender, block, this.#isTooSlow);
     this.#target = isWanted ? this.#owner.bufferOf(block.piece) : undefined;
   }

@@ -14,6 +14,7 @@ const FRESH_MS = 5_000;
 /** Assumed limit until the peer announces its own (`reqq`). No client queues fewer requests. */
 const MAX_REQUESTS_BEFORE_TOLD = 128;
 const MAX_ALLOWED_FAST = 100;
+const MAX_OVERDUE = 256;
 /** More than the rejections that follow when other peers send all blocks that we requested from this one. */
 const MAX_REJECTIONS = 2_000;
 
@@ -48,6 +49,8 @@ export class BlockRequests {
   #arrivedBytes = 0;
   /** Requests that it rejected since it last sent a block. */
   #rejections = 0;
+  /** Requests that we gave up when it stalled. It may still answer them. */
+  #overdue: RequestPipeline | undefined;
 
   constructor(number: PeerNumber, picker: PiecePicker, out: RequestChannel) {
     this.#number = number;
@@ -121,7 +124,25 @@ export class BlockRequests {
     this.#picker.release(this.#number, this.pipeline.clear());
   }
 
+  /** The peer has sent nothing for too long. */
+  stalled(): void {
+    this.isSnubbing = true;
+    const blocks = this.pipeline.clear();
+    this.#picker.release(this.#number, blocks);
+    this.#overdue ??= new RequestPipeline(MAX_OVERDUE);
+    for (const block of blocks.slice(0, MAX_OVERDUE - this.#overdue.requests)) this.#overdue.add(0, block);
+  }
+
   // ---- Messages from the peer ----
+
+  /** A block begins to arrive. Returns whether it is requested, or overdue and not yet requested elsewhere. */
+  expects(nowMs: number, block: Block): boolean {
+    const isOverdue = this.#overdue?.remove(block);
+    if (this.pipeline.has(block)) return true;
+    if (!isOverdue || !this.#picker.active(block.piece)?.renew(this.#number, block)) return false;
+    this.pipeline.add(nowMs, block);
+    return true;
+  }
 
   unchoked(nowMs: number): void {
     this.isChoking = false;

@@ -139,7 +139,7 @@ export class ContentAnnounces {
       { tiers: content.tiers, everyTier: this.#isFromLink, areTyped: this.#areTrackersTyped, turn },
       {
         peers: (peers, { kind }) => {
-          if (kind === 'cluster' && this.#neighbours?.areEnough) this.#neighbours.keepInReserve(peers);
+          if (kind !== 'tracker' && this.#neighbours?.areEnough) this.#neighbours.keepInReserve(peers);
           else content.addPeers(peers);
         },
         isServed: () => this.#neighbours?.areEnough ?? false,
@@ -170,6 +170,7 @@ export class ContentAnnounces {
 
   #relyOn(neighbours: readonly KnownPeer[]): GivenNeighbours {
     const owner = {
+      peersInNetwork: () => this.#sources.neighbours?.roster?.size ?? 0,
       supply: () => this.#supply,
       addPeers: (peers: readonly KnownPeer[]) => this.#content.addPeers(peers),
       ask: () => this.#presence.announcing?.morePeers(),

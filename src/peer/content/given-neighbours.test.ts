@@ -5,12 +5,16 @@ import { testScope } from '../../runtime/testing/test-scope.ts';
 import { testManifest } from '../base/manifest/testing/test-manifest.ts';
 import { seeding, testNetwork } from '../swarm/blobs/testing/test-machines.ts';
 import type { KnownPeer } from '../swarm/connecting/candidates.ts';
-import { GivenNeighbours, PATIENCE_MS, type Supply } from './given-neighbours.ts';
+import { GivenNeighbours, LONGEST_PATIENCE_MS, PATIENCE_MS, type Supply } from './given-neighbours.ts';
 
 const GIVEN = { host: '10.0.0.1', port: 1 };
 const FROM_CLUSTER = { host: '10.0.0.2', port: 1 };
 
-for (const [poor, ms] of Object.entries(PATIENCE_MS)) {
+for (const [poor, ms, others = 1] of [
+  ...Object.entries(PATIENCE_MS),
+  ['connecting', 4 * PATIENCE_MS.connecting, 20],
+  ['scarce', LONGEST_PATIENCE_MS, 100],
+] as [Supply, number, number?][]) {
   test(`a content asks for more than its given neighbours after ${ms} ms of the supply "${poor}"`, (t) => {
     const { scope, clock } = testScope(t);
     const added: KnownPeer[] = [];
@@ -18,6 +22,7 @@ for (const [poor, ms] of Object.entries(PATIENCE_MS)) {
     let questions = 0;
     const owner = {
       supply: () => supply,
+      peersInNetwork: () => others,
       addPeers: (peers: readonly KnownPeer[]) => added.push(...peers),
       ask: () => questions++,
     };
@@ -29,7 +34,7 @@ for (const [poor, ms] of Object.entries(PATIENCE_MS)) {
     clock.tick(10_000);
     supply = poor === 'queued' ? 'connecting' : 'queued';
     clock.tick(1_000);
-    supply = poor as Supply;
+    supply = poor;
     clock.tick(ms - 1);
     assert.deepEqual(facts(), [true, 0, false, 1]);
     clock.tick(1);

@@ -9,12 +9,20 @@ export type Supply = 'not needed' | 'queued' | 'refused' | 'connecting' | 'scarc
 
 /** How long a content bears each poor supply before it asks. */
 export const PATIENCE_MS = { refused: 500, connecting: 2_000, scarce: 5_000, queued: 10_000 };
-export const STEP_MS = 100;
+/**
+ * With more peers in the network, that time grows in proportion, up to a limit. The neighbour may be serving all of
+ * them, and a crowd that loses patience slows it down further.
+ */
+const FEW_PEERS = 5;
+export const LONGEST_PATIENCE_MS = 20_000;
+const MAX_RESERVE = 100;
+const STEP_MS = 100;
 /** The cluster replies to a completed download with all that are not yet done. They have their neighbours too. */
 const AFTER_COMPLETION_MS = 2_000;
 
 export interface NeighboursOwner {
   supply(): Supply;
+  peersInNetwork(): number;
   addPeers(peers: readonly KnownPeer[]): void;
   /** Asks everywhere for peers. */
   ask(): void;
@@ -47,9 +55,9 @@ export class GivenNeighbours {
     return this.#scope.clock.now() < this.#enoughUntilMs;
   }
 
-  /** Keeps the latest peers from the cluster until they are needed. */
+  /** Keeps the latest peers from the cluster and the local network until they are needed. They can still connect. */
   keepInReserve(peers: readonly KnownPeer[]): void {
-    if (!this.#scope.isClosed) this.#reserve = peers;
+    if (!this.#scope.isClosed) this.#reserve = [...this.#reserve, ...peers].slice(-MAX_RESERVE);
   }
 
   completed(): void {
@@ -73,7 +81,8 @@ export class GivenNeighbours {
     if (supply === 'ample' || supply === 'not needed') return;
     const waitedMs = (this.#waitedMs.get(supply) ?? 0) + STEP_MS;
     this.#waitedMs.set(supply, waitedMs);
-    if (waitedMs >= PATIENCE_MS[supply]) this.#giveUp(supply);
+    const patienceMs = PATIENCE_MS[supply] * Math.max(1, this.#owner.peersInNetwork() / FEW_PEERS);
+    if (waitedMs >= Math.min(patienceMs, LONGEST_PATIENCE_MS)) this.#giveUp(supply);
     // A follower passes on the news before it has begun its own download, and refuses us until then.
     else if (supply === 'refused' || supply === 'connecting')
       this.#owner.addPeers(this.#neighbours.map((peer) => ({ ...peer, isWaiting: true })));

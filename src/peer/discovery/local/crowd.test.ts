@@ -87,6 +87,14 @@ test('other clients hear of a download if no seeder answers it, or if it stays h
   assert.deepEqual(heard, FILM);
 });
 
+test('a crowd that waits for a busy sender does not turn to the first one that loses patience', async (t) => {
+  const { one, crowd, pass } = await room(t, { hasBep14: true });
+  const downloads = crowd.map(({ add }) => add('film', { left: 1_000, isServed: () => true }));
+  downloads.push(one.add('film', WANTED));
+  await pass(10_000);
+  for (const { peers } of downloads) assert.equal(peers.size, 0);
+});
+
 test('despite lossy Wi-Fi, each download meets a peer whose firewall is open for it', async (t) => {
   const { network, one, crowd, pass } = await room(t);
   one.add('film');

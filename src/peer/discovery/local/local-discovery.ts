@@ -14,6 +14,7 @@ import type { AnnouncedContent, AnnounceEvents } from '../announcement.ts';
 import type { Network, Sockets } from '../network/network.ts';
 import { Allowance } from './allowance.ts';
 import { isComplete, isPublished } from './own-contents.ts';
+import type { Roster } from './roster.ts';
 
 /** The groups of BEP 14. */
 export const IPV4_GROUP: PeerEndpoint = { host: '239.192.152.143', port: 6771 };
@@ -37,6 +38,8 @@ const TICK_MS = 1_000;
 const SEEDER_MS = 1_000;
 /** Our cookie starts with this if all contents of the announce are complete. Other clients only compare cookies. */
 const SEEDER_MARK = '5eed5eed';
+/** The same for a download in a crowd. Its peers meet it by multicast DNS, where only a few of them react. */
+const CROWD_MARK = 'c0ffee5c';
 
 interface Local {
   readonly content: AnnouncedContent;
@@ -54,6 +57,7 @@ interface Local {
  * each other.
  */
 export class LocalDiscovery {
+  readonly #roster: Pick<Roster, 'isCrowd'> | undefined;
   readonly #network: Network;
   readonly #scope: Scope;
   readonly #cookie: string;
@@ -65,7 +69,13 @@ export class LocalDiscovery {
   readonly #opened: Promise<unknown>;
 
   /** @param groups for tests */
-  constructor(network: Network, scope: Scope, groups: readonly PeerEndpoint[] = [IPV4_GROUP, IPV6_GROUP]) {
+  constructor(
+    network: Network,
+    scope: Scope,
+    groups: readonly PeerEndpoint[] = [IPV4_GROUP, IPV6_GROUP],
+    roster?: Pick<Roster, 'isCrowd'>,
+  ) {
+    this.#roster = roster;
     this.#network = network;
     this.#scope = scope;
     this.#cookie = scope.random.bytes(4).toString('hex');
@@ -153,7 +163,8 @@ export class LocalDiscovery {
 
   #announce(some: readonly Local[]): void {
     const infoHashes = some.map(({ content }) => formatInfoHash(content.infoHash));
-    const cookie = (some.every(isComplete) ? SEEDER_MARK : '') + this.#cookie;
+    const leecherMark = this.#roster?.isCrowd ? CROWD_MARK : '';
+    const cookie = (some.every(isComplete) ? SEEDER_MARK : leecherMark) + this.#cookie;
     const announce: LocalAnnounce = { port: some[0].content.port, infoHashes, cookie };
     for (const { group, sockets } of this.#groups) {
       for (const socket of sockets.values()) socket.send(encodeLocalAnnounce(announce, group));
@@ -175,6 +186,7 @@ export class LocalDiscovery {
     }
     const { port, infoHashes, cookie } = announce;
     if (cookie?.endsWith(this.#cookie)) return;
+    if (cookie?.startsWith(CROWD_MARK) && this.#roster?.isCrowd) return;
     for (const infoHash of infoHashes) {
       const local = this.#contents.get(infoHash);
       if (!local || local.content.isPrivate) continue;

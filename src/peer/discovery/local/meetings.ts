@@ -87,7 +87,7 @@ export class Meetings {
 
   /**
    * For a download in a crowd that has met no seeder yet: returns a function that says whether it has by now. Its
-   * announce by BEP 14, which nobody can suppress, waits for that.
+   * announce by BEP 14 waits for that.
    */
   awaitSeeder(own: OwnContent): (() => boolean) | undefined {
     const isAwaited = this.#options.roster.isCrowd && !isComplete(own) && !this.#hasSeeder(own);
@@ -142,7 +142,8 @@ export class Meetings {
   }
 
   #isOwed({ own, endpoint, isRepeat, isOptional }: Inquiry): boolean {
-    if (isOptional) return !(isRepeat && isEmpty(own));
+    // Downloads that wait for the same busy seeder would only add to everybody's work.
+    if (isOptional) return !(isEmpty(own) && (isRepeat || own.events.isServed?.()));
     const met = this.#met.get(own, endpoint);
     return met !== undefined && !(isRepeat && met.isAnswered);
   }

@@ -54,7 +54,7 @@ export class Neighbourhood {
     serveList(network, own, machine);
     const linked = (host: string) => this.#meetings.linked(host);
     this.#check = new FirewallCheck({ transport, mdns, own, machine, report, linked, isOwnAddress, scope });
-    this.#otherClients = new LocalDiscovery(network, scope, options.groups);
+    this.#otherClients = new LocalDiscovery(network, scope, options.groups, this.roster);
   }
 
   /** The transport of the options. Connecting through this one lets the peer explain a firewall. */

@@ -26,8 +26,11 @@ const REPEAT_MS = 1_000;
 const LIST_MS = 1_500;
 const LISTING_MS = 30_000;
 const LOOK_MS = 50;
-/** A machine that receives nothing for this long may be unable to connect, so the sender tries it from its side. */
-const STALLED_MS = 2_000;
+/**
+ * A machine that receives nothing for this long may be unable to connect, so the sender tries it from its side. In a
+ * crowd, it more likely waits for a busy sender, which further connections would slow down.
+ */
+const STALLED_MS = { least: 2_000, perMachine: 250, most: 15_000 };
 /** How often the firewall is opened for a machine that may still connect. It stays open for 30 s. */
 const ADMIT_MS = 10_000;
 
@@ -235,9 +238,10 @@ export class ContentOffers {
   }
 
   #announce(offered: Offered, isFirst: boolean): void {
+    // These come first, because a machine that has heard the group would report again on the direct path.
+    for (const machine of this.#search.present) this.#sendTo(machine, offered, isFirst);
     const names = isFirst ? namesIn(offered.to) : this.#repeatedToGroup(offered);
     for (const targets of inDatagrams(names)) this.#search.send(this.#datagramOf(offered, targets));
-    for (const machine of this.#search.present) this.#sendTo(machine, offered, isFirst);
     offered.carrier?.ask((calledAs, host) => this.#offerOf(offered, this.#targetsBeside(offered, calledAs, host)));
   }
 
@@ -292,7 +296,7 @@ export class ContentOffers {
     const { stalledAtMs, content, carrier } = offered;
     if (report.state !== 'downloading' || report.bytesPerSecond > 0 || carrier) stalledAtMs.delete(id);
     else if (!stalledAtMs.has(id)) stalledAtMs.set(id, now);
-    else if (now - stalledAtMs.get(id)! >= STALLED_MS && report.port) {
+    else if (now - stalledAtMs.get(id)! >= stalledMsAmong(unfinished) && report.port) {
       stalledAtMs.delete(id);
       this.#options.onStalled?.(formatInfoHash(content.infoHash), { host, port: report.port });
     }
@@ -309,6 +313,11 @@ export class ContentOffers {
     const from = this.#options.discovery.network.machine.hostname();
     return { kind: 'offer', infoHash, name, size, to, port: this.#options.port, from, run, ...latest?.() };
   }
+}
+
+function stalledMsAmong(machines: number): number {
+  const { least, perMachine, most } = STALLED_MS;
+  return Math.min(most, Math.max(least, perMachine * machines));
 }
 
 function namesIn(to: readonly string[]): string[] {

@@ -148,7 +148,7 @@ export class MachineSearch {
     if (!isDue && (!isEager || this.isComplete)) return;
     for (const [process, { mailbox, heardAtMs }] of this.#found) {
       if (this.#scope.clock.now() - heardAtMs > FORGOTTEN_MS) this.#found.delete(process);
-      else this.#meet(mailbox);
+      else if (isDue || !this.#greeters.has(formatEndpoint(mailbox))) this.#meet(mailbox);
     }
     if (isEager) for (const mailbox of this.#awaited.values()) this.#meet(mailbox);
     this.#toGroup(this.#call());

@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Emitter } from '../../runtime/emitter.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
 import { ReceivedOffer } from './received-offer.ts';
 
-test('a download starts with its sender, and tries it again at each offer while it receives nothing', async (t) => {
+test('a download starts with its sender, tries it again while it receives nothing, and reports only news unasked', async (t) => {
   const { scope, clock } = testScope(t);
   const sender = { host: '192.0.2.1', port: 6881 };
-  const content = { state: 'metadata', on: () => () => {}, addPeers: t.mock.fn() };
+  const changes = new Emitter();
+  const send = t.mock.fn();
+  const content = { state: 'metadata', on: changes.on.bind(changes), addPeers: t.mock.fn() };
   const download = t.mock.fn(async () => content);
   const admit = t.mock.fn();
   const contents = { all: [], download, get: () => (download.mock.callCount() > 0 ? content : undefined) };
@@ -15,7 +18,7 @@ test('a download starts with its sender, and tries it again at each offer while 
     scope,
     key: null,
     peer: { contents, discovery: { neighbours: { admit } } },
-    listener: { reportOf() {}, send() {} },
+    listener: { reportOf: (...parts) => parts.at(-1), send },
     isOfferedPrivately: () => false,
   });
   const repeat = async () => {
@@ -28,7 +31,12 @@ test('a download starts with its sender, and tries it again at each offer while 
   assert.deepEqual(admit.mock.calls[0].arguments, [sender]);
   assert.deepEqual(download.mock.calls[0].arguments[0].neighbours, [sender]);
   await repeat();
-  content.state = 'paused';
+  send.mock.resetCalls();
+  for (const state of ['checking', 'downloading', 'paused']) {
+    content.state = state;
+    changes.emit({ type: 'state' });
+  }
+  assert.equal(send.mock.callCount(), 1);
   await repeat();
   const tries = content.addPeers.mock.calls.flatMap((call) => call.arguments[0]);
   assert.deepEqual(tries, [{ ...sender, isWaiting: true }]);

@@ -107,6 +107,7 @@ export class ReceivedOffer {
   #hasUpdated = false;
   #heardDirectlyAtMs = Number.NEGATIVE_INFINITY;
   #reportedAtMs = Number.NEGATIVE_INFINITY;
+  #reportedSummary: string | undefined;
   /** The content whose changes are reported. */
   #watched: { readonly content: PeerContent; readonly end: () => void } | undefined;
 
@@ -173,7 +174,7 @@ export class ReceivedOffer {
     if (nowMs - this.#reportedAtMs < LEAST_REPORT_GAP_MS && !isFirstDirect) return;
     this.#reportedAtMs = nowMs;
     this.#retrySender();
-    this.#report();
+    this.#report(true);
   }
 
   /**
@@ -337,7 +338,8 @@ export class ReceivedOffer {
     return new OfferError('PRIVATE', 'the offer is false: it names a private content of this peer, so it was declined');
   }
 
-  #report(): void {
+  /** @param isAsked true if an offer has asked for it. Other datagrams go out only with another state or reason */
+  #report(isAsked = false): void {
     if (this.#scope.isClosed) return;
     const { listener } = this.#reception;
     const content = this.#content;
@@ -347,8 +349,11 @@ export class ReceivedOffer {
     if (asksToGet && !this.visit && content?.isPreview === false) this.#enter({ name: 'accepted' });
     const report = listener.reportOf(this.offer, this.#challenge, [...this.#names], this.#progress(content));
     this.#hasUpdated ||= content?.update?.state === 'updating';
+    const summary = `${report.state} ${report.reason}`;
+    const isNews = summary !== this.#reportedSummary;
+    this.#reportedSummary = summary;
     if (this.visit) this.visit.report({ ...report, ...(this.#hasUpdated && replacedBy(content)) });
-    else if (this.#replyTo) listener.send(report, this.#replyTo);
+    else if (this.#replyTo && (isAsked || isNews)) listener.send(report, this.#replyTo);
   }
 
   /** Reports the changes of a content immediately. The next offer may take a second. */

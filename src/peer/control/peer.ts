@@ -34,7 +34,7 @@ export type PeerEvent =
 
 export interface PeerOptions
   extends DiscoveryOptions,
-    Omit<DownloadManagerOptions, 'transport' | 'keepsEdits' | 'isOwnAddress'> {
+    Omit<DownloadManagerOptions, 'transport' | 'keepsEdits' | 'isOwnAddress' | 'localInterfaces'> {
   /** Default: 0, which picks a free port. */
   readonly port?: number | undefined;
   /** Default: `both`. */
@@ -93,6 +93,7 @@ export class Peer {
       transport: discovery.transport,
       keepsEdits: options.remembers,
       isOwnAddress: (host) => discovery.network.isOwnAddress(host),
+      localInterfaces: () => discovery.network.interfaces.listening,
     });
     let peer: Peer | undefined;
     try {

@@ -14,11 +14,12 @@ export const otherAddresses: Target = {
   tokens: ['\x04', '\x10'],
   sample(random) {
     const host = () => `${random.chance(0.5) ? '192.0.2.' : '2001:db8::'}${random.integer(0, 255)}`;
-    return encodeOtherAddresses(Array.from({ length: random.integer(0, MAX_OTHER_ADDRESSES) }, host));
+    const hosts = Array.from({ length: random.integer(0, MAX_OTHER_ADDRESSES) }, host);
+    return encodeOtherAddresses({ isAnswer: random.chance(0.5), hosts });
   },
   check(input) {
-    const hosts = parseOtherAddresses(input);
-    assert.ok(hosts.length <= MAX_OTHER_ADDRESSES);
-    assert.deepEqual(parseOtherAddresses(encodeOtherAddresses(hosts)), hosts);
+    const message = parseOtherAddresses(input);
+    assert.ok(message.hosts.length <= MAX_OTHER_ADDRESSES);
+    assert.deepEqual(parseOtherAddresses(encodeOtherAddresses(message)), message);
   },
 };

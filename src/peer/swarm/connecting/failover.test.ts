@@ -3,13 +3,14 @@ import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { encodeOtherAddresses, SK_ADDRESSES } from '../../../bittorrent/other-addresses.ts';
 import { BLOCK_BYTES } from '../../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
 import { EncryptingTransport } from '../../base/encryption/encrypting-transport.ts';
 import { tlsKey } from '../../base/encryption/psk-tls.ts';
 import { testManifest } from '../../base/manifest/testing/test-manifest.ts';
-import { FaultyNetworks, type Flow, hostOf } from '../../base/transport/testing/faulty-networks.ts';
+import { FaultyNetworks, type Flow, hostOf, interfacesOf } from '../../base/transport/testing/faulty-networks.ts';
 import { DownloadManager } from '../../content/download-manager.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { InProcessMachine } from '../../store/testing/in-process-machine.ts';
@@ -53,11 +54,12 @@ function world(t: TestContext) {
       for (let passed = 0; passed < seconds && !condition(); passed += 0.25) await pass(0.25);
       assert.ok(condition(), `${what} within ${seconds} s`);
     },
-    async machine(number: number) {
+    async machine(number: number, cards: readonly string[] = []) {
       const manager = new DownloadManager({
         scope: scope.child({ machine: new InProcessMachine() }),
         dataFolder: join(temporaryFolder(), 'data'),
         transport: networks.transport(number),
+        localInterfaces: () => interfacesOf(number, cards),
       });
       t.after(() => manager.close());
       await manager.listen(hostOf(number, 0), PORT);
@@ -73,14 +75,14 @@ async function get(manager: DownloadManager, { metainfo }: { metainfo: Uint8Arra
 }
 
 /** A seeder and a leecher that do not know each other yet. */
-async function pair(t: TestContext, content = PUBLIC) {
+async function pair(t: TestContext, content = PUBLIC, cards: readonly string[] = []) {
   const made = world(t);
-  const seeder = await made.machine(SEEDER);
+  const seeder = await made.machine(SEEDER, cards);
   await share(seeder, { ...content, data: content.bytes }, undefined);
   const shared = seeder.contents.get(content.sha1)!;
   // Their ticks should not coincide.
   await made.pass(0.625);
-  const leecher = await made.machine(LEECHER);
+  const leecher = await made.machine(LEECHER, cards);
   const wanted = await get(leecher, content);
   if (content.info.sent) {
     seeder.sentKeys.open(shared, KEY);
@@ -237,8 +239,8 @@ describe('A connection stays, although there is another way,', () => {
     [
       'the seeder chokes',
       ({ shared }) => {
-        shared.download!.connections.uploadSlots.assign = () => {};
-        shared.download!.connections.firstCopy.enter = () => {};
+        shared.download!.connections.exchange.uploadSlots.assign = () => {};
+        shared.download!.connections.exchange.firstCopy.enter = () => {};
       },
     ],
   ];
@@ -271,6 +273,54 @@ describe('A connection stays, although there is another way,', () => {
     // The requests were given up meanwhile, so the blocks that were on their way come twice.
     await within((2 * PUBLIC.bytes.length) / SPEED, 'all data', () => bytesAt(wanted) >= PUBLIC.bytes.length);
     assert.ok(!session.health.isStalled && session.downMeter.total >= PUBLIC.bytes.length);
+  });
+});
+
+describe('A neighbour with two addresses', () => {
+  const files = [{ path: [], length: 4_096 * KIB }];
+  const shareable = testContent(files, { pieceLength: 32 * KIB });
+  const sendable = testContent(files, { pieceLength: 32 * KIB, sent });
+  const hostsAt = (end: PeerContent) => sessionsOf(end).map(({ link }) => link.remote.host);
+
+  for (const content of [shareable, sendable]) {
+    for (const fast of [0, 1]) {
+      const kind = content === sendable ? 'sent' : 'shared';
+      it(`is reached only over network ${fast} while that is faster and works, for a ${kind} content`, async (t) => {
+        const { networks, wanted, shared, pass, within } = await pair(t, content, ['wlan0', 'eth0']);
+        networks.speed = ({ network }) => (network === fast ? 8 * SPEED : SPEED);
+        wanted.addPeers([address(SEEDER, 0)]);
+        await within(8, 'both networks', () => new Set(hostsAt(wanted)).size === 2);
+        await within(8, 'the choice', () => hostsAt(wanted).length === 1 && hostsAt(shared).length === 1);
+        assert.deepEqual([...hostsAt(wanted), ...hostsAt(shared)], [hostOf(SEEDER, fast), hostOf(LEECHER, fast)]);
+        networks.speed = ({ network }) => (network === fast ? 0 : 8 * SPEED);
+        await pass(1);
+        const before = bytesAt(wanted);
+        await within(PROMISED_SECONDS, 'data over the other network', () => bytesAt(wanted) > before);
+      });
+    }
+  }
+
+  it('gets no second connection if both are on one card', async (t) => {
+    const { networks, wanted, pass } = await pair(t, shareable, ['eth0', 'eth0']);
+    const speed = t.mock.method(networks, 'speed');
+    wanted.addPeers([address(SEEDER, 0)]);
+    await pass(10);
+    assert.ok(bytesAt(wanted) > 0);
+    assert.ok(speed.mock.calls.every((call) => call.arguments[0].network === 0));
+  });
+
+  it('can name only one address in each of our other networks, and only once', async (t) => {
+    const { wanted, shared, seeder, pass } = await pair(t, shareable, ['wlan0', 'eth0']);
+    seeder.setRates({ upload: 0 });
+    wanted.addPeers([address(SEEDER, 0)]);
+    await pass(2);
+    const [{ extensions }] = sessionsOf(wanted);
+    const refused = ['127.0.0.1', '192.0.2.1', hostOf(7, 0), hostOf(SEEDER, 1)];
+    for (const hosts of [[...refused, hostOf(7, 1), hostOf(8, 1)], [hostOf(9, 1)]]) {
+      extensions.send(SK_ADDRESSES, encodeOtherAddresses({ isAnswer: false, hosts }));
+    }
+    await pass(1);
+    assert.deepEqual(shared.candidates.endpoints, [address(7, 1)]);
   });
 });
 

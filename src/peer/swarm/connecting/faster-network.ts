@@ -54,7 +54,7 @@ export class FasterNetwork {
     for (const session of this.#owner.sessions.values()) {
       if (this.#races.has(session) || session.downMeter.total === 0) continue;
       const others = this.#otherInterfaces(session);
-      if (others.length > 0) this.#begin(session, others);
+      if (others.length > 0) this.#begin(session, others, false);
     }
   }
 
@@ -64,11 +64,15 @@ export class FasterNetwork {
     const { endpoint } = session;
     if (asked?.hasAddresses || !endpoint) return;
     const { port } = endpoint;
-    const hosts = parseOtherAddresses(payload).filter((host) => mayTellOf({ host, port }, endpoint.host));
+    const message = parseOtherAddresses(payload);
+    const hosts = message.hosts.filter((host) => mayTellOf({ host, port }, endpoint.host));
     const shared = this.#sharedNetworks(session, hosts);
-    const race = asked ?? this.#begin(session, [...shared.keys()]);
+    const race = asked ?? this.#begin(session, [...shared.keys()], true);
     race.hasAddresses = true;
-    const flags = { isHearsay: true, isWaiting: true, isPreferred: true, isDialing: !asked };
+    // If both ends have asked, the larger ID leads.
+    const hasLargerId = Buffer.compare(this.#owner.peerId, session.peerId!) > 0;
+    if (!message.isAnswer && !hasLargerId) race.isJudge = false;
+    const flags = { isHearsay: true, isWaiting: true, isPreferred: true, isDialing: !race.isJudge };
     this.#meet(Array.from(shared.values(), (host) => ({ host, port, ...flags })));
   }
 
@@ -95,12 +99,12 @@ export class FasterNetwork {
     return leftBytes > LEAST_SECONDS_LEFT * downMeter.bytesPerSecond(download.now());
   }
 
-  #begin(session: PeerSession, interfaces: readonly LocalInterface[]): NetworkRace {
-    const isJudge = Buffer.compare(this.#owner.peerId, session.peerId!) > 0;
-    const race = new NetworkRace(session, isJudge);
+  #begin(session: PeerSession, interfaces: readonly LocalInterface[], isAnswer: boolean): NetworkRace {
+    // The end that asks is the judge, because only a receiver knows what has arrived.
+    const race = new NetworkRace(session, !isAnswer);
     this.#races.set(session, race);
     const hosts = interfaces.map(({ address }) => address);
-    session.extensions.send(SK_ADDRESSES, encodeOtherAddresses(hosts));
+    session.extensions.send(SK_ADDRESSES, encodeOtherAddresses({ isAnswer, hosts }));
     return race;
   }
 

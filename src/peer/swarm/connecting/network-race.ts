@@ -7,19 +7,19 @@ const MEASURED_TICKS = 2;
 /** The other end decides only if the judge fails to. If both did, each could close another connection. */
 const FALLBACK_TICKS = 10;
 
-/** Compares the connections to one peer by the pieces that they carry at the same time, and keeps the fastest. */
+/** Compares the connections to one peer by the pieces that they deliver at the same time, and keeps the fastest. */
 export class NetworkRace {
   /** True once the peer has named its addresses. */
   hasAddresses = false;
-  readonly #neededTicks: number;
-  /** Each with the bytes that it had carried when the measurement began. The oldest is first, and wins a tie. */
+  /** True at one end only. */
+  isJudge: boolean;
+  /** Each with the bytes that it had delivered when the measurement began. The oldest is first, and wins a tie. */
   readonly #rivals = new Map<PeerSession, number>();
   #entryTicks = ENTRY_TICKS;
   #measuredTicks = 0;
 
-  /** @param isJudge true at exactly one end */
   constructor(first: PeerSession, isJudge: boolean) {
-    this.#neededTicks = isJudge ? MEASURED_TICKS : FALLBACK_TICKS;
+    this.isJudge = isJudge;
     this.enter(first);
   }
 
@@ -39,16 +39,13 @@ export class NetworkRace {
     this.#entryTicks--;
     for (const session of rivals.keys()) if (session.isClosed) rivals.delete(session);
     if (rivals.size < 2) return;
-    // The first bytes of a new connection only fill buffers, so the measurement begins at its first tick.
-    if (this.#measuredTicks === 0) for (const session of rivals.keys()) rivals.set(session, carriedBy(session));
-    if (this.#measuredTicks++ < this.#neededTicks) return;
+    // A new connection has no requests yet, so the measurement begins at its first tick.
+    if (this.#measuredTicks === 0) for (const session of rivals.keys()) rivals.set(session, session.downMeter.total);
+    if (this.#measuredTicks++ < (this.isJudge ? MEASURED_TICKS : FALLBACK_TICKS)) return;
     this.#entryTicks = 0;
-    const score = (session: PeerSession) => (session.health.isSilent ? -1 : carriedBy(session) - rivals.get(session)!);
+    const score = (session: PeerSession) =>
+      session.health.isSilent ? -1 : session.downMeter.total - rivals.get(session)!;
     const ranked = [...rivals.keys()].sort((a, b) => score(b) - score(a));
     for (const loser of ranked.slice(1)) loser.close(SLOWER_NETWORK);
   }
-}
-
-function carriedBy({ downMeter, upMeter }: PeerSession): number {
-  return downMeter.total + upMeter.total;
 }

@@ -1,3 +1,4 @@
+import type { LocalInterface } from '../../../../net/discovery/local-interfaces.ts';
 import type { Scope } from '../../../../runtime/scope.ts';
 import { EitherPeerTransport } from '../either-peer-transport.ts';
 import {
@@ -24,6 +25,16 @@ export interface Flow {
 
 export function hostOf(machine: number, network: number): string {
   return `10.0.${network}.${machine}`;
+}
+
+/** @param cards the name of the machine's card in each network */
+export function interfacesOf(machine: number, cards: readonly string[]): LocalInterface[] {
+  return cards.map((card, network) => ({
+    card,
+    family: 'IPv4',
+    address: hostOf(machine, network),
+    reaches: (host) => host.startsWith(`10.0.${network}.`),
+  }));
 }
 
 /**

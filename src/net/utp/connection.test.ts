@@ -107,6 +107,15 @@ describe('A uTP connection', () => {
     assert.deepEqual([near.failures, far.failures], [['silent'], []]);
   });
 
+  it('repeats its request when the peer opens its firewall, but not for each forged knock', () => {
+    const { there, near } = pair({ loss: 1 });
+    for (let i = 0; i < 5; i++) {
+      near.connection.admitted();
+      near.wake();
+      assert.equal(there.sent, 2);
+    }
+  });
+
   it('finds the longest datagram that the path carries', () => {
     for (const maxBytes of [1_232, 1_300, 1_464, 1_472]) {
       const { clock, near } = pair({ delayMs: 2, maxBytes }, { deviceLimit: 1_472 });

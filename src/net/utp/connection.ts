@@ -90,6 +90,7 @@ export class Connection {
   #heardMs: number;
   #sentMs = 0;
   #synMs = FIRST_SYN_MS;
+  #wasAdmitted = false;
   /** When to believe that the peer is gone, and why. */
   #doubt: { readonly untilMs: number; readonly reason: Failure } | undefined;
   #closesMs = Number.POSITIVE_INFINITY;
@@ -162,7 +163,6 @@ export class Connection {
 
   /** Ends the connection immediately, without waiting for the peer. */
   abandon(): void {
-    if (this.state === 'open') this.#sendReset();
     this.#die();
   }
 
@@ -184,10 +184,20 @@ export class Connection {
     if (packet.type === SYN || this.#former.includes(packet.timestamp, nowMs)) return;
     this.#heardMs = nowMs;
     this.#doubt = undefined;
-    this.#measureDelay(packet, nowMs);
-    sender.acknowledge(ack!, packet, nowMs);
+    if (!this.#repeatsHeader(packet, ack!)) {
+      this.#measureDelay(packet, nowMs);
+      sender.acknowledge(ack!, packet, nowMs);
+    }
     if (packet.type !== STATE) this.#receivePayload(packet);
     this.#former.progressed(sender.sent.first + this.#window.last, this.#lastTimestamp!, nowMs);
+  }
+
+  /** The peer has just opened its firewall, which may have dropped our request. The next `flush` repeats it, once. */
+  admitted(): void {
+    if (this.state !== 'connecting' || this.#wasAdmitted) return;
+    this.#wasAdmitted = true;
+    this.deadlineMs = 0;
+    this.#synMs = FIRST_SYN_MS;
   }
 
   /** The system reports that the peer's address or port cannot be reached. */
@@ -251,6 +261,13 @@ export class Connection {
     this.#owesAck = true;
     this.#events.opened();
     return (this.state as State) !== 'closed';
+  }
+
+  /** The packets of a burst differ only in their payload, so the sending half needs only the first. */
+  #repeatsHeader({ timestamp, windowBytes, selectiveAckBytes }: Packet, ack: number): boolean {
+    const { sent, peerWindowBytes } = this.sender;
+    const acknowledgesMore = ack >= sent.first || selectiveAckBytes > 0;
+    return timestamp === this.#lastTimestamp && windowBytes === peerWindowBytes && !acknowledgesMore;
   }
 
   #measureDelay(packet: Packet, nowMs: number): void {

@@ -283,8 +283,9 @@ export class Sender {
       this.#isLimited = true;
       return false;
     }
-    const { smoothedMs } = this.roundTrip;
-    if (smoothedMs < LEAST_PACED_MS) return true;
+    const { smoothedMs, minMs } = this.roundTrip;
+    // On a short path, late answers come from a queue or a busy processor. Pacing would only add timers and small bursts.
+    if (Math.min(smoothedMs, minMs) < LEAST_PACED_MS) return true;
     const bytesPerMs = (windowBytes / smoothedMs) * (isStarting ? START_PACE : PACE);
     const burst = Math.max(LEAST_BURST_PACKETS * this.packetBytes, bytesPerMs * BURST_MS);
     this.#allowance = Math.min(burst, this.#allowance + bytesPerMs * (nowMs - this.#allowanceMs));

@@ -54,6 +54,7 @@ export class UtpSocket implements StreamOwner {
   knocked: ((host: string, port: number) => void) | undefined;
   readonly #socket: BurstSocket;
   readonly #streams = new Map<string, UtpStream>();
+  readonly #connecting = new Set<UtpStream>();
   /** Streams to flush at the end of this turn. */
   readonly #pending = new Set<UtpStream>();
   readonly #closing = new SilentConnections<UtpStream>({ total: MAX_CLOSING, perSource: MAX_CLOSING }, (stream) => {
@@ -158,6 +159,8 @@ export class UtpSocket implements StreamOwner {
     const options = this.#optionsFor(stream, endpoint, id, (id + 1) % WRAP);
     stream.attach(Connection.connect(options, this.#secretNumber(), this.now()));
     this.#add(keyOf(peer, id), stream);
+    this.#connecting.add(stream);
+    void stream.ready.then(() => this.#connecting.delete(stream));
     this.#socket.probe?.(endpoint);
     return stream;
   }
@@ -197,8 +200,7 @@ export class UtpSocket implements StreamOwner {
 
   crashed(stream: UtpStream, error: unknown): void {
     reportBug(this.#logger, `the connection with ${authority(stream.host, stream.port)} over utp was closed`, error);
-    stream.connection.abandon();
-    stream.failed('bug');
+    stream.endAfterBug();
     this.flushSoon(stream);
   }
 
@@ -235,8 +237,7 @@ export class UtpSocket implements StreamOwner {
   #receive(bytes: Uint8Array, from: number, to: number, peer: string, endpoints: Uint8Array, endpointAt: number): void {
     const packet = this.#packet;
     if (!readPacket(bytes, from, to, packet)) {
-      if (to - from === KNOCK_BYTES)
-        this.knocked?.(zonedHost(endpoints, endpointAt, this.family), endpointPort(endpoints, endpointAt));
+      if (to - from === KNOCK_BYTES) this.#hearKnock(endpoints, endpointAt);
       return;
     }
     const { connectionId: id, type } = packet;
@@ -266,6 +267,17 @@ export class UtpSocket implements StreamOwner {
     } catch (error) {
       this.crashed(stream, error);
     }
+  }
+
+  #hearKnock(endpoints: Uint8Array, endpointAt: number): void {
+    const host = zonedHost(endpoints, endpointAt, this.family);
+    const port = endpointPort(endpoints, endpointAt);
+    for (const stream of this.#connecting) {
+      if (stream.port !== port || stream.host !== host) continue;
+      stream.connection.admitted();
+      this.#pending.add(stream);
+    }
+    this.knocked?.(host, port);
   }
 
   /** A reset may have either of the two IDs, because its sender does not know which one is ours. */
@@ -365,7 +377,11 @@ export class UtpSocket implements StreamOwner {
     if (this.#timerWantedMs >= this.#timerMs || this.#isClosed) return;
     this.#timer?.cancel();
     this.#timerMs = this.#timerWantedMs;
-    this.#timer = this.#clock.after(Math.max(0, Math.ceil(this.#timerMs - this.now())), () => this.#wake()).unref();
+    // After a stall, read the waiting acknowledgements first. Otherwise their packets would count as lost.
+    const wake = () => {
+      this.#timer = this.#clock.soon(() => this.#wake());
+    };
+    this.#timer = this.#clock.after(Math.max(0, Math.ceil(this.#timerMs - this.now())), wake).unref();
   }
 
   #wake(): void {

@@ -34,6 +34,7 @@ export class UtpStream implements ConnectionEvents {
   #connection: Connection | undefined;
   #events: UtpStreamEvents | undefined;
   #isPaused = false;
+  #hadBug = false;
   /** Set once the stream has closed. */
   #end: { readonly reason: Failure } | undefined;
   #settle: (outcome: Failure | 'open') => void = () => {};
@@ -113,6 +114,18 @@ export class UtpStream implements ConnectionEvents {
     } catch (error) {
       this.#owner.crashed(this, error);
     }
+  }
+
+  /**
+   * Closes in order, because the peer's next packet could open a young connection again if we just forgot it. After a
+   * second error, the connection itself may be broken, and is given up.
+   */
+  endAfterBug(): void {
+    this.#finish('bug');
+    const isRepeated = this.#hadBug;
+    this.#hadBug = true;
+    if (isRepeated) this.connection.abandon();
+    else this.guard(() => this.connection.close(this.#owner.now()));
   }
 
   /** All packets of a burst have been handled, or all that waited for the reader. */

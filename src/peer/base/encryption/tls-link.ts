@@ -4,6 +4,7 @@ import { formatEndpoint } from '../../../bittorrent/magnet.ts';
 import { readInto } from '../../../net/tcp/socket-handle.ts';
 import { freeBuffer } from '../../../runtime/free-buffer.ts';
 import type { Logger } from '../../../runtime/logger.ts';
+import { BurstReceiver } from '../transport/burst-receiver.ts';
 import { guardEvents, guardLink } from '../transport/link-guard.ts';
 import {
   type PeerLink,
@@ -34,6 +35,9 @@ export class LinkStream extends Duplex {
   failure: PeerTransportError | undefined;
   /** Called when the link has sent more. */
   onSent: (() => void) | undefined;
+  /** True while TLS reads bytes that have just arrived. `onDecrypted` follows. */
+  isDecrypting = false;
+  onDecrypted: (() => void) | undefined;
   /** The number of writes that the link was given, and that it has sent. */
   writesBegun = 0;
   writesSent = 0;
@@ -82,8 +86,12 @@ export class LinkStream extends Duplex {
   #receive(bytes: Uint8Array): void {
     this.arrivedBytes += bytes.length;
     // The link reuses the memory. TLS copies the bytes during the event, but a queue needs a copy of its own.
-    if (this.readableFlowing && this.readableLength === 0) this.emit('data', bytes);
-    else if (!this.destroyed) this.push(Buffer.from(bytes));
+    if (this.readableFlowing && this.readableLength === 0) {
+      this.isDecrypting = true;
+      this.emit('data', bytes);
+      this.isDecrypting = false;
+      this.onDecrypted?.();
+    } else if (!this.destroyed) this.push(Buffer.from(bytes));
   }
 }
 
@@ -155,13 +163,16 @@ export class TlsLink implements PeerLink {
   start(events: PeerLinkEvents): void {
     this.#events = guardEvents(this, this.#logger, events);
     const socket = this.#socket;
-    const pass = (bytes: Uint8Array) => {
-      if (!socket.destroyed) this.#events?.chunk(bytes);
+    const receiver = new BurstReceiver(this.#events, () => socket.destroyed);
+    this.#stream.onDecrypted = () => receiver.flush();
+    const pass = (bytes: Uint8Array, length: number) => {
+      receiver.add(bytes, 0, length);
+      if (!this.#stream.isDecrypting) receiver.flush();
     };
     socket.on('data', (bytes: Buffer) => {
-      pass(bytes);
+      pass(bytes, bytes.length);
       // Later records must not overtake those that wait in the socket.
-      if (socket.readableLength === 0) readInto(socket, decrypted, (n) => pass(decrypted.subarray(0, n)));
+      if (socket.readableLength === 0) readInto(socket, decrypted, (n) => pass(decrypted, n));
     });
     if (this.#socket.closed) queueMicrotask(() => this.#end());
     else if (!this.#isPaused) this.#stream.link.resume();

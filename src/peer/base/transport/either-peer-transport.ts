@@ -2,7 +2,7 @@ import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts
 import { addressKind } from '../../../net/address-kind.ts';
 import { isOnLink } from '../../../net/nearby.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
-import type { Scope } from '../../../runtime/scope.ts';
+import { type Scope, ScopeClosedError } from '../../../runtime/scope.ts';
 import { afterInput } from '../after-input.ts';
 import {
   type ConnectOptions,
@@ -19,11 +19,21 @@ const HEAD_START_MS = 1_000;
 const ADMITTED_HEAD_START_MS = 100;
 /** Peers for which we remember the transport that worked. */
 const MAX_REMEMBERED = 1_000;
+/** How long a transport that won as the second comes first. The other may only have lost a packet on a busy link. */
+export const REMEMBER_MS = 60_000;
 /** How long a transport that delivered nothing comes second. */
 export const AVOID_MS = 5 * 60_000;
+/** One for all races, because creating an error takes a stack trace. */
+const DECIDED = new ScopeClosedError();
 const OTHER = { tcp: 'utp', utp: 'tcp' } as const;
 /** Free TCP ports to try until the UDP port of the same number is free too. */
 const PORT_TRIES = 10;
+
+/** The transport to try first. */
+interface Preference {
+  readonly transport: TransportName;
+  readonly untilMs: number;
+}
 
 /**
  * Connects over TCP or uTP, whichever the peer accepts, and listens on both. Between peers on the same LAN, TCP is
@@ -31,9 +41,9 @@ const PORT_TRIES = 10;
  */
 export class EitherPeerTransport implements PeerTransport {
   readonly #transports: Readonly<Record<TransportName, PeerTransport>>;
-  readonly #worked = new RecentMap<string, TransportName>(MAX_REMEMBERED);
+  readonly #worked = new RecentMap<string, Preference>(MAX_REMEMBERED);
   readonly #admitted = new RecentMap<string, true>(MAX_REMEMBERED);
-  readonly #avoided = new RecentMap<string, { transport: TransportName; untilMs: number }>(MAX_REMEMBERED);
+  readonly #detours = new RecentMap<string, Preference>(MAX_REMEMBERED);
   readonly #scope: Scope;
 
   constructor(transports: Readonly<Record<TransportName, PeerTransport>>, scope: Scope) {
@@ -43,16 +53,16 @@ export class EitherPeerTransport implements PeerTransport {
 
   async connect(endpoint: PeerEndpoint, options: ConnectOptions = {}): Promise<PeerLink> {
     const name = formatEndpoint(endpoint);
-    const detour = this.#detourTo(name);
-    const likely = detour ?? this.#worked.get(name) ?? this.#guess(endpoint);
+    const detour = this.#current(this.#detours.get(name));
+    const likely = detour ?? this.#current(this.#worked.get(name)) ?? this.#guess(endpoint);
     const race = this.#scope.child();
     const signal = options.signal ? AbortSignal.any([options.signal, race.signal]) : race.signal;
     const attempt = async (transport: TransportName) => {
       const link = await this.#transports[transport].connect(endpoint, { ...options, signal });
       // Both may succeed at the same time.
       if (race.isClosed) link.close();
-      else if (!detour) this.#worked.set(name, transport);
-      void race.close();
+      else if (!detour && transport !== likely) this.#worked.set(name, this.#prefer(transport, REMEMBER_MS));
+      void race.close(DECIDED);
       return link;
     };
     const first = attempt(likely);
@@ -71,13 +81,13 @@ export class EitherPeerTransport implements PeerTransport {
       // That a peer refused is better to know than that it did not answer.
       throw errors.find((error) => error instanceof PeerTransportError && error.code !== 'TIMED_OUT') ?? errors[0];
     } finally {
-      void race.close();
+      void race.close(DECIDED);
     }
   }
 
   avoid(endpoint: PeerEndpoint, transport: TransportName | undefined): void {
     if (!transport) return;
-    this.#avoided.set(formatEndpoint(endpoint), { transport, untilMs: this.#scope.clock.now() + AVOID_MS });
+    this.#detours.set(formatEndpoint(endpoint), this.#prefer(OTHER[transport], AVOID_MS));
   }
 
   admit(endpoint: PeerEndpoint): void {
@@ -116,9 +126,11 @@ export class EitherPeerTransport implements PeerTransport {
     return isNeighbour || addressKind(host) === 'private' ? 'tcp' : 'utp';
   }
 
-  /** Returns the transport that replaces an avoided one. */
-  #detourTo(name: string): TransportName | undefined {
-    const avoided = this.#avoided.get(name);
-    return avoided && this.#scope.clock.now() < avoided.untilMs ? OTHER[avoided.transport] : undefined;
+  #prefer(transport: TransportName, forMs: number): Preference {
+    return { transport, untilMs: this.#scope.clock.now() + forMs };
+  }
+
+  #current(preference: Preference | undefined): TransportName | undefined {
+    return preference && this.#scope.clock.now() < preference.untilMs ? preference.transport : undefined;
   }
 }

@@ -4,7 +4,7 @@ import { freePorts } from '../../../../test/harness/free-ports.ts';
 import { hasBatchedCalls } from '../../../net/platform.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
-import { AVOID_MS, EitherPeerTransport } from './either-peer-transport.ts';
+import { AVOID_MS, EitherPeerTransport, REMEMBER_MS } from './either-peer-transport.ts';
 import { openPeerTransport } from './open-peer-transport.ts';
 import { peerTransportConformance } from './peer-transport.conformance.ts';
 import { type PeerLink, type PeerTransport, PeerTransportError } from './peer-transport.ts';
@@ -13,6 +13,7 @@ import { MemoryPeerNetwork } from './testing/memory-peer-transport.ts';
 import { UtpPeerTransport } from './utp-peer-transport.ts';
 
 const scope = Scope.root();
+const stub = (transport: string) => ({ connect: async () => ({ transport }) }) as unknown as PeerTransport;
 
 for (const host of ['127.0.0.1', '::1']) {
   peerTransportConformance(`Peers over TCP on ${host}`, () => ({
@@ -146,9 +147,20 @@ describe('A peer that speaks both TCP and uTP', { concurrency: true }, () => {
     (await connecting).close();
   });
 
+  it('returns to TCP after uTP has won once, however often it connects meanwhile', async (t) => {
+    const { scope, clock } = testScope(t);
+    const tcp = stub('tcp');
+    t.mock.method(tcp, 'connect', () => Promise.reject(new PeerTransportError('UNREACHABLE', 'lost')), { times: 1 });
+    const near = new EitherPeerTransport({ tcp, utp: stub('utp') }, scope);
+    for (const expected of ['utp', 'utp', 'tcp']) {
+      const connecting = near.connect({ host: '10.0.0.1', port: 1 });
+      await clock.advance(0.6 * REMEMBER_MS);
+      assert.equal((await connecting).transport, expected);
+    }
+  });
+
   it('avoids a transport that delivered nothing, but only for a while', async (t) => {
     const { scope, clock } = testScope(t);
-    const stub = (transport: string) => ({ connect: async () => ({ transport }) }) as unknown as PeerTransport;
     const near = new EitherPeerTransport({ tcp: stub('tcp'), utp: stub('utp') }, scope);
     const endpoint = { host: '10.0.0.1', port: 1 };
     near.avoid(endpoint, 'tcp');

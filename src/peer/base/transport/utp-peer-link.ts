@@ -1,6 +1,7 @@
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { Failure } from '../../../net/utp/connection.ts';
 import type { UtpStream } from '../../../net/utp/utp-stream.ts';
+import { BurstReceiver } from './burst-receiver.ts';
 import { type PeerLink, type PeerLinkEvents, PeerTransportError, WANTED_UNSENT_BYTES } from './peer-transport.ts';
 
 /** Ask for more bytes at this level, so that the link never runs dry. */
@@ -21,9 +22,6 @@ export class UtpPeerLink implements PeerLink {
   readonly #stream: UtpStream;
   /** `unsentBytes` has reached WANTED_UNSENT_BYTES. */
   #wasFull = false;
-  /** Where the next bytes of this burst belong, and how many are there already. */
-  #target: Uint8Array | undefined;
-  #filled = 0;
 
   constructor(remote: PeerEndpoint, stream: UtpStream) {
     this.remote = remote;
@@ -43,9 +41,10 @@ export class UtpPeerLink implements PeerLink {
   }
 
   start(events: PeerLinkEvents): void {
+    const receiver = new BurstReceiver(events, () => this.#stream.isClosed);
     this.#stream.start({
-      data: (bytes, from, to) => this.#pass(events, bytes, from, to),
-      read: () => this.#endTarget(events),
+      data: (bytes, from, to) => receiver.add(bytes, from, to),
+      read: () => receiver.flush(),
       flushed: () => {
         if (!this.#wasFull || this.unsentBytes > LOW_UNSENT_BYTES) return;
         this.#wasFull = false;
@@ -70,31 +69,6 @@ export class UtpPeerLink implements PeerLink {
 
   close(): void {
     this.#stream.close();
-  }
-
-  /** Copies bytes to the target where they belong, if the receiver knows it. */
-  #pass(events: PeerLinkEvents, bytes: Uint8Array, from: number, to: number): void {
-    for (let at = from; at < to && !this.#stream.isClosed; ) {
-      this.#target ??= events.target?.();
-      if (!this.#target) {
-        events.chunk(bytes.subarray(at, to));
-        return;
-      }
-      const count = Math.min(this.#target.length - this.#filled, to - at);
-      // The target is in shared memory: see `copyBytes`.
-      Buffer.prototype.copy.call(bytes, this.#target, this.#filled, at, at + count);
-      this.#filled += count;
-      at += count;
-      if (this.#filled === this.#target.length) this.#endTarget(events);
-    }
-  }
-
-  /** Reports the bytes in their target. The target is valid only until other links are handled, which could fill it too. */
-  #endTarget(events: PeerLinkEvents): void {
-    const count = this.#filled;
-    this.#target = undefined;
-    this.#filled = 0;
-    if (count > 0) events.filled?.(count);
   }
 
   #errorFor(reason: NonNullable<Failure>): PeerTransportError {

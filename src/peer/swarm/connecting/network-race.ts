@@ -3,6 +3,8 @@ import type { PeerSession } from '../session/peer-session.ts';
 export const SLOWER_NETWORK = 'another network leads to the peer at least as fast';
 /** Time for further connections to open, in ticks of a second. */
 const ENTRY_TICKS = 10;
+/** The measurement waits this long for the first data of a new connection. */
+const WARM_UP_TICKS = 5;
 const MEASURED_TICKS = 2;
 /** The other end decides only if the judge fails to. If both did, each could close another connection. */
 const FALLBACK_TICKS = 10;
@@ -16,6 +18,7 @@ export class NetworkRace {
   /** Each with the bytes that it had delivered when the measurement began. The oldest is first, and wins a tie. */
   readonly #rivals = new Map<PeerSession, number>();
   #entryTicks = ENTRY_TICKS;
+  #warmUpTicks = 0;
   #measuredTicks = 0;
 
   constructor(first: PeerSession, isJudge: boolean) {
@@ -30,6 +33,7 @@ export class NetworkRace {
 
   enter(session: PeerSession): void {
     this.#rivals.set(session, 0);
+    this.#warmUpTicks = WARM_UP_TICKS;
     this.#measuredTicks = 0;
   }
 
@@ -39,7 +43,7 @@ export class NetworkRace {
     this.#entryTicks--;
     for (const session of rivals.keys()) if (session.isClosed) rivals.delete(session);
     if (rivals.size < 2) return;
-    // A new connection has no requests yet, so the measurement begins at its first tick.
+    if (this.#warmUpTicks-- > 0 && rivals.keys().some(({ downMeter }) => downMeter.total === 0)) return;
     if (this.#measuredTicks === 0) for (const session of rivals.keys()) rivals.set(session, session.downMeter.total);
     if (this.#measuredTicks++ < (this.isJudge ? MEASURED_TICKS : FALLBACK_TICKS)) return;
     this.#entryTicks = 0;

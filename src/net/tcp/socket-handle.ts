@@ -1,4 +1,4 @@
-import { Socket, type SocketConstructorOpts } from 'node:net';
+import { type Server, Socket, type SocketConstructorOpts } from 'node:net';
 
 // The only uses of `_handle`, a property of sockets that Node does not document. The functions give up if it is not as
 // expected, and their callers must work without them.
@@ -6,7 +6,7 @@ import { Socket, type SocketConstructorOpts } from 'node:net';
 type WithHandle = Socket & { _handle?: { readonly fd?: unknown; readonly useUserBuffer?: unknown } | null };
 
 /** Returns the file descriptor of an open socket. Windows has none. */
-export function descriptorOf(socket: Socket): number | undefined {
+export function descriptorOf(socket: Socket | Server): number | undefined {
   const fd = (socket as WithHandle)._handle?.fd;
   return typeof fd === 'number' && fd >= 0 ? fd : undefined;
 }

@@ -43,6 +43,21 @@ peerTransportConformance('Peers in memory', () => {
 });
 
 describe('A peer over TCP', { skip: !hasBatchedCalls }, () => {
+  it('accepts a crowd that waits in one turn of the event loop', async (t) => {
+    const transport = new TcpPeerTransport();
+    const accepted: PeerLink[] = [];
+    const firstTurn = Promise.withResolvers<number>();
+    const listener = await transport.listen('127.0.0.1', 0, (link) => {
+      accepted.push(link);
+      setImmediate(() => firstTurn.resolve(accepted.length));
+    });
+    t.after(() => listener.close());
+    const links = await Promise.all(Array.from({ length: 10 }, () => transport.connect(listener)));
+    const count = await firstTurn.promise;
+    for (const link of [...links, ...accepted]) link.close();
+    assert.equal(count, links.length);
+  });
+
   it('reads all but the beginning of a long block straight into its place, without a copy', async (t) => {
     const transport = new TcpPeerTransport();
     const block = Buffer.alloc(8 * 1024 * 1024, 'bytes');

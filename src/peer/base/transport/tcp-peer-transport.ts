@@ -1,7 +1,8 @@
 import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { unmapped } from '../../../net/address.ts';
+import { loadNative } from '../../../net/platform.ts';
 import { loadKernelRoundTrips } from '../../../net/tcp/tcp-distance.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
 import { type Environment, Scope } from '../../../runtime/scope.ts';
@@ -46,13 +47,18 @@ export class TcpPeerTransport implements PeerTransport {
 
   async listen(host: string, port: number, onLink: (link: PeerLink) => void): Promise<PeerListener> {
     await loadKernelRoundTrips();
+    const native = await loadNative(() => import('../../../net/linux/accept-waiting.ts'));
     const server = createServer({ pauseOnConnect: true, noDelay: true, highWaterMark: WANTED_UNSENT_BYTES });
-    server.on('connection', (socket) => {
+    const accept = (socket: Socket) => {
       const { remoteAddress, remotePort } = socket;
       // The peer may have disconnected before we accepted the connection.
       if (remoteAddress === undefined || remotePort === undefined) return void socket.destroy();
       const link = new TcpPeerLink({ host: unmapped(remoteAddress), port: remotePort }, socket, this.#environment);
       guardLink(link, this.#environment.logger, () => onLink(link));
+    };
+    server.on('connection', (first) => {
+      accept(first);
+      for (const socket of native?.acceptWaiting(server) ?? []) accept(socket.setNoDelay(true));
     });
     try {
       server.listen({ host, port, backlog: BACKLOG });

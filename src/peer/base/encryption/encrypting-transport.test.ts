@@ -114,9 +114,9 @@ describe('Two peers', { concurrency: true }, () => {
           });
         });
         assert.equal((connection(source.download(sha1)!) ?? connection(download))?.isEncrypted, isEncrypted);
-        // One for the metadata, one for the content, and one that was refused because it was not encrypted.
+        // One for the metadata and the content, and one that was refused because it was not encrypted.
         const isRefused = seeds === 'require' && gets === 'allow';
-        assert.equal(transport.opened(), isRefused ? 3 : 2);
+        assert.equal(transport.opened(), isRefused ? 2 : 1);
       });
     }
   }

@@ -221,7 +221,8 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
   }
 
   #hasRoomFor({ remote }: PeerLink): boolean {
-    if (!this.#isSeeking) return this.#conversations.size < MAX_SESSIONS;
+    // A check may take hours, and these links must leave room for the sessions of other contents.
+    if (!this.#isSeeking) return this.#options.earlyLinks.size < MAX_SESSIONS;
     const incoming = [...this.#conversations].filter((each) => each.link.incoming && !each.isSeeker);
     const ofHost = incoming.filter((each) => each.link.remote.host === remote.host);
     return incoming.length < MAX_INCOMING && ofHost.length < MAX_INCOMING_OF_HOST;
@@ -348,8 +349,8 @@ function isAt({ endpoint }: MetadataConversation, { host, port }: PeerEndpoint):
 }
 
 /**
- * A neighbour may connect to several of our addresses at once. If we answered on each, the two ends might keep different
- * connections. A later one is accepted, because the first may have failed.
+ * A neighbour may connect to several of our addresses at the same time. If we answered on each, the two ends might keep
+ * different connections. A later one is accepted, because the first may have failed.
  */
 function isDuplicateOf(conversation: MetadataConversation, other: MetadataConversation): boolean {
   const { link, liveness } = other;

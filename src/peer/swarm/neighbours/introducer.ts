@@ -39,7 +39,7 @@ export class Introducer {
     this.welcome();
   }
 
-  /** A publisher gives each newcomer neighbours without being asked. If all peers did, everybody would meet everybody. */
+  /** A publisher gives each newcomer neighbours unasked. If all peers did, everybody would meet everybody. */
   welcome(): void {
     if (!this.#owner.download.isShared || !this.#owner.needsSwarm) return;
     for (const session of this.#owner.sessions.values()) {

@@ -4,7 +4,7 @@ import { mayTellOf } from '../../base/named-by-strangers.ts';
 import type { KnownPeer } from '../connecting/candidates.ts';
 
 export const PEER_IS_FULL = 'the peer has enough neighbours';
-/** Each address costs a third party a datagram and an attempt to connect, so a peer may name only this many at once. */
+/** Each address costs a third party a datagram and an attempt to connect, so a peer may name only this many. */
 export const INTRODUCED_BURST = 2 * MAX_NAMED_PEERS;
 /** After that, it may name one in each such time. */
 export const INTRODUCED_EVERY_MS = 2_000;

@@ -64,7 +64,7 @@ export class NeighbourGraph<Member> {
     this.forget(member);
   }
 
-  /** The member stays with its neighbours, but is never chosen again. */
+  /** The member is out of our reach, but keeps its place at its neighbours. */
   forget(member: Member): void {
     this.#entries.delete(member);
   }

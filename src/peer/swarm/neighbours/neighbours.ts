@@ -7,7 +7,7 @@ import type { NeighboursOwner } from './neighbour.ts';
 import { NeighbourLimit } from './neighbour-limit.ts';
 import { NeighbourSearch } from './neighbour-search.ts';
 
-/** Keeps the nearby peers of one content few and useful. It passes the events of sessions on to the parts that decide. */
+/** Keeps the nearby peers of one content few and useful. It passes the events of sessions on to its parts. */
 export class Neighbours {
   readonly introducer: Introducer;
   readonly search: NeighbourSearch;

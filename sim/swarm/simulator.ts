@@ -5,7 +5,7 @@ import type { FaultName } from './planted-faults.ts';
 import type { Focus, SeedOutcome } from './scenario/run-seed.ts';
 
 /** With hundreds of peers, short-lived objects outlive a young generation of the usual size. */
-const HEAP = { maxYoungGenerationSizeMb: 192 };
+const HEAP = { maxYoungGenerationSizeMb: 192, maxOldGenerationSizeMb: 8192 };
 
 export interface SimulatorOptions {
   /** Plants this fault in the peer. */

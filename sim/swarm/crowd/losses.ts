@@ -1,7 +1,7 @@
 import type { Crowd } from './crowd.ts';
 import { type Job, shareOf } from './job.ts';
 
-/** A doomed machine dies before it has much more than this share of what it lacks. */
+/** A doomed machine dies before it has much more than this share of the pieces. */
 const LATEST_DEATH = 0.8;
 
 /** Lets each doomed member die at a random point of its download. */

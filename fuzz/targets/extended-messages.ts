@@ -8,10 +8,11 @@ import {
 } from '../../src/bittorrent/extension-protocol.ts';
 import { encodeMetadataMessage, parseMetadataMessage } from '../../src/bittorrent/metadata-exchange.ts';
 import { encodePeerExchange, MAX_EXCHANGED_PEERS, parsePeerExchange } from '../../src/bittorrent/peer-exchange.ts';
+import { encodeDemand, parseDemand } from '../../src/peer/swarm/session/exchange-messages.ts';
 import { anyBytes, anyNumber, anyText, exactBytes, spoil } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
-/** Extended handshakes, metadata and peer exchange. */
+/** Extended handshakes, metadata, peer exchange and the demand for offers. */
 export const extendedMessages: Target = {
   name: 'extended-messages',
   covers: [
@@ -19,6 +20,7 @@ export const extendedMessages: Target = {
     'bittorrent/metadata-exchange.ts',
     'bittorrent/peer-exchange.ts',
     'bittorrent/compact-peers.ts',
+    'peer/swarm/session/exchange-messages.ts',
   ],
   refusals: [ExtensionProtocolError],
   tokens: ['8:msg_typei1e', '5:piecei0e', '10:total_size', '5:added', '7:added.f', '1:md', '11:ut_metadatai1e'],
@@ -41,12 +43,14 @@ export const extendedMessages: Target = {
     const data = exactBytes(random, Math.min(16_384, bytes));
     return random.pick([
       () => encode(spoil(handshake, random)),
+      () => encodeDemand(random.pick(['nothing', 'offers', 'everything'])),
       () => encode(spoil(exchange, random)),
       () => encodeMetadataMessage({ type: 'data', piece: 0, totalBytes: bytes, data }),
       () => encodeMetadataMessage({ type: random.pick(['request', 'reject']), piece: random.integer(0, 1_100) }),
     ])();
   },
   check(input) {
+    assert.equal(encodeDemand(parseDemand(input))[0], Math.min(2, input[0] ?? 2));
     const hello = parseExtendedHandshake(input);
     assert.ok((hello.client ?? '').length <= MAX_CLIENT_NAME_CHARACTERS);
     // A name that was truncated inside a character ends with a lone surrogate, which cannot be encoded.

@@ -89,8 +89,11 @@ describe('Requests', () => {
     assert.equal(enter(1).requests.expects(0, block), false);
     assert.equal(requests.expects(0, block), true);
     requests.stalled();
-    enter(0);
-    assert.equal(requests.expects(0, block), false, 'another peer owes it now');
+    const other = enter(0);
+    assert.equal(requests.expects(0, block), true, 'although another peer owes it too');
+    requests.stalled();
+    other.complete(0);
+    assert.equal(requests.expects(0, block), false);
   });
 
   it('do not wait for a tick when a stored piece frees memory, or a failed one is open again', () => {

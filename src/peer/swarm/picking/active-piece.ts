@@ -107,7 +107,7 @@ export class ActivePiece {
     return this.#block(first, end, isExact);
   }
 
-  /** Undoes `release`. @returns false unless all its blocks are still open to any peer */
+  /** Undoes `release`. @returns false if another peer has begun to send any of its blocks */
   renew(peer: PeerNumber, block: Block): boolean {
     // A piece with local bytes may have begun again with other gaps, so the old request may not cover its blocks.
     const isWhole =
@@ -115,9 +115,12 @@ export class ActivePiece {
       (block.length % BLOCK_BYTES === 0 || block.begin + block.length === this.length);
     if (this.isExclusive || !isWhole) return false;
     const [first, end] = this.#blocksOf(block);
-    for (let at = first; at < end; at++) if (!this.#isOpen(at)) return false;
-    for (let at = first; at < end; at++) this.#requesters[at * MAX_REQUESTERS] = peer;
-    this.#openCount -= end - first;
+    for (let at = first; at < end; at++) if (this.#received[at] !== 0 || this.#senders[at] !== NOBODY) return false;
+    for (let at = first; at < end; at++) {
+      if (this.#isOpen(at)) this.#openCount--;
+      // Without a free entry, it replaces a peer that has sent nothing of the block.
+      if (this.#slotOf(at, peer) < 0) this.#requesters[Math.max(this.#slotOf(at, NOBODY), at * MAX_REQUESTERS)] = peer;
+    }
     return true;
   }
 

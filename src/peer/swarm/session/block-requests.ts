@@ -135,7 +135,7 @@ export class BlockRequests {
 
   // ---- Messages from the peer ----
 
-  /** A block begins to arrive. Returns whether it is requested, or overdue and not yet requested elsewhere. */
+  /** A block begins to arrive. Returns whether it is requested, or overdue and still needed. */
   expects(nowMs: number, block: Block): boolean {
     const isOverdue = this.#overdue?.remove(block);
     if (this.pipeline.has(block)) return true;

@@ -170,7 +170,7 @@ export class ContentAnnounces {
 
   #relyOn(neighbours: readonly KnownPeer[]): GivenNeighbours {
     const owner = {
-      peersInNetwork: () => this.#sources.neighbours?.roster?.size ?? 0,
+      peersInNetwork: () => this.#sources.neighbours?.roster?.recentSize ?? 0,
       supply: () => this.#supply,
       addPeers: (peers: readonly KnownPeer[]) => this.#content.addPeers(peers),
       ask: () => this.#presence.announcing?.morePeers(),

@@ -11,7 +11,7 @@ export interface Askable extends AnnounceOptions {
   /** The Peer Info Requester. */
   readonly cluster?: (Announces & { readonly expectedForMs?: number | undefined }) | undefined;
   /** Local discovery. */
-  readonly neighbours?: (Announces & { readonly roster?: { readonly size: number } }) | undefined;
+  readonly neighbours?: (Announces & { readonly roster?: { readonly recentSize: number } }) | undefined;
   readonly trackers?: TrackerClient | undefined;
   /** Tracker URLs that came with the content, in tiers (BEP 12). */
   readonly tiers?: readonly (readonly string[])[];

@@ -10,6 +10,7 @@ import { ignoreTrackerError } from '../trackers/tracker-error.ts';
 import { IPV4_GROUP } from './local-discovery.ts';
 import { ENOUGH_ANSWERS } from './meeting-answers.ts';
 import { encodeNeighbourMessage } from './neighbour-messages.ts';
+import { ASK_AT_MS } from './roster.ts';
 import { PEER_PORT, sha1Of, TestNetwork } from './testing/test-network.ts';
 
 const SIZE = 16;
@@ -181,6 +182,26 @@ test('copies leave a name to the publisher, unless they differ in their sha1 or 
   assert.deepEqual([found.size, found.versions.of(testVersion(1).sha1).length], [2, 2]);
   await pass(5_000);
   assert.equal(answers, 3);
+});
+
+test('a search calls the crowd only when it must hear all, and takes nobody for gone however late that is', async (t) => {
+  const { network, one, pass } = await room(t);
+  const search = one.neighbours.names.search('film', () => {});
+  assert.equal(await pass(2_500), ASK_AT_MS.length);
+  await network.until(search.hearAll(() => false, network.scope.signal));
+  assert.equal(one.neighbours.roster.size, SIZE);
+});
+
+test('a stalled peer repeats its question only once, and peers that it takes for gone remain a crowd', async (t) => {
+  const { network, one, crowd, pass } = await room(t);
+  one.neighbours.names.search('film', () => {});
+  await pass(0);
+  network.clock.tick(2_000);
+  assert.equal(await pass(0), 1);
+  one.mdns.tell('roll', encodeNeighbourMessage({ gone: crowd.map(({ mdns }) => mdns.sender) }));
+  await pass(0);
+  const { size, isCrowd } = crowd[0].neighbours.roster;
+  assert.deepEqual([size, isCrowd], [1, true]);
 });
 
 test('a crowd shares the search for a tracker, and one that is left alone resumes it', async (t) => {

@@ -16,7 +16,8 @@ import {
   parseNeighbourMessage,
 } from './neighbour-messages.ts';
 import type { OwnContents } from './own-contents.ts';
-import { ASK_AT_MS, type Roster } from './roster.ts';
+import { repeatAt } from './repeat-at.ts';
+import { ASK_AT_MS, EMPTY_ANSWERS, type Roster } from './roster.ts';
 
 // The list of all contents in the network. Each peer that has any answers once by multicast, with its first page.
 // Multicast is slow in wireless networks and disturbs everybody, so further pages are fetched by unicast. The question
@@ -42,12 +43,13 @@ export interface NearbyList {
 }
 
 /** Answers other peers' questions for the list. Its port is opened only when a list needs more than one page. */
-export function serveList(network: Network, own: OwnContents, machine: string): void {
+export function serveList(network: Network, own: OwnContents, machine: string, roster: Roster): void {
   const { mdns, scope } = network;
   const { clock } = scope;
   // Only the local network hears it, so nobody elsewhere can have pages sent to a forged address.
   const token = scope.random.bytes(8).toString('hex');
   const answers = new Allowance(LIST_ANSWERS, clock);
+  const emptyAnswers = new Allowance(EMPTY_ANSWERS, clock);
   const pages = new Allowance(PAGES, clock);
   const sockets = network.unicast((socket, datagram, from) => {
     const { token: given, after } = parseNeighbourMessage(datagram) ?? {};
@@ -58,7 +60,8 @@ export function serveList(network: Network, own: OwnContents, machine: string): 
     const { port, port6, known = [], called = [] } = parseNeighbourMessage(data) ?? {};
     const page = firstThatFit(own.after(''));
     const isAsked = page.contents.length > 0 ? !known.includes(mdns.sender) : called.includes(mdns.sender);
-    if (!isAsked || !answers.take()) return;
+    const allowance = page.contents.length === 0 && roster.isCrowd ? emptyAnswers : answers;
+    if (!isAsked || !allowance.take()) return;
     const theirs = familyOf(host) === 4 ? port : port6;
     const socket = page.hasMore && theirs !== undefined ? await towards(host, sockets, network) : undefined;
     if (theirs !== undefined) socket?.send(new Uint8Array(1), { host, port: theirs });
@@ -131,7 +134,7 @@ export async function listNearby(
   const ask = () =>
     mdns.ask(TOPIC, encodeNeighbourMessage({ ...ports, ...addressed(roster.toCall(lists), lists.keys()) }));
   const asking = scope.child();
-  for (const ms of ASK_AT_MS.slice(1)) asking.after(ms, ask);
+  repeatAt(asking, ASK_AT_MS.slice(1), ask);
   const stop = () => {
     void asking.close();
     stopListening();

@@ -29,7 +29,7 @@ export class Lookout {
   watchedCards(everyMs: number): Set<string> {
     const { clock, random } = this.#scope;
     // The other peer may lie, or be unable to hear the tracker. So one more looks in each round, on average.
-    if (!this.#roster.isCrowd || random.next() * this.#roster.size < 1) return new Set();
+    if (!this.#roster.isCrowd || random.next() * this.#roster.recentSize < 1) return new Set();
     const sinceMs = clock.now() - Math.max(WATCHED_MS, 2 * everyMs);
     return new Set([...this.#heardAtMs].filter(([, atMs]) => atMs > sinceMs).map(([card]) => card));
   }

@@ -102,7 +102,7 @@ export class MeetingAnswers {
     const nowMs = this.#scope.clock.now();
     if (!isOptional) return this.#roster.isCrowd ? this.#sentAtMs + GATHER_MS : nowMs;
     const { leastMs, perPeerMs, mostSpreadMs } = isComplete(own) ? SEEDER_WAIT : LEECHER_WAIT;
-    return nowMs + leastMs + lot * Math.min(mostSpreadMs, perPeerMs * this.#roster.size);
+    return nowMs + leastMs + lot * Math.min(mostSpreadMs, perPeerMs * this.#roster.recentSize);
   }
 
   #sendDue(): void {

@@ -10,7 +10,7 @@ import {
   parseNeighbourMessage,
 } from './neighbour-messages.ts';
 import type { OwnContents } from './own-contents.ts';
-import { ANSWER_GAP_MS, type Roster } from './roster.ts';
+import { ANSWER_GAP_MS, EMPTY_ANSWERS, type Roster } from './roster.ts';
 
 export const NAME_TOPIC = 'name';
 export const NAME_ANSWERS = { burst: 100, perSecond: 40 };
@@ -41,8 +41,9 @@ export class NameAnswers {
   readonly #scope: Scope;
   readonly #allowance: Allowance;
   readonly #denials: Allowance;
-  /** These three are by `keyOf`. */
+  /** These four are by `keyOf`. */
   readonly #answeredAtMs = new RecentMap<string, number>(MAX_REMEMBERED);
+  readonly #denialsOfName = new RecentMap<string, Allowance>(MAX_REMEMBERED);
   /** The latest answer that has stood for ours. */
   readonly #standIns = new RecentMap<string, Overheard>(MAX_REMEMBERED);
   readonly #waiting = new Map<string, Scope>();
@@ -65,7 +66,7 @@ export class NameAnswers {
     const { contents } = this.#pageOf(name);
     const isCalled = called.includes(this.#mdns.sender);
     if (contents.length === 0) {
-      if (isCalled && this.#takeTurn(key) && this.#denials.take()) question.answer(encodeNeighbourMessage({ name }));
+      if (isCalled && this.#takeDenial(key)) question.answer(encodeNeighbourMessage({ name }));
       return;
     }
     const isPublisher = contents.some(({ sharedAt }) => sharedAt !== null);
@@ -108,6 +109,12 @@ export class NameAnswers {
 
   #pageOf(name: string) {
     return firstThatFit(this.#own.named(name), Buffer.byteLength(name));
+  }
+
+  #takeDenial(key: string): boolean {
+    const ofName = this.#denialsOfName.get(key) ?? new Allowance(EMPTY_ANSWERS, this.#scope.clock);
+    this.#denialsOfName.set(key, ofName);
+    return this.#takeTurn(key) && (!this.#roster.isCrowd || ofName.take()) && this.#denials.take();
   }
 
   /** Returns false if this peer has just answered for that name without a wait. Every asker has heard that. */

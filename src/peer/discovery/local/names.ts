@@ -6,6 +6,7 @@ import { NAME_TOPIC, NameAnswers } from './name-answers.ts';
 import { NearbyContents } from './nearby-contents.ts';
 import { addressed, encodeNeighbourMessage, parseNeighbourMessage } from './neighbour-messages.ts';
 import { comparable, type OwnContents } from './own-contents.ts';
+import { repeatAt } from './repeat-at.ts';
 import { ASK_AT_MS, type Roster } from './roster.ts';
 
 /** These further questions find a `share` that starts after the search. */
@@ -89,22 +90,29 @@ export class Names {
     let isHearingAll = false;
     let askedAtMs = 0;
     const askAgain = () => {
-      const called = isHearingAll || !search.hasPublisher ? this.#roster.toCall(answered) : [];
+      // Everybody answers a call, so a crowd is called only once that is certain to be needed.
+      const isCalling = isHearingAll || !(search.hasPublisher || this.#roster.isCrowd);
+      const called = isCalling ? this.#roster.toCall(answered) : [];
       if (called.length > 0 || !overheard.isSupersetOf(this.#mdns.cards)) ask(called);
       overheard.clear();
     };
     const asking = this.#scope.child();
     const quiet = () => void asking.close();
-    const asked = this.#mdns.ready.then(() => {
+    let repeats: Scope | undefined;
+    const startAsking = (called: readonly string[]) => {
       askedAtMs = this.#scope.clock.now();
-      if (!asking.isClosed) ask([]);
-      for (const ms of [...ASK_AT_MS.slice(1), ...ASK_LATE_AT_MS]) asking.after(ms, askAgain);
-    });
+      if (!asking.isClosed) ask(called);
+      void repeats?.close();
+      repeats = asking.child();
+      repeatAt(repeats, [...ASK_AT_MS.slice(1), ...ASK_LATE_AT_MS], askAgain);
+    };
+    const asked = this.#mdns.ready.then(() => startAsking([]));
     const end = () => {
       quiet();
       stopListening();
     };
     const hearAll = (isDecided: () => boolean, signal: AbortSignal) => {
+      if (this.#roster.isCrowd && !isDecided()) startAsking(this.#roster.toCall(answered));
       isHearingAll = true;
       const ageMs = this.#scope.clock.now() - askedAtMs;
       const needsOnlyMembers = () => shared().length > 0;

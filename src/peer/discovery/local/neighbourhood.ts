@@ -51,7 +51,7 @@ export class Neighbourhood {
     this.names = new Names(mdns, own, machine, this.roster, scope);
     this.#meetings = new Meetings({ mdns, own, roster: this.roster, admit: (to) => this.admit(to), scope });
     network.onMoved(() => this.#meetings.moved());
-    serveList(network, own, machine);
+    serveList(network, own, machine, this.roster);
     const linked = (host: string) => this.#meetings.linked(host);
     this.#check = new FirewallCheck({ transport, mdns, own, machine, report, linked, isOwnAddress, scope });
     this.#otherClients = new LocalDiscovery(network, scope, options.groups, this.roster);

@@ -8,6 +8,7 @@ import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { pause } from '../trackers/with-timeout.ts';
 import { encodeNeighbourMessage, MAX_KNOWN, parseNeighbourMessage } from './neighbour-messages.ts';
+import { repeatAt } from './repeat-at.ts';
 
 const TOPIC = 'roll';
 /** When a search sends its question, in milliseconds from its start. Peers that have answered ignore the repeats. */
@@ -35,6 +36,9 @@ const GONE_COPIES = 3;
 export const MAX_ROSTER = 110;
 /** With fewer other peers, duplicates cost little, and make up for losses. */
 export const CROWD = 5;
+const PEAK_MS = 60_000;
+/** How often a peer in a crowd says that it has nothing. Every asker hears that (RFC 6762, section 6). */
+export const EMPTY_ANSWERS = { burst: 3, perSecond: 1 };
 const MAX_GONE = 1_000;
 const LOOK_MS = 50;
 
@@ -81,6 +85,7 @@ export class Roster {
   #calling: Scope | undefined;
   /** The cards on which an answer is due. */
   readonly #owed = new Set<string>();
+  #peak = { size: 0, untilMs: 0 };
   #answering: Timer | undefined;
   #answeredAtMs = Number.NEGATIVE_INFINITY;
   /**
@@ -110,7 +115,12 @@ export class Roster {
 
   /** True in a crowd, where peers leave out what another one has just said (RFC 6762, section 7). */
   get isCrowd(): boolean {
-    return this.#peers.size >= CROWD;
+    return this.recentSize >= CROWD;
+  }
+
+  /** Like `size`, but it falls only after a while. Peers that are too busy to answer are taken for gone. */
+  get recentSize(): number {
+    return Math.max(this.size, this.#scope.clock.now() < this.#peak.untilMs ? this.#peak.size : 0);
   }
 
   /** The `Heard.sender` of every other peer. Undefined while some may be missing: at the start, or if it is full. */
@@ -179,9 +189,9 @@ export class Roster {
       const known = [...this.#peers.keys()].slice(0, MAX_KNOWN);
       if (isFirst) this.#mdns.ask('list', encodeNeighbourMessage({ known }));
     };
-    for (const ms of CALL_AT_MS.slice(1)) calling.after(ms, call).unref();
+    repeatAt(calling, CALL_AT_MS.slice(1), call);
     calling.after(ALONE_MS, end).unref();
-    for (const ms of FIND_OLDER_AT_MS) calling.after(ms, findOlder).unref();
+    repeatAt(calling, FIND_OLDER_AT_MS, findOlder);
     call();
   }
 
@@ -223,6 +233,7 @@ export class Roster {
   }
 
   #remove(sender: string): void {
+    if (this.size === this.recentSize) this.#peak = { size: this.size, untilMs: this.#scope.clock.now() + PEAK_MS };
     this.#peers.delete(sender);
     this.#gone.set(sender, true);
   }

@@ -183,7 +183,7 @@ test('thirty peers with a thousand contents each do not flood the network', asyn
     const { found, incomplete } = await network.until(asker.neighbours.list(NEVER));
     assert.deepEqual([found.size, incomplete], [30_000, []]);
   });
-  assert.equal(list, 30 + 4);
+  assert.equal(list, 30 + 3);
 
   // The worst case: all of them want the same three contents, which nobody has.
   const hungry = peers.flatMap(({ add }) => times(3, (i) => add(`missing ${i}`, WANTED)));

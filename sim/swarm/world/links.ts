@@ -14,7 +14,7 @@ const RETRANSMIT_MS = 300;
 const SEGMENT_MS = 1;
 const LEAST_SEGMENT_BYTES = 8 * 1024;
 const MOST_SEGMENT_BYTES = 64 * 1024;
-/** On a fast link, the program reads up to this much of a long block at once. */
+/** On a fast link, the program reads up to this much of a long block with one call. */
 const READ_BYTES = 256 * 1024;
 /** Full segments of one link that may be under way. A full receiver thus slows its senders down, as TCP does. */
 const WINDOW_SEGMENTS = 4;

@@ -21,6 +21,8 @@ const LEAST_PACKETS = 2;
 const AFTER_LOSS = 0.7;
 /** Sent bytes stay in memory until the peer has acknowledged them. */
 const MAX_WINDOW_BYTES = 4 * 1024 * 1024;
+/** With such a queue, the link is full even without losses. More would only delay all other messages. */
+const LONG_QUEUE_MS = 100;
 
 /**
  * Fills the link and shares it with TCP connections in equal parts, because it reacts to losses as they do. For peers on the same LAN.
@@ -33,7 +35,8 @@ export class LinkFilling implements Congestion {
     this.windowBytes = windowBytes;
   }
 
-  acknowledged(bytes: number, _queueMs: number, packetBytes: number): void {
+  acknowledged(bytes: number, queueMs: number, packetBytes: number): void {
+    if (queueMs > LONG_QUEUE_MS) return;
     const growth = this.isStarting ? bytes : (bytes * packetBytes) / this.windowBytes;
     this.windowBytes = Math.min(MAX_WINDOW_BYTES, this.windowBytes + growth);
   }

@@ -161,6 +161,15 @@ describe('Congestion control', () => {
     }
   });
 
+  it('fills a local link, but not its endless queue', () => {
+    const { clock, near, far } = pair({ delayMs: 0.1, bytesPerMs: SLOW_BYTES_PER_MS / 10 }, { isOnLink: true });
+    clock.runUntil(() => near.isOpen);
+    use(clock, 10_000, [share(near, far)]);
+    const { smoothedMs } = near.connection.sender.roundTrip;
+    assert.ok(smoothedMs < 1_000, `${smoothedMs} ms`);
+    assert.ok(far.receivedBytes > 900 * SLOW_BYTES_PER_MS);
+  });
+
   for (const queueMs of [40, 100, 250]) {
     it(`gives way to a connection that fills the link, with a queue of ${queueMs} ms`, () => {
       const clock = new TestClock(1);

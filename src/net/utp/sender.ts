@@ -284,7 +284,7 @@ export class Sender {
       return false;
     }
     const { smoothedMs, minMs } = this.roundTrip;
-    // On a short path, late answers come from a queue or a busy processor. Pacing would only add timers and small bursts.
+    // On a short path, late answers come from a queue or a busy processor. Pacing would only add timers.
     if (Math.min(smoothedMs, minMs) < LEAST_PACED_MS) return true;
     const bytesPerMs = (windowBytes / smoothedMs) * (isStarting ? START_PACE : PACE);
     const burst = Math.max(LEAST_BURST_PACKETS * this.packetBytes, bytesPerMs * BURST_MS);

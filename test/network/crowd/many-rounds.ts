@@ -15,7 +15,7 @@ const DEADLINE_MS = 300_000;
 /** Defines the test of the soak: the same peers get one file after another, with both verbs in each round. */
 export function testManyRounds({ firewalls }: { firewalls: boolean }): void {
   assert.ok(MACHINES >= 1 && ROUNDS >= 1, 'CROWD_MACHINES and CROWD_ROUNDS must be numbers from 1');
-  const name = `${MACHINES} peers ${firewalls ? 'with' : 'without'} firewalls get ${MIB} MiB in each of ${ROUNDS} rounds`;
+  const name = `${MACHINES} peers ${firewalls ? 'with' : 'without'} firewalls get ${MIB} MiB ${ROUNDS} times`;
   const skip = missingForLan() || (firewalls && missingPrograms('nft'));
   test(name, { skip, timeout: (1 + ROUNDS * VERBS.length) * DEADLINE_MS }, async () => {
     await useBuiltProgram();

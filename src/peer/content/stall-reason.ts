@@ -62,7 +62,10 @@ function localReason({ state, isOpening, isStaged, download, unprovenKey }: Stal
   if (!download) return undefined;
   const isFinishing = download.picker.isDone && !download.manifest.isAwaited && unprovenKey === undefined;
   if (isFinishing) return { code: 'FINISHING', message: 'all data is there; waiting for the disk to finish the files' };
-  if (download.isWriting) return { code: 'DISK', message: 'waiting for the disk to write the data' };
+  // If all sources are banned, the piece that is being verified is probably wrong again.
+  const sources = [...download.connections.sources.values()];
+  const isRetry = sources.length > 0 && sources.every((each) => download.judge.isBanned(each));
+  if (download.isWriting && !isRetry) return { code: 'DISK', message: 'waiting for the disk to write the data' };
   return undefined;
 }
 

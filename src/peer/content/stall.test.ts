@@ -153,7 +153,12 @@ test('our own download limit does not hide that the peers have nothing', async (
 test('says what else a content is waiting for', () => {
   const alone = { state: 'downloading', tiers: [], candidates: { size: 0 } };
   const sessions = new Map();
-  const complete = { picker: { isDone: true }, filler: {}, manifest: {}, connections: { sessions } };
+  const complete = {
+    picker: { isDone: true },
+    filler: {},
+    manifest: {},
+    connections: { sources: new Map(), sessions },
+  };
   const webSeeds = { statuses: () => [{ problem: 'it answers 404' }] };
   const announcing = { failure: { code: 'NO_TRACKER', message: 'no answer' } };
   const cases: [facts: object, reason: RegExp][] = [
@@ -163,7 +168,10 @@ test('says what else a content is waiting for', () => {
     [{ download: { ...complete, filler: { isPreparing: true } } }, /^PREPARING/],
     [{ download: { ...complete, manifest: { isAwaited: true } } }, /^NO_MANIFEST/],
     [{ download: complete, unprovenKey: 'a' }, /^NO_PUBLISHER/],
-    [{ download: { ...complete, picker: {}, connections: { sessions, webSeeds } } }, /^WEB_SEED it answers 404/],
+    [
+      { download: { ...complete, picker: {}, connections: { sources: new Map(), sessions, webSeeds } } },
+      /^WEB_SEED it answers 404/,
+    ],
     [{ announcing }, /^NO_PEERS nobody/],
     [{ announcing, tiers: [['udp://tracker']] }, /^NO_PEERS .*no answer/],
   ];

@@ -57,7 +57,7 @@ export class FirstCopy {
     return !this.#hasSpread || (isShared && isSwarmkeeper(peerId));
   }
 
-  /** Stops hiding for good. Call this also when we receive data, because then others have the content too. */
+  /** Stops hiding permanently. Call this also when we receive data, because then others have the content too. */
   end(): void {
     if (this.#isOver) return;
     this.#isOver = true;

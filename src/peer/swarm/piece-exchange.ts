@@ -31,6 +31,7 @@ export class PieceExchange {
     const { download, sessions, sources, downMeter } = owner;
     this.#owner = owner;
     this.#parts = parts;
+    // As after a new peer's hello, all receivers that have no neighbours yet are introduced.
     this.#job = new JobSize(owner, () => owner.helloHeard());
     this.demand = new SeederDemand(owner);
     this.planner = new RequestPlanner(download, sources, parts.judge, downMeter, this.demand);

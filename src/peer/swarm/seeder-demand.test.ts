@@ -101,7 +101,7 @@ describe('After the first copy, a receiver takes further pieces from the seeder'
     assert.equal(clock.pendingTimers, 0);
   });
 
-  it('once it waits for its neighbours, and goes on although the seeder then keeps it busy', () => {
+  it('once it waits for its neighbours, and continues although the seeder then keeps it busy', () => {
     const { clock, picker, demand, meet, afterFirstCopy } = receiver();
     const neighbour = meet('leecher');
     const seeder = afterFirstCopy();

@@ -31,7 +31,13 @@ function seeding(peers: number, pieces = 2_000, confirms = true) {
       }
     }
   };
-  return { offers, speeds, holders, offer, deliver };
+  /** As over a slow link: one piece after another. */
+  const trickle = (nowMs: number, runs: readonly Run[]) => {
+    for (const { peer, pieces } of runs) {
+      for (const [at, piece] of pieces.entries()) deliver(nowMs + at, [{ peer, pieces: [piece] }]);
+    }
+  };
+  return { offers, speeds, trickle, holders, offer, deliver };
 }
 
 const piecesOf = (runs: readonly Run[]) => runs.flatMap(({ pieces }) => pieces);
@@ -53,16 +59,22 @@ describe('Offers', () => {
   });
 
   it('come in longer runs on a fast link, and in shorter ones on a slow link', () => {
-    const { offers, offer, deliver } = seeding(20);
+    const { offers, offer, deliver, trickle } = seeding(20);
     deliver(1, offer(0));
     const runs = offer(1);
     assert.equal(runs[0].pieces.length, 2 * RUN);
-    deliver(1 + PROMPT_MS, runs);
-    for (let round = 2; round < 8; round++) deliver((round + 1) * PROMPT_MS, offer(round * PROMPT_MS));
+    trickle(1 + PROMPT_MS, runs);
+    for (let round = 2; round < 8; round++) trickle((round + 1) * PROMPT_MS, offer(round * PROMPT_MS));
     assert.equal(offers.window, LEAST_WINDOW_BYTES);
   });
 
-  it('measure the link by what has arrived, however much the system accepts at once', () => {
+  it('do not shrink for receivers that are merely busy', () => {
+    const { offers, offer, deliver } = seeding(20);
+    deliver(3 * PROMPT_MS, offer(0));
+    assert.ok(offers.window > FIRST_WINDOW_BYTES);
+  });
+
+  it('measure the link by what has arrived, however much the system buffers', () => {
     const { speeds, offer, deliver } = seeding(20);
     deliver(HANDLING_MS + 1_000, offer(0));
     assert.equal(speeds.at(-1), FIRST_WINDOW_BYTES);
@@ -75,10 +87,10 @@ describe('Offers', () => {
   });
 
   it('go to others if their receiver leaves, and so do pieces that only it had', () => {
-    const { offers, holders, offer, deliver } = seeding(1);
+    const { offers, holders, offer, trickle } = seeding(1);
     const first = offer(0);
     assert.equal(first.length, 2, 'an unknown peer cannot take the whole window');
-    deliver(PROMPT_MS, first.slice(0, 1));
+    trickle(PROMPT_MS, first.slice(0, 1));
     holders.fill(0);
     offers.leave(0);
     offers.enter(PROMPT_MS, 1, { confirms: true, isPrompt: true });
@@ -98,7 +110,7 @@ describe('Offers', () => {
     );
   });
 
-  it('go on for a client that never confirms a piece', () => {
+  it('continue for a client that never confirms a piece', () => {
     const { offers, offer } = seeding(1, 2_000, false);
     for (const piece of piecesOf(offer(0))) offers.sent(1, 0, piece, PIECE);
     assert.equal(offer(1)[0].pieces[0], 2 * RUN);
@@ -106,11 +118,11 @@ describe('Offers', () => {
   });
 
   it('seldom go to a peer that passes nothing on', () => {
-    const { holders, offer, deliver } = seeding(2 * RUNS);
+    const { holders, offer, trickle } = seeding(2 * RUNS);
     const counts = new Uint8Array(2 * RUNS);
     for (let round = 0; round < 40; round++) {
       const runs = offer(round * PROMPT_MS);
-      deliver((round + 1) * PROMPT_MS, runs);
+      trickle((round + 1) * PROMPT_MS, runs);
       for (const { peer } of runs) counts[peer]++;
       for (const piece of piecesOf(runs.filter(({ peer }) => peer !== 0))) holders[piece]++;
     }

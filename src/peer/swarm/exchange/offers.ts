@@ -56,6 +56,8 @@ interface Receiver extends ReceiverTraits {
   readonly offers: Map<number, Offer>;
   /** False until a piece has arrived there. Until then, it gets two runs at most. */
   isProven: boolean;
+  /** When its last piece arrived. */
+  measuredMs: number | undefined;
   /** The number of its last run among all runs, and the first piece of that run. */
   last: { readonly run: number; readonly piece: number } | undefined;
 }
@@ -117,7 +119,14 @@ export class Offers<Peer> {
   /** Does nothing if the peer has entered already. */
   enter(nowMs: number, peer: Peer, traits: ReceiverTraits): void {
     if (this.#receivers.has(peer)) return;
-    this.#receivers.set(peer, { ...traits, enteredMs: nowMs, offers: new Map(), isProven: false, last: undefined });
+    this.#receivers.set(peer, {
+      ...traits,
+      enteredMs: nowMs,
+      offers: new Map(),
+      isProven: false,
+      measuredMs: undefined,
+      last: undefined,
+    });
   }
 
   /** Its open offers go to other peers, and so do all pieces that have lost their last holder. */
@@ -230,10 +239,14 @@ export class Offers<Peer> {
     this.#stopCounting(offer);
   }
 
-  #measure(nowMs: number, { isPrompt }: Receiver, { sinceMs, bytes, totalBefore }: Offer): void {
+  #measure(nowMs: number, receiver: Receiver, { sinceMs, bytes, totalBefore }: Offer): void {
     const tookMs = nowMs - sinceMs;
     this.#usualMs += (tookMs - this.#usualMs) * (this.#usualMs === 0 ? 1 : LATEST_WEIGHT);
-    const isQuick = tookMs < (isPrompt ? PROMPT_MS : WANTED_MS);
+    // A slow link delivers one piece after another. Pieces that are confirmed together have waited for a processor,
+    // and shorter runs would only make more work.
+    const isTogether = nowMs === receiver.measuredMs;
+    receiver.measuredMs = nowMs;
+    const isQuick = receiver.isPrompt ? tookMs < PROMPT_MS || isTogether : tookMs < WANTED_MS;
     this.#setWindow(this.#window + (isQuick ? bytes : -bytes / 2));
     const sent = this.#totalSent - totalBefore;
     if (sent >= LEAST_MEASURED_BYTES) this.#options.measured((sent * 1000) / Math.max(0, tookMs - HANDLING_MS));

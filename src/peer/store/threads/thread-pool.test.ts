@@ -80,7 +80,8 @@ test('a store that has ended rejects pieces', async () => {
   const scope = inProcessScope();
   const hashing = new PieceHashing(scope);
   await scope.close();
-  const calls = [hashing.verify(new Uint8Array(1), new Uint8Array(20)), hashing.check('0'.repeat(40), 0)];
+  const { info, piece } = testContent([{ path: [], length: 1 }], { pieceLength: 16_384 });
+  const calls = [hashing.verify(info, [{ piece: 0, bytes: piece(0) }], 1), hashing.check('0'.repeat(40), 0)];
   await Promise.all(calls.map((each) => assert.rejects(each, { code: 'STORE_CLOSED' })));
 });
 

@@ -64,9 +64,10 @@ export class FirstCopy {
     for (const session of this.#hidden) this.#reveal(session);
   }
 
-  seederMet(): void {
+  /** Other peers have all pieces. Call this for a complete peer: it disconnects, and its pieces would seem lost. */
+  spread(): void {
     this.#hasSpread = true;
-    this.#plan();
+    for (const session of this.#takers) this.#reveal(session);
   }
 
   /** The peer sent its handshake, and was told that we have no pieces. */
@@ -165,8 +166,7 @@ export class FirstCopy {
     // also not know yet whether they need each other.
     if (!offers.isExhausted || (this.#confirming && !offers.isSettled)) return;
     if (offers.isSending && this.#job.needsSwarm) return;
-    this.#hasSpread = true;
-    for (const session of this.#takers) this.#reveal(session);
+    this.spread();
   }
 
   #awaitConfirmations(): void {

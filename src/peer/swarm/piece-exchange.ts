@@ -120,7 +120,7 @@ export class PieceExchange {
   }
 
   piecesChanged(session: PeerSession): void {
-    if (this.#owner.download.have.isFull && session.pieces.bits.isFull) this.firstCopy.seederMet();
+    if (this.#owner.download.have.isFull && session.pieces.bits.isFull) this.firstCopy.spread();
     else this.planner.update(session);
     if (session.out.hasBatch) this.#news?.tell(session);
   }

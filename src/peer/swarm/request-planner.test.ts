@@ -33,6 +33,7 @@ function setting(maxActive = PIECES) {
     intakeChanged() {},
     askable: ({ pieces }) => pieces.bits,
     isOffering: () => false,
+    isNeeded: () => false,
   });
   return {
     picker,

@@ -25,7 +25,7 @@ export const ENDGAME_MS = 250;
 /** The weight of the latest turn in the usual burst. */
 const LATEST_WEIGHT = 1 / 8;
 
-type Demand = Pick<SeederDemand, 'update' | 'intakeChanged' | 'askable' | 'isOffering'>;
+type Demand = Pick<SeederDemand, 'update' | 'intakeChanged' | 'askable' | 'isOffering' | 'isNeeded'>;
 
 /** Decides which sources we are interested in, and how much to request from each. `PiecePicker` chooses the blocks. */
 export class RequestPlanner {
@@ -193,7 +193,9 @@ export class RequestPlanner {
     const peers = this.#sources.size;
     const missing = this.#download.picker.bytesLeft;
     const share = peers === 1 ? missing : Math.max(missing / (2 * peers), this.#burstBytes);
-    const fairBytes = Math.min(budget.bytes, Math.ceil(share / requestBytes) * requestBytes);
+    // The slow neighbours that make us need a seeder would leave it nothing of the budget.
+    const mostBytes = this.#demand.isNeeded(source) ? Number.POSITIVE_INFINITY : budget.bytes;
+    const fairBytes = Math.min(mostBytes, Math.ceil(share / requestBytes) * requestBytes);
     return { bytes: source.room(nowMs, fairBytes, requestBytes), requestBytes };
   }
 

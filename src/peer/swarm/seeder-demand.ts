@@ -92,6 +92,11 @@ export class SeederDemand {
     return seeder !== undefined && !seeder.offered;
   }
 
+  /** Returns whether a source is a seeder that makes up for slow neighbours. */
+  isNeeded(source: BlockSource): boolean {
+    return this.#seeders.get(source)?.isNeeded ?? false;
+  }
+
   /** Returns the pieces that we may request from a source now. */
   askable(source: BlockSource): Bitfield {
     const seeder = this.#seeders.get(source);

@@ -194,7 +194,7 @@ export class RequestPlanner {
     const missing = this.#download.picker.bytesLeft;
     const share = peers === 1 ? missing : Math.max(missing / (2 * peers), this.#burstBytes);
     // The slow neighbours that make us need a seeder would leave it nothing of the budget.
-    const mostBytes = this.#demand.isNeeded(source) ? Number.POSITIVE_INFINITY : budget.bytes;
+    const mostBytes = this.#demand.isNeeded(source) ? Math.max(budget.bytes, share - pipeline.bytes) : budget.bytes;
     const fairBytes = Math.min(mostBytes, Math.ceil(share / requestBytes) * requestBytes);
     return { bytes: source.room(nowMs, fairBytes, requestBytes), requestBytes };
   }

@@ -25,6 +25,8 @@ export interface BlobStatus {
   /** The SHA-256 of the manifest that it passes on, 64 digits. */
   readonly manifest: string | undefined;
   readonly seeksManifest: boolean;
+  /** True if it lacks a manifest of which it has heard. Releases up to 0.4.0 say that only during a visit. */
+  readonly missesManifest?: boolean;
   /** True if it claims to share the content from its own files. */
   readonly isOrigin: boolean;
   /** True while it has no download that could exchange pieces. */
@@ -122,6 +124,7 @@ function fieldsOf(message: BlobMessage): { [key: string]: BencodeInput | undefin
         name: Buffer.byteLength(message.name ?? '') > MAX_NAME_BYTES ? undefined : message.name,
         m: message.manifest && Buffer.from(message.manifest, 'hex'),
         seeks: flag(message.seeksManifest),
+        misses: flag(message.missesManifest ?? false),
         origin: flag(message.isOrigin),
         visit: flag(message.isVisit),
       };
@@ -149,6 +152,7 @@ function readStatus(dictionary: BencodeDictionary): BlobStatus {
     name: Buffer.byteLength(name ?? '') > MAX_NAME_BYTES ? undefined : name,
     manifest: readHash(dictionary, 'm', SHA256_BYTES),
     seeksManifest: dictionary.get('seeks') === 1,
+    ...(dictionary.get('misses') === 1 && { missesManifest: true }),
     isOrigin: dictionary.get('origin') === 1,
     isVisit: dictionary.get('visit') === 1,
   };

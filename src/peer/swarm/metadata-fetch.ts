@@ -300,8 +300,8 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
 
   peerChanged(channel: BlobChannel): void {
     const conversation = this.#conversationOf(channel);
-    const { manifest, isVisit, seeksManifest } = channel.status ?? {};
-    if (manifest || (isVisit && seeksManifest)) this.isManifestNamed = true;
+    const { manifest, isVisit, seeksManifest, missesManifest } = channel.status ?? {};
+    if (manifest || missesManifest || (isVisit && seeksManifest)) this.isManifestNamed = true;
     if (!this.#isSeeking) return;
     if (conversation?.isSeeker) {
       const seekers = [...this.#conversations].filter(({ isSeeker }) => isSeeker);

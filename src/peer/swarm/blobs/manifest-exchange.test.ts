@@ -304,3 +304,15 @@ describe('The file list and the manifest of a new version', () => {
     assert.ok(difference < whole / 2, `${difference} of ${whole} bytes`);
   });
 });
+
+it('Whoever passes on the file list also says that a manifest exists, even before it has that', async (t) => {
+  const machine = testNetwork(t);
+  const [first, second] = await Promise.all([machine(), machine()]);
+  const linked = testManifest({ file: 'text', link: { target: 'file' } });
+  const early = await first.get(linked, [], { metainfo: linked.metainfo });
+  await waitFor('its start', () => early.state === 'downloading');
+  early.download!.manifest.expect('ab'.repeat(32));
+  const late = await second.get(linked, [first]);
+  await waitFor('the file list', () => late.download);
+  assert.ok(late.download!.manifest.isMissing);
+});

@@ -107,6 +107,7 @@ export class ManifestExchange implements BlobHolder {
       name: this.#owner.info.name,
       manifest: this.#isLacking ? undefined : this.#hash,
       seeksManifest: this.#isLacking && !this.#isEnded,
+      missesManifest: this.isMissing,
       isOrigin: this.#owner.isShared,
       isVisit: false,
     };

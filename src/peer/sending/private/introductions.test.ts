@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
-import { ENOUGH_NEIGHBOURS, FIRST_NEIGHBOURS } from '../../swarm/neighbours/neighbour-graph.ts';
+import { ENOUGH_NEIGHBOURS, FIRST_NEIGHBOURS, WANTED_NEIGHBOURS } from '../../swarm/neighbours/neighbour-graph.ts';
 import { Introductions } from './introductions.ts';
 
 /** Thirty recipients, each with its index as its port. `told` has `isNewcomer` by the port of each neighbour. */
@@ -44,5 +44,17 @@ test('one older recipient gets a few newer neighbours, and others when these lea
   assert.deepEqual(new Set(newer.flatMap(({ told }) => [...told.keys()])), new Set([0]));
   for (const port of first) introductions.leave(all[port]);
   introductions.repeat();
-  assert.equal(older.told.size, first.length + FIRST_NEIGHBOURS);
+  assert.equal(older.told.size, first.length + WANTED_NEIGHBOURS);
+});
+
+test('a few complete recipients help one that is behind', (t) => {
+  const { introductions, all } = crowd(t, () => false);
+  const [behind, ...others] = all;
+  introductions.repeat();
+  assert.equal(behind.told.size, 0);
+  for (const each of others) each.report = { state: 'done' };
+  introductions.repeat();
+  introductions.repeat();
+  assert.equal(behind.told.size, FIRST_NEIGHBOURS);
+  assert.deepEqual(new Set(others.flatMap(({ told }) => [...told.keys()])), new Set([0]));
 });

@@ -16,8 +16,8 @@ export interface Joined {
 }
 
 /**
- * Gives neighbours to the recipients of older releases, once the sender cannot serve everybody quickly. Newer ones meet
- * each other through the connections that carry the pieces.
+ * Most recipients meet each other through their connections to the sender. This introduces the others, once the sender
+ * cannot serve everybody quickly: those of older releases, and complete ones, which have no such connection.
  */
 export class Introductions {
   readonly #needsSwarm: () => boolean;
@@ -56,7 +56,7 @@ export class Introductions {
 
   /** Keeps the firewalls open, and replaces the neighbours that have left. */
   repeat(): void {
-    for (const recipient of this.#introduced) if (!recipient.findsNeighbours) this.#link(recipient);
+    for (const recipient of this.#introduced) if (!isComplete(recipient)) this.#link(recipient);
     for (const recipient of this.#introduced) {
       const others = this.#graph.neighboursOf(recipient).filter((other) => canExchange(recipient, other));
       introduce(recipient, others, false);
@@ -66,14 +66,22 @@ export class Introductions {
   /** @returns its new neighbours */
   #link(recipient: Joined): Joined[] {
     const graph = this.#graph;
-    const needsMore = (other: Joined) => !other.findsNeighbours && graph.degreeOf(other) < WANTED_NEIGHBOURS;
-    const suits = (other: Joined) => canExchange(recipient, other) && (!recipient.findsNeighbours || needsMore(other));
+    const needsMore = (other: Joined) => isLeftOut(other) && graph.degreeOf(other) < WANTED_NEIGHBOURS;
+    const suits = (other: Joined) => canExchange(recipient, other) && (isLeftOut(recipient) || needsMore(other));
     return graph.link(recipient, this.#introduced.values().filter(suits), FIRST_NEIGHBOURS - graph.degreeOf(recipient));
   }
 }
 
+function isComplete({ report }: Joined): boolean {
+  return report?.state === 'done';
+}
+
+function isLeftOut(recipient: Joined): boolean {
+  return !recipient.findsNeighbours || isComplete(recipient);
+}
+
 function canExchange(one: Joined, other: Joined): boolean {
-  return one.takesPass === other.takesPass && (one.report?.state !== 'done' || other.report?.state !== 'done');
+  return one.takesPass === other.takesPass && !(isComplete(one) && isComplete(other));
 }
 
 function introduce({ channel }: Joined, others: readonly Joined[], isNewcomer: boolean): void {

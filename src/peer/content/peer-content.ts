@@ -385,6 +385,8 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     if (!isFinished || this.isPausedByHand || download.userModified.length === 0) return;
     download.files.askForAll(overwrite);
     await this.recheck();
+    // A complete content forgets its seeders, and nothing else may know these.
+    this.addPeers(this.#options.peers ?? []);
   }
 
   /**

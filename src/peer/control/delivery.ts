@@ -88,11 +88,11 @@ export async function everywhere<Machine extends MachineStatus>(
 
 /** @throws as `Scope.sleep` */
 async function nextLook({ settled }: DeliverySource, scope: Scope, signal: AbortSignal | undefined): Promise<void> {
-  await using waiting = scope.child();
+  const waiting = scope.child();
   const news = Promise.withResolvers<void>();
   // The reports for many contents arrive together, and need only one look.
   if (settled) waiting.defer(settled.on(() => waiting.soon(news.resolve)));
-  await Promise.race([news.promise, waiting.sleep(LOOK_MS, signal)]);
+  await Promise.race([news.promise, waiting.sleep(LOOK_MS, signal)]).finally(() => waiting.close());
 }
 
 /** For a machine that has no reason yet, because the time limit is shorter than STALL_MS. */

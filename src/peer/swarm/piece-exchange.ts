@@ -1,18 +1,43 @@
 import type { Block } from '../../bittorrent/peer-wire.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import type { BlockSource } from './block-source.ts';
-import type { ConnectedParts, Connections, ConnectionsOptions } from './connections.ts';
 import { DamageCheck } from './damage-check.ts';
+import type { RateLimiter } from './exchange/rate-limiter.ts';
+import type { SpeedMeter } from './exchange/speed-meter.ts';
 import { FirstCopy } from './first-copy.ts';
-import { JobSize } from './job-size.ts';
+import { type JobOwner, JobSize } from './job-size.ts';
+import type { Judge } from './judge.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
+import type { Random } from './picking/availability.ts';
 import { PieceNews } from './piece-news.ts';
 import { RequestPlanner } from './request-planner.ts';
-import { SeederDemand } from './seeder-demand.ts';
+import { type DemandOwner, SeederDemand } from './seeder-demand.ts';
 import { EXCHANGE_NUMBERS, OFFERS, parseDemand } from './session/exchange-messages.ts';
 import type { PeerSession } from './session/peer-session.ts';
 import { UploadSlots } from './upload-slots.ts';
-import { Uploader } from './uploader.ts';
+import { type UploadedContent, Uploader } from './uploader.ts';
+
+/** See `Connections`. */
+interface ExchangeOwner extends DemandOwner, JobOwner {
+  readonly scope: Scope;
+  readonly sessions: ReadonlyMap<PeerNumber, PeerSession>;
+  readonly downMeter: SpeedMeter;
+  readonly upMeter: SpeedMeter;
+  helloHeard(): void;
+}
+
+interface ExchangeOptions {
+  readonly random: Random;
+  readonly uploadSlots?: number | undefined;
+  readonly uploadLimiter: RateLimiter;
+}
+
+interface ExchangeParts {
+  readonly judge: Judge;
+  readonly uploaded: UploadedContent;
+  readonly pieceArrived: (piece: number) => void;
+}
 
 /** Decides who sends which pieces to whom, among the connections of one content. */
 export class PieceExchange {
@@ -21,13 +46,13 @@ export class PieceExchange {
   readonly demand: SeederDemand;
   readonly uploadSlots: UploadSlots;
   readonly uploader: Uploader;
-  readonly #owner: Connections;
-  readonly #parts: ConnectedParts;
+  readonly #owner: ExchangeOwner;
+  readonly #parts: ExchangeParts;
   readonly #job: JobSize;
   /** Undefined until a peer must hear of a new piece, which never happens for most contents. */
   #news: PieceNews | undefined;
 
-  constructor(owner: Connections, options: ConnectionsOptions, parts: ConnectedParts) {
+  constructor(owner: ExchangeOwner, options: ExchangeOptions, parts: ExchangeParts) {
     const { download, sessions, sources, downMeter } = owner;
     this.#owner = owner;
     this.#parts = parts;

@@ -35,12 +35,12 @@ import { SpeedMeter } from '../exchange/speed-meter.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import { RemotePieces } from '../picking/remote-pieces.ts';
 import type { JudgedPeer } from '../picking/trust.ts';
-import type { PieceExchange } from '../piece-exchange.ts';
 import type { ReceiveBrake } from '../rate-queue.ts';
 import { type ArrivalOwner, BlockArrival } from './block-arrival.ts';
 import { BlockRequests } from './block-requests.ts';
 import { BlockUploads } from './block-uploads.ts';
 import { MessageWriter } from './message-writer.ts';
+import type { SessionExchange } from './session-exchange.ts';
 import { type ExtensionsOwner, LARGE_REQUEST_BYTES, SessionExtensions } from './session-extensions.ts';
 import { SessionHealth } from './session-health.ts';
 
@@ -68,7 +68,7 @@ export interface SessionOwner extends ExtensionsOwner, ArrivalOwner {
   readonly scope: Scope;
   /** Our own, 20 bytes. */
   readonly peerId: Uint8Array;
-  readonly exchange: PieceExchange;
+  readonly exchange: SessionExchange<PeerSession>;
   readonly brake: ReceiveBrake;
   /** The handshake is complete. @returns the reason to reject the peer; undefined accepts it */
   admit(session: PeerSession, peerId: Uint8Array): string | undefined;

@@ -80,10 +80,10 @@ describe('Offers', () => {
     assert.equal(speeds.at(-1), FIRST_WINDOW_BYTES);
   });
 
-  it('do not grow with pieces that an update takes from its own disk', () => {
+  it('start small for an update, and do not grow with pieces that it takes from its own disk', () => {
     const { offers, offer, deliver } = seeding(20);
     deliver(1, offer(0), 0);
-    assert.equal(offers.window, FIRST_WINDOW_BYTES);
+    assert.equal(offers.window, LEAST_WINDOW_BYTES);
   });
 
   it('go to others if their receiver leaves, and so do pieces that only it had', () => {

@@ -187,8 +187,10 @@ export class Offers<Peer> {
     if (!receiver || !offer) return;
     this.#given.remove(piece);
     this.#settle(receiver, offer);
-    // An update takes most pieces from its earlier version.
     if (offer.sentBytes > 0) this.#measure(nowMs, receiver, offer);
+    // An update takes most pieces from its earlier version. The first window might hold its whole change, and then no
+    // piece would arrive before all have.
+    else if (this.#usualMs === 0) this.#setWindow(LEAST_WINDOW_BYTES);
   }
 
   /**

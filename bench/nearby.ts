@@ -141,7 +141,8 @@ async function main(): Promise<number> {
   const [rounds, largeRounds] = [count('--rounds', values.rounds), count('--large-rounds', values['large-rounds'])];
   const mib = positive('--mib', values.mib);
   const directory = join(resolve(values.data), `nearby-${process.pid}`);
-  const [others, lan] = [watchOthers(), new ShapedLan()];
+  const others = watchOthers();
+  const lan = new ShapedLan();
   mkdirSync(directory, { recursive: true });
   try {
     const pairs = new Map(SETTINGS.map((setting) => [setting, new Pair(lan, directory, setting)]));

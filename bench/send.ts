@@ -73,7 +73,8 @@ async function measure({ machines, mib, mbits, rounds, data }: ReturnType<typeof
   const sent: Sent[] = [];
   for (let round = 1; round <= rounds; round++) {
     const times = await sendFile(room, crowd, mib * MIB);
-    const [firstS, wholeS] = [times.firstS, times.wholeS].map((each) => format(Math.max(...each), 2));
+    const firstS = format(Math.max(...times.firstS), 2);
+    const wholeS = format(Math.max(...times.wholeS), 2);
     console.error(`round ${round} of ${rounds}: first data after ${firstS} s, whole file after ${wholeS} s`);
     sent.push(times);
   }

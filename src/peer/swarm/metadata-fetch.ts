@@ -354,7 +354,7 @@ function isAt({ endpoint }: MetadataConversation, { host, port }: PeerEndpoint):
  */
 function isDuplicateOf(conversation: MetadataConversation, other: MetadataConversation): boolean {
   const { link, liveness } = other;
-  return areTwins(conversation, other) && link.incoming && link.isNearby === true && liveness.ageTicks < PATIENCE_TICKS;
+  return areTwins(conversation, other) && link.incoming && link.isNearby && liveness.ageTicks < PATIENCE_TICKS;
 }
 
 function areTwins(a: MetadataConversation, b: MetadataConversation): boolean {

@@ -16,7 +16,8 @@ function recorded() {
 
 test('an idle thread gets the pieces of one turn, and a busy one gets the next when it is done', async () => {
   const { batches, sent, answers } = recorded();
-  const [, second] = [batches.add([0], 1), batches.add([1], 1)];
+  batches.add([0], 1);
+  const second = batches.add([1], 1);
   for (const piece of [2, 3]) {
     await nextTurn();
     batches.add([piece], 1);
@@ -31,7 +32,9 @@ test('an idle thread gets the pieces of one turn, and a busy one gets the next w
 
 test('a full batch does not wait, and a failed one does not hold up the next', async () => {
   const { batches, sent, answers } = recorded();
-  const [first, second] = [0, 1, 2].map((piece) => batches.add([piece], BATCH_BYTES / 2));
+  const first = batches.add([0], BATCH_BYTES / 2);
+  const second = batches.add([1], BATCH_BYTES / 2);
+  batches.add([2], BATCH_BYTES / 2);
   assert.deepEqual(sent, [[0, 1]]);
   answers[0].reject(new Error('the disk is full'));
   await Promise.all([first, second].map((each) => assert.rejects(each, /full/)));

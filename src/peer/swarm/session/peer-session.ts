@@ -176,7 +176,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   get isNearby(): boolean {
-    return this.link.isNearby === true;
+    return this.link.isNearby;
   }
 
   get isClosed(): boolean {

@@ -34,8 +34,8 @@ test('the padding of later versions neither shows nor travels, and earlier versi
     appendFileSync(join(lesson, 'a-note'), 'x');
     await waitFor(`version ${version}`, async () => (await follower.status(sha1)).following?.version === version);
   }
-  // No tracker answers here, so each announce has waited for one. Its search may still hold one earlier version of each peer.
-  await waitFor('earlier versions to be freed', () => queryObjects(Download, { format: 'count' }) <= 4);
+  // No tracker answers here, so each announce has waited for one. Only the last version of both peers may remain.
+  await waitFor('earlier versions to be freed', () => queryObjects(Download, { format: 'count' }) === 2);
 
   const size = 2_020_000 + VERSIONS - 1;
   const last = await publisher.status(sha1);

@@ -26,17 +26,15 @@ test('a round asks for a bounded number of contents, and each gets its turn', as
 
 test('contents that come and go while no tracker answers are not kept in memory', async (t) => {
   const { scope, clock } = testScope(t);
-  class Content {
-    readonly infoHash = new Uint8Array(20);
-    readonly announcer = {} as Announcer;
-  }
-  const contents = new Set([new Content(), new Content()]);
+  class TestAnnouncer {}
+  const newContent = () => ({ infoHash: new Uint8Array(20), announcer: new TestAnnouncer() as Announcer });
+  const contents = new Set([newContent(), newContent()]);
   const answer = Promise.withResolvers<[]>();
   const link = { outages: 0, scrape: () => answer.promise };
   const watching = watchSwarms(link as unknown as ClusterLink, contents, scope);
   await clock.advance(WATCH_MS);
-  for (let version = 0; version < 100; version++) contents.add(new Content()).delete([...contents][0]);
-  assert.equal(queryObjects(Content, { format: 'count' }), contents.size);
+  for (let version = 0; version < 100; version++) contents.add(newContent()).delete([...contents][0]);
+  assert.equal(queryObjects(TestAnnouncer, { format: 'count' }), contents.size);
   void scope.close();
   answer.resolve([]);
   await assert.rejects(watching, { code: 'ABORT_ERR' });

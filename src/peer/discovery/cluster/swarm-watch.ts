@@ -69,10 +69,16 @@ export async function watchSwarms(
   }
 }
 
-/** It keeps no iterator, which would hold every content that leaves the set while a request waits for a tracker. */
+/**
+ * A request may wait for a tracker forever. So the result keeps no iterator and no announcer, which would hold the
+ * contents that leave meanwhile.
+ */
 function inTurn(contents: ReadonlySet<WatchedContent>, first: number): ObservedSwarm[] {
   const all = [...contents];
-  return [...all.slice(first, first + MAX_WATCHED), ...all.slice(0, first)]
-    .slice(0, MAX_WATCHED)
-    .map(({ infoHash, announcer }) => ({ infoHash, counted: (counts) => announcer.counted(counts) }));
+  return [...all.slice(first, first + MAX_WATCHED), ...all.slice(0, first)].slice(0, MAX_WATCHED).map(observeWeakly);
+}
+
+function observeWeakly({ infoHash, announcer }: WatchedContent): ObservedSwarm {
+  const reference = new WeakRef(announcer);
+  return { infoHash, counted: (counts) => reference.deref()?.counted(counts) };
 }

@@ -3,6 +3,7 @@ import { EVENT_STARTED, encodeAnnounceRequest, encodeConnectRequest } from '../.
 import { newInfoHash } from '../harness/udp-client.ts';
 import { waitFor } from '../harness/wait-for.ts';
 import { ClientSocket, type Target } from './client-socket.ts';
+import { type Answer, countTakeovers } from './count-takeovers.ts';
 import { LOAD } from './load-level.ts';
 
 /** The port of a peer that keeps announcing without changes, so the master answers it from memory. */
@@ -29,20 +30,17 @@ interface Asked {
   /** New peers that were acknowledged before this request was sent. Every master must know them. */
   readonly known: number;
   readonly arrives: boolean;
-  readonly replies: Answer[];
+  readonly replies: Reply[];
 }
 
-interface Answer {
-  /** Port of the answering instance. */
-  readonly source: number;
+interface Reply extends Answer {
   /** The number of the watch's peers that it knew; undefined for a connect. */
   readonly peers: number | undefined;
 }
 
 /**
  * Sends requests to the multicast group all the time and records which instance answered what. Two masters would show in one of
- * three ways: a request gets two answers, the answers switch between instances more often than the master changed, or an answer
- * lacks a peer that was acknowledged before the request.
+ * two ways: the answers need more takeovers than there were, or an answer lacks a peer that was acknowledged before the request.
  */
 export class AnswerWatch {
   readonly #socket: ClientSocket;
@@ -77,7 +75,7 @@ export class AnswerWatch {
       assert.ok(asked !== undefined, 'a reply without a matching request');
       if (reply.action === 'connect') this.#connectionId = reply.connectionId;
       const peers = reply.action === 'announce' ? reply.leechers : undefined;
-      asked.replies.push({ source, peers });
+      asked.replies.push({ source, peers, sentBefore: this.#asked.length });
       if (asked.arrives) asked.content.acknowledged.add(reply.transactionId);
       if (this.#sources.at(-1) !== source) this.#sources.push(source);
       const now = performance.now();
@@ -121,10 +119,8 @@ export class AnswerWatch {
    */
   check(changes: number): void {
     for (const [i, { known, arrives, replies }] of this.#asked.entries()) {
-      assert.ok(
-        replies.length <= 1,
-        `request ${i + 1} was answered by ${replies.map(({ source }) => source).join(' and ')}`,
-      );
+      const sources = replies.map(({ source }) => source);
+      assert.equal(new Set(sources).size, sources.length, `request ${i + 1} was answered by ${sources.join(' and ')}`);
       for (const { source, peers } of replies) {
         if (peers === undefined) continue;
         const least = known + (arrives ? 1 : 0);
@@ -134,12 +130,9 @@ export class AnswerWatch {
         );
       }
     }
-    // The order of the requests counts. If a master is suspended just before it sends an answer, this answer arrives after those of the
-    // next master.
-    const byRequest = this.#asked.flatMap(({ replies }) => replies.map(({ source }) => source));
-    const switches = byRequest.filter((source, i) => i > 0 && source !== byRequest[i - 1]).length;
+    const takeovers = countTakeovers(this.#asked.map(({ replies }) => replies));
     assert.ok(
-      switches <= changes,
+      takeovers <= changes,
       `the master changed at most ${changes} times, but the answers came from ${this.#sources.join(', ')}`,
     );
   }

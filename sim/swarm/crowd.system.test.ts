@@ -33,6 +33,13 @@ for (const job of ['share', 'send'] as const) {
 }
 
 for (const job of ['share', 'send', 'get'] as const) {
+  for (const hasFirewalls of [false, true]) {
+    it(`${job}: a finished crowd ${hasFirewalls ? 'with' : 'without'} firewalls keeps no connections`, async () => {
+      const { packetsByKind } = (await hollow.runSwarm({ ...large, job, hasFirewalls, idleMs: 30_000 })).idle!;
+      assert.equal(packetsByKind['TCP data'] + packetsByKind.uTP, 0, JSON.stringify(packetsByKind));
+    });
+  }
+
   it(`${job}: a crowd finishes if a third of it dies`, async () => {
     const { times } = await hollow.runSwarm({ ...large, job, dying: 4 });
     assert.equal(times.filter(Number.isFinite).length, 8);

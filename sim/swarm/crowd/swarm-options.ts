@@ -47,6 +47,8 @@ export interface SwarmOptions {
   readonly logged?: readonly string[] | undefined;
   /** When to give up. By default after several times the bound. */
   readonly limitMs?: number | undefined;
+  /** After the job, the crowd rests for this long, and then its packets count for as long again. */
+  readonly idleMs?: number;
 }
 
 /** What a machine has seen, from the start of the job until a second after its end. */
@@ -79,6 +81,8 @@ export interface SwarmOutcome {
   readonly receiver: Cost;
   /** The machine with the most packets. */
   readonly busiest: Cost;
+  /** The mean receiver after the job, with `idleMs`. */
+  readonly idle?: Cost;
   /** How many machines were still downloading when the seeder left. */
   readonly leftBehind: number;
   /** See `World.events`. */

@@ -1,6 +1,6 @@
 import { noise } from '../scenario/source.ts';
 import { forcePieceLength } from '../stand-ins/metainfo-create.ts';
-import { PACKET_KINDS, type Traffic, withHeaders } from '../world/network-card.ts';
+import { PACKET_KINDS, Traffic, withHeaders } from '../world/network-card.ts';
 import { newPayloadFile } from '../world/payload.ts';
 import { World } from '../world/world.ts';
 import { Crowd } from './crowd.ts';
@@ -47,7 +47,15 @@ async function play(crowd: Crowd): Promise<SwarmOutcome> {
     for (let at = 0; at < bytes.length; at += step) noise(world.random, pieceLength).copy(bytes, at);
     crowd.setUpLinks();
   }
-  return await measure(crowd, await startJob(crowd, bytes));
+  const outcome = await measure(crowd, await startJob(crowd, bytes));
+  return options.idleMs === undefined ? outcome : { ...outcome, idle: await measureIdle(crowd, options.idleMs) };
+}
+
+async function measureIdle({ world, survivors }: Crowd, idleMs: number): Promise<Cost> {
+  await world.sleep(idleMs);
+  for (const { machine } of survivors) machine.card.traffic = new Traffic();
+  await world.sleep(idleMs);
+  return costOf(survivors);
 }
 
 async function handOutEarlierVersion(crowd: Crowd, bytes: Uint8Array): Promise<Job> {

@@ -104,6 +104,7 @@ export class PieceExchange {
     for (const session of sessions.values()) session.pieces.gotHere(piece);
     this.#news ??= new PieceNews(download, sessions);
     this.#news.add(piece);
+    if (download.have.isFull) for (const session of sessions.values()) session.tellComplete();
   }
 
   pieceRemoved(piece: number): void {

@@ -21,6 +21,7 @@ import { CodedError } from '../../../runtime/coded-error.ts';
 import { reportBug } from '../../../runtime/report-bug.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { Bitfield } from '../../base/bitfield.ts';
+import { isSwarmkeeper } from '../../base/new-peer-id.ts';
 import { guardLink } from '../../base/transport/link-guard.ts';
 import {
   describeLink,
@@ -281,6 +282,14 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   tellHaves(pieces: readonly number[]): void {
     for (const piece of this.newsAmong(pieces)) this.out.piece(HAVE, piece);
     if (this.#sentPieces.size > 0) for (const piece of pieces) this.#sentPieces.delete(piece);
+  }
+
+  /**
+   * Makes up for the pieces that `newsAmong` has left out. Otherwise two downloads would never learn that both are
+   * complete, and would stay connected. Other clients allow HAVE ALL only after the handshake (BEP 6).
+   */
+  tellComplete(): void {
+    if (this.pieces.bits.count > 0 && isSwarmkeeper(this.peerId!)) this.out.signal(HAVE_ALL);
   }
 
   /** Ends the session and releases its requests. Can be called twice. */

@@ -47,7 +47,7 @@ export interface SwarmOptions {
   readonly logged?: readonly string[] | undefined;
   /** When to give up. By default after several times the bound. */
   readonly limitMs?: number | undefined;
-  /** After the job, the crowd rests for this long, and then its packets count for as long again. */
+  /** Waits this long after the job, then counts packets for the same time. */
   readonly idleMs?: number;
 }
 
@@ -81,7 +81,7 @@ export interface SwarmOutcome {
   readonly receiver: Cost;
   /** The machine with the most packets. */
   readonly busiest: Cost;
-  /** The mean receiver after the job, with `idleMs`. */
+  /** The mean cost of a receiver after the job. Defined only if `idleMs` is set. */
   readonly idle?: Cost;
   /** How many machines were still downloading when the seeder left. */
   readonly leftBehind: number;

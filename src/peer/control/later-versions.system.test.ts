@@ -34,7 +34,7 @@ test('the padding of later versions neither shows nor travels, and earlier versi
     appendFileSync(join(lesson, 'a-note'), 'x');
     await waitFor(`version ${version}`, async () => (await follower.status(sha1)).following?.version === version);
   }
-  // No tracker answers here, so each announce has waited for one. Only the last version of both peers may remain.
+  // No tracker answers here, so each announce has waited for one. Each peer may keep only its last version.
   await waitFor('earlier versions to be freed', () => queryObjects(Download, { format: 'count' }) === 2);
 
   const size = 2_020_000 + VERSIONS - 1;

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { PIECE_ACTIVE, PIECE_HERE } from '../../peer/control/limits.ts';
 import { ContentSchema, ContentsSchema, Sha1Schema } from '../schemas.ts';
+import { DeliverySchema } from './delivery-schemas.ts';
 import { bytes, count, flag, MAX_TEXT, newFolder, StallSchema, text } from './field-schemas.ts';
 import { FollowingSchema, VersionSchema } from './following-schemas.ts';
 
@@ -80,6 +81,7 @@ export const PeerContentSchema = z
     }),
     stall: StallSchema.optional(),
     isPrivate: z.boolean(),
+    delivery: DeliverySchema.optional(),
     sentBy: z.string().optional().meta({
       description: 'Only for a content that was sent privately: the name of the sending machine, as it claims',
     }),

@@ -1,8 +1,10 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
+import { handIns } from '../../peer/control/deliveries/hand-ins.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
 import { ErrorSchema, Sha1ParamsSchema } from '../schemas.ts';
+import { HandInsSchema } from './delivery-schemas.ts';
 import { NearbyMachinesSchema } from './machine-schemas.ts';
 import { isOwnProgram } from './peer-access.ts';
 import { refuse } from './peer-errors.ts';
@@ -27,6 +29,22 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
         response: { 200: NearbyMachinesSchema },
       },
       handler: async () => ({ machines: await peer.machines() }),
+    });
+
+    app.route({
+      method: 'GET',
+      url: '/api/v1/hand-ins',
+      schema: {
+        operationId: 'listHandIns',
+        summary: 'For each label whose machines send files to this one, list those that have not',
+        response: { 200: HandInsSchema },
+      },
+      handler: async () => {
+        const machines = peer.deliveries.remembered();
+        if (machines.every(({ labels }) => labels.length === 0)) return { labels: [] };
+        const ownLabels = service.status.machine?.labels ?? [];
+        return { labels: handIns({ machines, ownLabels, contents: peer.contents, offers: service.offers }) };
+      },
     });
 
     app.route({
@@ -82,14 +100,14 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
       url: '/api/v1/contents/:sha1/machines',
       schema: {
         operationId: 'sendToMachines',
-        summary: 'Offer a complete content to other machines where a peer runs, until this peer exits',
+        summary: 'Offer a complete content to other machines where a peer runs, until all have it, for at most 8 days',
         params: Sha1ParamsSchema,
         body: OfferToSchema,
         response: { 200: MachinesSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema },
       },
-      handler: async ({ params: { sha1 }, body: { to, follow } }) => {
-        await peer.offer(sha1, to, { follow });
-        return peer.sentOffers.status(sha1);
+      handler: async ({ params: { sha1 }, body: { to, ...options } }) => {
+        await peer.offer(sha1, to, options);
+        return peer.deliveries.status(sha1);
       },
     });
 
@@ -103,7 +121,7 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
         response: { 204: z.void() },
       },
       handler: async ({ params: { sha1 } }, reply) => {
-        await peer.sentOffers.withdraw(sha1);
+        await peer.deliveries.withdraw(sha1);
         return reply.status(204).send();
       },
     });
@@ -117,7 +135,7 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
         params: Sha1ParamsSchema,
         response: { 200: MachinesSchema },
       },
-      handler: async ({ params: { sha1 } }) => peer.sentOffers.status(sha1),
+      handler: async ({ params: { sha1 } }) => peer.deliveries.status(sha1),
     });
   };
 }

@@ -47,9 +47,9 @@ export function shareRoutes(service: PeerService): FastifyPluginAsyncZod {
       },
       handler: async ({ body }, reply) => {
         const path = 'entry' in body ? await service.browsed.resolve(body.entry) : await service.toShare(body.path);
-        const { trackers, isPrivate, to, mirror, exclude, followLinks, watch } = body;
+        const { trackers, isPrivate, to, mirror, keepEdits, exclude, followLinks, watch } = body;
         if (followLinks) service.requireFreeLinks();
-        const choices = { trackers, isPrivate, to, mirror, exclude, followLinks, watch };
+        const choices = { trackers, isPrivate, to, mirror, keepEdits, exclude, followLinks, watch };
         return reply.status(202).send(shares.begin(path, choices));
       },
     });
@@ -106,8 +106,8 @@ export function shareRoutes(service: PeerService): FastifyPluginAsyncZod {
           querystring: UploadQuerySchema,
           response: { 202: ShareSchema, 400: ErrorSchema, 411: ErrorSchema, 429: ErrorSchema, 507: ErrorSchema },
         },
-        handler: async ({ query: { name, to }, headers, body }, reply) => {
-          const share = await receiving(reply, () => shares.receive(name, sizeOf(headers), body as Readable, to));
+        handler: async ({ query: { name, ...sent }, headers, body }, reply) => {
+          const share = await receiving(reply, () => shares.receive(name, sizeOf(headers), body as Readable, sent));
           return reply.status(202).send(share);
         },
       });
@@ -138,8 +138,8 @@ export function shareRoutes(service: PeerService): FastifyPluginAsyncZod {
         body: ShareUploadedSchema,
         response: { 202: ShareSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema, 429: ErrorSchema },
       },
-      handler: async ({ params: { id }, body: { name, to } }, reply) =>
-        reply.status(202).send(await shares.shareFolder(id, name, to)),
+      handler: async ({ params: { id }, body: { name, ...sent } }, reply) =>
+        reply.status(202).send(await shares.shareFolder(id, name, sent)),
     });
 
     app.route({

@@ -4,7 +4,7 @@
 import { z } from 'zod';
 import { MAX_ENTRIES, TARGET_PATTERN } from '../../peer/control/limits.ts';
 import { Sha1Schema } from '../schemas.ts';
-import { bytes, count, MAX_NAME_BYTES, MAX_TEXT, newFolder, StallSchema, text } from './field-schemas.ts';
+import { bytes, count, flag, MAX_NAME_BYTES, MAX_TEXT, newFolder, StallSchema, text } from './field-schemas.ts';
 
 /** Maximum number of names of machines, of trackers, and of patterns in a request. */
 const MAX_TARGETS = 1_000;
@@ -17,7 +17,19 @@ export const SendSchema = z.strictObject({
   }),
 });
 
+const mirror = z.boolean().optional().meta({
+  description:
+    'Only if it is sent privately: makes the earlier delivery equal to it. Replaced files are not kept, and edits get another name',
+});
+const keepEdits = z.boolean().optional().meta({
+  description:
+    'Only if it is sent privately: an edit stays in its file unless the sender changed that file, and is no failure',
+});
+
 export const OfferToSchema = SendSchema.extend({
+  mirror,
+  keepEdits,
+  update: z.boolean().optional().meta({ description: 'Like `mirror`, for a public content that is shared here' }),
   follow: z.boolean().optional().meta({
     description: 'Asks the machines to follow a watched content. The offer then lasts through all its versions',
   }),
@@ -29,10 +41,8 @@ const privatelyTo = SendSchema.shape.to
 
 const torrentChoices = {
   to: privatelyTo,
-  mirror: z.boolean().optional().meta({
-    description:
-      'With `to`: the machines do not keep the files that a folder replaces or deletes in an earlier delivery',
-  }),
+  mirror,
+  keepEdits,
   trackers: z
     .array(text.regex(/^(?:udp|https?):\/\/\S+$/i, 'must be the URL of a tracker'))
     .max(MAX_TRACKERS)
@@ -116,6 +126,7 @@ export const ShareParamsSchema = z.object({ id: z.coerce.number().int().positive
 export const UploadQuerySchema = z.object({
   name: z.string().min(1).max(MAX_NAME_BYTES).meta({ description: 'File name, without a path' }),
   to: z.preprocess((to) => (typeof to === 'string' ? [to] : to), privatelyTo),
+  keepEdits: flag,
 });
 
 /** A folder that is being uploaded. The client chooses a new ID for each. */
@@ -126,6 +137,7 @@ export const FolderFileQuerySchema = z.object({
 export const ShareUploadedSchema = z.strictObject({
   name: z.string().min(1).max(MAX_NAME_BYTES).meta({ description: 'Name of the folder' }),
   to: privatelyTo,
+  keepEdits,
 });
 
 export const FolderQuerySchema = z.object({
@@ -171,6 +183,10 @@ export const OfferSchema = z
     isMirror: z.literal(true).optional().meta({
       description: 'The files that it replaces or deletes in an earlier delivery are not kept',
     }),
+    isUpdate: z.literal(true).optional().meta({ description: 'Like `isMirror`, for a public content' }),
+    keepsEdits: z.literal(true).optional().meta({
+      description: 'It corrects an earlier delivery, and leaves edits in the files that the sender has not changed',
+    }),
     isFollowed: z.literal(true).optional().meta({
       description: 'Accepting it follows its publisher, so it keeps changing. `sha1` then only identifies the offer',
     }),
@@ -183,7 +199,7 @@ export const OffersSchema = z.object({ offers: z.array(OfferSchema) }).meta({ id
 export const OfferQuerySchema = z.object({
   id: text.optional().meta({
     description:
-      'The `id` of the offer. Accepting needs it if several offers of the content differ, or with `isFollowed`',
+      'The `id` of the offer. Accepting needs it if several offers of the content differ, or with `isFollowed` or `isUpdate`',
   }),
 });
 
@@ -192,14 +208,14 @@ export const AcceptOfferSchema = z
     folder: newFolder,
     inBulk: z.boolean().optional().meta({
       description:
-        'The user accepts many offers together. Each is saved in a folder `from-MACHINE` inside `folder`, with the address if machines share a name. An offer with `isMirror` or `isFollowed` is refused with NOT_IN_BULK, and keeps waiting',
+        'The user accepts many offers together. Each is saved in a folder `from-MACHINE` inside `folder`, with the address if machines share a name. An offer with `isMirror`, `isUpdate` or `isFollowed` is refused with NOT_IN_BULK, and keeps waiting',
     }),
   })
   .nullish();
 
 export const MachinesSchema = z
   .object({
-    to: z.array(z.string()).meta({ description: 'Whom it is offered to; empty if it is not offered' }),
+    to: z.array(z.string()).meta({ description: 'Whom it is delivered to; empty if it is not, or that was withdrawn' }),
     isSearchComplete: z
       .boolean()
       .optional()
@@ -223,6 +239,11 @@ export const MachinesSchema = z
           .string()
           .optional()
           .meta({ description: 'For both users to compare, if it is sent privately without a key' }),
+        savedAs: z.string().optional().meta({ description: 'Its name on that machine, once it has arrived' }),
+        isBeside: z.boolean().optional().meta({ description: 'That is another name, because its own was taken' }),
+        edits: z.object({ kept: count, setAside: count }).optional().meta({
+          description: "Files of its user that stay in place of the sender's, and those that got another name",
+        }),
         replaced: z.object({ folder: z.string(), files: z.number() }).optional().meta({
           description:
             'The name of a folder beside the delivered one, where it keeps the files that this delivery has replaced or deleted',

@@ -65,7 +65,7 @@ describe('The order of starting', { concurrency: 4 }, () => {
       await anna.control.stopFollowing((await anna.control.list())[0].sha1);
       await rowOf(offer, 'anna', 'declined');
       await teacher.control.stopFollowing(sha1);
-      assert.deepEqual(teacher.control.sentOffers.status(sha1).to, []);
+      assert.deepEqual(teacher.control.deliveries.status(sha1).to, []);
     });
   }
 

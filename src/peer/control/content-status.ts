@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import type { ContentStatus, FollowingStatus, TakenStatus } from './peer-control.ts';
+import type { ContentStatus, DeliverySummary, FollowingStatus, TakenStatus } from './peer-control.ts';
 
 const MAX_TAKEN_LISTED = 100;
 
@@ -38,7 +38,11 @@ export interface ConnectedPeer {
   readonly amInterested: boolean;
 }
 
-export function contentStatus(content: PeerContent, following: FollowingStatus | undefined): ContentStatus {
+export function contentStatus(
+  content: PeerContent,
+  following: FollowingStatus | undefined,
+  delivery?: DeliverySummary,
+): ContentStatus {
   const { version, sharedPath } = content;
   const { sha1, name, size, folder, savedAs, state, reason, reasonCode, isPrivate, download, announcing } = content;
   const now = download?.now() ?? 0;
@@ -83,6 +87,7 @@ export function contentStatus(content: PeerContent, following: FollowingStatus |
     ...(webSeeds?.length ? { webSeeds } : {}),
     ...(version && { version: { number: version.number, key: version.key, isOwn: sharedPath !== undefined } }),
     ...(following && { following }),
+    ...(delivery && { delivery }),
   };
 }
 

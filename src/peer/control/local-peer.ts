@@ -8,7 +8,9 @@ import { AwaitedNames } from './awaited-names.ts';
 import { contentHandle, pathOf, sharedContent } from './completion.ts';
 import { ContentEvents } from './content-events.ts';
 import { contentStatus } from './content-status.ts';
-import { delivery } from './delivery.ts';
+import { Deliveries } from './deliveries/deliveries.ts';
+import { modeFrom } from './deliveries/delivery-request.ts';
+import { delivery } from './deliveries/delivery-wait.ts';
 import { LocalContent } from './local-content.ts';
 import type { Peer, PeerEvent as PeerNotice } from './peer.ts';
 import type {
@@ -31,7 +33,6 @@ import type {
   Stall,
 } from './peer-control.ts';
 import { closedError, PeerError, unknownContent } from './peer-error.ts';
-import { SentOffers } from './sent-offers.ts';
 import type { PeerService, ServiceOptions } from './service/peer-service.ts';
 import type { Hash } from './service/shares.ts';
 import { type LocalGetOptions, startDownload, type TorrentBytes } from './start-download.ts';
@@ -45,7 +46,7 @@ export interface LocalPeerOptions {
   readonly key: MemberKey | null;
   /** The folder of this peer's state. */
   readonly dataFolder: string;
-  /** See `SentOffersOptions`. */
+  /** See `DeliveriesOptions`. */
   readonly userFolder?: string | undefined;
   /** The default download folder. */
   readonly downloads: string;
@@ -71,7 +72,7 @@ export interface StatusWatch {
  * run the peer, and return plain data too.
  */
 export class LocalPeer implements PeerControl {
-  readonly sentOffers: SentOffers;
+  readonly deliveries: Deliveries;
   readonly awaited: AwaitedNames;
   readonly #memory: UserMemory | undefined;
   readonly #peer: Peer;
@@ -86,13 +87,13 @@ export class LocalPeer implements PeerControl {
     this.#peer = peer;
     this.#options = options;
     this.#scope = peer.scope.child();
-    this.sentOffers = new SentOffers(peer, options);
+    this.deliveries = new Deliveries(peer, options);
     this.awaited = new AwaitedNames(this, peer.manager.storage.jobs('awaited'), this.#scope);
     this.#memory = options.user && new UserMemory(options.user, () => this.watchStatuses(), this.#scope);
     const tell = (sha1: string) => {
       const content = peer.contents.get(sha1);
       if (this.#scope.isClosed) return;
-      this.sentOffers.changed(sha1);
+      this.deliveries.changed(sha1);
       // The user's next command may come as soon as this one has said that it is done, or has failed.
       if (!content || content.state === 'seeding' || content.state === 'paused') this.#memory?.publish();
       if (content) this.#events.update(this.#statusOf(content));
@@ -107,7 +108,7 @@ export class LocalPeer implements PeerControl {
   }
 
   async send(path: string, to: readonly string[], options: LocalSendOptions = {}): Promise<SentContent> {
-    const { exclude, followLinks, onProgress, signal, confirm, mirror } = options;
+    const { exclude, followLinks, onProgress, signal, confirm, mirror, keepEdits } = options;
     const { magnet: _, ...content } = await this.#share(path, {
       exclude,
       followLinks,
@@ -116,6 +117,7 @@ export class LocalPeer implements PeerControl {
       to,
       confirm,
       mirror,
+      keepEdits,
     });
     return { ...content, ...this.#delivery(content.sha1) };
   }
@@ -178,18 +180,19 @@ export class LocalPeer implements PeerControl {
   }
 
   machines(): Promise<NearbyMachine[]> {
-    return this.sentOffers.machines();
+    return this.deliveries.machines();
   }
 
-  async offer(sha1: string, to: readonly string[], { follow }: OfferOptions = {}): Promise<Delivery> {
-    if (follow) await this.sentOffers.offerToFollow(await this.#shown(sha1), to);
-    else await this.sentOffers.offer(this.#existing(sha1), to);
+  async offer(sha1: string, to: readonly string[], options: OfferOptions = {}): Promise<Delivery> {
+    const content = options.follow ? await this.#shown(sha1) : this.#existing(sha1);
+    await this.deliveries.deliver(content, to, modeFrom(options));
     return this.#delivery(sha1);
   }
 
   async remove(sha1: string, { deleteFiles }: RemoveOptions = {}): Promise<void> {
     this.#known(sha1);
     await this.#peer.paths.remove(sha1, deleteFiles);
+    await this.deliveries.drained(sha1);
   }
 
   async stopFollowing(sha1: string): Promise<void> {
@@ -296,7 +299,7 @@ export class LocalPeer implements PeerControl {
   }
 
   /**
-   * Adds what a peer with pages and an API needs. It ends with the peer.
+   * Adds what a peer with pages and an API needs. It ends with the peer. From now on, deliveries are stored.
    * @throws as `PeerService.open`
    */
   async serve(options: ServiceOptions): Promise<PeerService> {
@@ -305,6 +308,7 @@ export class LocalPeer implements PeerControl {
     const exclusively = <Result>(asked: Asked, start: () => Promise<Result>) =>
       memory?.request(() => memory.take(asked, () => {}).then(start)) ?? start();
     const parts = { ...this.#options, peer: this.#peer, hash: this.#hash, exclusively, scope: this.#scope };
+    await this.deliveries.restore();
     this.#service = await PeerService.open(parts, options);
     return this.#service;
   }
@@ -320,13 +324,13 @@ export class LocalPeer implements PeerControl {
   #delivery(sha1: string): Delivery {
     const status = async () => {
       this.#known(sha1);
-      return this.sentOffers.status(sha1);
+      return this.deliveries.status(sha1);
     };
-    return delivery({ status, settled: this.sentOffers.settled }, this.#scope);
+    return delivery({ status, settled: this.deliveries.settled }, this.#scope);
   }
 
   readonly #statusOf = (content: PeerContent): ContentStatus =>
-    contentStatus(content, this.#peer.paths.statusOf(content.sha1));
+    contentStatus(content, this.#peer.paths.statusOf(content.sha1), this.deliveries.summary(content.sha1));
 
   readonly #hash: Hash = async (path, options) => {
     const { trackers = [], isPrivate = false, areCopies = false, exclude, followLinks, to, confirm, mirror } = options;
@@ -337,6 +341,9 @@ export class LocalPeer implements PeerControl {
     if (to?.length === 0) throw new PeerError('BAD_REQUEST', 'name at least one machine to send to');
     if (to && trackers.length > 0) throw new PeerError('BAD_REQUEST', 'what is sent privately can have no trackers');
     if (mirror && !to) throw new PeerError('BAD_REQUEST', 'only what is sent privately can be mirrored; give `to`');
+    if (options.keepEdits && !to)
+      throw new PeerError('BAD_REQUEST', 'only what is sent privately keeps edits; give `to`');
+    const mode = modeFrom({ mirror, keepEdits: options.keepEdits });
     signal.throwIfAborted();
     const { onProgress } = options;
     const onSecrets = to ? undefined : options.onSecrets;
@@ -354,7 +361,7 @@ export class LocalPeer implements PeerControl {
           sentBy: to && hostname(),
         }));
     const { infoHash, sha1, name = '', size = 0, tiers } = content;
-    if (to) await this.sentOffers.offer(content, to, { confirm, mirror });
+    if (to) await this.deliveries.deliver(content, to, mode, { confirm });
     return {
       sha1,
       skipped,
@@ -393,7 +400,7 @@ export class LocalPeer implements PeerControl {
     const stopped = this.#scope.close(closedError());
     this.#events.close();
     try {
-      await Promise.all([this.#service?.close(), this.sentOffers.close(), stopped]).finally(() => this.#peer.close());
+      await Promise.all([this.#service?.close(), this.deliveries.close(), stopped]).finally(() => this.#peer.close());
     } finally {
       this.#memory?.release();
       await this.#options.release?.();

@@ -43,8 +43,9 @@ export interface PeerControl extends AsyncDisposable {
   /** Lists the other machines that run `swarmkeeper peer`. The first call after a pause takes a few seconds. */
   machines(): Promise<NearbyMachine[]>;
   /**
-   * Asks other machines that run `swarmkeeper peer` to download a complete content, for as long as this peer has it and
-   * runs. Each call makes them check again that they have it.
+   * Asks other machines that run `swarmkeeper peer` to download a complete content. Each call makes them check again
+   * that they have it. A peer of `openPeer` asks for as long as it has the content and runs. `swarmkeeper peer` stores
+   * the delivery, and asks until all machines have it, for at most 8 days.
    * @param to names of machines, their labels or IP addresses, or `all`
    */
   offer(sha1: string, to: readonly string[], options?: OfferOptions): Promise<Delivery>;
@@ -142,6 +143,26 @@ export interface ContentStatus {
   readonly following?: FollowingStatus | undefined;
   /** Only if it replaces an earlier download, or has done so since the peer started. */
   readonly update?: UpdateStatus | undefined;
+  /** Only if this peer delivers it to other machines, or has done so. `bytesDone` says nothing about them. */
+  readonly delivery?: DeliverySummary | undefined;
+}
+
+export interface DeliverySummary {
+  readonly to: string[];
+  readonly mode: 'plain' | 'update' | 'mirror' | 'keep-edits' | 'follow';
+  /**
+   * `held`: nothing is offered now, and `missing` says why. All states but this and `open` are ends. `declined`: each
+   * machine that lacks it has declined.
+   */
+  readonly state: 'open' | 'held' | 'complete' | 'declined' | 'expired' | 'withdrawn';
+  /** When it expires, Unix time in milliseconds; null if it lasts as long as its process or its watch. */
+  readonly until: number | null;
+  /** Machines. A target that nobody answers to counts as one. */
+  readonly done: number;
+  readonly total: number;
+  readonly missing: { readonly id: string; readonly name: string; readonly reason: string }[];
+  /** What is unexpected about served machines. Each text continues a sentence after the name. */
+  readonly remarks: { readonly id: string; readonly name: string; readonly text: string }[];
 }
 
 /** Why a transfer makes no progress. The peer keeps trying. */
@@ -353,11 +374,19 @@ export interface SharedContent {
 }
 
 export interface SendOptions extends Pick<ShareOptions, 'exclude' | 'followLinks' | 'onProgress' | 'signal'> {
-  /** If a folder updates an earlier delivery, the machines do not keep the files that it replaces or deletes. */
+  /**
+   * Makes the earlier delivery of this file or folder equal to it. The machines do not keep the files that it replaces
+   * or deletes. They keep edits under another name.
+   */
   readonly mirror?: boolean | undefined;
+  /** Corrects the earlier delivery. An edit stays in its file unless you changed that file, and is no failure. */
+  readonly keepEdits?: boolean | undefined;
 }
 
-export interface OfferOptions {
+/** At most one may be true. `mirror` and `keepEdits` are for a content of `send`. */
+export interface OfferOptions extends Pick<SendOptions, 'mirror' | 'keepEdits'> {
+  /** Like `mirror`, for a public content that is shared here. A machine is `done` only if that path has this version. */
+  readonly update?: boolean | undefined;
   /**
    * Asks the machines to follow a content that is watched here. The offer then lasts through all its versions, and a
    * machine is `done` while it follows and has a whole version. Machines with release 0.3.0 ignore it.
@@ -490,6 +519,12 @@ export interface MachineStatus {
    * The name of a folder beside the delivered one, where it keeps the files that this delivery has replaced or deleted.
    */
   readonly replaced?: { readonly folder: string; readonly files: number } | undefined;
+  /** Its name on that machine, once it has arrived. Releases up to 0.4.0 do not tell it. */
+  readonly savedAs?: string | undefined;
+  /** True if that is another name, because its own was taken. */
+  readonly isBeside?: boolean | undefined;
+  /** Files of its user that stay in place of the sender's, and those that got another name. Missing if there are none. */
+  readonly edits?: { readonly kept: number; readonly setAside: number } | undefined;
 }
 
 /** Another machine that runs `swarmkeeper peer`. Anybody in the network can claim to be one. */

@@ -1,3 +1,5 @@
+import { withoutZone } from '../../net/address.ts';
+
 /** Anybody on the network can claim to be a machine. */
 export const MAX_MACHINES = 4_096;
 /** Addresses and earlier processes that are remembered of one machine. */
@@ -8,6 +10,8 @@ interface Known {
   process: string;
   readonly hosts: string[];
   readonly earlier: string[];
+  /** Its other addresses, as it claims. After a restart, any of them may answer first. */
+  addresses: readonly string[];
 }
 
 /**
@@ -24,13 +28,14 @@ export class MachineIds {
   #count = 0;
 
   /** Returns the claimed identity in hex, with `-2` and so on for clones; undefined if there are too many machines. */
-  of(machine: Uint8Array, instance: Uint8Array, host: string): string | undefined {
+  of(machine: Uint8Array, instance: Uint8Array, host: string, addresses?: readonly string[]): string | undefined {
     const claimed = Buffer.from(machine).toString('hex');
     const process = Buffer.from(instance).toString('hex');
     const clones = this.#known.get(claimed) ?? [];
+    const isAt = (each: Known) => each.hosts.includes(host) || each.addresses.includes(withoutZone(host));
     let known =
       clones.find((each) => each.process === process) ??
-      clones.find(({ hosts }) => hosts.includes(host) && !clones.some(({ earlier }) => earlier.includes(process)));
+      clones.find((each) => isAt(each) && !clones.some(({ earlier }) => earlier.includes(process)));
     if (known === undefined) {
       if (this.#count >= MAX_MACHINES) return undefined;
       this.#count++;
@@ -39,12 +44,14 @@ export class MachineIds {
         process,
         hosts: [],
         earlier: [],
+        addresses: [],
       };
       this.#known.set(claimed, [...clones, known]);
     }
     if (known.process !== process) keep(known.earlier, known.process);
     known.process = process;
     keep(known.hosts, host);
+    if (addresses) known.addresses = addresses.map(withoutZone);
     return known.id;
   }
 }

@@ -33,7 +33,7 @@ test('a machine that `send` names beside its label answers for both', async (t) 
   const sender = await open('sender', 'nothing');
   writeFileSync(join(folder, 'exam.txt'), 'Question 1');
   const { sha1 } = await sender.send(join(folder, 'exam.txt'), ['lab', 'pc-8', HOST]);
-  const rows = () => sender.sentOffers.status(sha1).machines.map(({ name, state }) => `${name} ${state}`);
+  const rows = () => sender.deliveries.status(sha1).machines.map(({ name, state }) => `${name} ${state}`);
   await waitFor('only complete machines', () => rows().join() === 'pc-7 done,pc-8 done');
 });
 

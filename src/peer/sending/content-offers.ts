@@ -1,6 +1,5 @@
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
-import { deriveKey } from '../../cluster/transport/member-key.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { MAX_MACHINES } from '../discovery/machine-ids.ts';
@@ -9,8 +8,8 @@ import { type FoundMachine, MachineSearch, type MachineSearchOptions, type Searc
 import { ENTRY_BYTES } from './message-fields.ts';
 import { MAX_TARGETS_BYTES, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { PrivateSender } from './private/private-sender.ts';
-import { Recipients } from './recipients.ts';
-import { SeenMachines } from './seen-machines.ts';
+import { Recipients, type Sighting } from './recipients.ts';
+import { circleOf, SeenMachines } from './seen-machines.ts';
 import type { KnownMachine } from './silent-targets.ts';
 import { isAddress, sentAs } from './targets.ts';
 
@@ -33,6 +32,16 @@ const LOOK_MS = 50;
 const STALLED_MS = { least: 2_000, perMachine: 250, most: 15_000 };
 /** How often the firewall is opened for a machine that may still connect. It stays open for 30 s. */
 const ADMIT_MS = 10_000;
+/** A stored delivery may wait for days. After these repeats, it leaves the settled machines in peace. */
+const OPENING_REPEATS = 10;
+/** From then on, only one repeat in this many goes to the group. That keeps release 0.2.0 from counting as silent. */
+const GROUP_EVERY = 3;
+
+/** The machines that have a stored delivery or have declined it, and the targets that include any of them. */
+export interface Settled {
+  readonly ids: ReadonlySet<string>;
+  readonly targets: ReadonlySet<string>;
+}
 
 export interface OfferedContent {
   /** 20 bytes. */
@@ -40,8 +49,15 @@ export interface OfferedContent {
   readonly name: string;
   /** Bytes. */
   readonly size: number;
-  /** For an offer to follow: returns the fields that change with each version. */
-  readonly latest?: () => Pick<Offer, 'size' | 'follow'>;
+  readonly isFollowed?: boolean;
+  /** See `Offer`. */
+  readonly isResumed?: boolean | undefined;
+  /** Adds the fields that change with the version or the targets. */
+  readonly complete?: ((offer: Offer) => Offer) | undefined;
+  /** Returns a report as it counts for the sender. */
+  readonly judge?: (report: Report) => Report;
+  /** Only for a stored delivery. */
+  readonly settled?: (() => Settled) | undefined;
   /** Is told how many machines are about to download it, whenever more have answered. */
   readonly expect?: (receivers: number) => void;
 }
@@ -54,7 +70,7 @@ export interface ContentOffersOptions extends MachineSearchOptions {
   /** Called with the port for peers of a machine that has accepted a public content, and receives nothing. */
   readonly onStalled?: ((sha1: string, peer: PeerEndpoint) => void) | undefined;
   /** Called when a delivery may be over: its last machine has finished, or all machines are found. */
-  readonly onSettled?: (() => void) | undefined;
+  readonly onSettled?: ((sha1?: string) => void) | undefined;
 }
 
 interface Offered {
@@ -66,6 +82,7 @@ interface Offered {
   readonly carrier: PrivateSender | undefined;
   /** Since when each machine has received nothing, by id. */
   readonly stalledAtMs: Map<string, number>;
+  repeats: number;
 }
 
 /**
@@ -116,12 +133,13 @@ export class ContentOffers {
       report: (report, host, reply) => this.#receive(report, host, reply),
       found: (machine) => {
         this.#roster.found(machine);
-        for (const offered of this.#offered.values()) this.#sendTo(machine, offered, true);
+        for (const offered of this.#offered.values()) this.#sendTo(machine, offered, true, offered.content.settled?.());
       },
       completed: () => options.onSettled?.(),
     };
     this.#search = new MachineSearch({ ...options, scope }, events);
-    const seen = seenFile === undefined ? undefined : new SeenMachines(seenFile, circleOf(options), scope);
+    const circle = circleOf(options.discovery.network.settings.group, options.key);
+    const seen = seenFile === undefined ? undefined : new SeenMachines(seenFile, circle, scope);
     this.#roster = new MachineRoster({ clock, search: this.#search, seen, tracker, hasKey: options.key !== null });
     scope.every(REPEAT_MS, () => this.#repeat());
     scope.defer(() => {
@@ -138,23 +156,30 @@ export class ContentOffers {
   offer(content: OfferedContent, to: readonly string[], carrier?: PrivateSender): Recipients {
     const sha1 = formatInfoHash(content.infoHash);
     if (this.#offered.get(sha1)?.carrier !== carrier) this.withdraw(sha1);
-    const known = () => (content.latest ? this.#roster.known.map(asFollower) : this.#roster.known);
+    const known = () => (content.isFollowed ? this.#roster.known.map(asFollower) : this.#roster.known);
     const { clock, random, logger } = this.#scope;
     logger.debug(`offering ${sha1} to ${to.join(', ')}`);
     const offeredAtMs = clock.now();
     const searchedMs = (nowMs: number) => nowMs - offeredAtMs - this.#search.slownessMs;
     const offeredAt = { ms: offeredAtMs, unixMs: clock.unixMs() };
-    const search = { known, searchedMs, isSearchComplete: () => this.#isSearchComplete };
+    const search = {
+      known,
+      searchedMs,
+      isSearchComplete: () => this.#isSearchComplete,
+      isOwn: (target: string) => this.#search.isOwn(target),
+      isUnique: (address: string) => this.#search.isUnique(address),
+    };
     const recipients = new Recipients(to, { ids: this.#roster.ids, ...search, offeredAt, logger });
     const run = random.bytes(TOKEN_BYTES);
     const targets = [...new Set(to.map(sentAs))];
-    const offered = { content, to: targets, run, recipients, carrier, stalledAtMs: new Map() };
+    const offered = { content, to: targets, run, recipients, carrier, stalledAtMs: new Map(), repeats: 0 };
     this.#offered.set(sha1, offered);
     this.#announced.set(formatInfoHash(carrier?.id ?? content.infoHash), offered);
     if (carrier) carrier.onReport = (report, host, code, reply) => this.#heard(offered, report, host, code, reply);
     this.search();
     this.#search.callAt(targets.filter(isAddress));
-    this.#announce(offered, true);
+    // The caller needs the result to tell which of the present machines are settled.
+    if (!content.isResumed) this.#announce(offered, true);
     return recipients;
   }
 
@@ -237,16 +262,37 @@ export class ContentOffers {
     return names.filter((name) => !direct.has(name.toLowerCase()));
   }
 
-  #announce(offered: Offered, isFirst: boolean): void {
-    // These come first, because a machine that has heard the group would report again on the direct path.
-    for (const machine of this.#search.present) this.#sendTo(machine, offered, isFirst);
-    const names = isFirst ? namesIn(offered.to) : this.#repeatedToGroup(offered);
-    for (const targets of inDatagrams(names)) this.#search.send(this.#datagramOf(offered, targets));
-    offered.carrier?.ask((calledAs, host) => this.#offerOf(offered, this.#targetsBeside(offered, calledAs, host)));
+  /** A settled machine that heard the offer after its restart would fetch again what its user has deleted. */
+  #lateToGroup({ to, recipients, repeats, carrier }: Offered, settled: Settled): readonly string[] {
+    if (carrier || repeats % GROUP_EVERY !== 0) return [];
+    const needsGroup = ({ id, presence, isListed }: Sighting) =>
+      presence === 'there' && !isListed && !settled.ids.has(id);
+    const needed = recipients.sightings(this.#scope.clock.now()).filter(needsGroup);
+    const spared = settled.targets.difference(new Set(needed.flatMap(({ targets }) => targets)));
+    return [...new Set(namesIn(to)).difference(new Set(spared.values().map(sentAs)))];
   }
 
-  #sendTo(machine: FoundMachine, offered: Offered, isFirst: boolean): void {
-    if (!machine.accepts) return;
+  #announce(offered: Offered, isFirst: boolean): void {
+    const { content, carrier, recipients } = offered;
+    const settled = content.settled?.();
+    offered.repeats++;
+    const isLate = settled && (content.isResumed || offered.repeats > OPENING_REPEATS);
+    // These come first, because a machine that has heard the group would report again on the direct path.
+    for (const machine of this.#search.present) this.#sendTo(machine, offered, isFirst, settled);
+    const repeated = () => (isLate ? this.#lateToGroup(offered, settled) : this.#repeatedToGroup(offered));
+    const names = isFirst ? namesIn(offered.to) : repeated();
+    for (const targets of inDatagrams(names)) this.#search.send(this.#datagramOf(offered, targets));
+    // Complete recipients help those that are behind.
+    if (carrier && isLate && !recipients.at(this.#scope.clock.now()).some(({ state }) => state === 'downloading')) {
+      const idOf = ({ machine, instance }: Report, host: string) =>
+        instance && this.#roster.ids.of(machine, instance, host);
+      carrier.dismiss((report, host) => settled.ids.has(idOf(report, host) ?? ''));
+    }
+    carrier?.ask((calledAs, host) => this.#offerOf(offered, this.#targetsBeside(offered, calledAs, host)));
+  }
+
+  #sendTo(machine: FoundMachine, offered: Offered, isFirst: boolean, settled: Settled | undefined): void {
+    if (!machine.accepts || settled?.ids.has(this.#roster.idOf(machine) ?? '')) return;
     const own = offered.to.filter((target) => this.#search.includes(machine, target));
     const { port } = machine.hello;
     // A machine follows an invitation without waiting for a reply to its report.
@@ -286,12 +332,13 @@ export class ContentOffers {
     const state = isChallenge ? 'downloading' : report.state;
     const now = this.#scope.clock.now();
     const unfinishedBefore = offered.recipients.unfinished;
-    const id = offered.recipients.heard({ ...report, state }, host, now, code);
+    const { judge = (same) => same } = offered.content;
+    const id = offered.recipients.heard(judge({ ...report, state }), host, now, code);
     if (id === undefined) return;
     this.#roster.reported(id, report, host);
     const { unfinished } = offered.recipients;
     if (unfinished > unfinishedBefore) offered.content.expect?.(unfinished);
-    if (unfinished === 0 && unfinishedBefore > 0) this.#options.onSettled?.();
+    if (unfinished === 0 && unfinishedBefore > 0) this.#options.onSettled?.(formatInfoHash(offered.content.infoHash));
     if (isChallenge) reply({ ...this.#offerOf(offered, [report.calledAs]), echo: report.challenge });
     const { stalledAtMs, content, carrier } = offered;
     if (report.state !== 'downloading' || report.bytesPerSecond > 0 || carrier) stalledAtMs.delete(id);
@@ -309,9 +356,10 @@ export class ContentOffers {
   }
 
   #offerOf({ content, run }: Offered, to: readonly string[]): Offer {
-    const { infoHash, name, size, latest } = content;
+    const { infoHash, name, size, isResumed, complete = (same) => same } = content;
     const from = this.#options.discovery.network.machine.hostname();
-    return { kind: 'offer', infoHash, name, size, to, port: this.#options.port, from, run, ...latest?.() };
+    const { port } = this.#options;
+    return complete({ kind: 'offer', infoHash, name, size, to, port, from, run, ...(isResumed && { isResumed }) });
   }
 }
 
@@ -327,13 +375,6 @@ function namesIn(to: readonly string[]): string[] {
 function asFollower(machine: KnownMachine): KnownMachine {
   const reason = 'its release cannot be asked to follow; run `swarmkeeper get NAME --follow` there, or upgrade it';
   return machine.version?.startsWith('0.3.') ? { ...machine, reason } : machine;
-}
-
-/** Returns a text that stands for the group and the key, and does not reveal the key. */
-function circleOf({ discovery, key }: MachineSearchOptions): string {
-  const { group } = discovery.network.settings;
-  const print = key === null ? '' : deriveKey(key, '', 'seen machines').toString('hex', 0, TOKEN_BYTES);
-  return `${group.host}:${group.port} ${print}`;
 }
 
 /** Divides the targets among as many datagrams as they need. */

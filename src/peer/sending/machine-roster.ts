@@ -57,7 +57,7 @@ export class MachineRoster {
     const byId = new Map<string, ListedMachine>();
     for (const machine of this.#options.search.present) {
       const { hello, mailbox, accepts } = machine;
-      const id = this.#idOf(machine);
+      const id = this.idOf(machine);
       const key = !hello.hasKey ? 'none' : accepts ? 'same' : 'other';
       const about = { name: hello.name, host: mailbox.host, labels: [...hello.labels], version: hello.version };
       if (id !== undefined) byId.set(id, { id, ...about, key, accepts });
@@ -98,7 +98,7 @@ export class MachineRoster {
   }
 
   found(machine: FoundMachine): void {
-    const id = this.#idOf(machine);
+    const id = this.idOf(machine);
     if (id !== undefined && machine.accepts) this.#note(id, machine.hello, machine.mailbox.host, machine.hello.labels);
     this.#known = undefined;
   }
@@ -111,7 +111,7 @@ export class MachineRoster {
     const { clock } = this.#options;
     this.#known = undefined;
     for (const machine of this.#options.search.present) {
-      const seenAt = this.#answered.get(this.#idOf(machine) ?? '')?.seenAt ?? 0;
+      const seenAt = this.#answered.get(this.idOf(machine) ?? '')?.seenAt ?? 0;
       if (machine.accepts && clock.unixMs() - seenAt > RENEW_MS) this.found(machine);
     }
     if (clock.now() - this.#savedAtMs >= SAVE_MS) this.save();
@@ -127,11 +127,11 @@ export class MachineRoster {
   }
 
   get #presentIds(): Set<string | undefined> {
-    return new Set(this.#options.search.present.map((machine) => this.#idOf(machine)));
+    return new Set(this.#options.search.present.map((machine) => this.idOf(machine)));
   }
 
-  #idOf({ hello, mailbox, accepts }: FoundMachine): string | undefined {
-    return (accepts ? this.ids : this.#otherIds).of(hello.machine, hello.instance, mailbox.host);
+  idOf({ hello, mailbox, accepts }: FoundMachine): string | undefined {
+    return (accepts ? this.ids : this.#otherIds).of(hello.machine, hello.instance, mailbox.host, hello.addresses);
   }
 
   #note(id: string, about: Pick<Report, 'machine' | 'name'>, host: string, labels: readonly string[]): void {
@@ -146,9 +146,11 @@ export class MachineRoster {
 
   #collect(): KnownMachine[] {
     const { search, tracker, hasKey } = this.#options;
+    const hellos = new Map(search.present.map((machine) => [this.idOf(machine), machine.hello]));
     const present = this.listed.map(({ id, name, host, labels, version, key, accepts }) => {
       const reason = accepts ? undefined : key === 'none' ? NO_KEY : hasKey ? OTHER_KEY : NEEDS_KEY;
-      return { id, name, host, labels, version, reason, refuses: !accepts, isExpected: accepts };
+      const addresses = hellos.get(id)?.addresses;
+      return { id, name, host, labels, version, reason, addresses, refuses: !accepts, isExpected: accepts };
     });
     // A laptop in another network does not miss the machines of the first.
     const isHere = (each: SeenMachine) => (each.tracker ? each.tracker === tracker() : search.isOnLink(each.host));

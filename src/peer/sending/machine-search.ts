@@ -10,7 +10,8 @@ import type { Sockets } from '../discovery/network/network.ts';
 import type { RequestSocket } from '../discovery/network/request-socket.ts';
 import { keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
 import { type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
-import { answersTo, isAddress, isSameAddress } from './targets.ts';
+import { isAll } from './silent-targets.ts';
+import { answersTo, isAddress, isSameAddress, sentAs } from './targets.ts';
 
 /** The first ticks all ask who is there, unless that is known. Later, only one in EVERY_TICKS does. */
 const EAGER_TICKS = 4;
@@ -132,9 +133,20 @@ export class MachineSearch {
   includes({ hello, mailbox }: FoundMachine, target: string): boolean {
     if (!isAddress(target)) return answersTo(hello, target);
     if (isSameAddress(mailbox.host, target)) return true;
-    // Elsewhere, many machines have the same address, such as that of a bridge for containers.
-    const isUnique = this.isOnLink(target) && !this.#options.discovery.network.isOwnAddress(target);
-    return isUnique && hello.addresses.some((address) => isSameAddress(address, target));
+    return this.isUnique(target) && hello.addresses.some((address) => isSameAddress(address, target));
+  }
+
+  /** Outside this network, many machines have the same address, such as that of a bridge for containers. */
+  isUnique(address: string): boolean {
+    return this.isOnLink(address) && !this.#options.discovery.network.isOwnAddress(address);
+  }
+
+  /** Returns whether a target means this machine. On loopback, its other peers can be sent to. */
+  isOwn(target: string): boolean {
+    const { network } = this.#options.discovery;
+    if (network.isForThisMachine || isAll(target)) return false;
+    if (isAddress(target)) return network.isOwnAddress(target);
+    return answersTo({ name: network.machine.hostname(), labels: ['localhost'] }, sentAs(target));
   }
 
   /** Call this every second while machines are wanted. @param addresses of machines to call in any case */

@@ -2,7 +2,15 @@ import { CodedError } from '../../runtime/coded-error.ts';
 
 /** An offer cannot be accepted. */
 export class OfferError extends CodedError<
-  'SENDER_GONE' | 'NOT_CONFIRMED' | 'NOT_AS_OFFERED' | 'AMBIGUOUS_OFFER' | 'NOT_IN_BULK' | 'PRIVATE' | 'ELSEWHERE'
+  | 'SENDER_GONE'
+  | 'NOT_CONFIRMED'
+  | 'NOT_AS_OFFERED'
+  | 'AMBIGUOUS_OFFER'
+  | 'NOT_IN_BULK'
+  | 'PRIVATE'
+  | 'ELSEWHERE'
+  | 'OUTDATED'
+  | 'PAUSED'
 > {
   override readonly name = 'OfferError';
 }

@@ -13,6 +13,7 @@ export const MAX_TARGETS_BYTES = 400;
 /** Messages of another version are ignored. */
 const VERSION = 1;
 const MAX_VERSION_BYTES = 32;
+const SIGNATURE_BYTES = 64;
 const MAX_CODE_BYTES = 32;
 const MAX_ADDRESSES_BYTES = 250;
 
@@ -59,10 +60,18 @@ const MESSAGES = {
      * group.
      */
     echo: field.optional(field.bytes(TOKEN_BYTES, 'e')),
-    /** Only for a private folder: the files that it replaces or deletes in an earlier delivery are not kept. */
+    /** Only for a private content: the files that it replaces or deletes in an earlier delivery are not kept. */
     isMirror: field.flag('m'),
     /** The latest signed version, if the machines should follow its key. `infoHash` then only identifies the offer. */
     follow: field.optional(field.bytes(VERSION_BYTES, 'w')),
+    // Releases up to 0.4.0 neither send nor read the rest.
+    /** Only for a private content: edits stay in the files that the sender has not changed. */
+    keepsEdits: field.flag('k'),
+    /** The signed version of a public content that replaces its earlier download. See `update-proof.ts`. */
+    update: field.optional(field.bytes(VERSION_BYTES, 'u')),
+    updateProof: field.optional(field.bytes(SIGNATURE_BYTES, 's')),
+    /** True if the sender has restarted, and may have missed the reports about an update. */
+    isResumed: field.flag('c'),
   },
   /**
    * A machine tells the sender of an offer how far it is. Release 0.2.0 sends none of the optional fields but `reason`.
@@ -96,6 +105,13 @@ const MESSAGES = {
      */
     replacedIn: field.optional(field.text('k')),
     replacedFiles: field.optional(field.integer('f')),
+    /** With `done`: its name on the disk. Releases up to 0.4.0 send neither this nor the rest. */
+    savedAs: field.optional(field.text('o')),
+    /** True if that is another name, because its own was taken. */
+    isBeside: field.flag('z'),
+    /** Files of the user that stay in place of the sender's, and those that the update has renamed. */
+    editsKept: field.optional(field.integer('e')),
+    editsSetAside: field.optional(field.integer('u')),
   },
   /** Asks a machine who it is. */
   call: { run, port },

@@ -6,6 +6,8 @@ import { codeOf } from '../../runtime/coded-error.ts';
 import { forEachAtOnce } from '../../runtime/for-each-at-once.ts';
 import { Queue } from '../../runtime/queue.ts';
 import type { PeerContent } from '../content/peer-content.ts';
+import { visibleName } from '../store/ownership/saved-name.ts';
+import type { DeliveryMode } from './delivery-mode.ts';
 import type { Report } from './offer-messages.ts';
 
 export type Progress = Pick<
@@ -16,12 +18,13 @@ export type Progress = Pick<
 export const NOTHING = { bytesDone: 0, bytesPerSecond: 0 } as const;
 const FILES_AT_ONCE = 64;
 
-export function progressOf(content: PeerContent): Progress {
+export function progressOf(content: PeerContent, mode: DeliveryMode = 'plain'): Progress {
   const { download, reason } = content;
   const bytesDone = download?.bytesDone ?? 0;
   if (content.isPreview && reason === undefined) return { ...NOTHING, state: 'asked' };
   const bytesPerSecond = Math.round(download?.connections.downMeter.bytesPerSecond(download.now()) ?? 0);
-  if (content.state === 'seeding' && !download?.have.isFull) {
+  const isServed = mode === 'keep-edits' && download?.unwanted.count === 0;
+  if (content.state === 'seeding' && !download?.have.isFull && !isServed) {
     const reason = download?.userModified.length
       ? 'its user has moved or edited files'
       : 'its user chose only some of the files';
@@ -32,7 +35,8 @@ export function progressOf(content: PeerContent): Progress {
     return { state: 'paused', bytesDone, bytesPerSecond, reason };
   }
   // The average speed falls for some seconds more, which nobody needs to hear.
-  if (content.state === 'seeding') return { state: 'done', bytesDone, bytesPerSecond: 0, reason };
+  if (content.state === 'seeding')
+    return { state: 'done', bytesDone: content.size ?? bytesDone, bytesPerSecond: 0, reason };
   if (content.state === 'paused') return { state: 'paused', bytesDone, bytesPerSecond, reason };
   return { state: 'downloading', bytesDone, bytesPerSecond, ...stallOf(content) };
 }
@@ -43,53 +47,93 @@ function stallOf({ download, sent, stall }: PeerContent): Partial<Progress> {
   return stall ? { stallCode: stall.code, reason: stall.message } : { isProgressing: true };
 }
 
-export function replacedBy(content: PeerContent | undefined): Pick<Report, 'replacedIn' | 'replacedFiles'> {
-  const replaced = content?.update?.replaced;
-  return replaced ? { replacedIn: basename(replaced.folder), replacedFiles: replaced.files } : {};
+/** Returns what a complete content has become on this disk. @param hasUpdated false if its last update is no news */
+export function arrivalOf(content: PeerContent, hasUpdated: boolean): Partial<Report> {
+  const { kept, replaced } = (hasUpdated ? content.update : undefined) ?? {};
+  return {
+    savedAs: content.savedAs,
+    isBeside: hasOwnName(content) ? undefined : true,
+    editsSetAside: kept?.length || undefined,
+    replacedIn: replaced && basename(replaced.folder),
+    replacedFiles: replaced?.files,
+  };
+}
+
+/** Returns whether a content is on the disk under the name that its sender gave it. */
+export function hasOwnName({ name, savedAs }: PeerContent): boolean {
+  return name !== undefined && (savedAs === name || savedAs === visibleName(name));
+}
+
+/** Returns the paths of the files that are known to be edited. */
+export function editsOf({ download }: PeerContent): string[] {
+  const edited = download?.userModified.filter(({ isMissing }) => !isMissing) ?? [];
+  return edited.map(({ index }) => download!.info.files[index].path.join('/'));
+}
+
+/**
+ * Looks for the wanted files that are missing or edited. Unchanged files are not read.
+ * @throws as `checkAgain`
+ */
+export async function changesOf(content: PeerContent): Promise<{ missing: string[]; edited: string[] }> {
+  await content.download?.settled();
+  // Until an update is complete, the folder has the files of the earlier version.
+  if (content.update?.state === 'updating') return { missing: [], edited: [] };
+  const { missing, longer } = await survey(content);
+  if (missing.length === 0 || !content.download?.isShared) await content.verify();
+  // Hashes say nothing about bytes that were appended.
+  const edited = content.state === 'seeding' ? new Set([...editsOf(content), ...longer]) : [];
+  return { missing, edited: [...edited] };
 }
 
 /** `needs consent`: only a download can make it complete, and it was left as it is. */
-export type Checked = 'checked' | 'needs consent' | { readonly failure: string };
+export type Checked = 'needs consent' | Findings;
+
+export interface Findings {
+  /** Why the content could not be added, or is not intact. */
+  readonly failure?: string | undefined;
+  /** The number of edited files. */
+  readonly edits?: number | undefined;
+}
 
 /** The checks of a content run one at a time, because anybody may cause one. */
 const checks = new WeakMap<PeerContent, Queue>();
 
 /**
  * Makes the state of a content true again: hashes files that changed, fetches deleted ones, and tries again after a
- * problem such as a full disk. An edit is kept, and pauses the content with a reason. Unchanged files are not read.
+ * problem such as a full disk. An edit stays as it is, and is a failure unless the mode allows it.
  * @param mayDownload false if the sender is a stranger and the user has not accepted
  * @throws {StoreError}; an error that names a file that cannot be examined
  */
-export function checkAgain(content: PeerContent, mayDownload: boolean): Promise<Checked> {
+export function checkAgain(content: PeerContent, mayDownload: boolean, mode: DeliveryMode = 'plain'): Promise<Checked> {
   const queue = checks.get(content) ?? new Queue();
   checks.set(content, queue);
-  return queue.run(() => check(content, mayDownload));
+  return queue.run(() => check(content, mayDownload, mode));
 }
 
-async function check(content: PeerContent, mayDownload: boolean): Promise<Checked> {
-  const { download } = content;
-  await download?.settled();
-  if (content.isPausedByHand) return 'checked';
-  // Until an update is complete, the folder has the files of the earlier version.
-  const { missing, longer } = content.update?.state === 'updating' ? {} : await survey(content);
-  if (missing !== undefined && download?.isShared) {
-    return { failure: `its user shares the same content, but ${missing} no longer exists there` };
+async function check(content: PeerContent, mayDownload: boolean, mode: DeliveryMode): Promise<Checked> {
+  await content.download?.settled();
+  if (content.isPausedByHand) return {};
+  const { missing, edited } = await changesOf(content);
+  if (missing.length > 0 && content.download?.isShared) {
+    return { failure: `its user shares the same content, but ${missing[0]} no longer exists there` };
   }
   // The user may have paused it during the survey, and `resume` would undo that.
-  if (content.isPausedByHand) return 'checked';
+  if (content.isPausedByHand) return {};
+  if (edited.length > 0) {
+    const isAllowed = mode === 'keep-edits' && missing.length === 0;
+    return { edits: edited.length, failure: isAllowed ? undefined : `its user has edited ${edited[0]}` };
+  }
   const isStopped = content.state === 'paused';
-  if (!mayDownload && (isStopped || (missing !== undefined && content.state === 'seeding'))) return 'needs consent';
-  await (isStopped ? content.resume() : content.verify());
-  if (mayDownload) await content.restore();
-  if (mayDownload) content.retryManifest();
-  // Hashes say nothing about bytes that were appended.
-  const isUnnoticed = longer !== undefined && content.state !== 'paused';
-  return isUnnoticed ? { failure: `${longer} was changed there; move it away` } : 'checked';
+  if (!mayDownload) return isStopped || (missing.length > 0 && content.state === 'seeding') ? 'needs consent' : {};
+  if (isStopped) await content.resume();
+  await content.restore();
+  content.retryManifest();
+  return {};
 }
 
-/** Returns the first wanted file that is missing, and the first that is too long. */
+/** Returns the wanted files that are missing, and those that are too long. */
 async function survey({ download, folder }: PeerContent) {
-  const found: { missing?: string; longer?: string } = {};
+  const found: { missing: string[]; longer: string[] } = { missing: [], longer: [] };
   const files = download?.info.files.filter(({ kind }, index) => kind === 'file' && !download.unwanted.has(index));
   await forEachAtOnce(files ?? [], FILES_AT_ONCE, async ({ path, length }) => {
     const there = await stat(join(folder, ...path)).catch((cause) => {
@@ -98,8 +142,8 @@ async function survey({ download, folder }: PeerContent) {
       // The system's message has the whole path, which the sender need not know.
       throw new Error(`${path.join('/')} cannot be read there (${code})`, { cause });
     });
-    if (there === undefined) found.missing ??= path.join('/');
-    else if (there.size > length) found.longer ??= path.join('/');
+    if (there === undefined) found.missing.push(path.join('/'));
+    else if (there.size > length) found.longer.push(path.join('/'));
   });
   return found;
 }

@@ -5,12 +5,24 @@ import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { requireAsOffered } from '../content/offered-as.ts';
 import type { PeerContent } from '../content/peer-content.ts';
+import { isInPlace, receive } from './arrival.ts';
+import { type DeliveryMode, modeOf } from './delivery-mode.ts';
 import { firstSha1, follow, followedBy, followerProgress, isLater, keyOf, yieldToFollower } from './followed-offer.ts';
 import { OfferError } from './offer-error.ts';
 import type { OfferListener } from './offer-listener.ts';
-import { type Offer, offeredAs, TOKEN_BYTES } from './offer-messages.ts';
+import { type Offer, offeredAs, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { Visit } from './private/visit.ts';
-import { type Checked, checkAgain, NOTHING, type Progress, progressOf, replacedBy } from './received-content.ts';
+import { publicArrival } from './public-arrival.ts';
+import {
+  arrivalOf,
+  type Checked,
+  checkAgain,
+  editsOf,
+  type Findings,
+  NOTHING,
+  type Progress,
+  progressOf,
+} from './received-content.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 /** Targets of one offer that include this machine. */
@@ -27,7 +39,7 @@ export interface ReceivingOptions {
   readonly peer: SendingPeer;
   /** Where to save accepted contents, an absolute path. */
   readonly downloads: string;
-  /** Starts a public download unless another process of the user has it, or has the `name` that a follower needs. */
+  /** Starts a public download unless another process of the user has it, or has the `name` that it needs. */
   readonly exclusively?: <Result>(download: Claimed, start: () => Promise<Result>) => Promise<Result>;
   /** Called when an offer begins to wait for the user. */
   readonly onOffer?: ((offer: UndecidedOffer) => void) | undefined;
@@ -56,9 +68,21 @@ export interface UndecidedOffer {
   readonly code?: string;
   /** True if the files that it replaces or deletes in an earlier delivery are not kept. */
   readonly isMirror?: true;
+  /** The same for a public content. */
+  readonly isUpdate?: true;
+  /** True if it corrects an earlier delivery, and leaves edits in the files that the sender has not changed. */
+  readonly keepsEdits?: true;
   /** True if accepting it follows its publisher. `sha1` then only identifies the offer. */
   readonly isFollowed?: true;
 }
+
+const SHOWN_MODES: Readonly<Record<DeliveryMode, Partial<UndecidedOffer>>> = {
+  plain: {},
+  update: { isUpdate: true },
+  mirror: { isMirror: true },
+  'keep-edits': { keepsEdits: true },
+  follow: { isFollowed: true },
+};
 
 /** What all offers to one peer share. */
 export interface Reception extends ReceivingOptions {
@@ -81,8 +105,7 @@ type State =
   | { readonly name: 'asking'; readonly question: Question }
   /** It is accepted. The content is being added or checked, so its own state proves nothing yet. */
   | { readonly name: 'starting' }
-  /** `failure` says why the content could not be added, or is not intact. */
-  | { readonly name: 'accepted'; readonly failure?: string | undefined }
+  | ({ readonly name: 'accepted' } & Findings)
   | { readonly name: 'declined' };
 
 /** One run of an offer, and its reports. When the user of the other machine sends again, that is another one. */
@@ -122,6 +145,10 @@ export class ReceivedOffer {
     this.host = host;
   }
 
+  get mode(): DeliveryMode {
+    return modeOf(this.offer, this.visit !== undefined);
+  }
+
   get decision(): 'none' | 'accepted' | 'declined' {
     const { name } = this.#state;
     if (name === 'starting' || name === 'accepted') return 'accepted';
@@ -135,13 +162,9 @@ export class ReceivedOffer {
 
   get shown(): UndecidedOffer {
     const { id, sha1, host, visit } = this;
-    const { name, size, from, isMirror, follow } = this.offer;
-    const sent = visit && {
-      isPrivate: true as const,
-      ...(visit.code && { code: visit.code }),
-      ...(isMirror && { isMirror }),
-    };
-    return { id, sha1, name, size, from, host, ...sent, ...(follow && { isFollowed: true }) };
+    const { name, size, from } = this.offer;
+    const sent = visit && { isPrivate: true as const, ...(visit.code && { code: visit.code }) };
+    return { id, sha1, name, size, from, host, ...sent, ...SHOWN_MODES[this.mode] };
   }
 
   /** Takes what a repetition of the offer adds. @param names its targets that include this machine */
@@ -151,6 +174,8 @@ export class ReceivedOffer {
   }
 
   heardInChannel(visit: Visit, host: string): void {
+    // The end of the last channel may have caused the failure.
+    if (visit !== this.visit && this.#findings.failure !== undefined) this.#enter({ name: 'new' });
     this.visit = visit;
     this.host = host;
     this.#consider(true);
@@ -186,19 +211,20 @@ export class ReceivedOffer {
     const { peer, downloads } = this.#reception;
     const { offer, visit } = this;
     const starting = this.#enter({ name: 'starting' });
-    const end = (failure?: string) => this.#leave(starting, { name: 'accepted', failure });
+    const end = (findings?: Findings) => this.#leave(starting, { name: 'accepted', ...findings });
     if (!offer.follow && !visit) await yieldToFollower(peer, offer, folder ?? downloads, this.#scope);
     const before = offer.follow ? undefined : peer.contents.get(this.sha1);
     const content = await this.#download(before, folder).catch((error: Error) => {
-      end(error.message);
+      end({ failure: error.message });
       throw error;
     });
+    this.#hasUpdated ||= content !== before && !offer.follow;
     if (content !== before) end();
     else {
       this.#check(content, true, (checked) => {
         // A content that was complete may have dropped the sender meanwhile.
         if (!visit && content.state !== 'seeding') content.addPeers([{ ...this.#sender, isNamed: true }]);
-        end(typeof checked === 'string' ? undefined : checked.failure);
+        end(typeof checked === 'string' ? undefined : checked);
       });
     }
     return content;
@@ -217,6 +243,10 @@ export class ReceivedOffer {
   /** Ends the reports. A download continues. */
   forget(): void {
     void this.#scope.close();
+  }
+
+  get #findings(): Findings {
+    return this.#state.name === 'accepted' ? this.#state : {};
   }
 
   get #isExpired(): boolean {
@@ -290,34 +320,39 @@ export class ReceivedOffer {
   #stateAfter(checked: Checked, content: PeerContent): State {
     const visit = content.state === 'seeding' ? undefined : this.visit;
     if (checked === 'needs consent' || visit?.isTrusted === false) return { name: 'asking', question: 'complete' };
-    if (checked !== 'checked') return { name: 'accepted', failure: checked.failure };
-    return visit?.awaitsConfirmation ? { name: 'asking', question: 'compare' } : { name: 'accepted' };
+    if (checked.failure !== undefined || !visit?.awaitsConfirmation) return { name: 'accepted', ...checked };
+    return { name: 'asking', question: 'compare' };
   }
 
   /** The hashing belongs to the content, so the end of this offer does not wait for it. */
   #check(content: PeerContent, mayDownload: boolean, onChecked: (checked: Checked) => void): void {
+    const check = async (): Promise<Checked> =>
+      mayDownload || (await this.#isInPlace(content))
+        ? await checkAgain(content, mayDownload, this.mode)
+        : 'needs consent';
     this.#scope.spawn(async (signal) => {
-      const checked = checkAgain(content, mayDownload).catch(({ message }: Error) => ({ failure: message }));
+      const checked = check().catch(({ message }: Error) => ({ failure: message }));
       onChecked(await untilAborted(checked, signal));
     });
+  }
+
+  async #isInPlace({ folder }: PeerContent): Promise<boolean> {
+    const { offer, visit } = this;
+    return await isInPlace(this.#reception.peer, visit?.arrivalOf(offer) ?? publicArrival(offer, this.#sender, folder));
   }
 
   /** @param before the content, if the peer has it already @param chosen the folder, if the user has chosen one */
   #download(before: PeerContent | undefined, chosen: string | undefined): Promise<PeerContent> {
     const { peer, downloads, exclusively } = this.#reception;
     const { offer, visit } = this;
-    const { infoHash, name, size } = offer;
     const folder = chosen ?? downloads;
-    // As one of `peers`, the sender is never given up. As a neighbour, it spares the network a search.
-    const sources = { trackers: [], peers: [this.#sender], neighbours: [this.#sender] };
-    const wanted = { infoHash, name, size, offered: offeredAs(offer), ...sources };
     if (!visit) peer.discovery.neighbours?.admit(this.#sender);
     const get = async () => {
       if (offer.follow) return await follow(peer, offer, this.#sender, folder);
-      if (before?.download) requireAsOffered(wanted.offered, { name: before.name!, size: before.download.info.size });
-      return await (visit ? visit.get(offer, chosen) : peer.contents.download(wanted, { folder }));
+      if (before?.download) requireAsOffered(offeredAs(offer), { name: before.name!, size: before.download.info.size });
+      return await (visit ? visit.get(offer, chosen) : receive(peer, publicArrival(offer, this.#sender, folder)));
     };
-    const claimed = { folder, sha1: firstSha1(offer), name: offer.follow && name };
+    const claimed = { folder, sha1: firstSha1(offer), name: this.mode === 'plain' ? undefined : offer.name };
     return exclusively && !visit ? exclusively(claimed, get) : get();
   }
 
@@ -347,13 +382,22 @@ export class ReceivedOffer {
     // The user has fetched it in another way, for example after a look at its files.
     const asksToGet = this.#state.name === 'asking' && this.#state.question === 'get';
     if (asksToGet && !this.visit && content?.isPreview === false) this.#enter({ name: 'accepted' });
-    const report = listener.reportOf(this.offer, this.#challenge, [...this.#names], this.#progress(content));
     this.#hasUpdated ||= content?.update?.state === 'updating';
+    const progress = this.#progress(content);
+    const about = listener.reportOf(this.offer, this.#challenge, [...this.#names], progress);
+    const report = { ...about, ...(content && this.#outcome(content, progress)) };
     const summary = `${report.state} ${report.reason}`;
     const isNews = summary !== this.#reportedSummary;
     this.#reportedSummary = summary;
-    if (this.visit) this.visit.report({ ...report, ...(this.#hasUpdated && replacedBy(content)) });
+    if (this.visit) this.visit.report(report);
     else if (this.#replyTo && (isAsked || isNews)) listener.send(report, this.#replyTo);
+  }
+
+  #outcome(content: PeerContent, { state }: Progress): Partial<Report> {
+    if (this.offer.follow || (state !== 'done' && state !== 'paused')) return {};
+    const editsKept = Math.max(this.#findings.edits ?? 0, editsOf(content).length) || undefined;
+    const hasUpdated = this.#hasUpdated || this.offer.isResumed === true;
+    return { editsKept, ...(state === 'done' && arrivalOf(content, hasUpdated)) };
   }
 
   /** Reports the changes of a content immediately. The next offer may take a second. */
@@ -368,7 +412,7 @@ export class ReceivedOffer {
 
   #progress(content: PeerContent | undefined): Progress {
     const { peer } = this.#reception;
-    const present = content && (this.offer.follow ? followerProgress(peer, content) : progressOf(content));
+    const present = content && (this.offer.follow ? followerProgress(peer, content) : progressOf(content, this.mode));
     const bytesDone = present?.bytesDone ?? 0;
     const state = this.#state;
     switch (state.name) {

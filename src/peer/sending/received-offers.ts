@@ -3,6 +3,7 @@ import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { PeerContent } from '../content/peer-content.ts';
+import type { DeliveryMode } from './delivery-mode.ts';
 import { keyOf } from './followed-offer.ts';
 import { OfferError } from './offer-error.ts';
 import { type Machine, OfferListener } from './offer-listener.ts';
@@ -30,6 +31,12 @@ const MAX_UNDECIDED = 100;
 export const MAX_OFFERS = 1_000;
 /** After this time, a known name at another address is more likely the same machine than a second one. */
 const NAMESAKE_MS = 3_600_000;
+
+const NOT_IN_BULK: Partial<Record<DeliveryMode, string>> = {
+  mirror: 'it is a mirror, which may delete files',
+  update: 'it is an update, which may delete files',
+  follow: 'it will keep changing',
+};
 
 export type { UndecidedOffer };
 
@@ -104,11 +111,9 @@ export class ReceivedOffers {
     const [first, ...others] = this.#meant(sha1, id);
     if (first === undefined) return undefined;
     // A program that gives no id is older than such offers, and has not told its user.
-    if (first.offer.follow && id === undefined) {
-      throw new OfferError(
-        'AMBIGUOUS_OFFER',
-        'this offer will keep changing; accept it with `swarmkeeper accept`, or give its id',
-      );
+    if ((first.mode === 'follow' || first.mode === 'update') && id === undefined) {
+      const message = `${NOT_IN_BULK[first.mode]}; accept it with \`swarmkeeper accept\`, or give its id`;
+      throw new OfferError('AMBIGUOUS_OFFER', message);
     }
     const place = inBulk ? this.#placeInBulk(first, folder) : folder;
     const content = await first.accept(place);
@@ -131,11 +136,8 @@ export class ReceivedOffers {
 
   /** @throws {OfferError} NOT_IN_BULK if accepting does more than add files once */
   #placeInBulk(received: ReceivedOffer, folder = this.#options.downloads): string {
-    const { isMirror, follow } = received.offer;
-    if (isMirror || follow) {
-      const why = isMirror ? 'it is a mirror, which may delete files' : 'it will keep changing';
-      throw new OfferError('NOT_IN_BULK', `${why}, so it must be accepted by itself`);
-    }
+    const why = NOT_IN_BULK[received.mode];
+    if (why) throw new OfferError('NOT_IN_BULK', `${why}, so it must be accepted by itself`);
     const recent = [...this.#offers.values()].filter(
       ({ decision, heardAtMs }) => decision !== 'declined' && this.#scope.clock.now() - heardAtMs < NAMESAKE_MS,
     );
@@ -223,6 +225,13 @@ export function makeRoom<Entry extends Pick<ReceivedOffer, 'decision' | 'heardAt
 }
 
 function looksSame(one: ReceivedOffer, other: ReceivedOffer): boolean {
-  const looks = ({ sha1, offer, visit }: ReceivedOffer) => [sha1, offer.name, offer.size, visit?.code, keyOf(offer)];
+  const looks = ({ sha1, mode, offer, visit }: ReceivedOffer) => [
+    sha1,
+    mode,
+    offer.name,
+    offer.size,
+    visit?.code,
+    keyOf(offer),
+  ];
   return looks(one).every((value, i) => value === looks(other)[i]);
 }

@@ -2,18 +2,19 @@ import type { Logger } from '../../runtime/logger.ts';
 import { compareNames } from '../../runtime/text/name-order.ts';
 import { STALL_MS } from '../content/stall.ts';
 import { MachineIds } from '../discovery/machine-ids.ts';
-import type { Report, ReportState } from './offer-messages.ts';
+import { type Report, type ReportState, TOKEN_BYTES } from './offer-messages.ts';
 import { progressedAtMs, type RecipientStall, reportedStall, silentStall } from './recipient-stall.ts';
 import {
   ANSWERED_MS,
   includes,
   isAll,
   type KnownMachine,
+  OWN_MACHINE,
   type Silence,
   silenceOf,
   unknownTarget,
 } from './silent-targets.ts';
-import { answersTo, sentAs } from './targets.ts';
+import { answersTo, isAddress, isSameAddress, sentAs } from './targets.ts';
 
 /** A machine that was offered a content. */
 export interface Recipient extends Pick<Silence, 'mistake'> {
@@ -34,6 +35,26 @@ export interface Recipient extends Pick<Silence, 'mistake'> {
   /** For both users to compare, if the content is private and there is no key. */
   readonly code?: string;
   readonly replaced?: { readonly folder: string; readonly files: number };
+  /** See `MachineStatus`. */
+  readonly savedAs?: string;
+  readonly isBeside?: boolean;
+  readonly edits?: { readonly kept: number; readonly setAside: number };
+}
+
+/** What identifies the machine behind an id. */
+export interface Sighting {
+  readonly id: string;
+  /** The identity that it claims, which its clones share. */
+  readonly machine: string;
+  readonly name: string;
+  readonly host: string;
+  readonly addresses: readonly string[];
+  /** The targets that include it, as the user gave them. */
+  readonly targets: readonly string[];
+  /** `gone`: it has reported in this run, and is silent now. `remembered`: only an earlier search has found it. */
+  readonly presence: 'there' | 'gone' | 'remembered';
+  /** True if it answers calls. Release 0.2.0 only reports. */
+  readonly isListed: boolean;
 }
 
 export interface RecipientsOptions {
@@ -43,6 +64,10 @@ export interface RecipientsOptions {
   /** Returns how long even the slowest way has carried the offer. */
   readonly searchedMs?: (nowMs: number) => number;
   readonly isSearchComplete?: () => boolean;
+  /** See `MachineSearch`. */
+  readonly isUnique?: (address: string) => boolean;
+  /** Returns whether a target is a name or an address of the sender. */
+  readonly isOwn?: (target: string) => boolean;
   /** When the content was offered: on the clock of `nowMs`, and as Unix time. */
   readonly offeredAt?: { readonly ms: number; readonly unixMs: number };
   readonly logger?: Logger;
@@ -69,6 +94,8 @@ export class Recipients {
   readonly isSearchComplete: () => boolean;
   readonly #logger: Logger | undefined;
   readonly #offeredAt: NonNullable<RecipientsOptions['offeredAt']>;
+  readonly #isOwn: (target: string) => boolean;
+  readonly #isUnique: (address: string) => boolean;
   readonly #to: readonly string[];
   readonly #ids: MachineIds;
   /** Release 0.2.0 does not name its process. Its challenge serves instead, which differs for each content. */
@@ -86,6 +113,8 @@ export class Recipients {
     this.#logger = logger;
     this.#offeredAt = offeredAt ?? { ms: 0, unixMs: 0 };
     this.#to = to;
+    this.#isUnique = options.isUnique ?? (() => false);
+    this.#isOwn = options.isOwn ?? (() => false);
     this.#ids = ids;
     this.#known = known;
     this.#searchedMs = searchedMs;
@@ -106,9 +135,17 @@ export class Recipients {
     if (id === undefined || (!before && this.#answered.size >= MAX_RECIPIENTS)) return undefined;
     const isUnchecked = !instance && state === 'done' && (!before || before.reason === UNCHECKED);
     const reason = isUnchecked ? UNCHECKED : report.reason;
-    const { replacedIn: folder, replacedFiles: files } = report;
-    const sent = { ...(code && { code }), ...(folder && files ? { replaced: { folder, files } } : {}) };
-    const recipient = { id, name, host, state, bytesDone, bytesPerSecond, reason, ...sent };
+    const recipient = {
+      id,
+      name,
+      host,
+      state,
+      bytesDone,
+      bytesPerSecond,
+      reason,
+      ...(code && { code }),
+      ...arrivalIn(report),
+    };
     if (state !== before?.state) this.#logger?.debug({ machine: name, host, reason }, `a recipient is ${state}`);
     const progressMs = progressedAtMs(report, nowMs, this.#answered.get(id));
     this.#answered.set(id, { recipient, report, atMs: nowMs, progressedAtMs: progressMs });
@@ -130,6 +167,35 @@ export class Recipients {
       isStalled ? { ...row, stall: { ...silentStall(false, row.reason), since } } : row,
     );
     return [...answered, ...unheard].sort((a, b) => compareNames(a.name, b.name));
+  }
+
+  /** Returns the machines that have reported, and all others that would read an offer. */
+  sightings(nowMs: number): Sighting[] {
+    const all = new Map<string, Sighting>();
+    const names = this.#to.filter((target) => !isAddress(target)).map((target) => ({ target, sent: sentAs(target) }));
+    const addressed = this.#to.filter(isAddress);
+    for (const known of this.#known().filter(({ isExpected }) => isExpected)) {
+      const { id, name, host, addresses = [] } = known;
+      const isListed = known.version !== undefined;
+      const targets = names.filter(({ sent }) => answersTo(known, sent)).map(({ target }) => target);
+      if (isListed) targets.push(...addressed.filter((target) => this.#isAt(known, target)));
+      const presence = isListed ? 'there' : 'remembered';
+      all.set(id, { id, machine: identityIn(id), name, host, addresses, targets, presence, isListed });
+    }
+    const bySent = Map.groupBy(this.#to, sentAs);
+    for (const [id, { recipient, report, atMs }] of this.#answered) {
+      const { addresses = [], isListed = false } = all.get(id) ?? {};
+      const called = [report.calledAs, ...(report.alsoCalled ?? [])];
+      const targets = called.flatMap((each) => bySent.get(each) ?? each);
+      const presence = isListed || nowMs - atMs <= SILENT_MS ? 'there' : 'gone';
+      const about = { id, machine: identityIn(id), name: recipient.name, host: recipient.host! };
+      all.set(id, { ...about, addresses, targets, presence, isListed });
+    }
+    return [...all.values()];
+  }
+
+  #isAt({ host, addresses = [] }: KnownMachine, address: string): boolean {
+    return [host, ...(this.#isUnique(address) ? addresses : [])].some((each) => isSameAddress(each, address));
   }
 
   #rowOf({ recipient, report, atMs, progressedAtMs }: Answered, nowMs: number): Recipient {
@@ -164,9 +230,11 @@ export class Recipients {
     for (const target of [...this.#unanswered, ...all]) {
       if (absent.some((machine) => answersTo(machine, sentAs(target)))) continue;
       const meant = others.filter((machine) => includes(target, machine));
-      const isUnknown = isLate && !known.some((machine) => includes(target, machine));
-      const silence =
-        meant.length > 0 ? silenceOf(target, meant, searchedMs) : isUnknown && unknownTarget(target, known, isAnswered);
+      const isUnknown = !known.some((machine) => includes(target, machine));
+      // A clone has the same name, so the search must have had its time.
+      const isOwn = (isLate || this.isSearchComplete()) && this.#isOwn(target);
+      const unknown = () => (isOwn ? OWN_MACHINE : isLate && unknownTarget(target, known, isAnswered));
+      const silence = meant.length > 0 ? silenceOf(target, meant, searchedMs) : isUnknown && unknown();
       rows.push({ id: target, name: target, ...SILENT, reason: undefined, ...silence });
     }
     return rows;
@@ -182,4 +250,20 @@ export class Recipients {
       (machine) => !machine.isExpected && answered.some((target) => answersTo(machine, sentAs(target))),
     );
   }
+}
+
+/** Each form of an id begins with it. */
+function identityIn(id: string): string {
+  return id.slice(0, 2 * TOKEN_BYTES);
+}
+
+function arrivalIn(report: Report): Pick<Recipient, 'savedAs' | 'isBeside' | 'edits' | 'replaced'> {
+  const { savedAs, isBeside, editsKept: kept = 0, editsSetAside: setAside = 0 } = report;
+  const { replacedIn: folder, replacedFiles: files } = report;
+  return {
+    ...(savedAs !== undefined && { savedAs }),
+    ...(isBeside && { isBeside }),
+    ...(kept + setAside > 0 && { edits: { kept, setAside } }),
+    ...(folder && files ? { replaced: { folder, files } } : {}),
+  };
 }

@@ -1,11 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { deriveKey, type MemberKey } from '../../cluster/transport/member-key.ts';
 import { codeOf } from '../../runtime/coded-error.ts';
 import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
 import { replaceFileSync } from '../../runtime/files/replace-file.ts';
 import type { Environment } from '../../runtime/scope.ts';
 import { MAX_TEXT_BYTES } from './message-fields.ts';
+import { TOKEN_BYTES } from './offer-messages.ts';
 import { answersTo, isSameAddress, type Named, sentAs } from './targets.ts';
 
 /** A machine that has not answered for this long is no longer missed. Eight days cover a weekly lesson. */
@@ -23,6 +26,8 @@ export interface SeenMachine extends Named {
   /** Unix time in milliseconds. */
   readonly seenAt: number;
 }
+
+type Likeness = Pick<SeenMachine, 'machine' | 'name' | 'host'>;
 
 interface Entry extends SeenMachine {
   readonly circle: string;
@@ -98,17 +103,20 @@ export class SeenMachines {
   }
 }
 
+/** Returns a text that stands for the group and the key, and does not reveal the key. */
+export function circleOf(group: PeerEndpoint, key: MemberKey | null): string {
+  const print = key === null ? '' : deriveKey(key, '', 'seen machines').toString('hex', 0, TOKEN_BYTES);
+  return `${group.host}:${group.port} ${print}`;
+}
+
 /**
  * Returns the remembered machines that none of the present ones stands for. Each present machine stands for one at
  * most, so a missing clone is noticed. A new address or a new data folder does not make another machine.
  */
-export function absentOf<Seen extends SeenMachine>(
-  remembered: readonly Seen[],
-  present: readonly SeenMachine[],
-): Seen[] {
+export function absentOf<Seen extends Likeness>(remembered: readonly Seen[], present: readonly Likeness[]): Seen[] {
   let absent = [...remembered];
   let unpaired = [...present];
-  const likenesses: ((each: SeenMachine) => string)[] = [
+  const likenesses: ((each: Likeness) => string)[] = [
     ({ machine, host }) => `${machine} ${host}`,
     ({ machine }) => machine,
     ({ name }) => name,

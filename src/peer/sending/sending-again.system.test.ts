@@ -33,7 +33,7 @@ async function twoPeers(t: TestContext, key: MemberKey | null, downloadFolder?: 
   writeFileSync(join(folder, 'exam/empty.txt'), '');
   const { sha1 } = await sender.share(join(folder, 'exam'));
   const copy = join(downloads, 'exam/task.bin');
-  const machines = () => sender.sentOffers.status(sha1).machines;
+  const machines = () => sender.deliveries.status(sha1).machines;
   /** Returns the first report that is not about a download under way, and not in the given state. */
   const outcome = (after?: MachineStatus['state']) =>
     waitFor('an outcome', () => machines().find(({ state }) => ![after, 'silent', 'downloading'].includes(state)));
@@ -134,5 +134,5 @@ test('a content that is removed while the sockets for its offer open is not offe
   const { sender, sha1 } = await twoPeers(t, generateMemberKey());
   const refused = assert.rejects(sender.offer(sha1, ['lab']), { code: 'NOT_FOUND' });
   await Promise.all([sender.remove(sha1), refused]);
-  assert.deepEqual(sender.sentOffers.status(sha1), { to: [], machines: [] });
+  assert.deepEqual(sender.deliveries.status(sha1), { to: [], machines: [] });
 });

@@ -14,6 +14,8 @@ export const GROUP_ANSWERED_MS = 3_000;
 export interface KnownMachine extends Named {
   readonly id: string;
   readonly host: string;
+  /** All its addresses, if it answers. */
+  readonly addresses?: readonly string[] | undefined;
   /** Of its program, if it answers. */
   readonly version?: string;
   /** Why it may not report. */
@@ -59,6 +61,12 @@ export function unknownTarget(target: string, known: readonly KnownMachine[], is
   if (!isAnswered || areSiblings(sentAs(target), nearest)) return { reason: `no answer so far; ${guess}` };
   return { reason: `no machine has this name or label; ${guess}`, mistake: 'name' };
 }
+
+/** Explains a target that means only the sender. */
+export const OWN_MACHINE: Silence = {
+  reason: 'that is this machine; name another one, as `swarmkeeper machines` lists them',
+  mistake: 'name',
+};
 
 export function isAll(target: string): boolean {
   return target.toLowerCase() === ALL_MACHINES;

@@ -7,8 +7,9 @@ import type { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
  * - `update`: by its path, an update that has begun.
  * - `request`: by a hash of the command, the folder that a `get --follow` has led to.
  * - `awaited`: by a hash of its path, a name to follow that nobody has shared yet.
+ * - `delivery`: by sha1, the machines that should get a content, and which of them have it.
  */
-export type JobKind = 'content' | 'policy' | 'update' | 'request' | 'awaited';
+export type JobKind = 'content' | 'policy' | 'update' | 'request' | 'awaited' | 'delivery';
 
 /** The calls of the writing thread. A state is JSON. */
 export interface JobCalls {

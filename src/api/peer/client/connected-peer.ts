@@ -5,7 +5,7 @@ import { z } from 'zod';
 import type { Awaited } from '../../../peer/control/awaited-names.ts';
 import { contentHandle, sharedContent } from '../../../peer/control/completion.ts';
 import { ContentEvents } from '../../../peer/control/content-events.ts';
-import { delivery } from '../../../peer/control/delivery.ts';
+import { delivery } from '../../../peer/control/deliveries/delivery-wait.ts';
 import type {
   ContentHandle,
   ContentStatus,
@@ -31,6 +31,7 @@ import { isTorrentPath } from '../../../peer/control/torrent-path.ts';
 import { Backoff } from '../../../runtime/backoff.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
 import { Scope } from '../../../runtime/scope.ts';
+import { HandInsSchema, type HandInsView } from '../delivery-schemas.ts';
 import { FilesSchema, type FilesView, MAX_FILES_PAGE } from '../file-schemas.ts';
 import { AwaitedNamesSchema, type AwaitedNameView, FollowersSchema } from '../following-schemas.ts';
 import { LinkSchema, type LinkView } from '../links/link-schemas.ts';
@@ -78,7 +79,7 @@ export class ConnectedPeer implements PeerControl {
 
   async send(path: string, to: readonly string[], options: SendOptions = {}): Promise<SentContent> {
     const { exclude, followLinks, onProgress, signal } = options;
-    const sent = { to, mirror: options.mirror || undefined };
+    const sent = { to, mirror: options.mirror || undefined, keepEdits: options.keepEdits || undefined };
     const { magnet: _, ...content } = await this.#share(path, { exclude, followLinks, onProgress, signal }, sent);
     return { ...content, ...this.#delivery(content.sha1) };
   }
@@ -202,6 +203,15 @@ export class ConnectedPeer implements PeerControl {
     return names;
   }
 
+  async handIns(): Promise<HandInsView['labels']> {
+    const { labels } = await this.#json('GET', '/hand-ins', HandInsSchema).catch((error) => {
+      // Release 0.4.0 lacks this route.
+      if (error.code === 'NOT_FOUND') return { labels: [] };
+      throw error;
+    });
+    return labels;
+  }
+
   async stopAwaiting(id: string): Promise<void> {
     await this.#bytes('DELETE', `/awaited-names/${encodeURIComponent(id)}`);
   }
@@ -247,8 +257,16 @@ export class ConnectedPeer implements PeerControl {
     return (await this.#json('GET', '/machines', NearbyMachinesSchema)).machines;
   }
 
-  async offer(sha1: string, to: readonly string[], { follow }: OfferOptions = {}): Promise<Delivery> {
-    await this.#bytes('PUT', `${at(sha1)}/machines`, { body: { to, follow: follow || undefined } });
+  async offer(sha1: string, to: readonly string[], options: OfferOptions = {}): Promise<Delivery> {
+    // Earlier releases refuse the fields that they do not know.
+    const body = {
+      to,
+      follow: options.follow || undefined,
+      update: options.update || undefined,
+      mirror: options.mirror || undefined,
+      keepEdits: options.keepEdits || undefined,
+    };
+    await this.#bytes('PUT', `${at(sha1)}/machines`, { body });
     return this.#delivery(sha1);
   }
 

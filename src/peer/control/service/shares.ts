@@ -4,7 +4,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { ConcurrencyLimit } from '../../discovery/trackers/concurrency-limit.ts';
 import type { PrivateSenderOptions } from '../../sending/private/private-sender.ts';
 import { groupLeftOut, type LeftOutGroup } from '../left-out.ts';
-import type { LeftOut, SharedContent, ShareOptions } from '../peer-control.ts';
+import type { LeftOut, SendOptions, SharedContent, ShareOptions } from '../peer-control.ts';
 import { PeerError } from '../peer-error.ts';
 import type { UploadFolder } from './upload-folder.ts';
 
@@ -39,12 +39,15 @@ type Hashed = Pick<SharedContent, 'sha1' | 'magnet' | 'skipped' | 'leftOut'>;
 
 export interface TorrentChoices
   extends Pick<ShareOptions, 'trackers' | 'isPrivate' | 'exclude' | 'followLinks' | 'watch'>,
-    Pick<PrivateSenderOptions, 'confirm' | 'mirror'> {
+    Pick<PrivateSenderOptions, 'confirm'>,
+    Pick<SendOptions, 'mirror' | 'keepEdits'> {
   /** Sends it privately to these machines, instead of sharing it with everybody. */
   readonly to?: readonly string[] | undefined;
   /** True if the peer copied the files from an upload. */
   readonly areCopies?: boolean;
 }
+
+type SentChoices = Pick<TorrentChoices, 'to' | 'keepEdits'>;
 
 /** Creates a torrent from a file or folder, and adds it to the peer. */
 export type Hash = (path: string, options: ShareOptions & TorrentChoices) => Promise<Hashed>;
@@ -107,12 +110,11 @@ export class Shares {
   /**
    * Receives a file and shares it. Resolves once the file is complete, before it is hashed.
    * @param size bytes
-   * @param to see `TorrentChoices`
    * @throws {PeerError} TOO_MANY, and as `UploadFolder.receive`
    */
-  async receive(name: string, size: number, body: Readable, to?: readonly string[]): Promise<ShareView> {
+  async receive(name: string, size: number, body: Readable, sent: SentChoices = {}): Promise<ShareView> {
     this.#requireRoom();
-    const job = this.#open(name, size, { ...UPLOADED, to });
+    const job = this.#open(name, size, { ...UPLOADED, ...sent });
     const { view, scope } = job;
     this.#receiving++;
     try {
@@ -143,8 +145,8 @@ export class Shares {
   }
 
   /** Shares an uploaded folder under this name. @throws {PeerError} as `UploadFolder.placeFolder` */
-  async shareFolder(id: string, name: string, to?: readonly string[]): Promise<ShareView> {
-    return this.begin(await this.#uploads.placeFolder(id, name), { ...UPLOADED, to });
+  async shareFolder(id: string, name: string, sent: SentChoices = {}): Promise<ShareView> {
+    return this.begin(await this.#uploads.placeFolder(id, name), { ...UPLOADED, ...sent });
   }
 
   async discardFolder(id: string): Promise<void> {

@@ -32,6 +32,8 @@ const MESSAGES = {
     takesPass: field.flag(),
     /** True if it learns of neighbours where it gets its pieces. Missing for releases up to 0.4.0. */
     findsNeighbours: field.flag(),
+    /** True if it reads `keepsEdits` in an offer. Missing for releases up to 0.4.0. */
+    canKeepEdits: field.flag(),
   },
   /** What a sender says about itself and its run, before the first offer. Release 0.3.0 does not send it. */
   terms: {

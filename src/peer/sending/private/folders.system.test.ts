@@ -82,8 +82,8 @@ test('a recipient cannot update a folder by posing as release 0.3.0', async (t) 
     if (message.kind === 'terms') return;
     sendMessage.call(this, message.kind === 'hello' ? { ...message, takesPass: false } : message);
   });
-  await ben.control.sentOffers.offer(ben.peer.contents.get(later.sha1)!, ['anna'], { mirror: true });
-  await waitFor('the copy', () => ben.control.sentOffers.status(later.sha1).machines[0]?.state === 'done');
+  const passedOn = await ben.control.offer(later.sha1, ['anna'], { mirror: true });
+  assert.equal((await rowOf(passedOn, 'anna', 'paused')).savedAs, 'scans (2)');
   assert.deepEqual(live(), ['monday']);
 });
 

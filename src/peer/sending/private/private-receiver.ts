@@ -76,7 +76,14 @@ export class PrivateReceiver {
     const channel = new Channel(link, SILENCE_MS, scope);
     await channel.talk(async () => {
       if (key === null && !this.#pairings.take()) return channel.close('too many codes were tried');
-      channel.send({ kind: 'hello', calledAs, port: peer.port, takesPass: true, findsNeighbours: true });
+      channel.send({
+        kind: 'hello',
+        calledAs,
+        port: peer.port,
+        takesPass: true,
+        findsNeighbours: true,
+        canKeepEdits: true,
+      });
       const code = key === null ? await pairAsRecipient(channel) : undefined;
       await new Visit(channel, sender, code, this.#options).listen();
     });

@@ -8,6 +8,7 @@ import type { TlsKey } from '../../base/encryption/psk-tls.ts';
 import type { Access } from '../../base/encryption/sent-keys.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { Allowance } from '../../discovery/local/allowance.ts';
+import type { DeliveryMode } from '../delivery-mode.ts';
 import { decodeMessage, encodeMessage, type Offer, type Report } from '../offer-messages.ts';
 import type { SendingPeer } from '../sending-peer.ts';
 import { sentAs } from '../targets.ts';
@@ -40,8 +41,7 @@ export interface PrivateSenderOptions {
   readonly content: PeerContent;
   /** The machines and labels that the user named. */
   readonly to: readonly string[];
-  /** See `SendOptions`. */
-  readonly mirror?: boolean | undefined;
+  readonly mode: DeliveryMode;
   /** Without a key: a machine is admitted only if this resolves to true. By default it is admitted when it accepts. */
   readonly confirm?: ((question: CodeQuestion) => Promise<boolean>) | undefined;
 }
@@ -50,6 +50,7 @@ interface Guest extends Joined {
   readonly channel: Channel;
   readonly calledAs: string;
   readonly code: string | undefined;
+  readonly canKeepEdits: boolean;
   /** Its latest one. */
   report: Report | undefined;
   /** What the sender's user has said about its code. */
@@ -118,24 +119,33 @@ export class PrivateSender {
     this.#introductions.update();
   }
 
+  /** Closes the channels of the machines that need no more offers. */
+  dismiss(isSettled: (report: Report, host: string) => boolean): void {
+    for (const { channel, report } of this.#guests) {
+      if (report && isSettled(report, channel.host)) channel.close('the machine needs nothing more');
+    }
+  }
+
   /** Recipients that were admitted continue, until the content is sent again. */
   close(): Promise<void> {
     return this.#scope.close();
   }
 
-  get #isMirror(): boolean {
-    return this.#options.mirror === true && this.#options.content.download?.info.isFolder === true;
-  }
-
   async #greet(channel: Channel): Promise<void> {
     const { peer, key, to, content, confirm } = this.#options;
-    const { calledAs, port, takesPass = false, findsNeighbours = false } = await channel.expect('hello');
+    const {
+      calledAs,
+      port,
+      takesPass = false,
+      findsNeighbours = false,
+      canKeepEdits = false,
+    } = await channel.expect('hello');
     if (!to.some((target) => sentAs(target) === calledAs)) return channel.close('the machine was not invited');
     if (key === null && !this.#pairings.take()) return channel.close('too many codes were tried');
     const code = key === null ? await pairAsSender(channel) : undefined;
     const confirms = confirm !== undefined && code !== undefined;
     const about = { channel, calledAs, code, endpoint: { host: channel.host, port }, takesPass, findsNeighbours };
-    const guest: Guest = { ...about, ...NEWCOMER, verdict: confirms ? 'unasked' : 'yes' };
+    const guest: Guest = { ...about, ...NEWCOMER, canKeepEdits, verdict: confirms ? 'unasked' : 'yes' };
     this.#guests.add(guest);
     channel.send({ kind: 'proof', bytes: channel.proofOf(content.sent!.secret) });
     const signer = content.sharedPath === undefined ? undefined : peer.keys?.keyOf(content.sharedPath, 'sent');
@@ -150,11 +160,12 @@ export class PrivateSender {
   }
 
   /**
-   * Release 0.3.0 updates a folder for whoever names a later version, and deletes what that replaces. Unless the user
-   * wants this, it learns the version only when it has chosen another place.
+   * Release 0.3.0 deletes what an update replaces, and 0.4.0 renames every edited file. Unless the user wants that,
+   * they learn the version only when they have chosen another place.
    */
-  #mayUpdate({ takesPass }: Guest): boolean {
-    return takesPass || this.#isMirror;
+  #mayUpdate({ takesPass, canKeepEdits }: Guest): boolean {
+    const { mode } = this.#options;
+    return mode === 'keep-edits' ? canKeepEdits : takesPass || mode === 'mirror';
   }
 
   async #serve(guest: Guest): Promise<never> {
@@ -239,7 +250,10 @@ export class PrivateSender {
   }
 
   #offerTo({ channel, calledAs }: Guest, offer = this.#offerFor?.(calledAs, channel.host)): void {
-    if (offer) channel.send({ kind: 'offer', bytes: encodeMessage({ ...offer, isMirror: this.#isMirror }) });
+    if (!offer) return;
+    const { mode } = this.#options;
+    const bytes = encodeMessage({ ...offer, isMirror: mode === 'mirror', keepsEdits: mode === 'keep-edits' });
+    channel.send({ kind: 'offer', bytes });
   }
 
   #introduceNew(guest: Guest): void {

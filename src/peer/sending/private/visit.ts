@@ -10,7 +10,8 @@ import type { Access } from '../../base/encryption/sent-keys.ts';
 import { mayTellOf } from '../../base/named-by-strangers.ts';
 import { parseVersion, succession, type Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
-import type { Place } from '../../disk/work-folders/place.ts';
+import { type Arrival, receive } from '../arrival.ts';
+import { type DeliveryMode, modeOf } from '../delivery-mode.ts';
 import { OfferError } from '../offer-error.ts';
 import { decodeMessage, encodeMessage, type Message, type Offer, offeredAs, type Report } from '../offer-messages.ts';
 import { folderOfSender } from '../sender-folder.ts';
@@ -20,8 +21,8 @@ import { ChannelError, type Terms } from './channel-messages.ts';
 import { hasSignedChannel, keyOfPass, keyOfSecret, proofOfKey, provesKey } from './proofs.ts';
 import type { SigningSenders } from './signing-senders.ts';
 
-/** The places of the updates that were begun as a mirror. No update of a sent content outlives the process. */
-const mirrors = new WeakMap<PeerContent, Place>();
+/** How each update was begun. No update of a sent content outlives the process. */
+const modes = new WeakMap<PeerContent, DeliveryMode>();
 
 export interface VisitOptions {
   /** Outlasts the channels. */
@@ -125,8 +126,8 @@ export class Visit {
    * @throws {OfferError} if it has refused or is gone; as `ContentList.download`
    */
   async get(offer: Offer, folder: string | undefined): Promise<PeerContent> {
-    const { infoHash, name, size, from } = offer;
-    const { peer, downloads } = this.#options;
+    const { infoHash, from } = offer;
+    const { peer } = this.#options;
     this.#isAccepted = true;
     this.#askForPass();
     const secret = await this.#secret.promise;
@@ -135,19 +136,30 @@ export class Visit {
     const unproven = () => new OfferError('NOT_AS_OFFERED', 'the sender has not proven that this is its content');
     const isNew = peer.contents.get(formatInfoHash(infoHash)) === undefined;
     if (!isNew && !this.isKnown) throw unproven();
-    const wanted = { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [] };
-    const options = { sent: { from, secret }, version: isNew ? this.#ownVersion : undefined };
-    const own = join(downloads, folderOfSender(from));
-    const earlier = options.version && this.#earlierFolder(options.version, from, folder, own);
-    if (earlier) {
-      const place = { folder: earlier.folder, savedAs: earlier.savedAs! };
-      const begun = await peer.paths.at(place).update(wanted, { ...options, keepsReplaced: !offer.isMirror });
-      if (offer.isMirror) mirrors.set(begun, place);
-    } else await peer.contents.download(wanted, { ...options, folder: folder ?? own });
+    const arrival = this.arrivalOf(offer, folder);
+    const begun = await receive(peer, { ...arrival, options: { ...arrival.options, sent: { from, secret } } });
+    if (!modes.has(begun)) modes.set(begun, arrival.mode);
     const content = this.#content;
     if (!content) throw unproven();
     this.#join();
     return content;
+  }
+
+  /** Returns what accepting the offer means. @param chosen the download folder, if the user has chosen one */
+  arrivalOf(offer: Offer, chosen?: string): Arrival {
+    const { infoHash, name, size, from } = offer;
+    const folder = chosen ?? join(this.#options.downloads, folderOfSender(from));
+    const mode = modeOf(offer, true);
+    // Release 0.3.0 updates no single file, so a name is no proof there.
+    const isProvable = ({ download }: PeerContent) => this.#terms !== undefined || download?.info.isFolder === true;
+    const isInReach = (earlier: PeerContent) => chosen === undefined || earlier.folder === chosen;
+    return {
+      mode,
+      wanted: { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [] },
+      options: { folder, version: this.#ownVersion },
+      mayReplace: (earlier) =>
+        earlier.sent !== undefined && isInReach(earlier) && isProvable(earlier) && this.#mayUpdate(earlier, from),
+    };
   }
 
   /** The version that the sender has named, if it is one of the offered content. */
@@ -184,22 +196,6 @@ export class Visit {
     return sent?.from === from && !this.#options.signingSenders.has(version.key);
   }
 
-  /**
-   * Returns the folder that a version replaces: the latest one that was sent before with the same key.
-   * @param chosen the download folder, if the user has chosen one
-   * @param own the download folder of this sender. It comes before one with a copy that another machine has passed on
-   */
-  #earlierFolder(version: Version, from: string, chosen: string | undefined, own: string): PeerContent | undefined {
-    const earlier = this.#options.peer.contents.all.filter(
-      (each) =>
-        each.sent && !each.sharedPath && each.version?.key === version.key && (chosen ?? each.folder) === each.folder,
-    );
-    if (!earlier.every((each) => succession(each.version!, version) === 'newer')) return undefined;
-    const folders = earlier.filter((each) => each.download?.info.isFolder && this.#mayUpdate(each, from));
-    folders.sort((a, b) => a.version!.number - b.version!.number);
-    return folders.findLast(({ folder }) => folder === own) ?? folders.at(-1);
-  }
-
   /** Returns the sender's key for the content, if it leads there already. */
   #sharedKey(content: PeerContent): TlsKey | undefined {
     const terms = this.#terms;
@@ -216,7 +212,7 @@ export class Visit {
     const isFirst = this.#sha1 === undefined;
     this.#sha1 ??= sha1;
     if (sha1 !== this.#sha1) throw new ChannelError('the sender offers another content');
-    if (isFirst && !offer.isMirror) await this.#cancelMirror(offer.from);
+    if (isFirst) await this.#cancelOtherUpdate(offer);
     const content = this.#content;
     const version = this.#ownVersion;
     // A new run shuts out the recipients of the last one, even before this machine is confirmed.
@@ -229,15 +225,13 @@ export class Visit {
     this.#options.hear(offer, this.#channel.host, this);
   }
 
-  /**
-   * An interrupted mirror must not delete files in a run that promises to keep them. The update starts anew instead.
-   */
-  async #cancelMirror(from: string): Promise<void> {
+  /** An interrupted update must not replace files that this run promises to keep. It starts anew instead. */
+  async #cancelOtherUpdate(offer: Offer): Promise<void> {
     const content = this.#content;
-    const place = content?.update?.state === 'updating' && this.#mayUpdate(content, from) && mirrors.get(content);
-    if (!place) return;
+    if (content?.update?.state !== 'updating' || !this.#mayUpdate(content, offer.from)) return;
+    if (!modes.has(content) || modes.get(content) === modeOf(offer, true)) return;
     await this.#options.peer.paths
-      .at(place)
+      .at({ folder: content.folder, savedAs: content.saveAs! })
       .cancel()
       .catch((cause) => {
         throw new ChannelError(`an earlier update cannot be cancelled: ${cause.message}`, { cause });

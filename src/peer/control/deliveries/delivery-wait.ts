@@ -1,12 +1,12 @@
 // What "done" means for contents that were offered to other machines.
 
-import type { Emitter } from '../../runtime/emitter.ts';
-import type { Scope } from '../../runtime/scope.ts';
-import { shownName, withoutCodes } from '../../runtime/text/visible-text.ts';
-import { STALL_MS } from '../content/stall.ts';
-import type { Delivery, MachineStatus, WaitOptions } from './peer-control.ts';
-import { PeerError, timedOut } from './peer-error.ts';
-import { isUncountedWork } from './progress-timeout.ts';
+import type { Emitter } from '../../../runtime/emitter.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { shownName, withoutCodes } from '../../../runtime/text/visible-text.ts';
+import { STALL_MS } from '../../content/stall.ts';
+import type { Delivery, MachineStatus, WaitOptions } from '../peer-control.ts';
+import { PeerError, timedOut } from '../peer-error.ts';
+import { isUncountedWork } from '../progress-timeout.ts';
 
 const LOOK_MS = 200;
 /** How long to wait for a machine from the moment that it counts as silent. */

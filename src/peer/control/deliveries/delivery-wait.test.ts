@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { Emitter } from '../../runtime/emitter.ts';
-import { testScope } from '../../runtime/testing/test-scope.ts';
-import { DeliveryWait, everywhere, LATECOMERS_MS, PATIENCE_MS } from './delivery.ts';
-import type { MachineStatus } from './peer-control.ts';
+import { Emitter } from '../../../runtime/emitter.ts';
+import { testScope } from '../../../runtime/testing/test-scope.ts';
+import type { MachineStatus } from '../peer-control.ts';
+import { DeliveryWait, everywhere, LATECOMERS_MS, PATIENCE_MS } from './delivery-wait.ts';
 
 const inStates = (...states: MachineStatus['state'][]): MachineStatus[] =>
   states.map((state, i) => ({

@@ -1,0 +1,257 @@
+import { INFO_HASH_DIGITS } from '../../../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import { Emitter } from '../../../runtime/emitter.ts';
+import { KeyedQueue } from '../../../runtime/queue.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { shownName } from '../../../runtime/text/visible-text.ts';
+import type { PeerContent } from '../../content/peer-content.ts';
+import type { ContentOffers, ContentOffersOptions } from '../../sending/content-offers.ts';
+import type { DeliveryMode } from '../../sending/delivery-mode.ts';
+import { circleOf, REMEMBERED_MS, type SeenMachine, SeenMachines } from '../../sending/seen-machines.ts';
+import type { Jobs } from '../../store/jobs.ts';
+import type { Peer } from '../peer.ts';
+import type { DeliverySummary, NearbyMachine } from '../peer-control.ts';
+import { closedError, PeerError, unknownContent } from '../peer-error.ts';
+import type { Command, DeliveryLoop } from './delivery-loop.ts';
+import { type DeliveryRecord, RECORD_FORMAT } from './delivery-record.ts';
+import { requireDeliverable } from './delivery-request.ts';
+import type { DeliveryStatus } from './delivery-wait.ts';
+import { seenFileIn } from './remembered-machines.ts';
+
+/** A stored delivery waits for a machine as long as a label would miss it. */
+const LIFETIME_MS = REMEMBERED_MS;
+
+export interface DeliveriesOptions extends Pick<ContentOffersOptions, 'key'> {
+  /** The folder for the data of all peers of the user, where the machines that were seen are remembered. */
+  readonly userFolder?: string | undefined;
+}
+
+/** The deliveries of a peer, at most one for each content. The sockets open with the first, which most peers never have. */
+export class Deliveries {
+  /** See `DeliverySource`. */
+  readonly settled = new Emitter();
+  readonly #peer: Peer;
+  readonly #scope: Scope;
+  readonly #options: DeliveriesOptions;
+  /** By the id of their records. */
+  readonly #loops = new Map<string, DeliveryLoop>();
+  /** The ids of those that ask machines to follow. */
+  readonly #followed = new Set<string>();
+  /** The commands for each id, in their order. */
+  readonly #commands = new KeyedQueue<string>();
+  #offers: Promise<ContentOffers> | undefined;
+  #jobs: Jobs<DeliveryRecord> | undefined;
+
+  constructor(peer: Peer, options: DeliveriesOptions) {
+    this.#peer = peer;
+    this.#scope = peer.scope.child();
+    this.#options = options;
+  }
+
+  /** Resumes the stored deliveries, and stores all later ones. @throws {StoreError} */
+  async restore(): Promise<void> {
+    this.#jobs = this.#peer.manager.storage.jobs('delivery');
+    for (const [id, record] of await this.#jobs.all()) {
+      if (record.format > RECORD_FORMAT) this.#scope.logger.warn(`the delivery of ${id} needs a later release`);
+      else await this.#enqueue(id, async () => this.#loops.has(id) || (await this.#start(record)));
+    }
+  }
+
+  /** Looks for machines while a content is still being hashed, so that its delivery can end sooner. */
+  prepare(): void {
+    // The delivery tries again, and reports the failure.
+    const failed = (error: unknown) => this.#scope.logger.debug(`cannot look for machines yet: ${error}`);
+    this.#scope.spawn(() => this.#opened().then((offers) => offers.search(), failed));
+  }
+
+  /**
+   * Delivers a content, in place of its earlier delivery: the machines check it again, and ask again. A sent content is
+   * offered privately, and the machines of its earlier delivery get nothing more unless this one includes them.
+   * @throws {PeerError} as `requireDeliverable`; CLOSED; NOT_FOUND if it is removed meanwhile
+   */
+  async deliver(content: PeerContent, to: readonly string[], mode: DeliveryMode, command: Command = {}): Promise<void> {
+    const isFollowed = mode === 'follow';
+    if (!isFollowed) requireDeliverable(content, mode);
+    const id = isFollowed ? this.#watchedAs(content.sha1) : content.sha1;
+    if (id === undefined)
+      throw new PeerError('BAD_REQUEST', 'machines can only be asked to follow what is watched here');
+    const record: DeliveryRecord = {
+      format: RECORD_FORMAT,
+      id,
+      path: isFollowed ? content.sharedPath : undefined,
+      to: [...to],
+      mode,
+      circle: this.#circle,
+      confirms: command.confirm !== undefined,
+      until: this.#jobs && !isFollowed ? Math.round(this.#scope.clock.unixMs()) + LIFETIME_MS : null,
+      machines: [],
+    };
+    await this.#enqueue(id, async () => {
+      await this.#opened();
+      await this.#replace(record, command);
+      if (this.#loops.get(id)!.isOrphan) {
+        await this.#drop(id);
+        throw unknownContent(content.sha1);
+      }
+    });
+  }
+
+  /** Ends a delivery. Machines that have begun to download continue. @throws {StoreError} */
+  async withdraw(sha1: string): Promise<void> {
+    for (const id of new Set([sha1, this.#watchedAs(sha1) ?? sha1])) {
+      await this.#enqueue(id, async () => {
+        const loop = this.#loops.get(id);
+        await loop?.close();
+        if (loop) await this.#replace({ ...loop.record, end: 'withdrawn' });
+      });
+    }
+  }
+
+  /** Call this when a content was added, changed or removed. */
+  changed(sha1: string): void {
+    for (const id of [sha1, ...this.#followed]) this.#dropIfOrphan(id);
+  }
+
+  /** Resolves when the commands for a content so far have taken effect. */
+  async drained(sha1: string): Promise<void> {
+    await this.#commands.drained(sha1);
+  }
+
+  /** Returns whom a content is delivered to, and how far the machines are; nobody if that was withdrawn. */
+  status(sha1: string): DeliveryStatus & { to: string[] } {
+    const loop = this.#loopOf(sha1);
+    if (!loop || loop.summary.state === 'withdrawn') return { to: [], machines: [] };
+    return { to: loop.summary.to, ...loop.status() };
+  }
+
+  summary(sha1: string): DeliverySummary | undefined {
+    return this.#loopOf(sha1)?.summary;
+  }
+
+  /** Returns the machines that a target includes, but that ignore the offer because their key differs. */
+  leftOut(sha1: string): { id: string; name: string; host: string }[] {
+    return (this.#loopOf(sha1)?.leftOut ?? []).map(({ id, name, host }) => ({ id, name, host }));
+  }
+
+  /** See `PeerControl.machines`. */
+  async machines(): Promise<NearbyMachine[]> {
+    return await (await this.#opened()).machines();
+  }
+
+  /** Returns the machines that any command of the user has seen lately. It asks nobody. */
+  remembered(): SeenMachine[] {
+    const { userFolder } = this.#options;
+    return userFolder ? new SeenMachines(seenFileIn(userFolder), this.#circle, this.#scope).read() : [];
+  }
+
+  close(): Promise<void> {
+    return this.#scope.close(closedError());
+  }
+
+  get #circle(): string {
+    return circleOf(this.#peer.discovery.network.settings.group, this.#options.key);
+  }
+
+  async #enqueue(id: string, command: () => Promise<unknown>): Promise<void> {
+    await this.#scope.run(() => this.#commands.run(id, command));
+  }
+
+  /** The record is durable before anything is offered, so that no restart brings back the targets of the earlier one. */
+  async #replace(record: DeliveryRecord, command?: Command): Promise<void> {
+    const earlier = this.#loops.get(record.id);
+    await earlier?.close();
+    try {
+      await this.#jobs?.save(record.id, record);
+    } catch (error) {
+      // The list must show what the next start would do.
+      if (earlier) await this.#start(earlier.record);
+      throw error;
+    }
+    await this.#start(record, command);
+  }
+
+  async #start(record: DeliveryRecord, command?: Command): Promise<void> {
+    const { DeliveryLoop } = await import('./delivery-loop.ts');
+    const parts = {
+      scope: this.#scope,
+      peer: this.#peer,
+      key: this.#options.key,
+      circle: this.#circle,
+      jobs: this.#jobs,
+      offers: () => this.#opened(),
+    };
+    const loop = new DeliveryLoop(record, parts, command);
+    await loop.start();
+    this.#loops.set(record.id, loop);
+    if (record.mode === 'follow') this.#followed.add(record.id);
+    this.#dropIfOrphan(record.id);
+  }
+
+  #dropIfOrphan(id: string): void {
+    const loop = this.#loops.get(id);
+    if (!loop?.isOrphan) return;
+    this.#scope.spawn(() => this.#enqueue(id, async () => this.#loops.get(id) === loop && (await this.#drop(id))));
+  }
+
+  async #drop(id: string): Promise<void> {
+    const { logger } = this.#scope;
+    const loop = this.#loops.get(id)!;
+    this.#loops.delete(id);
+    this.#followed.delete(id);
+    await loop.close();
+    if (!this.#jobs) return;
+    const lacking = loop.summary.missing.map(({ name }) => shownName(name));
+    if (lacking.length > 0) logger.info(`${id} was removed or replaced before it reached ${lacking.join(', ')}`);
+    // The next start tries again.
+    await this.#jobs.save(id, undefined).catch((error) => logger.warn(`cannot delete a delivery: ${error.message}`));
+  }
+
+  #loopOf(sha1: string): DeliveryLoop | undefined {
+    const id = this.#followed.size > 0 ? this.#watchedAs(sha1) : undefined;
+    const followed = this.#loops.get(id ?? '');
+    const own = this.#loops.get(sha1);
+    return followed?.summary.state === 'withdrawn' ? (own ?? followed) : (followed ?? own);
+  }
+
+  /** Returns what stands for all versions of a watched content in an offer. */
+  #watchedAs(sha1: string): string | undefined {
+    const { role, key } = this.#peer.paths.statusOf(sha1) ?? {};
+    return role === 'watch' ? key?.slice(0, INFO_HASH_DIGITS) : undefined;
+  }
+
+  async #opened(): Promise<ContentOffers> {
+    this.#offers ??= this.#scope.run(() => this.#open());
+    const offers = await this.#offers;
+    this.#scope.signal.throwIfAborted();
+    return offers;
+  }
+
+  async #open(): Promise<ContentOffers> {
+    const { ContentOffers } = await import('../../sending/content-offers.ts');
+    const { key, userFolder } = this.#options;
+    const peer = this.#peer;
+    return await ContentOffers.open({
+      scope: this.#scope,
+      discovery: peer.discovery,
+      key,
+      port: peer.port,
+      seenFile: userFolder && seenFileIn(userFolder),
+      tracker: () => peer.discovery.cluster.tracker?.host,
+      onSettled: (id) => {
+        for (const loop of id === undefined ? this.#loops.values() : [this.#loops.get(id)]) loop?.wake();
+        this.settled.emit();
+      },
+      onStalled: (id, machine) => this.#connect(id, machine),
+    }).catch((error) => {
+      // The machine may have a network at the next attempt.
+      this.#offers = undefined;
+      throw error;
+    });
+  }
+
+  /** Connects to a machine that cannot connect to this one. */
+  #connect(id: string, machine: PeerEndpoint): void {
+    const content = this.#loops.get(id)?.source;
+    if (content?.download?.connections.isConnectedTo(machine) === false) content.addPeers([machine]);
+  }
+}

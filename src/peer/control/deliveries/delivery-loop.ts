@@ -1,0 +1,251 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { MemberKey } from '../../../cluster/transport/member-key.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import type { PeerContent } from '../../content/peer-content.ts';
+import type { ContentOffers, Settled } from '../../sending/content-offers.ts';
+import type { Recipients } from '../../sending/recipients.ts';
+import type { SendingPeer } from '../../sending/sending-peer.ts';
+import { isAll, type KnownMachine } from '../../sending/silent-targets.ts';
+import type { Jobs } from '../../store/jobs.ts';
+import type { DeliverySummary, MachineStatus } from '../peer-control.ts';
+import type { DeliveryEnd, DeliveryRecord } from './delivery-record.ts';
+import { type RunOptions, sourceOf, startRun } from './delivery-run.ts';
+import { statusOfRow, tally, withoutRun, withoutSource } from './delivery-summary.ts';
+import { type DeliveryStatus, DeliveryWait } from './delivery-wait.ts';
+import { Ledger } from './ledger.ts';
+
+/** The pause between two steps. A step can also be asked for. */
+const STEP_MS = 1_000;
+
+export interface LoopParts {
+  readonly scope: Scope;
+  readonly peer: SendingPeer;
+  readonly key: MemberKey | null;
+  /** See `DeliveryRecord`. */
+  readonly circle: string;
+  /** Undefined if deliveries end with the process. */
+  readonly jobs: Jobs<DeliveryRecord> | undefined;
+  readonly offers: () => Promise<ContentOffers>;
+}
+
+/** What only the process of the user's command has. */
+export type Command = Pick<RunOptions, 'confirm'>;
+
+type State =
+  | { readonly name: 'held'; readonly problem: string }
+  | {
+      readonly name: 'open';
+      readonly offers: ContentOffers;
+      readonly recipients: Recipients;
+      readonly wait: DeliveryWait;
+    }
+  | { readonly name: 'ended'; readonly end: DeliveryEnd };
+
+/** One delivery. Only its steps change its state, one at a time. README.md has the diagram. */
+export class DeliveryLoop {
+  readonly #wanted: DeliveryRecord;
+  readonly #parts: LoopParts;
+  readonly #command: Command | undefined;
+  readonly #scope: Scope;
+  #ledger: Ledger;
+  #state: State;
+  #summary: DeliverySummary | undefined;
+  /** The record in `peer.db`, as JSON. */
+  #saved: string;
+  #hasWarned = false;
+  #due = Promise.withResolvers<void>();
+
+  /** @param record must be stored already @param command undefined after a restart */
+  constructor(record: DeliveryRecord, parts: LoopParts, command?: Command) {
+    this.#wanted = record;
+    this.#parts = parts;
+    this.#command = command;
+    this.#scope = parts.scope.child();
+    this.#ledger = new Ledger(record.to, record.machines, record.until !== null);
+    this.#state = record.end ? { name: 'ended', end: record.end } : { name: 'held', problem: 'it is about to begin' };
+    this.#saved = JSON.stringify(this.record);
+    this.#scope.signal.addEventListener('abort', () => this.wake());
+  }
+
+  get record(): DeliveryRecord {
+    const end = this.#state.name === 'ended' ? this.#state.end : undefined;
+    return { ...this.#wanted, machines: this.#ledger.entries, end };
+  }
+
+  get source(): PeerContent | undefined {
+    return sourceOf(this.#parts.peer, this.#wanted);
+  }
+
+  /** True once its content is removed, or its path is no longer watched. */
+  get isOrphan(): boolean {
+    const { path } = this.#wanted;
+    return path === undefined ? !this.source : !this.#parts.peer.paths.isWatched(path);
+  }
+
+  /** As of the last step, or the last `status`. */
+  get summary(): DeliverySummary {
+    return this.#summary ?? this.#summarize(this.#machines());
+  }
+
+  get leftOut(): readonly KnownMachine[] {
+    return this.#state.name === 'open' ? this.#state.recipients.leftOut : [];
+  }
+
+  status(): DeliveryStatus {
+    const state = this.#state;
+    const machines = this.#machines();
+    const summary = this.#summarize(machines);
+    if (!isDeepStrictEqual(summary, this.#summary)) this.source?.wake();
+    this.#summary = summary;
+    const isSearchComplete = state.name !== 'open' || state.recipients.isSearchComplete();
+    return { machines, ...(isSearchComplete && { isSearchComplete }) };
+  }
+
+  /** Resolves after the first step. */
+  async start(): Promise<void> {
+    const begun = Promise.withResolvers<void>();
+    this.#scope.signal.throwIfAborted();
+    this.#scope.spawn(() => this.#run(begun.resolve).finally(begun.resolve));
+    await begun.promise;
+  }
+
+  wake(): void {
+    this.#due.resolve();
+  }
+
+  /** Ends its offers, and saves what the machines have reported. */
+  close(): Promise<void> {
+    return this.#scope.close();
+  }
+
+  async #run(onStep: () => void): Promise<void> {
+    while (!this.#scope.isClosed) {
+      this.#due = Promise.withResolvers();
+      await this.#step();
+      const isSaved = await this.#save();
+      this.status();
+      onStep();
+      if (isSaved && this.#state.name === 'ended') return;
+      const timer = this.#scope.after(STEP_MS, () => this.wake());
+      await this.#due.promise;
+      timer.cancel();
+    }
+    if (this.#state.name !== 'open') return;
+    const end = endOf(this.#machines());
+    // Otherwise a restart during the short wait for latecomers would open a finished delivery again.
+    const isOver = end !== undefined && this.#wanted.until !== null;
+    this.#enter(isOver ? { name: 'ended', end } : { name: 'held', problem: 'it has stopped' });
+    await this.#save();
+  }
+
+  async #step(): Promise<void> {
+    if (this.#state.name === 'ended') return;
+    const end = this.#dueEnd();
+    if (end) this.#enter({ name: 'ended', end });
+    else if (this.#state.name === 'held') this.#enter(await this.#open());
+    this.#merge();
+  }
+
+  #dueEnd(): DeliveryEnd | undefined {
+    const { until } = this.#wanted;
+    const { clock } = this.#scope;
+    const state = this.#state;
+    if (until === null) return undefined;
+    const machines = this.#machines();
+    const isOver =
+      state.name !== 'open' || state.wait.isOver(machines, clock.now(), state.recipients.isSearchComplete());
+    return (isOver ? endOf(machines) : undefined) ?? (clock.unixMs() >= until ? 'expired' : undefined);
+  }
+
+  async #open(): Promise<State> {
+    const { peer, key, circle, jobs } = this.#parts;
+    const held = (problem: string): State => ({ name: 'held', problem });
+    const isResumed = this.#command === undefined;
+    if (circle !== this.#wanted.circle) return held(OTHER_CIRCLE);
+    if (isResumed && this.#wanted.confirms) return held(NOBODY_CONFIRMS);
+    const offers = await this.#parts.offers().catch((error: Error) => error);
+    if (offers instanceof Error) return held(offers.message);
+    const content = this.source;
+    if (!content?.download) return held(`the sender cannot supply it: ${content?.reason ?? 'its files are not open'}`);
+    // This machine may have started in another network, where `all` without a key means strangers.
+    const isNarrowed = isResumed && key === null && content.isPrivate;
+    const known = this.#ledger.entries.map(({ name }) => name);
+    const to = this.#wanted.to.flatMap((target) => (isNarrowed && isAll(target) ? known : target));
+    if (to.length === 0) return held(NOBODY_KNOWN);
+    const record = { ...this.#wanted, to };
+    const settled = jobs && (() => this.#settled());
+    const recipients = startRun(offers, { ...this.#command, peer, key, record, content, settled, isResumed });
+    return { name: 'open', offers, recipients, wait: new DeliveryWait(this.#scope.clock.now()) };
+  }
+
+  #enter(state: State): void {
+    const { id, to, until } = this.#wanted;
+    const before = this.#state;
+    this.#state = state;
+    if (before.name === 'open') before.offers.withdraw(id);
+    // The reasons of the run would grow stale.
+    if (state.name === 'ended') this.#ledger = new Ledger(to, this.#ledger.entries, until !== null);
+    if (state.name !== before.name) this.#scope.logger.debug(`the delivery of ${id} is ${state.name}`);
+  }
+
+  /** @returns false if the next step must try again */
+  async #save(): Promise<boolean> {
+    const { jobs } = this.#parts;
+    if (!jobs) return true;
+    const { record } = this;
+    const json = JSON.stringify(record);
+    try {
+      if (json !== this.#saved) await jobs.save(record.id, record);
+      this.#saved = json;
+      return true;
+    } catch (error) {
+      if (!this.#hasWarned) this.#scope.logger.warn(`cannot save who has ${record.id}: ${(error as Error).message}`);
+      this.#hasWarned = true;
+      return false;
+    }
+  }
+
+  #merge(): void {
+    if (this.#state.name !== 'open') return;
+    const { recipients } = this.#state;
+    const nowMs = this.#scope.clock.now();
+    this.#ledger.merge(recipients.at(nowMs), recipients.sightings(nowMs));
+  }
+
+  #settled(): Settled {
+    this.#merge();
+    const { settled } = this.#ledger;
+    return {
+      ids: new Set(settled.flatMap(({ id }) => id ?? [])),
+      targets: new Set(settled.flatMap(({ entry }) => [entry.name, ...entry.targets])),
+    };
+  }
+
+  #machines(): MachineStatus[] {
+    this.#merge();
+    const state = this.#state;
+    const machines = this.#ledger.rows.map(statusOfRow);
+    if (state.name === 'ended') return withoutRun(machines, 'the delivery ended before it had everything');
+    if (state.name === 'held') return this.#scope.isClosed ? machines : withoutRun(machines, state.problem);
+    // A watched path recovers by itself, with its next version.
+    const source = this.#wanted.mode === 'follow' ? undefined : this.source;
+    return source?.state === 'paused' ? withoutSource(machines, source.reason) : machines;
+  }
+
+  #summarize(machines: readonly MachineStatus[]): DeliverySummary {
+    const { to, mode, until } = this.#wanted;
+    const state = this.#state.name === 'ended' ? this.#state.end : this.#state.name;
+    return { to: [...to], mode, state, until, ...tally(machines) };
+  }
+}
+
+/** Returns undefined while a machine may still get it. */
+function endOf(machines: readonly MachineStatus[]): DeliveryEnd | undefined {
+  const lacking = machines.filter(({ state }) => state !== 'done');
+  if (machines.length === 0 || lacking.some(({ state }) => state !== 'declined')) return undefined;
+  return lacking.length === 0 ? 'complete' : 'declined';
+}
+
+const OTHER_CIRCLE = 'your peer had another key or group when you sent this; start it as it was, or send again';
+const NOBODY_CONFIRMS = 'its code must be confirmed, and the sender has restarted; send again';
+const NOBODY_KNOWN = 'no machine answered before the sender restarted; send again';

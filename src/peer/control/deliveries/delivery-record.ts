@@ -1,0 +1,29 @@
+// What `peer.db` keeps of a delivery, as a job. Releases up to 0.4.0 neither read nor change these jobs.
+
+import type { DeliveryMode } from '../../sending/delivery-mode.ts';
+import type { DeliverySummary } from '../peer-control.ts';
+import type { LedgerEntry } from './ledger.ts';
+
+/** A record of a later format is left alone. */
+export const RECORD_FORMAT = 1;
+
+export type DeliveryEnd = Exclude<DeliverySummary['state'], 'open' | 'held'>;
+
+/** It contains no key and no pass. */
+export interface DeliveryRecord {
+  readonly format: number;
+  /** The sha1 of the content. For `follow`, the beginning of the publisher's key. */
+  readonly id: string;
+  /** Only for `follow`: the watched path. */
+  readonly path?: string | undefined;
+  readonly to: readonly string[];
+  readonly mode: DeliveryMode;
+  /** Stands for the key for sending and the group. With others, the same targets would mean other machines. */
+  readonly circle: string;
+  /** True if the sender's user confirms each code. */
+  readonly confirms: boolean;
+  /** When it expires, Unix time in milliseconds; null if it lasts as long as its process or its watch. */
+  readonly until: number | null;
+  readonly machines: readonly LedgerEntry[];
+  readonly end?: DeliveryEnd | undefined;
+}

@@ -1,0 +1,23 @@
+// What a delivery does about an earlier one of the same path. README.md has the table.
+
+import type { UpdateStyle } from '../store/stage/staged-update.ts';
+import type { Offer } from './offer-messages.ts';
+
+export type DeliveryMode = 'plain' | 'update' | 'mirror' | 'keep-edits' | 'follow';
+
+/** @param isPrivate true if the offer came through a channel. The fields of the other kind of offer do not count */
+export function modeOf({ follow, update, isMirror, keepsEdits }: Offer, isPrivate: boolean): DeliveryMode {
+  if (follow) return 'follow';
+  if (!isPrivate) return update ? 'update' : 'plain';
+  if (keepsEdits) return 'keep-edits';
+  return isMirror ? 'mirror' : 'plain';
+}
+
+/** Returns whether success means that the path with the sender's name has exactly the sender's files. */
+export function isExact(mode: DeliveryMode): boolean {
+  return mode === 'update' || mode === 'mirror';
+}
+
+export function styleOf(mode: DeliveryMode): UpdateStyle {
+  return { keepsReplaced: !isExact(mode), leavesEdits: mode === 'keep-edits' };
+}

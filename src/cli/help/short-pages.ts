@@ -27,8 +27,9 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
     ],
     options: {
       '--watch': 'Publish each change, for `get --follow` and --to',
-      '--to': 'Offer it to a machine, a label or `all`; may be repeated',
+      '--to': 'Offer it to machines, labels or `all`, with commas',
       '--wait': 'Exit when all machines of --to have everything',
+      '--update': 'With --to: replace the earlier delivery in place',
       '--link': 'Also serve it to browsers, at a secret address',
       '--exclude': 'Leave out what matches, such as "*.tmp"',
       '--background': 'Let your peer share it, so you can close the terminal',
@@ -73,12 +74,14 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       ['send marks.ods --to pc-7 --confirm', 'compare the code first'],
     ],
     options: {
-      '--to': 'A name, an address, a label or `all`; may be repeated',
+      '--to': 'Names, addresses, labels or `all`, with commas',
+      '--keep-edits': 'Correct a hand-out; what people wrote in it stays',
+      '--mirror': 'Replace the earlier delivery; edits are renamed',
       '--key-file': 'Use this key instead of your saved one',
       '--confirm': 'Without a key: send only after you confirm the code',
       '--exclude': 'Leave out what matches, such as "*.tmp"',
       '--timeout': 'Fail after this long without progress, such as 5m',
-      '--background': 'Let your peer send it, so you can close the terminal',
+      '--background': 'Let your peer send it, also to machines that are off',
     },
   },
   peer: {

@@ -10,6 +10,7 @@ import { runningCommands } from '../../../peer/control/running-commands.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';
+import { namesOf } from '../send/delivery-lines.ts';
 import { chosenContents, isMeant, stillPaused } from './chosen-contents.ts';
 import { finishedContents } from './finished-contents.ts';
 import type { WhichPeer } from './peer-data.ts';
@@ -81,7 +82,10 @@ export function removeCommand() {
         const kept = deleteFiles
           ? 'files that the peer did not download, or that were changed, stay'
           : 'its files stay';
-        return { event: 'removed', text: filesRemain ? `removed; ${kept}` : 'removed', filesRemain };
+        const text = filesRemain ? `removed; ${kept}` : 'removed';
+        const missing = content.delivery?.missing ?? [];
+        if (missing.length === 0) return { event: 'removed', text, filesRemain };
+        return { event: 'removed', text: `${text}. It had not reached ${namesOf(missing)}`, filesRemain, missing };
       }),
     );
 }

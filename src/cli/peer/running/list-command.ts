@@ -16,6 +16,7 @@ import { printError, printJson, printLine, shownPath } from '../../terminal/outp
 import { type Column, formatBytes, tableLines, tableRoom, unlessEmpty } from '../../terminal/table.ts';
 import { canBeCopied } from '../../terminal/text-width.ts';
 import { busyLines, followingLines, followingState } from '../following/listed-following.ts';
+import { deliveryCount, deliveryLines, deliveryState, handInLines } from '../send/delivery-lines.ts';
 import { shortSha1 } from '../short-sha1.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { stallLine } from '../view/stall-news.ts';
@@ -31,7 +32,10 @@ type Listed = ContentStatus & { readonly command?: RunningCommand };
 export function listCommand() {
   return runningPeerCommand('list')
     .description('List what your background peer and your running commands share and download')
-    .option('--all', 'With --json: also list running commands, and names that wait for their publisher')
+    .option(
+      '--all',
+      'With --json: also list running commands, names that wait for their publisher, and who has not handed in',
+    )
     .addHelpText('after', '\nExample:\n  swarmkeeper list')
     .action(async ({ json, all: isAll, ...which }) => {
       const data = await dataOfPeer(which);
@@ -42,6 +46,7 @@ export function listCommand() {
       try {
         const own = presentVersions((await peer?.list()) ?? []);
         const awaited = (await peer?.awaitedNames()) ?? [];
+        const handIns = hasOthers && peer ? await peer.handIns() : [];
         const others = commands.flatMap(({ contents, ...command }) =>
           presentVersions(contents).map((content) => ({ ...content, command })),
         );
@@ -49,6 +54,7 @@ export function listCommand() {
         if (json) {
           for (const content of all) printJson({ ...content, path: pathOf(content) });
           for (const each of hasOthers ? awaited : []) printJson({ event: 'waiting', ...each });
+          for (const each of handIns) printJson({ event: 'hand-ins', ...each });
           return;
         }
         const notes = [
@@ -59,6 +65,8 @@ export function listCommand() {
         ];
         if (all.length + notes.length > 0) printContents(all, own, notes);
         else printError('The peer has no contents. Add one with `swarmkeeper share --background PATH`.');
+        const blocks = [...all.map(deliveryLines), ...handIns.map(handInLines)].filter((lines) => lines.length > 0);
+        for (const lines of blocks) for (const line of ['', ...lines]) printLine(line);
       } finally {
         await peer?.close();
       }
@@ -98,7 +106,7 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
 }
 
 function stateOf(content: ContentStatus): string {
-  return followingState(content) ?? (isGone(content) ? 'moved' : stateWord(content));
+  return followingState(content) ?? deliveryState(content) ?? (isGone(content) ? 'moved' : stateWord(content));
 }
 
 function nameOf({ savedAs, name, sha1 }: ContentStatus): string {
@@ -112,7 +120,7 @@ function columnsFor(all: readonly Listed[]): Column<Listed>[] {
     { title: 'NAME', align: 'left', cell: nameOf },
     { title: 'STATE', align: 'left', cell: stateOf },
     ...(all.some(({ following }) => following) ? [VERSION] : []),
-    { title: 'DONE', align: 'right', cell: percentDone },
+    { title: 'DONE', align: 'right', cell: (content) => deliveryCount(content) ?? percentDone(content) },
     { title: 'SIZE', align: 'right', cell: ({ size }) => formatBytes(size), isSpare: true },
     ...unlessEmpty(SPEEDS, all),
     { title: 'PEERS', align: 'right', cell: ({ peers }) => String(peers), isSpare: true },

@@ -1,5 +1,8 @@
 import { existsSync } from 'node:fs';
 import { Command } from '@commander-js/extra-typings';
+import { findPeer } from '../../../api/peer/client/find-peer.ts';
+import { pathOf } from '../../../peer/control/completion.ts';
+import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { machineFolder } from '../../../peer/control/peer-folder.ts';
 import { runningCommands } from '../../../peer/control/running-commands.ts';
 import { StorageError } from '../../../runtime/files/sqlite-file.ts';
@@ -7,8 +10,12 @@ import { CommandError } from '../../command-error.ts';
 import { managerOf } from '../../service/manager-of.ts';
 import type { ServiceManager } from '../../service/service-manager.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
+import { deliveryLines, isUndelivered } from '../send/delivery-lines.ts';
 import { endPeer, peerToEnd } from './end-peer.ts';
 import { dataOfPeer } from './peer-data.ts';
+
+/** A peer that hangs must still be ended. */
+const PATIENCE_MS = 2_000;
 
 export function stopCommand() {
   return new Command('stop')
@@ -19,6 +26,7 @@ export function stopCommand() {
     .action(async ({ json, ...which }) => {
       const data = await dataOfPeer(which);
       const note = await peerToEnd(data);
+      const undelivered = note ? await undeliveredOf(data) : [];
       if (note) await endPeer(note);
       // A service may have another data folder, or start its peer again. A user who names a folder means only that
       // peer.
@@ -34,11 +42,20 @@ export function stopCommand() {
       const commands = [...new Set([data, which.data].map(machineFolder))].flatMap(otherCommands);
       if (json) {
         const others = commands.map(({ name, pid }) => ({ name, pid }));
-        printJson({ event: 'stopped', wasRunning: Boolean(note ?? service), pid: note?.pid ?? null, commands: others });
+        const listed = undelivered.map((each) => ({ sha1: each.sha1, path: pathOf(each), delivery: each.delivery }));
+        printJson({
+          event: 'stopped',
+          wasRunning: Boolean(note ?? service),
+          pid: note?.pid ?? null,
+          commands: others,
+          ...(listed.length > 0 && { undelivered: listed }),
+        });
         return;
       }
       if (note) printLine(`Your peer has ended (process ${note.pid}).`);
       else printLine(service ? 'The service of the peer has ended.' : 'Your peer is not running.');
+      if (undelivered.length > 0) printLine('Not everything is delivered. Start your peer again to continue:');
+      for (const line of undelivered.flatMap(deliveryLines)) printLine(line);
       if (note && !note.machine)
         printLine('It ran an earlier release, so give its labels and key again at the next start.');
       if (service || (note && data === undefined && isInstalled())) {
@@ -52,6 +69,16 @@ export function stopCommand() {
         printLine(`  swarmkeeper ${name} (process ${pid})${names.length > 0 ? `: ${someOf(names)}` : ''}`);
       }
     });
+}
+
+async function undeliveredOf(data: string | undefined): Promise<ContentStatus[]> {
+  try {
+    const peer = (await findPeer(data, PATIENCE_MS))?.peer;
+    return ((await peer?.list().finally(() => peer.close())) ?? []).filter(isUndelivered);
+  } catch (error) {
+    printError(`swarmkeeper: cannot tell whether everything is delivered: ${(error as Error).message}`);
+    return [];
+  }
 }
 
 /** The exit code is only about the peer, which can end on a full disk too. */

@@ -9,8 +9,8 @@ import { type Column, formatBytes, tableLines } from '../../terminal/table.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';
 import { runningPeerCommand, withRunningPeer } from '../running/with-running-peer.ts';
 import { shortSha1 } from '../short-sha1.ts';
-import { chosenOffers } from './chosen-offers.ts';
-import { codeText, FOLLOW_WARNING, MIRROR_WARNING } from './offer-lines.ts';
+import { acceptAdvice, acceptCall, chosenOffers } from './chosen-offers.ts';
+import { codeText, effectsOf, FOLLOW_WARNING } from './offer-lines.ts';
 
 /** An answer that takes longer probably waits for the user of `send --confirm`. */
 const PROMPT_MS = 1_500;
@@ -18,6 +18,7 @@ const PROMPT_MS = 1_500;
 interface Deciding {
   readonly peer: ConnectedPeer;
   readonly json: boolean;
+  readonly waiting: readonly OfferView[];
   readonly output: string | undefined;
 }
 
@@ -42,7 +43,7 @@ export function acceptCommand() {
         if (isList || (words.length === 0 && waiting.length === 0)) return printOffers(waiting, json);
         const { offers, inBulk } =
           words.length === 0 ? { offers: waiting, inBulk: true } : chosenOffers(waiting, words.join(' '), all);
-        const deciding = { peer, json, output };
+        const deciding = { peer, json, waiting, output };
         if (decline) await eachOffer(offers, json, (offer) => declineOne(offer, deciding));
         else if (inBulk) await acceptInBulk(offers, deciding);
         else await acceptOne(offers[0], deciding);
@@ -64,12 +65,12 @@ async function acceptOne(offer: OfferView, { peer, json, output }: Deciding): Pr
 }
 
 /** Nobody has compared the codes, so they are printed: the users can still do that. */
-async function acceptInBulk(offers: readonly OfferView[], { peer, json, output }: Deciding): Promise<void> {
+async function acceptInBulk(offers: readonly OfferView[], { peer, json, waiting, output }: Deciding): Promise<void> {
   let count = 0;
   try {
     await eachOffer(offers, json, async (offer) => {
       const { folder } = await withCode(offer, peer.accept(offer.sha1, output, offer.id, true)).catch((error) => {
-        throw notAccepted(offer, error);
+        throw notAccepted(offer, waiting, error);
       });
       count++;
       if (json) printJson({ event: 'accepted', ...offer, folder });
@@ -83,9 +84,9 @@ async function acceptInBulk(offers: readonly OfferView[], { peer, json, output }
   }
 }
 
-function notAccepted(offer: OfferView, { code, message }: CommandError): CommandError {
+function notAccepted(offer: OfferView, waiting: readonly OfferView[], { code, message }: CommandError): CommandError {
   const advice: Readonly<Record<string, string>> = {
-    NOT_IN_BULK: `${message}: run \`swarmkeeper accept ${offer.code ?? shortSha1(offer.sha1)}\``,
+    NOT_IN_BULK: `${message}: run \`${acceptCall(offer, waiting)}\``,
     BAD_REQUEST: `${message}; if the peer runs an earlier release, restart it`,
   };
   return new CommandError(code ?? 'INTERNAL', `${called(offer)} is not accepted: ${advice[code] ?? message}`);
@@ -118,9 +119,9 @@ function printOffers(offers: readonly OfferView[], json: boolean): void {
     // A teacher reads down the list to see who is missing.
     const bySender = offers.toSorted((a, b) => compareNames(a.from, b.from));
     for (const line of tableLines(columnsFor(offers), bySender)) printLine(line);
-    for (const { name, isMirror } of offers) if (isMirror) printLine(`${shownName(name)}: ${MIRROR_WARNING}`);
-    for (const { name, isFollowed } of offers) if (isFollowed) printLine(`${shownName(name)}: ${FOLLOW_WARNING}`);
-    printError('Accept with `swarmkeeper accept CODE`, `accept MACHINE` or `accept --all`.');
+    const byEffect = offers.flatMap((offer) => effectsOf(offer).map((effect) => `${shownName(offer.name)}: ${effect}`));
+    for (const line of new Set(byEffect)) printLine(line);
+    for (const line of acceptAdvice(bySender)) printError(line);
   }
 }
 

@@ -1,4 +1,4 @@
-import { isRemembered } from '../../../peer/control/delivery.ts';
+import { remarksOn, stateInWords } from '../../../peer/control/deliveries/delivery-summary.ts';
 import type { MachineStatus, SharedContent } from '../../../peer/control/peer-control.ts';
 import { shownName, withoutCodes } from '../../../runtime/text/visible-text.ts';
 import { type Column, formatBytes, shortTableLines } from '../../terminal/table.ts';
@@ -93,26 +93,16 @@ export function keptLines(machines: readonly MachineRow[]): string[] {
   return machines.flatMap(({ called, kept }) => kept.map((text) => `${called} ${text}`));
 }
 
-/** Describes what a machine is doing, or why it does not continue. */
+/** Says what is unexpected about the machines that have a content. */
+export function remarkLines(download: MachineDownload): string[] {
+  return remarksOn(download).map((text) => `${download.content.name}: ${shownName(download.name)} ${text}`);
+}
+
+/** Like `stateInWords`, with the time that a download still needs. */
 export function stateText(machine: MachineStatus, size: number): string {
-  const { state, code, bytesDone, bytesPerSecond } = machine;
-  const reason = machine.reason === null ? null : withoutCodes(machine.reason);
-  switch (state) {
-    case 'silent':
-      if (reason === null) return 'no answer; is `swarmkeeper peer` running there?';
-      return isRemembered(machine) && !machine.mistake ? `no answer; ${reason}` : reason;
-    case 'asked':
-      return `its user has not accepted yet${code === undefined ? '' : `; the code is ${code}`}`;
-    case 'declined':
-      return reason === null ? 'its user declined' : `declined: ${reason}`;
-    case 'paused':
-      return reason === null ? 'paused by its user' : `stopped: ${reason}`;
-    case 'done':
-      return reason === null ? 'complete' : `complete (${reason})`;
-    case 'downloading':
-      if (machine.stall) return `waiting: ${withoutCodes(machine.stall.message)}`;
-      return bytesPerSecond < 1 ? 'waiting' : `${formatSeconds((size - bytesDone) / bytesPerSecond)} left`;
-  }
+  const { state, stall, bytesDone, bytesPerSecond } = machine;
+  if (state !== 'downloading' || stall) return stateInWords(machine);
+  return bytesPerSecond < 1 ? 'waiting' : `${formatSeconds((size - bytesDone) / bytesPerSecond)} left`;
 }
 
 function rankOf({ state, stall }: MachineStatus): number {
@@ -141,5 +131,6 @@ function speedText({ state, bytesPerSecond }: MachineStatus): string {
 }
 
 function percent({ bytesDone, size, state }: MachineRow): string {
-  return `${size === 0 ? (state === 'done' ? 100 : 0) : Math.floor((100 * bytesDone) / size)} %`;
+  if (state === 'done') return '100 %';
+  return `${size === 0 ? 0 : Math.min(99, Math.floor((100 * bytesDone) / size))} %`;
 }

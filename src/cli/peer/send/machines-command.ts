@@ -1,7 +1,7 @@
 import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
+import { forgetMachines, rememberedNames } from '../../../peer/control/deliveries/remembered-machines.ts';
 import type { NearbyMachine } from '../../../peer/control/peer-control.ts';
 import { peerFolder } from '../../../peer/control/peer-folder.ts';
-import { forgetMachines, rememberedNames } from '../../../peer/control/sent-offers.ts';
 import { didYouMean } from '../../../runtime/text/did-you-mean.ts';
 import { CommandError } from '../../command-error.ts';
 import { clusterChoice, trackerClientCommand } from '../../instance/tracker-options.ts';
@@ -28,7 +28,7 @@ export function machinesCommand() {
     .action(async (options) => {
       const { forget, json = false, tracker, host } = options;
       const data = peerFolder(options.data);
-      if (forget) return await forgetAll(data, forget, json);
+      if (forget) return forgetAll(data, forget, json);
       const key = await sendingKey(options);
       const cluster = { ...clusterChoice(options), instances: tracker && [tracker] };
       const { openPeer } = await import('../../../peer/control/open-peer.ts');
@@ -55,10 +55,10 @@ function acceptance({ key, accepts }: NearbyMachine): string {
 }
 
 /** @throws {CommandError} NOT_FOUND */
-async function forgetAll(data: string, targets: readonly string[], json: boolean): Promise<void> {
+function forgetAll(data: string, targets: readonly string[], json: boolean): void {
   const unknown: string[] = [];
   for (const target of targets) {
-    const names = await forgetMachines(data, target);
+    const names = forgetMachines(data, target);
     if (names.length === 0 && target !== 'all') unknown.push(target);
     for (const name of names) {
       if (json) printJson({ event: 'forgotten', name });
@@ -66,7 +66,7 @@ async function forgetAll(data: string, targets: readonly string[], json: boolean
     }
   }
   if (unknown.length > 0) {
-    const advice = didYouMean(unknown[0], await rememberedNames(data)) ?? 'check the name and --data';
+    const advice = didYouMean(unknown[0], rememberedNames(data)) ?? 'check the name and --data';
     throw new CommandError('NOT_FOUND', `no machine is remembered as ${unknown.join(' or ')}; ${advice}`);
   }
 }

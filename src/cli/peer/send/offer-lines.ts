@@ -5,22 +5,37 @@ import type { UndecidedOffer } from '../../../peer/control/service/peer-service.
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { formatBytes } from '../../terminal/table.ts';
 
-export const MIRROR_WARNING = 'It is a mirror: files that it replaces or deletes in an earlier delivery are not kept.';
+const MIRROR_WARNING = 'It is a mirror: files that it replaces or deletes in an earlier delivery are not kept.';
 export const FOLLOW_WARNING =
   'It will keep changing: your peer downloads each new version from this sender, until you remove it.';
+
+const UPDATE_WARNING =
+  "It replaces this sender's earlier delivery. Replaced files are not kept; your edits get another name.";
+const KEEP_EDITS_NOTE =
+  'It corrects any earlier delivery. Your edits stay, and get another name only if the sender changed that file.';
+
+type Effects = { readonly [Name in 'isMirror' | 'isUpdate' | 'keepsEdits' | 'isFollowed']?: boolean | undefined };
+
+/** Says what accepting an offer does besides adding files. */
+export function effectsOf({ isMirror, isUpdate, keepsEdits, isFollowed }: Effects): string[] {
+  if (isFollowed) return [FOLLOW_WARNING];
+  if (isMirror) return [MIRROR_WARNING];
+  if (isUpdate) return [UPDATE_WARNING];
+  return keepsEdits ? [KEEP_EDITS_NOTE] : [];
+}
 
 export function codeText(code: string | undefined): string {
   return code === undefined ? 'Public offer, no code' : `Code ${code}`;
 }
 
 /** For the recipient. @param url of the peer's pages */
-export function offerLine({ name, size, from, host, code, isMirror, isFollowed }: UndecidedOffer, url: string): string {
+export function offerLine(offer: UndecidedOffer, url: string): string {
+  const { name, size, from, host, code } = offer;
   const offers = `${shownName(from)} (${host}) offers ${shownName(name)} (${formatBytes(size)}).`;
   return [
     `${codeText(code)}: ${offers}`,
     ...(code === undefined ? [] : ['The sender must show the same code.']),
-    ...(isMirror ? [MIRROR_WARNING] : []),
-    ...(isFollowed ? [FOLLOW_WARNING] : []),
+    ...effectsOf(offer),
     `Accept or decline it at ${url} or with \`swarmkeeper accept\``,
   ].join(' ');
 }

@@ -13,7 +13,7 @@ export function declareSend() {
     .argument('<path...>', 'Files and folders; a folder is sent as a whole')
     .requiredOption(
       '--to <machine>',
-      'A machine that runs `swarmkeeper peer`: its name or address, a --label, or `all`; may be repeated',
+      'A machine that runs `swarmkeeper peer`: its name or address, a --label, or `all`; several with commas',
       machineTargets,
     )
     .addOption(excludeOption())
@@ -30,9 +30,18 @@ export function declareSend() {
     )
     .option(
       '--mirror',
-      'When a folder updates an earlier delivery, the machines do not keep the files that it replaces or deletes',
+      'Make the earlier delivery of this file or folder equal to it. Replaced files are not kept; edits get another name',
     )
-    .option('--background', 'Let your peer send it, start that peer if necessary, and return without waiting')
+    .addOption(
+      new Option(
+        '--keep-edits',
+        'Correct a hand-out that people write in: an edit stays in its file unless you changed that file',
+      ).conflicts('mirror'),
+    )
+    .option(
+      '--background',
+      'Let your peer send it, start that peer if necessary, and return without waiting. Machines that are off get it when they return, within 8 days',
+    )
     .addOption(new Option('--wait', 'The default').conflicts('background').hideHelp())
     .addOption(timeoutOption())
     .addHelpText(

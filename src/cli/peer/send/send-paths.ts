@@ -16,9 +16,10 @@ import { tellLeftOut } from '../view/left-out-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
 import { CodeQuestions } from './code-questions.ts';
+import { warningOfReplaced } from './replaced-deliveries.ts';
 import type { SendOptions } from './send-options.ts';
 import { SendToMachines } from './send-to-machines.ts';
-import { warnOfSilence } from './silent-machines.ts';
+import { tellHandedOver } from './silent-machines.ts';
 
 /** Paths that the user's peer is asked for at the same time. */
 const HANDED_OVER_TOGETHER = 8;
@@ -52,7 +53,7 @@ export async function sendPaths(
   if (options.background) {
     const { withBackgroundPeer } = await import('../running/background-peer.ts');
     await withBackgroundPeer(options, peerSettings(command, key, 'given'), (peer, view, port) =>
-      handOver(resolved, { peer, view, port, options, signal }),
+      warningOfReplaced(peer, view, () => handOver(resolved, { peer, view, port, options, signal })),
     );
     return;
   }
@@ -106,9 +107,7 @@ async function handOver(paths: readonly string[], sending: Sending): Promise<voi
     if (!sending.signal.aborted) throw error;
     throw new CommandError('INTERRUPTED', 'not everything is being sent; `swarmkeeper list` shows what is');
   });
-  if (last) await warnOfSilence(last, sending.view);
-  sending.view.hint('Your peer sends it now. Its pages show how far each machine is, and the codes to compare.');
-  sending.view.hint('If it was still sending the same files to other machines, that has stopped.');
+  if (last) await tellHandedOver(last, sending.view);
 }
 
 async function send(
@@ -117,8 +116,16 @@ async function send(
   confirm?: LocalSendOptions['confirm'],
 ): Promise<SentContent> {
   const row = view.hashing(basename(path));
-  const { exclude, followLinks, mirror } = options;
-  const choices: LocalSendOptions = { exclude, followLinks, mirror, onProgress: row.progress, signal, confirm };
+  const { exclude, followLinks, mirror, keepEdits } = options;
+  const choices: LocalSendOptions = {
+    exclude,
+    followLinks,
+    mirror,
+    keepEdits,
+    onProgress: row.progress,
+    signal,
+    confirm,
+  };
   const content = await peer.send(path, options.to, choices).finally(row.end);
   const { sha1, name, size } = content;
   tellLeftOut(path, content, view);

@@ -1,4 +1,4 @@
-import { everywhere, isRemembered, NotEverywhereError } from '../../../peer/control/delivery.ts';
+import { everywhere, isRemembered, NotEverywhereError } from '../../../peer/control/deliveries/delivery-wait.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { MachineStatus } from '../../../peer/control/peer-control.ts';
 import { Scope } from '../../../runtime/scope.ts';
@@ -13,6 +13,7 @@ import {
   machineLines,
   machineRows,
   NO_ANSWER_YET,
+  remarkLines,
   type SentContent,
   stateText,
 } from './machine-lines.ts';
@@ -70,7 +71,7 @@ export class SendToMachines {
     this.#view = view;
     this.#json = json;
     this.#purpose = purpose;
-    peer.sentOffers.prepare();
+    peer.deliveries.prepare();
     this.#scope.every(LOOK_MS, () => this.#report());
     if (purpose === 'wait') process.on('exit', failAtExit);
     if (purpose === 'follow') return;
@@ -80,8 +81,8 @@ export class SendToMachines {
   }
 
   /** Offers a content that everybody can get. @throws as `PeerControl.offer` */
-  async send(content: SentContent): Promise<void> {
-    await this.#peer.offer(content.sha1, this.#to, { follow: this.#purpose === 'follow' });
+  async send(content: SentContent, update?: boolean): Promise<void> {
+    await this.#peer.offer(content.sha1, this.#to, { follow: this.#purpose === 'follow', update });
     this.follow(content);
   }
 
@@ -96,12 +97,12 @@ export class SendToMachines {
    * TIMED_OUT; INTERRUPTED as soon as `signalled` resolves
    */
   async everywhere(signalled: Promise<unknown>, timeoutMs: number | undefined): Promise<void> {
-    const { sentOffers } = this.#peer;
+    const { deliveries } = this.#peer;
     const status = async () => ({
       machines: this.#downloads(),
-      isSearchComplete: this.#sent.keys().every((sha1) => sentOffers.status(sha1).isSearchComplete),
+      isSearchComplete: this.#sent.keys().every((sha1) => deliveries.status(sha1).isSearchComplete),
     });
-    const waited = everywhere({ status, settled: sentOffers.settled }, { timeoutMs }, this.#scope);
+    const waited = everywhere({ status, settled: deliveries.settled }, { timeoutMs }, this.#scope);
     try {
       await Promise.race([waited, signalled.then(() => Promise.reject(interrupted()))]);
       process.off('exit', failAtExit);
@@ -124,6 +125,8 @@ export class SendToMachines {
     const complete = rows.filter(({ state }) => state === 'done').length;
     const lines = watchedTerminal() ? ['', ...machineLines(rows)] : finalLines(rows);
     this.#view.say([...lines, ...keptLines(rows)], { event: 'machines', machines: rows.length, complete });
+    if (this.#purpose === 'wait') for (const download of this.#downloads()) this.#tellRemarks(download);
+    for (const advice of new Set(this.#downloads().flatMap((each) => this.#adviceOn(each)))) this.#view.warn(advice);
   }
 
   /**
@@ -144,7 +147,7 @@ export class SendToMachines {
   }
 
   #machines({ sha1 }: SentContent): MachineStatus[] {
-    return this.#peer.sentOffers.status(sha1).machines;
+    return this.#peer.deliveries.status(sha1).machines;
   }
 
   /** Reports each change of state. Programs also get the progress. */
@@ -187,8 +190,21 @@ export class SendToMachines {
     return this.#view.isDrawing && this.#purpose !== 'follow';
   }
 
+  #tellRemarks(download: MachineDownload): void {
+    for (const line of remarkLines(download)) this.#view.warn(line);
+  }
+
+  /** Names the option that would have avoided a surprise. */
+  #adviceOn({ content, isBeside, edits }: MachineDownload): string[] {
+    if (this.#peer.deliveries.summary(content.sha1)?.mode !== 'plain') return [];
+    if (edits?.setAside) return ['to leave edits in the files that you have not changed, add --keep-edits'];
+    if (!isBeside) return [];
+    const { isPrivate } = this.#peer.content(content.sha1).status;
+    return [`to replace your earlier delivery instead, add ${isPrivate ? '--mirror or --keep-edits' : '--update'}`];
+  }
+
   #tellLeftOut({ sha1 }: SentContent): void {
-    const machines = this.#peer.sentOffers.leftOut(sha1).filter(({ id }) => !this.#leftOut.has(id));
+    const machines = this.#peer.deliveries.leftOut(sha1).filter(({ id }) => !this.#leftOut.has(id));
     if (machines.length === 0) return;
     for (const { id, name, host } of machines) {
       this.#leftOut.add(id);
@@ -199,11 +215,13 @@ export class SendToMachines {
   }
 
   #tell({ sha1, name, size }: SentContent, machine: MachineStatus): void {
-    const { state, host, bytesDone, bytesPerSecond, reason, mistake, code, replaced } = machine;
+    const { state, host, bytesDone, bytesPerSecond, reason, mistake, code, replaced, savedAs, isBeside, edits } =
+      machine;
+    if (this.#purpose === 'offer') this.#tellRemarks({ ...machine, content: { sha1, name, size } });
     const called = shownName(machine.name);
     const about = { event: 'machine', machine: machine.id, sha1, name: machine.name, host: host ?? undefined };
     const json = { ...about, state, bytes: bytesDone, size, bytesPerSecond, reason: reason ?? undefined, code };
-    if (this.#json) printJson({ ...json, mistake, replaced, stall: machine.stall });
+    if (this.#json) printJson({ ...json, mistake, replaced, savedAs, isBeside, edits, stall: machine.stall });
     else if (state === 'asked' && this.showsCodes) this.#view.hint(askedLine(machine.name, name, code));
     else if (this.#purpose === 'wait') return;
     else if (state === 'done') this.#view.hint(`${called} ${this.#purpose === 'follow' ? 'follows' : 'has'} ${name}`);
@@ -260,7 +278,10 @@ function withLines({ missing, total, code }: NotEverywhereError<MachineDownload>
     (each) => `${shownName(each.name)}: ${each.content.name}: ${stateText(each, each.content.size)}`,
   );
   const hint = missing.some(isRemembered)
-    ? ['If a machine will not return, run `swarmkeeper machines --forget NAME`.']
+    ? [
+        'With --background, a machine that is off gets it when it returns.',
+        'If a machine will not return, run `swarmkeeper machines --forget NAME`.',
+      ]
     : [];
   const again = missing.some(({ state }) => state === 'paused') ? ['Once that is solved, run this command again.'] : [];
   return Object.assign(new CommandError(code, message), { lines: [message, ...lines, ...again, ...hint] });

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isRemembered } from '../../../peer/control/delivery.ts';
+import { isRemembered } from '../../../peer/control/deliveries/delivery-wait.ts';
 import type { Delivery, MachineStatus } from '../../../peer/control/peer-control.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import type { TransferView } from '../view/transfer-view.ts';
@@ -13,8 +13,14 @@ export function silentLine(machine: MachineStatus): string {
   return `${shownName(machine.name)}: ${stateText(machine, 0)}`;
 }
 
-/** For commands that leave the sending to the background peer: warns of the targets that do not answer. It returns as soon as all do. */
-export async function warnOfSilence(delivery: Delivery, view: TransferView): Promise<void> {
+/** For commands that leave the sending to the background peer. */
+export async function tellHandedOver(delivery: Delivery, view: TransferView): Promise<void> {
+  await warnOfSilence(delivery, view);
+  view.hint('Your peer sends it now. `swarmkeeper list` shows who lacks it, and any codes to compare.');
+}
+
+/** Warns of the targets that do not answer. It returns as soon as all do. */
+async function warnOfSilence(delivery: Delivery, view: TransferView): Promise<void> {
   const endMs = performance.now() + LONGEST_LOOK_MS;
   for (;;) {
     const all = await delivery.machines();

@@ -15,12 +15,21 @@ export function shareCommand() {
       );
     }
     if (options.wait && !options.to) command.error('error: --wait needs --to: say which machines to wait for');
+    if (options.update) checkUpdate(paths, options, command);
     if (!options.wait) refuseTimeout(command, 'use it with --to and --wait');
     checkPipe(paths, options, command);
     if (options.watch) checkWatch(paths, options, command);
     const { sharePaths } = await import('./share-paths.ts');
     await sharePaths(paths, options, command);
   });
+}
+
+/** @throws {CommanderError} for what does not work with --update */
+function checkUpdate(paths: readonly string[], options: ShareOptions, command: CommandUnknownOpts): void {
+  if (!options.to) command.error('error: --update needs --to: say which machines to update');
+  if (options.watch) command.error('error: --watch updates the machines already; leave out --update');
+  if (paths.includes(PIPE))
+    command.error('error: --update needs the same path each time; save the input, and share that file');
 }
 
 /** @throws {CommanderError} for what does not work with --watch */

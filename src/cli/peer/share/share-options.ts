@@ -34,8 +34,12 @@ export function declareShare() {
     .option('--private', 'Make the torrent private: peers find each other only through the trackers of --announce')
     .option(
       '--to <machine>',
-      'Start the download on other machines that run `swarmkeeper peer`: `all`, a name, an address or a --label; may be repeated. Everybody else can get the files too; `send` keeps them private',
+      'Start the download on other machines that run `swarmkeeper peer`: `all`, a name, an address or a --label; several with commas. Everybody else can get the files too; `send` keeps them private',
       machineTargets,
+    )
+    .option(
+      '--update',
+      'With --to: replace what you delivered from this path before, instead of adding a copy. Edits get another name',
     )
     .option(
       '--wait',

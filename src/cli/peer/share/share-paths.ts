@@ -28,8 +28,9 @@ import { nothingIsShared } from '../nothing-is-shared.ts';
 import { peerSettings } from '../peer-settings.ts';
 import { PIPE } from '../pipe.ts';
 import { withPrivateFolder } from '../private-folder.ts';
+import { warningOfReplaced } from '../send/replaced-deliveries.ts';
 import { interrupted, SendToMachines } from '../send/send-to-machines.ts';
-import { warnOfSilence } from '../send/silent-machines.ts';
+import { tellHandedOver } from '../send/silent-machines.ts';
 import { sendingKey } from '../sending-key.ts';
 import { saveStandardInput } from '../standard-input.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
@@ -68,7 +69,7 @@ async function run(
     const { withBackgroundPeer } = await import('../running/background-peer.ts');
     await withBackgroundPeer(options, peerSettings(command, key, 'given'), async (peer, view, port) => {
       if (piped) await saveStandardInput(piped, stop.signal);
-      await handOver(resolved, {
+      const sharing: Sharing = {
         ...common,
         peer,
         view,
@@ -76,7 +77,8 @@ async function run(
         // The temporary file ends with this command, so the peer needs a copy.
         share: (path, choices) => (path === piped ? peer.upload(path, choices) : peer.share(path, choices)),
         link: options.link && ((sha1) => peer.link(sha1, options.linkPort)),
-      });
+      };
+      await warningOfReplaced(peer, view, () => handOver(resolved, sharing));
     });
     return;
   }
@@ -146,7 +148,7 @@ async function shareAll(
       view.show(peer.content(content.sha1));
       view.watch(content.sha1);
     }
-    await machines?.send(content);
+    await machines?.send(content, options.update);
   });
   let failure: Error | undefined;
   await allOrReport(jobs, (error) => report(error, sharing)).catch((error: Error) => {
@@ -185,14 +187,15 @@ async function handOver(paths: readonly string[], sharing: Sharing): Promise<voi
         `the peer already had ${content.name} without the trackers of --announce; remove it first to change them`,
       );
     }
-    if (options.to) delivery = await peer.offer(content.sha1, options.to, { follow: options.watch });
+    if (options.to)
+      delivery = await peer.offer(content.sha1, options.to, { follow: options.watch, update: options.update });
     first ??= content;
   });
   await allOrReport(jobs, (error) => report(error, sharing), HANDED_OVER_TOGETHER).catch((error) => {
     if (!signal.aborted) throw error;
     throw new CommandError('INTERRUPTED', 'not everything is shared; `swarmkeeper list` shows what is');
   });
-  if (delivery) await warnOfSilence(delivery, view);
+  if (delivery) await tellHandedOver(delivery, view);
   if (!first || options.private) return;
   if (options.to) view.hint(PUBLIC_HINT);
   else tellHowToGet(first, sharing);

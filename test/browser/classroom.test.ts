@@ -35,7 +35,8 @@ test('a teacher needs only the pages for a whole lesson', { skip: browserMissing
       await assertAccessibleIn(page, VIEWS);
       await click('Send exam');
       await room.accept([pupils[0]]);
-      await card('Recently sent').getByText('1 of 2 has it · missing: pc-02 (not accepted yet)').waitFor();
+      await card('Deliveries').getByText('1 of 2 has it').waitFor();
+      await card('Deliveries').getByText('pc-02: its user has not accepted yet').waitFor();
       await room.accept([pupils[1]]);
       await card('On this machine').getByText('2 of 2 have it').waitFor();
       assert.deepEqual(pupils[2].service.offers, []);
@@ -51,7 +52,7 @@ test('a teacher needs only the pages for a whole lesson', { skip: browserMissing
       const [{ sha1 }] = teacher.peer.contents;
       const link = card('On this machine').getByRole('link', { name: 'exam' });
       await link.and(page.locator(`[href="/downloads/${sha1}"]`)).click();
-      await card('Machines').getByText('Sent to lab-a: 2 of 2 have it').waitFor();
+      await card('Machines').getByText('To lab-a: 2 of 2 have it').waitFor();
       assert.doesNotMatch(await page.getByRole('main').ariaSnapshot(), /shar(e|ing)|tracker/i);
     });
 

@@ -29,6 +29,7 @@ async function actAs<Result>(name: string, act: () => Promise<Result>): Promise<
 
 export interface Machine {
   readonly name: string;
+  readonly labels: string[];
   readonly peer: LocalPeer;
   readonly service: PeerService;
 }
@@ -81,11 +82,17 @@ export class Classroom implements AsyncDisposable {
     return `http://${HOST}:${api.port}/`;
   }
 
+  /** Starts a machine again after its peer was closed. */
+  async restart(machine: Machine): Promise<void> {
+    const { name, labels } = machine;
+    Object.assign(machine, await actAs(name, () => this.#start(name, labels)));
+  }
+
   /** Lets a pupil send new files, and waits until the teacher has their offers. */
   async handIn({ name, peer }: Machine, files: readonly string[], bytes: number): Promise<void> {
     const paths = await Promise.all(files.map((file) => this.write(join(name, file), bytes)));
     await actAs(name, async () => {
-      const sent = await Promise.all(paths.map((path) => peer.send(path, ['teacher'])));
+      const sent = await Promise.all(paths.map((path) => peer.send(path, ['teacher'], { keepEdits: true })));
       const isOffered = (sha1: string) => this.teacher.service.offers.some((offer) => offer.sha1 === sha1);
       await waitFor(`the offers of ${name}`, () => sent.every(({ sha1 }) => isOffered(sha1)));
     });
@@ -110,6 +117,6 @@ export class Classroom implements AsyncDisposable {
     const peer = await openPeer({ ...folders, keeps: 'everything', cluster: this.#cluster, host: HOST });
     this.#open.push(peer);
     const service = await peer.serve({ uploadFolder: join(data, 'uploads'), homeFolder, machine: { name, labels } });
-    return { name, peer, service };
+    return { name, labels, peer, service };
   }
 }

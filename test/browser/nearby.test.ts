@@ -61,10 +61,10 @@ test('without a tracker, the pages send to a machine nearby, list what it shares
         await asked.getByRole('button', { name: /^Accept answer/ }).click();
         await asked.getByText('· Received').waitFor();
       });
-      await page.getByRole('region', { name: 'Recently sent' }).getByText('1 of 1 has it').waitFor();
+      await page.getByRole('region', { name: 'Deliveries' }).getByText('1 of 1 has it').waitFor();
       await page
         .getByRole('row', { name: /answer\.txt/ })
-        .getByText('· Private')
+        .getByText('· Sent')
         .waitFor();
       await drop(page, machine, 'dropped.txt');
       await page.locator('.short-code').waitFor();

@@ -36,7 +36,7 @@ test('a file can be shared with other machines from its page, whose users accept
     await assertAccessibleIn(page, VIEWS);
     await page.getByRole('button', { name: 'Share with these' }).click();
     const machines = page.getByRole('region', { name: 'Machines', exact: true });
-    await machines.getByText('Not accepted yet').nth(1).waitFor();
+    await machines.getByText('Not accepted yet', { exact: true }).nth(1).waitFor();
 
     await browser.visit(unwilling.url, {}, async (asked) => {
       await asked
@@ -47,7 +47,7 @@ test('a file can be shared with other machines from its page, whose users accept
       await asked.getByRole('button', { name: 'Decline' }).click();
       await asked.getByText('Waiting for you').waitFor({ state: 'detached' });
     });
-    await machines.getByText('Declined').waitFor();
+    await machines.getByText('Declined', { exact: true }).waitFor();
     await browser.visit(willing.url, {}, async (asked) => {
       await asked.getByRole('button', { name: 'Accept talk.pdf' }).click();
       await asked.getByRole('link', { name: 'talk.pdf' }).waitFor();
@@ -56,7 +56,7 @@ test('a file can be shared with other machines from its page, whose users accept
     await machines.getByText('Has it', { exact: true }).waitFor();
     await page.getByText('1 of 2 has it').waitFor();
     await assertAccessibleIn(page, VIEWS);
-    await page.getByRole('button', { name: 'End the offer' }).click();
+    await machines.getByText('The delivery has ended').waitFor();
     await page.getByRole('button', { name: 'Share with all' }).waitFor();
   });
   await stage.assertSame('talk.pdf', 'willing-downloads/talk.pdf');

@@ -2,6 +2,7 @@ const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
+const MINUTE_FORMAT = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
 
 /** Formats a duration with its two largest units: `45 s`, `2 min 5 s`, `3 h 10 min`, `12 d`. Less than a second is `0 s`. */
 export function formatDuration(ms: number): string {
@@ -27,6 +28,11 @@ export function formatLatency(ms: number): string {
   if (ms === 0) return '0 ms';
   if (ms >= 999.5) return `${(ms / SECOND).toFixed(ms < 9_950 ? 1 : 0)} s`;
   return `${ms.toFixed(ms >= 9.95 ? 0 : ms >= 0.995 ? 1 : 2)} ms`;
+}
+
+/** Formats a moment in the user's time zone: `6 Jan 2027, 09:30`. */
+export function formatMinute(unixMs: number): string {
+  return MINUTE_FORMAT.format(unixMs);
 }
 
 function pair(value: number, large: number, largeUnit: string, small: number, smallUnit: string): string {

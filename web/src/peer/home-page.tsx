@@ -1,6 +1,7 @@
 import { useComputed } from '@preact/signals';
 import { Page } from '../components/page.tsx';
 import { Name } from '../components/text.tsx';
+import { HandInsCard } from './deliveries/hand-ins-card.tsx';
 import { DownloadsCard } from './downloads/downloads-card.tsx';
 import { AwaitedCard } from './following/awaited-card.tsx';
 import { peer } from './live/peer-live.ts';
@@ -19,6 +20,7 @@ export function HomePage() {
       <OffersCard />
       <NearbyCard />
       <SharesCard isPrivate />
+      <HandInsCard />
       <AwaitedCard />
       <DownloadsCard />
     </Page>

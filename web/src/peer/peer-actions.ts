@@ -4,6 +4,7 @@ import type { OfferView, PeerContentView, ShareView } from '../../../src/api/pee
 import { ApiFailure, authorization, send } from '../api/api-client.ts';
 import { toastError } from '../components/toasts.tsx';
 import { navigate } from '../routing/router.ts';
+import { offerOptions } from './deliveries/offer-options.ts';
 import type { DroppedFolder } from './share/dropped-files.ts';
 
 const CONTENTS = '/api/v1/contents';
@@ -76,14 +77,14 @@ export async function downloadTorrent(file: Blob, preview: boolean): Promise<Pee
   return await sendFile<PeerContentView>(`/api/v1/torrents?paused=${preview}`, file, 'application/x-bittorrent');
 }
 
-/** Either everybody, perhaps with each later change, or privately one target: a machine's address, a label or `all`. */
-export type Audience = { readonly watch: boolean } | { readonly to: string };
+/** Either everybody, perhaps with each later change, or privately some targets: machines, labels or `all`. */
+export type Audience = { readonly watch: boolean } | { readonly to: readonly string[] };
 
 /** Shares or sends a file or folder on the peer's machine without copying it. @throws {ApiFailure} */
 export async function share(what: { path: string } | { entry: string }, audience: Audience): Promise<ShareView> {
   return await send<ShareView>('POST', '/api/v1/shares', {
     ...what,
-    ...('to' in audience ? { to: [audience.to] } : audience),
+    ...('to' in audience ? { to: audience.to, keepEdits: true } : audience),
   });
 }
 
@@ -94,7 +95,7 @@ export async function dismissShare(id: number): Promise<void> {
 
 /** Uploads a file to the peer, without a time limit. @param to sends it privately to this target @throws {ApiFailure} */
 export async function upload(file: File, to: string | undefined): Promise<ShareView> {
-  const only = to === undefined ? '' : `&to=${encodeURIComponent(to)}`;
+  const only = to === undefined ? '' : `&to=${encodeURIComponent(to)}&keepEdits=true`;
   return await sendFile<ShareView>(
     `/api/v1/uploads?name=${encodeURIComponent(file.name)}${only}`,
     file,
@@ -119,7 +120,8 @@ export async function uploadFolder(
       progress(done);
       await sendFile(`${uploaded}/files?path=${encodeURIComponent(path)}`, file, 'application/octet-stream');
     }
-    return await send<ShareView>('POST', `${uploaded}/share`, { name, to: to === undefined ? undefined : [to] });
+    const only = to === undefined ? {} : { to: [to], keepEdits: true };
+    return await send<ShareView>('POST', `${uploaded}/share`, { name, ...only });
   } catch (error) {
     // The first error says what went wrong. If this fails too, the peer deletes the files when it starts again.
     await send('DELETE', uploaded).catch(() => {});
@@ -137,11 +139,11 @@ export async function declineOffer({ sha1, id }: OfferView): Promise<void> {
 }
 
 /** Offers a complete content to other machines, and asks them to follow a watched one. @param to names, labels, or `all` */
-export async function offerTo({ sha1, following }: PeerContentView, to: readonly string[]): Promise<void> {
-  await send('PUT', `${CONTENTS}/${sha1}/machines`, { to, follow: following?.role === 'watch' }).catch(toastError);
+export async function offerTo(content: PeerContentView, to: readonly string[]): Promise<void> {
+  await send('PUT', `${CONTENTS}/${content.sha1}/machines`, { to, ...offerOptions(content) }).catch(toastError);
 }
 
-export async function endOffer(sha1: string): Promise<void> {
+export async function endDelivery(sha1: string): Promise<void> {
   await send('DELETE', `${CONTENTS}/${sha1}/machines`).catch(toastError);
 }
 

@@ -5,7 +5,8 @@ import { Card } from '../components/card.tsx';
 import { ConfirmDialog } from '../components/dialog.tsx';
 import { EmptyState } from '../components/empty-state.tsx';
 import { Page } from '../components/page.tsx';
-import { connection } from './live/peer-live.ts';
+import { Undelivered } from './deliveries/undelivered.tsx';
+import { connection, peer } from './live/peer-live.ts';
 import { stopPeer } from './peer-actions.ts';
 
 const wasAsked = signal(false);
@@ -40,16 +41,18 @@ export function StopButton() {
         onConfirm={stop}
         onClose={() => setAsking(false)}
       >
-        <p>
-          All files stay. Downloads and shares continue when the peer starts again. Your offers end: if a machine still
-          lacks something that you sent, send it again then.
-        </p>
+        <p>All files stay. Downloads, shares and deliveries continue when the peer starts again.</p>
+        <AllUndelivered />
         <p>
           These pages stop too. <HowToStart />
         </p>
       </ConfirmDialog>
     </>
   );
+}
+
+function AllUndelivered() {
+  return <Undelivered title="Not delivered yet" contents={peer.contents.value.map(({ value }) => value)} />;
 }
 
 export function Stopped() {

@@ -310,7 +310,7 @@ function Details({ content, live }: { content: ReadonlySignal<PeerContentView>; 
             </span>
           </Fact>
         ) : (
-          <Fact label="Sent privately by">
+          <Fact label="Private, from">
             <Name value={sentBy} />
           </Fact>
         )}

@@ -5,6 +5,7 @@ import type { Look } from '../../components/badge.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatDuration } from '../../formatting/durations.ts';
 import { formatPlural } from '../../formatting/numbers.ts';
+import { deliveryLook, isPending } from '../deliveries/delivery-words.ts';
 import { followingLook, versionText } from '../following/following-words.ts';
 
 export const STALLED_LOOK: Look = { label: 'Waiting', icon: 'clock', tone: 'warning' };
@@ -27,8 +28,8 @@ export function isFinished({ state, bytesDone, bytesLeft, size, taken, following
 }
 
 /** Returns whether another machine has sent it privately to this one. */
-export function isReceived({ sentBy, version }: PeerContentView): boolean {
-  return sentBy !== undefined && version?.isOwn !== true;
+export function isReceived({ sentBy, isShared, version }: PeerContentView): boolean {
+  return sentBy !== undefined && !isShared && version?.isOwn !== true;
 }
 
 /** Returns the machine that has sent it to this one; empty if none has. */
@@ -61,7 +62,7 @@ function usesWebSeed({ webSeeds = [] }: PeerContentView): boolean {
 }
 
 export function stateOf(content: PeerContentView): Look {
-  const { state, reason, downSpeed, reuseSpeed = 0, following } = content;
+  const { state, reason, downSpeed, reuseSpeed = 0, following, delivery, isPrivate } = content;
   if (content.stall) return STALLED_LOOK;
   const look = following && followingLook(following);
   if (look) return look;
@@ -79,7 +80,9 @@ export function stateOf(content: PeerContentView): Look {
     case 'seeding':
       if (content.trackerWarning) return { label: 'Tracker warns', icon: 'share', tone: 'warning' };
       if (isReceived(content)) return { label: 'Received', icon: 'lock', tone: 'ok' };
-      if (content.isPrivate) return { label: 'Private', icon: 'lock', tone: 'neutral' };
+      // A public content is still shared after its delivery.
+      if (delivery && (isPrivate || isPending(delivery))) return deliveryLook(delivery, isPrivate);
+      if (isPrivate) return { label: 'Private', icon: 'lock', tone: 'neutral' };
       return { label: 'Sharing', icon: 'share', tone: 'ok' };
     case 'paused':
       if (reason !== null) return { label: 'Stopped', icon: 'error', tone: 'danger' };

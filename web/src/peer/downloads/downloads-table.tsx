@@ -8,9 +8,10 @@ import { ProgressBar } from '../../components/progress-bar.tsx';
 import { Name, RelativeTime } from '../../components/text.tsx';
 import { formatRate } from '../../formatting/bytes.ts';
 import { formatPercent, formatPlural } from '../../formatting/numbers.ts';
+import { countText } from '../deliveries/delivery-words.ts';
 import { versionText } from '../following/following-words.ts';
 import { idOf } from '../live/peer-state.ts';
-import { HowManyHaveIt } from '../machines/who-has-it.tsx';
+import { WhoHasIt } from '../machines/who-has-it.tsx';
 import { pause, resume } from '../peer-actions.ts';
 import { amountOf, isFinished, isReceived, progressOf, stateOf, timeLeft, troubleOf } from './content-words.ts';
 import { useRowsInView } from './rows-in-view.ts';
@@ -113,7 +114,7 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
                 )}
                 {following && `${versionText(following)} · `}
                 {amountOf(view)}
-                {view.version?.isOwn && <HowManyHaveIt content={view} />}
+                <WhoHasIt content={view} />
                 <span class="hide-below-tablet">
                   {state === 'downloading'
                     ? ` · ${formatPlural(peers, 'peer')}${left === undefined ? '' : ` · ${left} left`}`
@@ -129,6 +130,7 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
             ) : (
               <span class="cell-sub" title={reason}>
                 <span class="only-below-tablet">{label}: </span>
+                {view.delivery && !following && `${countText(view.delivery)} · `}
                 {reason}
               </span>
             )}

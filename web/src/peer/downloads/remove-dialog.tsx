@@ -8,6 +8,7 @@ import { CheckBox } from '../../components/field.tsx';
 import { toastError } from '../../components/toasts.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
+import { Undelivered } from '../deliveries/undelivered.tsx';
 import { remove } from '../peer-actions.ts';
 
 /** Number of names to show of the files that would be deleted. */
@@ -53,6 +54,7 @@ function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
         This peer stops downloading and uploading {isOne ? <bdi class="wrap">{first.name ?? first.sha1}</bdi> : 'them'}.
         {!deletesFiles && ' The files stay on the disk.'}
       </p>
+      <Undelivered title="Removing ends the delivery" contents={contents} />
       {total > 0 && (
         <CheckBox
           label={`Also delete ${formatPlural(total, 'file')} that this peer created (${formatBytes(bytes)})`}

@@ -3,14 +3,16 @@ import type { FollowersView, FollowerView } from '../../../../src/api/peer/follo
 import type { MachinesView, PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Card } from '../../components/card.tsx';
 import { RelativeTime } from '../../components/text.tsx';
+import { hasEnded, notesOf, outlookText } from '../deliveries/delivery-words.ts';
+import { MachineNotes } from '../deliveries/machine-notes.tsx';
 import { usePolled } from '../live/use-polled.ts';
 import { MachineTile, RecipientTile } from '../machines/machine-tiles.tsx';
-import { EndOfferButton, OfferForm } from '../machines/offer-form.tsx';
+import { EndDeliveryButton, OfferForm } from '../machines/offer-form.tsx';
 import { followerLook, followersText, lacking } from './following-words.ts';
 
 /** Shows the publisher which machine has which version, those with a problem first, and asks machines to follow. */
 export function FollowersCard({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { sha1, size, following, version } = content.value;
+  const { sha1, size, following, version, delivery } = content.value;
   const isWatched = following?.role === 'watch';
   const isPublisher = isWatched || version?.isOwn === true;
   const newest = following?.version ?? version?.number ?? null;
@@ -18,13 +20,13 @@ export function FollowersCard({ content }: { content: ReadonlySignal<PeerContent
   const { data: offer, reload } = usePolled<MachinesView>(isWatched ? `/api/v1/contents/${sha1}/machines` : undefined);
   if (!isPublisher || !data || (!isWatched && data.followers.length === 0)) return null;
   const { followers } = data;
-  const to = isWatched ? offer?.to : undefined;
+  const isOffered = isWatched && delivery !== undefined && !hasEnded(delivery);
   const others = isWatched && offer ? lacking(offer.machines, followers) : [];
   const isFine = (follower: FollowerView) => followerLook(follower, newest).tone === 'ok';
-  const end = to && to.length > 0 && (
+  const end = isOffered && (
     <>
-      <span class="card-note wrap">Offered to {to.join(', ')}</span>
-      <EndOfferButton content={content.value} onChange={reload} />
+      <span class="card-note wrap">Offered to {delivery.to.join(', ')}</span>
+      <EndDeliveryButton content={content.value} onChange={reload} />
     </>
   );
   return (
@@ -33,7 +35,7 @@ export function FollowersCard({ content }: { content: ReadonlySignal<PeerContent
       note={followersText(followers, others, newest) ?? 'No machine follows it yet'}
       actions={end}
     >
-      <div class="followers">
+      <div class="recipients">
         {followers.length + others.length > 0 && (
           <ul class="machine-tiles">
             {others.map((machine) => (
@@ -46,7 +48,9 @@ export function FollowersCard({ content }: { content: ReadonlySignal<PeerContent
               ))}
           </ul>
         )}
-        {to?.length === 0 && <OfferForm content={content.value} onChange={reload} />}
+        {isOffered && <MachineNotes notes={notesOf(delivery)} />}
+        {isWatched && delivery && <p class="soft">{outlookText(delivery)}</p>}
+        {isWatched && !isOffered && <OfferForm content={content.value} onChange={reload} />}
       </div>
     </Card>
   );

@@ -44,7 +44,7 @@ export function groupText({ target, count }: Group, machines: readonly NearbyMac
     .filter(({ labels }) => target === 'all' || labels.some((label) => label.toLowerCase() === target))
     .map(({ name }) => shownName(name));
   const leftOut = locked.length > 0 ? ` Left out, because the keys differ: ${locked.join(', ')}.` : '';
-  return `Private: only for ${who}. That is ${count} now, and any that start later.${leftOut}`;
+  return `Private: only for ${who}. That is ${count} now, and any that start before the delivery ends.${leftOut}`;
 }
 
 /** Says what the user can do with the machines nearby, or why nothing can be sent to them. */
@@ -67,9 +67,4 @@ export const RECIPIENT_LOOKS: Readonly<Record<Recipient['state'], Look>> = {
 /** For example "28 of 30 have it". */
 export function howManyHave(count: number, total: number, what = 'it'): string {
   return `${count} of ${total} ${count === 1 ? 'has' : 'have'} ${what}`;
-}
-
-export function deliveryText(machines: readonly Recipient[]): string {
-  if (machines.length === 0) return 'no machine has answered yet';
-  return howManyHave(machines.filter(({ state }) => state === 'done').length, machines.length);
 }

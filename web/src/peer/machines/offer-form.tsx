@@ -4,7 +4,7 @@ import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Button } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
 import { usePolled } from '../live/use-polled.ts';
-import { endOffer, offerTo } from '../peer-actions.ts';
+import { endDelivery, offerTo } from '../peer-actions.ts';
 import { groupsOf } from './machine-words.ts';
 
 interface OfferProps {
@@ -49,10 +49,10 @@ export function OfferForm({ content, onChange }: OfferProps) {
   );
 }
 
-export function EndOfferButton({ content: { sha1 }, onChange }: OfferProps) {
+export function EndDeliveryButton({ content: { sha1 }, onChange }: OfferProps) {
   return (
-    <Button size="small" onClick={() => endOffer(sha1).then(onChange)}>
-      End the offer
+    <Button size="small" onClick={() => endDelivery(sha1).then(onChange)}>
+      End the delivery
     </Button>
   );
 }

@@ -24,9 +24,11 @@ export function SendDialog({
       <p class="soft">{about}</p>
       <DropZone to={to} onBegun={onClose} />
       <h3>Send without copying</h3>
-      <p class="soft">To correct a folder, send it again from here.</p>
+      <p class="soft">
+        Only what you send from here can be corrected: send it again. Each upload above arrives as a new copy.
+      </p>
       <div class="send-own">
-        <OwnFiles audience={{ to }} onBegun={onClose} />
+        <OwnFiles audience={{ to: [to] }} onBegun={onClose} />
       </div>
     </Dialog>
   );

@@ -14,6 +14,8 @@ import { acceptOffer, declineOffer } from '../peer-actions.ts';
 
 /** An offer can be accepted once it has been on the page this long. An earlier click was meant for something else. */
 const NOTICE_MS = 1_000;
+const KEEPS_EDITS =
+  'corrects any earlier delivery. Your edits stay, and get another name only if the sender changed that file.';
 
 /** The ids of the offers whose acceptance is under way. */
 const accepting = signal<ReadonlySet<OfferView['id']>>(new Set());
@@ -32,7 +34,7 @@ export function OffersCard() {
   const offers = shown.value;
   const seen = useSeen(offers);
   if (offers.length === 0) return null;
-  const plain = offers.filter(({ isMirror, isFollowed }) => !isMirror && !isFollowed);
+  const plain = offers.filter(({ isMirror, isUpdate, isFollowed }) => !isMirror && !isUpdate && !isFollowed);
   const meant = plain.filter((offer) => seen.includes(offer) && !accepting.value.has(offer.id));
   const all = plain.length > 1 && (
     <Button variant="primary" size="small" disabled={meant.length === 0} onClick={() => accept(meant, true)}>
@@ -42,9 +44,12 @@ export function OffersCard() {
   const advice = offers.some(({ code }) => code)
     ? 'If in doubt, compare the code with the sender’s.'
     : 'Accept only what you expect.';
+  // A line for each of thirty answers would not fit on the screen.
+  const allKeepEdits = offers.length > 1 && offers.every(({ keepsEdits }) => keepsEdits);
   const note = (
     <span role="status">
       {formatPlural(offers.length, 'offer')}. Any machine can claim a name. {advice}
+      {allKeepEdits && ` Each offer ${KEEPS_EDITS}`}
       {all && plain.length < offers.length && ' Offers with a warning need their own “Accept”.'}
     </span>
   );
@@ -52,7 +57,13 @@ export function OffersCard() {
     <Card title="Waiting for you" note={note} actions={all} flush>
       <ul class="offers">
         {offers.map((offer) => (
-          <Offer key={offer.id} offer={offer} isSeen={seen.includes(offer)} isOnly={offers.length === 1} />
+          <Offer
+            key={offer.id}
+            offer={offer}
+            isSeen={seen.includes(offer)}
+            isOnly={offers.length === 1}
+            isExplained={allKeepEdits}
+          />
         ))}
       </ul>
     </Card>
@@ -96,9 +107,17 @@ async function accept(offers: readonly OfferView[], inBulk: boolean): Promise<vo
   if (failures.length > 0) toast(`Not accepted: ${failures.join(', ')}`, 'danger');
 }
 
+interface OfferProps {
+  readonly offer: OfferView;
+  readonly isSeen: boolean;
+  readonly isOnly: boolean;
+  /** True if the card says what happens to edits. */
+  readonly isExplained: boolean;
+}
+
 /** The code comes first, before anything that a stranger has chosen. */
-function Offer({ offer, isSeen, isOnly }: { offer: OfferView; isSeen: boolean; isOnly: boolean }) {
-  const { size, host, code, isPrivate, isMirror, isFollowed } = offer;
+function Offer({ offer, isSeen, isOnly, isExplained }: OfferProps) {
+  const { size, host, code, isPrivate, isMirror, isUpdate, keepsEdits, isFollowed } = offer;
   const isAccepted = accepting.value.has(offer.id);
   const [from, name] = [shownName(offer.from), shownName(offer.name)];
   return (
@@ -139,6 +158,13 @@ function Offer({ offer, isSeen, isOnly }: { offer: OfferView; isSeen: boolean; i
           <strong>It is a mirror:</strong> files that it replaces or deletes in an earlier delivery are not kept.
         </p>
       )}
+      {isUpdate && (
+        <p class="offer-detail">
+          <strong>It replaces this sender’s earlier delivery:</strong> replaced files are not kept, and your edits get
+          another name.
+        </p>
+      )}
+      {keepsEdits && !isExplained && <p class="offer-detail">It {KEEPS_EDITS}</p>}
       {isFollowed && (
         <p class="offer-detail">
           <strong>It will keep changing:</strong> you get each new version, until you remove it.

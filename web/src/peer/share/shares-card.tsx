@@ -1,3 +1,4 @@
+import { computed } from '@preact/signals';
 import type { ShareView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Badge } from '../../components/badge.tsx';
 import { IconButton, LinkButton } from '../../components/button.tsx';
@@ -6,27 +7,36 @@ import { ProgressBar } from '../../components/progress-bar.tsx';
 import { Name } from '../../components/text.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
+import { DeliveryRow } from '../deliveries/delivery-row.tsx';
+import { needsAttention } from '../deliveries/delivery-words.ts';
 import { peer } from '../live/peer-live.ts';
-import { WhoHasIt } from '../machines/who-has-it.tsx';
 import { dismissShare } from '../peer-actions.ts';
 import { uploadedFolder, uploads } from './uploads.ts';
 
 const NAMED_SECRETS = 5;
-/** Each of them keeps asking the peer who has it. The list of contents says that about the others. */
-const MAX_TRACKED = 10;
+/** Deliveries besides the recent ones. The list of contents has them all. */
+const MAX_EARLIER = 20;
 
-/** What the user has recently sent privately, or else shared, with its progress or result, newest first. */
+const noteworthy = computed(() => peer.contents.value.filter(({ value }) => needsAttention(value.delivery)));
+
+/**
+ * What the user has recently sent privately, or else shared, with its progress or result, newest first. The peer forgets
+ * these when it stops, so the first page adds each stored delivery that needs attention.
+ */
 export function SharesCard({ isPrivate }: { isPrivate: boolean }) {
   const belongs = ({ to }: { to?: unknown }) => (to !== undefined) === isPrivate;
   // Sending a folder again replaces its earlier content.
   const isReplaced = ({ to, sha1 }: ShareView) =>
     to && sha1 !== null && !(peer.contents.value.length > 0 && peer.content(sha1));
   const shares = peer.shares.value.filter((share) => belongs(share) && !isReplaced(share)).reverse();
+  // Sending the same bytes again makes another share, but they have one delivery.
+  const rows = Map.groupBy(shares, ({ id, sha1 }) => (isPrivate ? (sha1 ?? id) : id));
+  const earlier = isPrivate ? noteworthy.value.filter(({ value }) => !rows.has(value.sha1)) : [];
   const waiting = uploads.waiting.value.filter(({ item }) => belongs(item));
   const upload = uploadedFolder.value && belongs(uploadedFolder.value) && uploadedFolder.value;
-  if (shares.length === 0 && waiting.length === 0 && !upload) return null;
+  if (shares.length + earlier.length + waiting.length === 0 && !upload) return null;
   return (
-    <Card title={isPrivate ? 'Recently sent' : 'Recently shared'} flush>
+    <Card title={isPrivate ? 'Deliveries' : 'Recently shared'} flush>
       <ul class="shares">
         {waiting.map(
           ({
@@ -57,22 +67,45 @@ export function SharesCard({ isPrivate }: { isPrivate: boolean }) {
             </div>
           </li>
         )}
-        {shares.map((share, i) => (
-          <Share key={share.id} share={share} isTracked={i < MAX_TRACKED} />
+        {[...rows.values()].map((alike) => (
+          <Share
+            key={alike[0].id}
+            share={alike[0]}
+            onDismiss={() => Promise.all(alike.map(({ id }) => dismissShare(id)))}
+          />
         ))}
+        {earlier.slice(0, MAX_EARLIER).map(({ value }) => (
+          <DeliveryRow key={value.sha1} content={value} />
+        ))}
+        {earlier.length > MAX_EARLIER && (
+          <li class="share soft">And {formatCount(earlier.length - MAX_EARLIER)} more in the list below.</li>
+        )}
       </ul>
     </Card>
   );
 }
 
-function Share({ share, isTracked }: { share: ShareView; isTracked: boolean }) {
-  const { id, path, to, state, sha1, error } = share;
+function Share({ share, onDismiss }: { share: ShareView; onDismiss: () => void }) {
+  const { path, to, state, sha1, error } = share;
   const name =
     path
       .replace(/[\\/]+$/, '')
       .split(/[\\/]/)
       .at(-1) ?? path;
   const content = sha1 !== null && peer.contents.value.length > 0 ? peer.content(sha1)?.value : undefined;
+  const leftOut = share.leftOut?.map(({ reason, why, count, paths }) => (
+    <span key={reason} class="cell-sub share-left-out">
+      {to ? 'Not sent' : 'Not shared'}: <Name value={paths.join(', ')} />
+      {count > paths.length && ` and ${formatCount(count - paths.length)} more`}; {why}
+    </span>
+  ));
+  if (to && content?.delivery) {
+    return (
+      <DeliveryRow content={content} onDismiss={onDismiss}>
+        {leftOut}
+      </DeliveryRow>
+    );
+  }
   const isWatched = content?.following?.role === 'watch';
   const isOver = state === 'done' || state === 'failed';
   return (
@@ -87,7 +120,6 @@ function Share({ share, isTracked }: { share: ShareView; isTracked: boolean }) {
         )}
         <span class={state === 'failed' ? 'share-error' : 'share-detail'}>
           {error?.message ?? inWords({ ...share, size: share.size ?? content?.size ?? null })}
-          {to && sha1 !== null && isTracked && <WhoHasIt sha1={sha1} target={to[0]} />}
         </span>
         {share.secrets !== undefined && share.secrets.length > 0 && (
           <span class="cell-sub share-left-out">
@@ -96,12 +128,7 @@ function Share({ share, isTracked }: { share: ShareView; isTracked: boolean }) {
             share again
           </span>
         )}
-        {share.leftOut?.map(({ reason, why, count, paths }) => (
-          <span key={reason} class="cell-sub share-left-out">
-            {to ? 'Not sent' : 'Not shared'}: <Name value={paths.join(', ')} />
-            {count > paths.length && ` and ${formatCount(count - paths.length)} more`}; {why}
-          </span>
-        ))}
+        {leftOut}
       </div>
       {!isOver && (
         <div class="share-progress">
@@ -126,7 +153,7 @@ function Share({ share, isTracked }: { share: ShareView; isTracked: boolean }) {
       <IconButton
         icon="cross"
         label={isOver ? `Remove ${name} from this list` : `Cancel ${to ? 'sending' : 'sharing'} ${name}`}
-        onClick={() => dismissShare(id)}
+        onClick={onDismiss}
       />
     </li>
   );

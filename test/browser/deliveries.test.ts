@@ -1,0 +1,131 @@
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { test } from 'node:test';
+import { waitFor } from '../harness/wait-for.ts';
+import { assertAccessibleIn, browserMissing, type Page, TestBrowser } from './browser.ts';
+import { Classroom } from './classroom.ts';
+
+const VIEWS = [
+  { colorScheme: 'light', width: 390 },
+  { colorScheme: 'dark', width: 1_280 },
+] as const;
+
+const card = (page: Page, name: string) => page.getByRole('region', { name, exact: true });
+const see = (page: Page, name: string, text: string | RegExp) => card(page, name).getByText(text).waitFor();
+const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
+const open = (page: Page, name: string) => card(page, 'Deliveries').getByRole('link', { name }).click();
+
+test('the pages tell the truth about an exam', { skip: browserMissing }, async (t) => {
+  await using room = await Classroom.open(['lab', 'lab']);
+  await using browser = await TestBrowser.start();
+  const { teacher } = room;
+  const [punctual, late] = room.pupils;
+  const read = (name: string) => readFile(room.path(name));
+  await room.write('teacher/exam/questions', 100);
+  await room.write('teacher/exam/sheet', 10);
+
+  await t.test('a machine that is off is named, and a correction keeps what a pupil wrote', async () => {
+    await browser.visit(await room.pagesOf(teacher), {}, async (page) => {
+      await see(page, 'Machines nearby', '2 found');
+      await late.peer.close();
+      await click(page, 'Send to lab');
+      await click(page, 'Send exam');
+      await room.accept([punctual]);
+      await see(page, 'Deliveries', /1 of 2 has it. The delivery lasts until all have it, or until \d/);
+      await see(page, 'Deliveries', 'pc-02: no answer');
+
+      const sheet = await room.write('pc-01/Downloads/from-teacher/exam/sheet', 50);
+      const written = await readFile(sheet);
+      await room.write('teacher/exam/questions', 200);
+      await open(page, 'exam');
+      await click(page, 'Send a correction');
+      await assertAccessibleIn(page, VIEWS);
+      await click(page, 'Send exam');
+      await browser.visit(await room.pagesOf(punctual), {}, async (asked) => {
+        await see(asked, 'Waiting for you', 'Your edits stay');
+        await room.accept([punctual]);
+      });
+      await see(page, 'Deliveries', 'pc-01: kept 1 edited file in place');
+      assert.deepEqual(await readFile(sheet), written);
+      assert.deepEqual(await read('pc-01/Downloads/from-teacher/exam/questions'), await read('teacher/exam/questions'));
+
+      await click(page, 'Stop the peer');
+      await page.getByRole('dialog').getByText('exam has not reached pc-02').waitFor();
+      await assertAccessibleIn(page, VIEWS);
+    });
+  });
+
+  await teacher.peer.close();
+  await room.restart(teacher);
+
+  await browser.visit(await room.pagesOf(teacher), {}, async (page) => {
+    await t.test('after a restart of the sender, the latecomer is still missed and gets the correction', async () => {
+      await see(page, 'Deliveries', '1 of 2 has it');
+      await see(page, 'Deliveries', 'pc-02: no answer');
+      await see(page, 'On this machine', /^Sending$/);
+      await assertAccessibleIn(page, VIEWS);
+      await room.restart(late);
+      await room.accept([late]);
+      await see(page, 'On this machine', /^Sent$/);
+      await see(page, 'Deliveries', '2 of 2 have it');
+      assert.deepEqual(await read('pc-02/Downloads/from-teacher/exam/questions'), await read('teacher/exam/questions'));
+    });
+
+    await t.test('an answer that nobody has accepted is missing on both sides', async () => {
+      await room.handIn(punctual, ['first.txt'], 100);
+      await room.accept([teacher]);
+      await see(page, 'Handed in', /lab: 1 of 2 has handed in since \d/);
+      await see(page, 'Handed in', 'pc-02: nothing has arrived');
+      await room.handIn(late, ['second.txt'], 100);
+      await browser.visit(await room.pagesOf(late), {}, async (pupil) => {
+        await see(pupil, 'Deliveries', 'teacher: its user has not accepted yet');
+        await open(pupil, 'second.txt');
+        await see(pupil, 'Files', 'second.txt');
+        assert.doesNotMatch(await pupil.getByRole('main').ariaSnapshot(), /100\s?%|\bSent\b/);
+        await assertAccessibleIn(pupil, VIEWS);
+        await click(pupil, 'Remove');
+        await pupil.getByRole('dialog').getByText('second.txt has not reached teacher').waitFor();
+      });
+      await see(page, 'Handed in', 'pc-02: its offer waits for you');
+      await assertAccessibleIn(page, VIEWS);
+    });
+
+    await t.test('the teacher dismisses the finished delivery, and starts counting anew', async () => {
+      await click(page, 'Remove exam from this list');
+      await card(page, 'Deliveries').waitFor({ state: 'detached' });
+      await page.getByRole('checkbox', { name: 'Select first.txt' }).check();
+      await click(page, 'Remove');
+      await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
+      await see(page, 'Handed in', '0 of 2 have handed in');
+    });
+
+    await t.test('an upload offers no correction, and its delivery can be ended', async () => {
+      await click(page, 'Send to lab');
+      const hint = { name: 'hint.txt', mimeType: 'text/plain', buffer: Buffer.from('42') };
+      await page.locator('input[type=file][multiple]').setInputFiles(hint);
+      await open(page, 'hint.txt');
+      await see(page, 'Machines', 'does not correct it');
+      assert.equal(await page.getByRole('button', { name: 'Send a correction' }).count(), 0);
+      await waitFor('an offer that keeps edits', () => punctual.service.offers[0]?.keepsEdits);
+      await click(page, 'End the delivery');
+      await see(page, 'Machines', 'The delivery has ended');
+      await page.getByText('Not delivered').waitFor();
+    });
+  });
+});
+
+test('an update has a warning, and "Accept all" leaves it out', { skip: browserMissing }, async () => {
+  await using room = await Classroom.open(['farm']);
+  await using browser = await TestBrowser.start();
+  const { peer } = room.teacher;
+  for (const name of ['one', 'two', 'assets']) {
+    const { sha1 } = await peer.share(await room.write(`teacher/${name}`, 100));
+    await peer.offer(sha1, ['farm'], { update: name === 'assets' });
+  }
+  await browser.visit(await room.pagesOf(room.pupils[0]), {}, async (page) => {
+    await see(page, 'Waiting for you', 'replaced files are not kept');
+    await click(page, 'Accept all 2');
+    await click(page, 'Accept assets from teacher');
+    await waitFor('all deliveries', () => peer.contents.every(({ delivery }) => delivery?.done === 1));
+  });
+});

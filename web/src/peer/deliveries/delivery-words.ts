@@ -1,0 +1,76 @@
+// Describes a delivery in words. Pure, so that it can be tested.
+
+import type { DeliveryView } from '../../../../src/api/peer/delivery-schemas.ts';
+import { shownName } from '../../../../src/runtime/text/visible-text.ts';
+import type { Look } from '../../components/badge.tsx';
+import { formatMinute } from '../../formatting/durations.ts';
+import { howManyHave } from '../machines/machine-words.ts';
+
+export interface MachineNote {
+  readonly name: string;
+  readonly reason: string;
+}
+
+export function isEverywhere({ done, total }: DeliveryView): boolean {
+  return total > 0 && done === total;
+}
+
+export function hasEnded({ state }: DeliveryView): boolean {
+  return state !== 'open' && state !== 'held';
+}
+
+/** Returns whether the peer would still deliver it to some machine. */
+export function isPending(delivery: DeliveryView | undefined): boolean {
+  return delivery !== undefined && !hasEnded(delivery) && !isEverywhere(delivery);
+}
+
+/** Returns whether the first page must show it. A user who has withdrawn it knows the result. */
+export function needsAttention(delivery: DeliveryView | undefined): boolean {
+  if (!delivery || delivery.state === 'withdrawn') return false;
+  if (!isEverywhere(delivery)) return true;
+  // An offer to follow never ends, so its remarks could not be dismissed.
+  return delivery.mode !== 'follow' && delivery.remarks.length > 0;
+}
+
+export function deliveryLook(delivery: DeliveryView, isPrivate: boolean): Look {
+  if (isEverywhere(delivery)) return { label: isPrivate ? 'Sent' : 'Delivered', icon: 'check', tone: 'ok' };
+  if (delivery.state === 'open') return { label: isPrivate ? 'Sending' : 'Delivering', icon: 'clock', tone: 'info' };
+  if (delivery.state === 'held') return { label: 'On hold', icon: 'pause', tone: 'warning' };
+  return { label: delivery.done === 0 ? 'Not delivered' : 'Partly delivered', icon: 'warning', tone: 'warning' };
+}
+
+/** For example "28 of 30 have it". */
+export function countText({ done, total, mode }: DeliveryView): string {
+  if (total === 0) return 'no machine has answered';
+  if (mode === 'follow') return `${done} of ${total} ${done === 1 ? 'follows' : 'follow'} it`;
+  return howManyHave(done, total);
+}
+
+/** Says whether more machines can still get it. */
+export function outlookText({ state, until }: DeliveryView): string {
+  switch (state) {
+    case 'open':
+      if (until === null) return 'The delivery lasts until you end it.';
+      return `The delivery lasts until all have it, or until ${formatMinute(until)}.`;
+    case 'held':
+      return 'Nothing is offered now.';
+    case 'expired':
+      return 'The delivery has expired.';
+    default:
+      return 'The delivery has ended.';
+  }
+}
+
+/** Returns the machines that lack it, and then those with a remark. */
+export function notesOf({ missing, remarks }: DeliveryView): MachineNote[] {
+  return [...missing, ...remarks.map(({ name, text }) => ({ name, reason: text }))];
+}
+
+export function byReason(notes: readonly MachineNote[]): { names: string; reason: string }[] {
+  const groups = Map.groupBy(notes, ({ reason }) => reason);
+  return [...groups].map(([reason, alike]) => ({ names: namesOf(alike), reason }));
+}
+
+export function namesOf(machines: readonly { readonly name: string }[]): string {
+  return machines.map(({ name }) => shownName(name)).join(', ');
+}

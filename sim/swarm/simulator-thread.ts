@@ -48,6 +48,7 @@ const { currentProcess, isInProcess } = await import('./world/process.ts');
 const { SYSTEM_CLOCK } = await import('../../src/runtime/clock.ts');
 const { runSeed } = await import('./scenario/run-seed.ts');
 const { simulateSwarm } = await import('./crowd/swarm.ts');
+const { simulateWeek } = await import('./week/week.ts');
 // Compiling its WebAssembly takes real time, which must not pass during a run.
 await import('../../src/peer/base/manifest/chunker.ts');
 
@@ -65,7 +66,11 @@ process.on('uncaughtException', (error) => {
 });
 
 parentPort!.on('message', async (job: Job) => {
-  const print = isTraced ? (line: string) => parentPort!.postMessage(line) : undefined;
-  const outcome = 'swarm' in job ? simulateSwarm(job.swarm, print) : runSeed(job.seed, job.focus, print);
-  parentPort!.postMessage(await outcome.catch((error) => new Error(inspect(error))));
+  parentPort!.postMessage(await run(job).catch((error) => new Error(inspect(error))));
 });
+
+function run(job: Job): Promise<unknown> {
+  const print = isTraced ? (line: string) => parentPort!.postMessage(line) : undefined;
+  if ('week' in job) return simulateWeek(job.week, print);
+  return 'swarm' in job ? simulateSwarm(job.swarm, print) : runSeed(job.seed, job.focus, print);
+}

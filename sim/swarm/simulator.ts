@@ -3,6 +3,7 @@ import { Worker } from 'node:worker_threads';
 import type { SwarmOptions, SwarmOutcome } from './crowd/swarm-options.ts';
 import type { FaultName } from './planted-faults.ts';
 import type { Focus, SeedOutcome } from './scenario/run-seed.ts';
+import type { WeekOptions, WeekOutcome } from './week/week-options.ts';
 
 /** With hundreds of peers, short-lived objects outlive a young generation of the usual size. */
 const HEAP = { maxYoungGenerationSizeMb: 192, maxOldGenerationSizeMb: 8192 };
@@ -16,7 +17,10 @@ export interface SimulatorOptions {
   readonly isTraced?: boolean;
 }
 
-export type Job = { readonly seed: number; readonly focus: Focus | undefined } | { readonly swarm: SwarmOptions };
+export type Job =
+  | { readonly seed: number; readonly focus: Focus | undefined }
+  | { readonly swarm: SwarmOptions }
+  | { readonly week: WeekOptions };
 
 /**
  * Runs one simulation at a time. It loads the peer in a thread of its own, because module hooks apply to a whole
@@ -40,6 +44,10 @@ export class Simulator implements AsyncDisposable {
 
   runSwarm(swarm: SwarmOptions): Promise<SwarmOutcome> {
     return this.#run({ swarm });
+  }
+
+  runWeek(week: WeekOptions): Promise<WeekOutcome> {
+    return this.#run({ week });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

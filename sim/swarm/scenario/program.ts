@@ -32,11 +32,13 @@ export class Program {
   starts = 0;
   /** Counts its starts, and the changes of state of its contents. */
   changes = 0;
+  readonly #labels: readonly string[];
   readonly #settings: PeerSettings;
   #state: State = { name: 'down' };
   #hasCommitted = false;
 
-  constructor(machine: Machine, settings: PeerSettings) {
+  constructor(machine: Machine, settings: PeerSettings, labels: readonly string[] = []) {
+    this.#labels = labels;
     this.machine = machine;
     this.chunks = new ChunkCheck(machine);
     this.#settings = settings;
@@ -85,7 +87,9 @@ export class Program {
     process.logged.on((line) => this.activity.emit(line));
     try {
       const peer = await openPeerIn(process, this.#settings);
-      await process.call(() => peer.serve({ uploadFolder: '/uploads', machine: { name: machine.name, labels: [] } }));
+      await process.call(() =>
+        peer.serve({ uploadFolder: '/uploads', machine: { name: machine.name, labels: this.#labels } }),
+      );
       process.requireAlive();
       peer.on((event) => {
         if (event.type !== 'state' || !process.isAlive) return;

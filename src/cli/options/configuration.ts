@@ -26,6 +26,9 @@ const INHERITED: Readonly<Record<string, readonly string[]>> = {
   'step-down': ['group'],
 } satisfies Partial<Record<CommandName, readonly string[]>>;
 
+/** SWARMKEEPER_UPDATE is set for `get`, and must not replace files on other machines. */
+const WITHOUT_VARIABLE: ReadonlySet<string> = new Set(['share --update']);
+
 /** A value from the configuration file or the environment. */
 interface Given {
   readonly value: unknown;
@@ -62,7 +65,7 @@ export async function settingsOf(
   for (const option of command.options) {
     if (option.long === CONFIG_OPTION || isGiven(option, args)) continue;
     const variable = variableOf(option);
-    const value = valueIn(environment, variable);
+    const value = WITHOUT_VARIABLE.has(`${command.name()} ${option.long}`) ? undefined : valueIn(environment, variable);
     const key = keyOf(option);
     const given =
       value === undefined ? (configured.get(key) ?? fromOpentracker.get(key)) : { value, source: () => variable };

@@ -54,6 +54,15 @@ export class MachineIds {
     if (addresses) known.addresses = addresses.map(withoutZone);
     return known.id;
   }
+
+  /** Returns the id of a process that has spoken before. Unlike `of`, this does not count as a sign of life. */
+  find(machine: Uint8Array, instance: Uint8Array): string | undefined {
+    const process = Buffer.from(instance).toString('hex');
+    const clones = this.#known.get(Buffer.from(machine).toString('hex')) ?? [];
+    const known =
+      clones.find((each) => each.process === process) ?? clones.find(({ earlier }) => earlier.includes(process));
+    return known?.id;
+  }
 }
 
 function keep(list: string[], entry: string): void {

@@ -131,6 +131,7 @@ export class ContentOffers {
     this.#scope = scope;
     const events: SearchEvents = {
       report: (report, host, reply) => this.#receive(report, host, reply),
+      greeted: (machine) => this.#roster.greeted(machine),
       found: (machine) => {
         this.#roster.found(machine);
         for (const offered of this.#offered.values()) this.#sendTo(machine, offered, true, offered.content.settled?.());
@@ -284,9 +285,8 @@ export class ContentOffers {
     for (const targets of inDatagrams(names)) this.#search.send(this.#datagramOf(offered, targets));
     // Complete recipients help those that are behind.
     if (carrier && isLate && !recipients.at(this.#scope.clock.now()).some(({ state }) => state === 'downloading')) {
-      const idOf = ({ machine, instance }: Report, host: string) =>
-        instance && this.#roster.ids.of(machine, instance, host);
-      carrier.dismiss((report, host) => settled.ids.has(idOf(report, host) ?? ''));
+      const idOf = ({ machine, instance }: Report) => instance && this.#roster.ids.find(machine, instance);
+      carrier.dismiss((report) => settled.ids.has(idOf(report) ?? ''));
     }
     carrier?.ask((calledAs, host) => this.#offerOf(offered, this.#targetsBeside(offered, calledAs, host)));
   }

@@ -97,6 +97,18 @@ export class MachineRoster {
     this.#known = undefined;
   }
 
+  /** Call this for each hello. */
+  greeted(machine: FoundMachine): void {
+    const { hello, mailbox, accepts } = machine;
+    const id = (accepts ? this.ids : this.#otherIds).of(hello.machine, hello.instance, mailbox.host, hello.addresses);
+    // After a pause of the search, it would be both present and missed.
+    if (id !== undefined && accepts && !this.#answered.has(id)) this.found(machine);
+  }
+
+  idOf({ hello, accepts }: FoundMachine): string | undefined {
+    return (accepts ? this.ids : this.#otherIds).find(hello.machine, hello.instance);
+  }
+
   found(machine: FoundMachine): void {
     const id = this.idOf(machine);
     if (id !== undefined && machine.accepts) this.#note(id, machine.hello, machine.mailbox.host, machine.hello.labels);
@@ -128,10 +140,6 @@ export class MachineRoster {
 
   get #presentIds(): Set<string | undefined> {
     return new Set(this.#options.search.present.map((machine) => this.idOf(machine)));
-  }
-
-  idOf({ hello, mailbox, accepts }: FoundMachine): string | undefined {
-    return (accepts ? this.ids : this.#otherIds).of(hello.machine, hello.instance, mailbox.host, hello.addresses);
   }
 
   #note(id: string, about: Pick<Report, 'machine' | 'name'>, host: string, labels: readonly string[]): void {

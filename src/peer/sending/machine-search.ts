@@ -42,6 +42,7 @@ export interface MachineSearchOptions {
 
 export interface SearchEvents {
   report(report: Report, host: string, reply: (offer: Offer) => void): void;
+  greeted(machine: FoundMachine): void;
   /** A machine has answered for the first time, or has proven that it has the key. */
   found(machine: FoundMachine): void;
   /** `isComplete` has become true in the first second. Later, nothing is gained by hearing of it immediately. */
@@ -276,6 +277,7 @@ export class MachineSearch {
     }
     const machine = { hello, mailbox, accepts, heardAtMs };
     this.#found.set(process, machine);
+    this.#events.greeted(machine);
     if (known?.accepts === accepts) return;
     this.#scope.logger.debug({ machine: hello.name, host: mailbox.host, accepts }, 'found a machine');
     this.#events.found(machine);

@@ -13,10 +13,11 @@ test('a download starts with its sender, tries it again while it receives nothin
   const download = t.mock.fn(async () => content);
   const admit = t.mock.fn();
   const contents = { all: [], download, get: () => (download.mock.callCount() > 0 ? content : undefined) };
-  const offer = { infoHash: new Uint8Array(20), name: 'exam', size: 1, port: sender.port };
+  const offer = { infoHash: new Uint8Array(20), name: 'exam', size: 1, from: 'ann', port: sender.port };
   const received = new ReceivedOffer(offer, sender.host, {
     scope,
     key: null,
+    downloads: '/in',
     peer: { contents, discovery: { neighbours: { admit } } },
     listener: { reportOf: (...parts) => parts.at(-1), send },
     isOfferedPrivately: () => false,

@@ -99,7 +99,8 @@ export class SeenMachines {
     const machines = entries.toSorted((a, b) => b.seenAt - a.seenAt).slice(0, MAX_SEEN);
     makeFolder(dirname(this.#path), PRIVATE_FOLDER);
     const text = JSON.stringify({ version: VERSION, machines });
-    replaceFileSync(this.#path, text, { isSynced: false, hasOtherWriters: true });
+    // It is synced, because a delivery after a power cut would otherwise miss no machine.
+    replaceFileSync(this.#path, text, { hasOtherWriters: true });
   }
 }
 

@@ -120,9 +120,9 @@ export class PrivateSender {
   }
 
   /** Closes the channels of the machines that need no more offers. */
-  dismiss(isSettled: (report: Report, host: string) => boolean): void {
+  dismiss(isSettled: (report: Report) => boolean): void {
     for (const { channel, report } of this.#guests) {
-      if (report && isSettled(report, channel.host)) channel.close('the machine needs nothing more');
+      if (report && isSettled(report)) channel.close('the machine needs nothing more');
     }
   }
 

@@ -19,11 +19,13 @@ import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
 import { LONGEST_CHOSEN_PIECE } from '../../../bittorrent/metainfo-create.ts';
 import { kindByName } from '../../../bittorrent/plain-file-entries.ts';
 import { isStorable, MAX_PATH_BYTES, MAX_PATH_NAMES, utf8Bytes } from '../../../bittorrent/torrent-paths.ts';
+import { atOnce } from '../../../runtime/steps.ts';
 import { MAX_LINK_TARGET_BYTES, MAX_TREE_ENTRIES, type ManifestLink } from '../../base/manifest/manifest.ts';
 import { LOCAL_PATHS } from '../local-paths.ts';
 import { foundFile, foundFolder, mtimeUsOf, stampOf } from './found-entries.ts';
 import { readIgnoreFile } from './ignore-file.ts';
 import { IGNORE_FILE, IgnoreRules } from './ignore-rules.ts';
+import { ListedTree } from './listed-tree.ts';
 import { isOwnEntry, OwnDataCheck } from './own-data.ts';
 import { isOwnName } from './own-names.ts';
 import {
@@ -95,7 +97,25 @@ interface Entry extends Root {
 
 /** @throws {SourceError} */
 export function scanFolder(scan: FolderScan): ScannedFolder {
-  return new Scan(scan).run();
+  let shared: ListedTree | undefined;
+  const worksInCopy = (link: readonly string[]): boolean => {
+    shared ??= listShared(scan);
+    return atOnce(shared.follow(link)) !== undefined;
+  };
+  return new Scan(scan, worksInCopy).run();
+}
+
+/**
+ * Returns what is shared if all links within the folder remain links. That takes a scan of its own, because the main
+ * one passes on its files in order, and a link may come before its target.
+ */
+function listShared(scan: FolderScan): ListedTree {
+  const tree = new ListedTree();
+  const onFile = ({ path }: FoundFile): void => tree.add(path);
+  const { folders, links } = new Scan({ ...scan, only: undefined, onFile }, () => true).run();
+  for (const { path } of folders) tree.add(path);
+  for (const { path, target } of links) tree.add(path, target);
+  return tree;
 }
 
 /**
@@ -126,11 +146,14 @@ class Scan {
   };
   readonly #user = BigInt(process.geteuid?.() ?? -1);
   readonly #own: OwnDataCheck;
+  /** Is asked about a link that leads outside through another one, which may be excluded. */
+  readonly #worksInCopy: (link: readonly string[]) => boolean;
   #files = 0;
   /** What the files take in a torrent, at least. */
   #bytes = 0;
 
-  constructor(scan: FolderScan) {
+  constructor(scan: FolderScan, worksInCopy: (link: readonly string[]) => boolean) {
+    this.#worksInCopy = worksInCopy;
     this.#scan = scan;
     this.#own = new OwnDataCheck(scan.own);
     this.#name = basename(resolve(scan.path));
@@ -218,13 +241,7 @@ class Scan {
     if (!isText(target)) return this.#leaveOut(path, 'invalid-name');
     const end = endOfLink({ folder, target: target.toString(), roots: folder.roots });
     if (end.kind === 'loop') return this.#leaveOut(path, 'link-loop');
-    if (end.kind === 'inside') {
-      const isValid = end.target.split('/').every((name) => /^\.{0,2}$/.test(name) || isStorable(name, LOCAL_PATHS));
-      if (!isValid || utf8Bytes(end.target) > MAX_LINK_TARGET_BYTES) return this.#leaveOut(path, 'invalid-name');
-      this.#found.links.push({ path, target: end.target, mtimeUs: mtimeUsOf(lstatSync(fullPath, BIG)) });
-      this.#requireRoom();
-      return undefined;
-    }
+    if (end.kind === 'inside') return this.#addLink({ path, fullPath }, end.target);
     if (!this.#scan.followLinks) return this.#leaveOut(path, 'outside-link');
     const stats = statSync(end.fullPath, { throwIfNoEntry: false });
     if (!stats) return this.#leaveOut(path, 'broken-link');
@@ -234,7 +251,16 @@ class Scan {
     if (unwanted) return this.#leaveOut(path, unwanted);
     if (this.#own.covers(end.fullPath)) return this.#leaveOut(path, 'own-data');
     this.#found.hasFollowed = true;
+    if (end.innerTarget && this.#worksInCopy(path)) return this.#addLink({ path, fullPath }, end.innerTarget);
     return entryOf({ path, fullPath: end.fullPath }, stats.isDirectory(), true);
+  }
+
+  #addLink({ path, fullPath }: Root, target: string): undefined {
+    const isValid = target.split('/').every((name) => /^\.{0,2}$/.test(name) || isStorable(name, LOCAL_PATHS));
+    if (!isValid || utf8Bytes(target) > MAX_LINK_TARGET_BYTES) return this.#leaveOut(path, 'invalid-name');
+    this.#found.links.push({ path, target, mtimeUs: mtimeUsOf(lstatSync(fullPath, BIG)) });
+    this.#requireRoom();
+    return undefined;
   }
 
   #addFile({ path, fullPath }: Entry, folderBytes: number): void {

@@ -6,7 +6,7 @@ import { orNothing } from '../system-errors.ts';
 import { plainTarget, targetBetween } from './link-target.ts';
 
 /** Linux gives up on a path after as many links. */
-const MAX_HOPS = 40;
+export const MAX_HOPS = 40;
 
 /** A folder on the disk that is shared with everything in it: the content's own, or one behind a followed link. */
 export interface Root {
@@ -28,7 +28,8 @@ export interface FoundLink {
 export type LinkEnd =
   /** The target has the form of link-target.ts. It may not exist. */
   | { readonly kind: 'inside'; readonly target: string }
-  | { readonly kind: 'outside'; readonly fullPath: string }
+  /** It has an `innerTarget` if it leaves the content only through another link of the content. */
+  | { readonly kind: 'outside'; readonly fullPath: string; readonly innerTarget: string | undefined }
   /** It never ends, or it leads to a folder that contains it. */
   | { readonly kind: 'loop' };
 
@@ -48,7 +49,8 @@ export function endOfLink({ folder, target, roots }: FoundLink): LinkEnd {
   const fullPath = realPathOf(from(folder.fullPath, target));
   if (fullPath === undefined) return { kind: 'loop' };
   const path = pathOf(fullPath);
-  return path ? { kind: 'inside', target: targetBetween(folder.path, path) } : { kind: 'outside', fullPath };
+  if (path) return { kind: 'inside', target: targetBetween(folder.path, path) };
+  return { kind: 'outside', fullPath, innerTarget: plain && text };
 }
 
 /** Returns the names that lead from a folder to a path; undefined if it is not inside. */

@@ -119,6 +119,22 @@ describe('The scan of a folder', () => {
     assert.equal(source.follows, 'all');
   });
 
+  it('keeps links that lead to a followed link, or through one', async () => {
+    const links = ['a -> b', 'b -> blobs/one', 'c -> pkg/x', 'z -> pkg'];
+    const path = app('../one', '../pkg/x', 'blobs/one -> ../../one', 'pkg -> ../pkg', ...links);
+    makeEntries(path, `zz -> ${path}/blobs/one`);
+    const source = await findSource(path, { followLinks: true });
+    assert.deepEqual(namesOf(source), ['blobs/one', 'pkg/x']);
+    assert.deepEqual([linksOf(source), source.leftOut], [[...links, 'zz -> blobs/one'], []]);
+  });
+
+  it('follows or names such a link if its target is not shared', async () => {
+    const path = app('../one', 'blobs/one -> ../../one', 'a -> blobs/one', 'b -> gone', 'gone -> ../gone');
+    const source = await findSource(path, { followLinks: true, exclude: ['blobs'] });
+    assert.deepEqual([namesOf(source), linksOf(source)], [['a'], []]);
+    assert.deepEqual(leftOutOf(source), ['b: broken-link', 'blobs: excluded', 'gone: broken-link']);
+  });
+
   it('follows the link that it is given, and keeps its name', async () => {
     const path = app('file', '../latest -> app', '../one -> app/file', '../broken -> nothing');
     const found = async (name: string) => {

@@ -25,6 +25,7 @@ import { markIn, USER_MODIFIED } from './ownership/file-stamp.ts';
 import { FinalNames } from './ownership/final-names.ts';
 import { OwnFiles } from './ownership/own-files.ts';
 import type { FolderOwner } from './ownership/owner.ts';
+import { PossibleCopies } from './ownership/possible-copies.ts';
 import type { FileStates } from './ownership/sealed-files.ts';
 import { entryIn, type StateList, stateIn } from './ownership/state-list.ts';
 import { findUserModified } from './ownership/user-modified-files.ts';
@@ -119,9 +120,10 @@ export class ChunkStore {
     const known = { info, files, names, rows, own, verified };
     const edits = new FileEdits(known);
     const finalNames = new FinalNames(known);
+    const possibleCopies = new PossibleCopies(known, edits);
     const attributes = new ModesAndTimes({ ...known, edits });
     const isWanted = (index: number) => !this.#unwanted.has(index);
-    this.#parts = { ...known, edits, finalNames, attributes, isSequential, isWanted };
+    this.#parts = { ...known, edits, finalNames, possibleCopies, attributes, isSequential, isWanted };
     this.#writer = new ChunkWriter(this.#parts);
     this.have = rows.have;
     this.doubtful = rows.doubtful;
@@ -195,7 +197,7 @@ export class ChunkStore {
 
   /**
    * Checks that all missing chunks may be written. Call it before the download starts, once no chunk is doubtful.
-   * Changes nothing if a file is in the way.
+   * Changes nothing if a file is in the way. `PossibleCopies` are judged later, by `put`.
    * @param overwrite allows replacing the user's files. Each one stays until its replacement is complete, and its
    *   correct chunks are copied
    * @param keepsEdits whether files that the user has edited since they were downloaded count as the user's

@@ -7,6 +7,7 @@ import type { ChunkRun } from './chunk-runs.ts';
 import type { ModesAndTimes } from './modes-and-times.ts';
 import type { FileEdits, StoreFiles } from './ownership/file-edits.ts';
 import type { FinalNames } from './ownership/final-names.ts';
+import type { PossibleCopies } from './ownership/possible-copies.ts';
 import { changeError } from './ownership/sealed-files.ts';
 
 const NO_BYTES = new Uint8Array(0);
@@ -15,6 +16,7 @@ const NO_BYTES = new Uint8Array(0);
 export interface StoreParts extends StoreFiles {
   readonly edits: FileEdits;
   readonly finalNames: FinalNames;
+  readonly possibleCopies: PossibleCopies;
   readonly attributes: ModesAndTimes;
   /** Wanted files have their final names from the start. */
   readonly isSequential: boolean;
@@ -88,7 +90,7 @@ export class ChunkWriter {
 
   /** It may reach into any number of files. */
   #writeChunk(piece: number, bytes: Uint8Array): void {
-    const { info, rows, own, verified } = this.#store;
+    const { info, rows, own, verified, possibleCopies } = this.#store;
     const existing: [FileSpan, Uint8Array][] = [];
     const filled = new Map<number, Uint8Array>();
     const missing: number[] = [];
@@ -96,6 +98,10 @@ export class ChunkWriter {
       const { file, offset, length } = span;
       const start = info.files[file].offset + offset - piece * info.pieceLength;
       const part = bytes.subarray(start, start + length);
+      if (possibleCopies.has(file)) {
+        this.#requireSame(file, offset, part);
+        continue;
+      }
       const isAll = length === info.files[file].length && this.#needsPart(file);
       // For a small file, looking again would cost more than it saves. Renaming finds a file that has appeared meanwhile.
       const isNew = isAll && own.mayCreate && !verified.stateOf(file) && !this.#store.names.isPart(file);
@@ -125,6 +131,8 @@ export class ChunkWriter {
       if (wasChanged) {
         this.requireLength(index);
         this.#requireGap(index, offset, parts);
+        // Only the times or the mode of the user's copy may have changed.
+        if (own.isFound(index) && this.#hasBytes(index, offset, Buffer.concat(parts))) return;
       } else attributes.unlock(index);
       files.write(names.path(index), offset, parts, own.identityOf(index));
     });
@@ -232,10 +240,24 @@ export class ChunkWriter {
     }
   }
 
+  /** @throws {FileError} FILE_EXISTS or FOLDER_EXISTS if a possible copy has other bytes */
+  #requireSame(index: number, offset: number, bytes: Uint8Array): void {
+    const { own, edits, possibleCopies, isWanted } = this.#store;
+    this.requireLength(index);
+    edits.refresh(index);
+    if (this.#hasBytes(index, offset, bytes)) return;
+    possibleCopies.differs(index);
+    throw own.otherDataError(index, isWanted(index));
+  }
+
   /** A finished file may share a chunk with one that was lost. It keeps its time if it is left alone. */
   #hasAlready(index: number, offset: number, bytes: Uint8Array): boolean {
-    const { files, names, verified } = this.#store;
-    if (names.isPart(index) || verified.wasChanged(index)) return false;
+    const { names, verified } = this.#store;
+    return !names.isPart(index) && !verified.wasChanged(index) && this.#hasBytes(index, offset, bytes);
+  }
+
+  #hasBytes(index: number, offset: number, bytes: Uint8Array): boolean {
+    const { files, names } = this.#store;
     const there = Buffer.allocUnsafe(bytes.length);
     files.read(names.path(index), offset, there);
     return there.equals(bytes);

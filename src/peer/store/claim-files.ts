@@ -32,10 +32,12 @@ export interface Survey {
  * that was edited while the store was open, because nobody has asked to restore it
  */
 export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: boolean, keepsEdits: boolean): Survey {
-  const { info, files, names, rows, own, edits, finalNames } = store;
+  const { info, files, names, rows, own, edits, finalNames, possibleCopies } = store;
   const survey: Survey = { ours: [], restored: [], replaced: [], dropped: [] };
+  possibleCopies.clear();
   if (own.isAbsent()) return survey;
   const missing: FilePath[] = [];
+  let unverified: number | undefined;
   for (const [index, { kind, path, length }] of info.files.entries()) {
     if (kind !== 'file') continue;
     // Opening the store finds only the parts that have bytes.
@@ -55,8 +57,9 @@ export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: bool
     const hasEdit = isLeftToGuard ? edits.isSpoiled(index) : edits.hasOtherBytes(index);
     const mayReplace = isWanted && (overwrite || (!isPart && finalNames.isGivenUp(index)));
     if (hasEdit && (keepsEdits || (mayReplace && !isPart))) own.giveBack(index);
-    const found = own.survey(index, mayReplace, isWanted);
+    const found = own.survey(index, mayReplace, isWanted, () => possibleCopies.admit(index));
     if (found === 'free') missing.push(path);
+    else if (found === 'possible copy') unverified ??= index;
     else if (found === 'given up') (isPart ? survey.dropped : survey.replaced).push(index);
     else {
       if (hasEdit && !overwrite && edits.isFromThisRun(index)) {
@@ -66,7 +69,7 @@ export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: bool
       if (hasEdit) survey.restored.push(index);
     }
   }
-  own.requireOwnFolder(missing, (index) => info.files[index].kind === 'file' && store.isWanted(index));
+  own.requireOwnFolder(missing, (index) => info.files[index].kind === 'file' && store.isWanted(index), unverified);
   return survey;
 }
 

@@ -135,12 +135,16 @@ export class FileEdits {
     return true;
   }
 
+  /** Like `lookAt`, and records the new state of a changed file. */
+  refresh(index: number): void {
+    if (this.lookAt(index)) this.#store.verified.note(index);
+  }
+
   /**
    * Call this before asking whose a file is. If its identity is only a number, a replacement shows in its state alone.
    */
   lookAtNumbered(index: number): void {
-    const { own, verified } = this.#store;
-    if (own.hasNumber(index) && this.lookAt(index)) verified.note(index);
+    if (this.#store.own.hasNumber(index)) this.refresh(index);
   }
 
   /** Makes the chunks of all changed files suspect, for a caller that will have them hashed. @returns these files */
@@ -178,7 +182,7 @@ export class FileEdits {
   /** A chunk of this file has a row, and is wrong now. Call this before the row is deleted. */
   lostChunk(index: number): void {
     // Hashing may take hours. An edit in that time must not pass for damage, which is repaired without asking.
-    if (this.lookAt(index)) this.#store.verified.note(index);
+    this.refresh(index);
     if (!this.#edited.has(index)) return;
     this.#spoiled.add(index);
     this.#store.rows.saveStamps();

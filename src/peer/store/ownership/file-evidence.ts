@@ -98,3 +98,21 @@ export class FileEvidence {
     return { start: Math.max(0, start), end: Math.min(length, start + pieceBytes(this.#info, piece)) };
   }
 }
+
+/**
+ * Returns whether bytes of a file differ from the right ones only in runs of zeros.
+ * @param shortestGap the least length of such a run. One at either end may continue outside, so it can be shorter
+ */
+export function differsOnlyInGaps(there: Uint8Array, right: Uint8Array, shortestGap: number): boolean {
+  for (let at = 0; at < there.length; at++) {
+    if (there[at] === right[at]) continue;
+    if (there[at] !== 0) return false;
+    let start = at;
+    let end = at;
+    while (there[start - 1] === 0) start--;
+    while (there[end] === 0) end++;
+    if (start > 0 && end < there.length && end - start < shortestGap) return false;
+    at = end - 1;
+  }
+  return true;
+}

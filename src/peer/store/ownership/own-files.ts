@@ -8,7 +8,7 @@ import { areZeros } from '../../disk/holes.ts';
 import type { PeerDatabase } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
 import { unlessFileError } from '../unless-file-error.ts';
-import { FileEvidence } from './file-evidence.ts';
+import { differsOnlyInGaps, FileEvidence } from './file-evidence.ts';
 import { filledAs, formatRecord, GIVEN_BACK, type MadeRecord, madeAs, parseRecord } from './made-record.ts';
 import { type FolderOwner, folderRecord, isRecordedFile, ownerOf, ownerOfFolder, recognized } from './owner.ts';
 
@@ -17,6 +17,8 @@ export const TOP_FOLDER = -1;
 
 export const NOT_OURS = 'already exists and is not part of this download';
 const OTHER_DATA = 'already exists and has other data than this download';
+/** Bytes of a sector. In a file that this peer did not create, fewer zeros between other bytes are data. */
+const SHORTEST_FOUND_GAP = 512;
 
 export interface OwnFilesOptions {
   readonly database: PeerDatabase;
@@ -220,18 +222,30 @@ export class OwnFiles {
     if (!isGuarded && (!this.#made.has(index) || this.#isWrittenFreely(index))) return;
     const there = new Uint8Array(bytes.length);
     this.#files.read(this.#path(index), offset, there);
-    if (areZeros(there) || there.every((byte, at) => byte === 0 || byte === bytes[at])) return;
+    const shortestGap = this.isFound(index) ? SHORTEST_FOUND_GAP : 1;
+    if (areZeros(there) || differsOnlyInGaps(there, bytes, shortestGap)) return;
     if (this.#isWrittenFreely(index)) this.giveBack(index);
-    throw isWanted ? this.#exists(index, OTHER_DATA) : this.#notChosen(index);
+    throw this.otherDataError(index, isWanted);
+  }
+
+  /** Returns the error for a file of the user that differs from an arriving chunk. */
+  otherDataError(index: number, isWanted: boolean): FileError {
+    return isWanted ? this.#exists(index, OTHER_DATA) : this.#notChosen(index);
   }
 
   /**
    * Checks a path that will be written to later.
    * @param overwrite the user allows replacing the existing file; the caller must then write to a part instead
    * @param isWanted false for a file that the user did not choose. It is never replaced, because most of the new file would be empty
+   * @param admitCopy is asked about a file that would be in the way; see `PossibleCopies.admit`
    * @throws {FileError} as `require`; FOLDER_EXISTS if the file must not be replaced
    */
-  survey(index: number, overwrite: boolean, isWanted: boolean): 'free' | 'ours' | 'given up' {
+  survey(
+    index: number,
+    overwrite: boolean,
+    isWanted: boolean,
+    admitCopy: () => boolean,
+  ): 'free' | 'ours' | 'given up' | 'possible copy' {
     if (this.isGivenUp(index)) return 'given up';
     const isPart = this.#names.isPart(index);
     try {
@@ -241,6 +255,7 @@ export class OwnFiles {
       return overwrite && !isPart && there.bytes > 0 && !this.#isWrittenFreely(index) ? 'given up' : 'ours';
     } catch (error) {
       const there = error instanceof FileError && error.code === 'FILE_EXISTS' ? this.#identify(index) : undefined;
+      if (there && !overwrite && admitCopy()) return 'possible copy';
       if (there && !isWanted) throw this.#notChosen(index);
       if (!overwrite || !there) throw error;
       if (isPart) this.#givenUp.set(index, there.identity);
@@ -300,9 +315,10 @@ export class OwnFiles {
    * Refuses to add hidden files to a folder in which the user had anything but a copy of this content. They can change what programs do (`.git/hooks`,
    * `.envrc`).
    * @param isSurveyed returns whether a file was found not to be in the way
-   * @throws {FileError} FOLDER_EXISTS
+   * @param unverified one of the `PossibleCopies`, if there are any
+   * @throws {FileError} FOLDER_EXISTS; FILE_EXISTS if the folder may be a copy
    */
-  requireOwnFolder(missing: readonly FilePath[], isSurveyed: (index: number) => boolean): void {
+  requireOwnFolder(missing: readonly FilePath[], isSurveyed: (index: number) => boolean, unverified?: number): void {
     const there = this.#info.isFolder && this.folderOwner() === 'user' && this.#identify(TOP_FOLDER);
     if (!there) return;
     const top = this.#path(TOP_FOLDER);
@@ -310,13 +326,18 @@ export class OwnFiles {
       this.#info.files.flatMap((_, index) => (isSurveyed(index) ? this.#path(index).join('/') : [])),
     );
     const owner = this.#files.isUnused(top) ? 'lent' : this.#files.hasOnly(top, paths) ? 'copied' : undefined;
-    if (owner) {
+    // A stranger may know the names and lengths of the user's files, so these do not show that the folder is a copy.
+    if (owner && unverified === undefined) {
       this.#note(TOP_FOLDER, folderRecord(owner, there.identity));
       this.save();
       return;
     }
     const hidden = missing.find((path) => path.some((name, depth) => depth > 0 && name.startsWith('.')));
     if (!hidden) return;
+    if (owner && unverified !== undefined) {
+      const why = `already exists, and cannot be verified before hidden files such as ${hidden.join('/')} are written`;
+      throw this.#exists(unverified, why);
+    }
     const name = hidden[0];
     throw new FileError(
       'FOLDER_EXISTS',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { symlinkSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
-import { Stage } from './stage.ts';
+import { doneOf, Stage } from './stage.ts';
 
 let cluster: TestCluster;
 before(async () => {
@@ -32,4 +32,22 @@ test('`get --files` downloads only the files that match, and `get` without it ge
   assert.equal(bytes, 300_000);
   await stage.assertSame('all', 'here/all');
   await assertRefused();
+});
+
+test('`get --files` names the links whose targets it leaves out, until these are chosen too', async (t) => {
+  const stage = await Stage.open(t, cluster);
+  await stage.write('hub/model/config', 100);
+  await stage.write('hub/store/11', 1_000_000);
+  symlinkSync('../store/11', stage.path('hub/model/blob'));
+  symlinkSync('blob', stage.path('hub/model/weights'));
+  await stage.share(stage.path('hub'));
+  const get = (...files: string[]) =>
+    stage.run('get', 'hub', '-o', stage.path('here'), '--no-seed', '--files', ...files).ended();
+  for (const _ of [1, 2]) {
+    const ended = await get('model');
+    assert.match(ended.stderr, /lack their targets: model\/blob, model\/weights; --files leaves out store\/11\n/);
+    const notCopied = [{ what: 'link', count: 2, paths: ['model/blob', 'model/weights'], targets: ['store/11'] }];
+    assert.partialDeepStrictEqual(doneOf(ended), { notCopied });
+  }
+  assert.ok(!('notCopied' in doneOf(await get('model', 'store/11'))));
 });

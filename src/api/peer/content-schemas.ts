@@ -15,6 +15,10 @@ const NotCopiedSchema = z.object({
   reason: z.string(),
   count,
   paths: z.array(z.string()).meta({ description: "The first 20, inside the content's folder; empty for that folder" }),
+  targets: z.array(z.string()).optional().meta({
+    description:
+      'Only for links that are there, but lead to something that is not chosen: up to 20 of the missing paths',
+  }),
 });
 
 const WebSeedSchema = z

@@ -189,6 +189,8 @@ export interface NotCopiedGroup {
   readonly count: number;
   /** The first 20, inside the content's folder. An empty one is that folder itself. */
   readonly paths: string[];
+  /** Only for links that are there, but lead to something that is not chosen: up to 20 of the missing paths. */
+  readonly targets?: string[] | undefined;
 }
 
 /** A path whose changes this peer publishes (`watch`), or that it keeps at the newest version (`follow`). */

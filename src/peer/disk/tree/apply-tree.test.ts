@@ -242,6 +242,29 @@ test('with only some files, links and empty folders arrive in the folders that a
   assert.deepEqual(listEntries(root.top), ['a/', 'a/b/', 'a/b/e/', 'a/b/e/l -> file', 'a/b/file', 'a/b/l -> file']);
 });
 
+test('names the links that lack their targets only because these are not chosen', () => {
+  const root = downloaded({
+    'a/file': 'x',
+    'a/back': { target: '../b/home/file' },
+    'a/chain': { target: 'direct' },
+    'a/circle': { target: 'circle' },
+    'a/dangling': { target: '../b/nothing' },
+    'a/direct': { target: '../b/missing' },
+    'a/fine': { target: 'file' },
+    'a/folder': { target: '../b' },
+    'a/neighbour': { target: '../b/arrived' },
+    'b/arrived': 'x',
+    'b/home': { target: '../a' },
+    'b/missing': 'x',
+  });
+  rmSync(join(root.top, 'b/missing'));
+  assert.deepEqual(
+    applyTree({ ...root, unwanted: new Set([1, 2]) }).map(({ path, targets }) => `${path}: ${targets}`),
+    ['a/back: b/home', 'a/chain: b/missing', 'a/direct: b/missing', 'a/folder: b'],
+  );
+  assert.ok(listEntries(root.top).includes('a/direct -> ../b/missing'));
+});
+
 test('links and folders follow the files that have other names on this disk', () => {
   const { info, manifest } = testManifest({
     'a:b/c?': 'x',

@@ -14,6 +14,7 @@ import { codeOf } from '../system-errors.ts';
 import { CopyFolder, type Found, Refusal, setFolderMode, type TreeRoot, targetOf } from './copy-folder.ts';
 import { judgeLinks, judgeNames } from './judge-entries.ts';
 import type { NotCopied, Tree } from './tree.ts';
+import { unchosenTargets } from './unchosen-targets.ts';
 import { keyOf, wantedTree } from './wanted-tree.ts';
 
 export type { TreeRoot };
@@ -47,7 +48,8 @@ export function* applyTree(root: TreeRoot, former: Tree = { folders: [], links: 
   const copy = new CopyFolder(root);
   const gone = { folders: yield* without(before.folders, all.folders), links: yield* without(before.links, all.links) };
   yield* remove(copy, gone);
-  return yield* new Applying(copy).run(wantedTree(root.tree, root.files, root.unwanted), before);
+  const failed = yield* new Applying(copy).run(wantedTree(root.tree, root.files, root.unwanted), before);
+  return [...failed, ...(yield* unchosenTargets(root, failed))];
 }
 
 /** Lets the owner write to this peer's folders that are read-only like their sources, until the next `applyTree`. */

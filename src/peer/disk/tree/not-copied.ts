@@ -16,6 +16,7 @@ export function groupNotCopied(all: readonly NotCopied[]): NotCopiedGroup[] {
     reason: group[0].reason,
     count: countOf(group),
     paths: group.slice(0, MAX_NAMED).map(({ path }) => path),
+    ...(group[0].targets && { targets: targetsOf(group.slice(0, MAX_NAMED)) }),
   }));
 }
 
@@ -34,6 +35,10 @@ export function isWorthRetrying(groups: readonly NotCopiedGroup[]): boolean {
 
 function groupsOf(all: readonly NotCopied[]): NotCopied[][] {
   return [...Map.groupBy(all, ({ what, reason }) => `${what} ${reason}`).values()];
+}
+
+function targetsOf(links: readonly NotCopied[]): string[] {
+  return [...new Set(links.flatMap(({ targets = [] }) => targets))].slice(0, MAX_NAMED);
 }
 
 function countOf(group: readonly NotCopied[]): number {

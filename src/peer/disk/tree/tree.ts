@@ -9,6 +9,8 @@ export interface NotCopied {
   readonly path: string;
   readonly what: 'link' | 'folder' | 'mode' | 'time';
   readonly reason: string;
+  /** Only for a link that is there: the paths that it leads to or through, and that are not chosen. */
+  readonly targets?: string[] | undefined;
   /** The number of further paths that it stands for. */
   readonly more?: number;
 }

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { type TestContext, test } from 'node:test';
 import { testNetwork } from '../../../test/harness/test-network.ts';
 import { REQUEST_TRANSACTION_ID, writeConnectReply } from '../../bittorrent/bep15.ts';
 import { openMulticastSocket } from '../../net/discovery/multicast-socket.ts';
+import { openTestCluster } from '../../peer/discovery/cluster/testing/test-cluster.ts';
 import { findTracker } from './find-tracker.ts';
 
 const interfaces = ['127.0.0.1'];
@@ -72,6 +74,33 @@ test('says where it searched and what to do if nothing answers', async () => {
       `no tracker answers in group ${group.host}:${group.port} on 127.0.0.1, by broadcast .*: start one with .* or name an`,
     ),
   });
+});
+
+test('a brief search asks at most four times', async (t) => {
+  const { group } = testNetwork();
+  const requests: number[] = [];
+  await answerIn(t, group, (id) => void requests.push(id));
+  await assert.rejects(findTracker({ group, interfaces, isBrief: true }), { code: 'NO_TRACKER' });
+  assert.ok(requests.length <= 4, `${requests.length} requests`);
+});
+
+test('a brief search finds a tracker that hears only broadcasts', async (t) => {
+  const { group } = testNetwork();
+  const { endpoint } = await openTestCluster(t, { name: 'ours', group, way: 'broadcast', says: 'identity' });
+  assert.deepEqual(await findTracker({ group, interfaces, isBrief: true }), endpoint);
+});
+
+test('a brief search waits for a tracker that has begun to answer', async (t) => {
+  const { group } = testNetwork();
+  const port = await answerIn(t, group, connectReply);
+  // It tells its identity only when a brief search in a silent group has ended.
+  const server = createServer(async (_, response) => {
+    await findTracker({ group: testNetwork().group, interfaces, isBrief: true }).catch(() => {});
+    response.end('{}');
+  }).listen(port, '127.0.0.1');
+  t.after(() => server.close());
+  await once(server, 'listening');
+  assert.deepEqual(await findTracker({ group, interfaces, isBrief: true }), { host: '127.0.0.1', port });
 });
 
 test('names an interface that cannot be used', async () => {

@@ -4,6 +4,8 @@ import type { TrackerAddress } from '../options/option-values.ts';
 
 export interface FindOptions extends ClusterLookup {
   readonly patienceMs?: number | undefined;
+  /** Gives up within a second if nothing answers, in place of `patienceMs`. */
+  readonly isBrief?: boolean | undefined;
 }
 
 /**
@@ -11,9 +13,9 @@ export interface FindOptions extends ClusterLookup {
  * @throws {CommandError} NO_TRACKER if nothing answers in time
  * @throws {TrackerError} BAD_INTERFACE if no interface can be used
  */
-export async function findTracker({ patienceMs, ...lookup }: FindOptions): Promise<TrackerAddress> {
+export async function findTracker({ patienceMs, isBrief, ...lookup }: FindOptions): Promise<TrackerAddress> {
   try {
-    return await locateTracker(lookup, patienceMs);
+    return await locateTracker(lookup, isBrief ? 'brief' : patienceMs);
   } catch (cause) {
     const { code, message } = cause as Error & { code?: string };
     if (code !== 'NO_TRACKER') throw cause;

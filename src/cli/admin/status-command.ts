@@ -22,8 +22,6 @@ A narrow terminal leaves out CHECKSUM, APPLIED and HEARD; --json has them.`;
 
 /** How long the user's peer may take to answer. */
 const PEER_MS = 5_000;
-/** How long a person waits for a tracker that nobody expects. A search uses broadcast only in its second half. */
-const GLANCE_MS = 2_000;
 const NO_PEER = 'Your peer is not running. `swarmkeeper peer --background` starts it.';
 
 function declare() {
@@ -66,17 +64,15 @@ async function showBoth(options: StatusOptions): Promise<void> {
   // People should not wait for a tracker that they do not have, but scripts expect the cluster in the first lines.
   if (isWatched) for (const line of lines) printLine(line);
   const needsNone = own !== undefined && !(await expectsTracker(options, own));
-  const tracker = await trackerToAsk(options, isWatched && needsNone ? GLANCE_MS : undefined).catch(
-    (error: CommandError) => {
-      if (error.code !== 'NO_TRACKER') throw error;
-      if (!isWatched) for (const line of lines) printLine(line);
-      if (!peer && !isUnknown && !options.json) printLine(NO_PEER);
-      if (peer && options.json) printJson({ event: 'error', code: error.code, message: error.message, peer });
-      else if (needsNone) printLine('Tracker:            none; a local network does not need one');
-      else throw error;
-      process.exitCode = EXIT_FAILED;
-    },
-  );
+  const tracker = await trackerToAsk(options, { isBrief: needsNone }).catch((error: CommandError) => {
+    if (error.code !== 'NO_TRACKER') throw error;
+    if (!isWatched) for (const line of lines) printLine(line);
+    if (!peer && !isUnknown && !options.json) printLine(NO_PEER);
+    if (peer && options.json) printJson({ event: 'error', code: error.code, message: error.message, peer });
+    else if (needsNone) printLine('Tracker:            none; a local network does not need one');
+    else throw error;
+    process.exitCode = EXIT_FAILED;
+  });
   if (!tracker) return;
   if (isWatched && peer) printLine();
   await showCluster(options, tracker, { peer: peer ?? null });

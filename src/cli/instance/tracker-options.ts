@@ -48,7 +48,7 @@ export function clusterChoice({ group, cluster, interface: interfaces }: Tracker
 /** Returns the instance given by `--tracker`, or else the one that answers, or else one on this machine. @throws as `findTracker` */
 export async function trackerToAsk(
   options: TrackerOptions & { readonly config?: string },
-  patienceMs?: number,
+  { isBrief }: { readonly isBrief?: boolean } = {},
 ): Promise<TrackerAddress> {
   const { tracker, group, config } = options;
   if (tracker) return tracker;
@@ -56,7 +56,7 @@ export async function trackerToAsk(
   const { findTracker } = await import('../admin/find-tracker.ts');
   try {
     const memory = await trackerMemory(defaultPeerFolder(), group);
-    return await findTracker({ ...clusterChoice(options), memory, patienceMs });
+    return await findTracker({ ...clusterChoice(options), memory, isBrief });
   } catch (error) {
     if ((error as { code?: string }).code !== 'NO_TRACKER') throw error;
     const { localInstance } = await import('../admin/local-instance.ts');

@@ -5,16 +5,27 @@ import type { Address } from './peer-control.ts';
 
 export type { ClusterLookup };
 
+/** Milliseconds, or `brief` where nobody expects a tracker. */
+export type Patience = number | 'brief';
+
+/** A brief search asks after 0, 100, 300 and 700 ms, which outlasts a usual election. The last two use broadcast too. */
+const BRIEF_MS = 850;
+const BRIEF_GROUP_ALONE_MS = 150;
+
 /**
  * Finds the master as a peer does, without opening one.
  * @throws {TrackerError} NO_TRACKER if nothing answers in time; BAD_INTERFACE if no interface can be used
  */
-export async function locateTracker(lookup: ClusterLookup, patienceMs?: number): Promise<Address> {
+export async function locateTracker(lookup: ClusterLookup, patience?: Patience): Promise<Address> {
   const network = new Network(lookup);
-  const requester = new PeerInfoRequester(network, lookup);
+  const groupAloneMs = patience === 'brief' ? BRIEF_GROUP_ALONE_MS : undefined;
+  const requester = new PeerInfoRequester(network, { groupAloneMs, ...lookup });
   try {
     await requester.open();
-    return await requester.locate(patienceMs);
+    if (patience !== 'brief') return await requester.locate(patience);
+    // This waits longer for a tracker that has begun to answer.
+    await requester.answersNow(BRIEF_MS);
+    return requester.tracker ?? (await requester.locate(0));
   } finally {
     await requester.close();
     network.close();

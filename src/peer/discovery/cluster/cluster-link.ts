@@ -91,7 +91,7 @@ export class ClusterLink {
     this.#onEvent = onEvent;
     this.#sockets = new ClusterSockets(network, lookup, this.#transactions.receive);
     this.#own = new OwnCluster(lookup, this.#scope.clock);
-    this.#finder = new ClusterSearch(network, this.#sockets, this.#transactions, this.#own);
+    this.#finder = new ClusterSearch(network, this.#sockets, this.#transactions, this.#own, lookup.groupAloneMs);
   }
 
   /**

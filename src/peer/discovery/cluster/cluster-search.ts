@@ -85,18 +85,26 @@ export class ClusterSearch {
   readonly #sockets: ClusterSockets;
   readonly #transactions: UdpTransactions;
   readonly #own: OwnCluster;
+  readonly #groupAloneMs: number;
   #searches = 0;
   /** Whether any tracker of the network has ever answered, even one that this peer refuses. */
   #hasHeardAny = false;
   /** The trackers that have answered and are not refused so far. */
   readonly #promising = new Set<Connection>();
 
-  constructor(network: Network, sockets: ClusterSockets, transactions: UdpTransactions, own: OwnCluster) {
+  constructor(
+    network: Network,
+    sockets: ClusterSockets,
+    transactions: UdpTransactions,
+    own: OwnCluster,
+    groupAloneMs: number = GROUP_ALONE_MS,
+  ) {
     this.#network = network;
     this.#clock = network.scope.clock;
     this.#sockets = sockets;
     this.#transactions = transactions;
     this.#own = own;
+    this.#groupAloneMs = groupAloneMs;
   }
 
   /** Whether a tracker has answered, so that a search will probably end soon. */
@@ -177,7 +185,7 @@ export class ClusterSearch {
 
   /** @throws {TrackerError} STOPPED */
   async #keepAsking(ways: Ways, isFirst: boolean, signal: AbortSignal): Promise<never> {
-    let widePauseMs = GROUP_ALONE_MS;
+    let widePauseMs = this.#groupAloneMs;
     let wideAtMs = this.#clock.now() + widePauseMs;
     let rarelyFromMs = isFirst ? this.#clock.now() + RARELY_AFTER_MS : Number.POSITIVE_INFINITY;
     for (let round = 1, everyMs = FIRST_SEARCH_MS; ; round++) {

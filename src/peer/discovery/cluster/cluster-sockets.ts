@@ -28,6 +28,8 @@ export interface ClusterLookup {
   readonly warn?: ((message: string) => void) | undefined;
   /** Instances that answered earlier. They are asked too if the group is silent. */
   readonly memory?: TrackerMemory | undefined;
+  /** Replaces `GROUP_ALONE_MS`, for a search that ends sooner. */
+  readonly groupAloneMs?: number | undefined;
   /** The name of the only cluster to use. */
   readonly name?: string | undefined;
   /**

@@ -1,7 +1,7 @@
 // The library: the only entry for other programs (docs/LIBRARY.md). Whatever it exports is a promise to them.
 // Each function loads its code when it is called, so a program pays only for what it uses.
 
-import type { Address, PeerControl } from './peer/control/peer-control.ts';
+import type { Address, ContentHandle, PeerControl } from './peer/control/peer-control.ts';
 
 export type * from './peer/control/peer-control.ts';
 
@@ -32,6 +32,37 @@ export interface PeerOptions {
 export interface ConnectOptions {
   /** The `--data` folder of the peer. Default: that of `swarmkeeper peer`. */
   readonly data?: string | undefined;
+}
+
+/** The peer that `swarmkeeper peer` runs. Unlike one from `openPeer`, it receives the offers of other machines. */
+export interface RunningPeer extends PeerControl {
+  /** Lists the offers that wait for a decision. Those of machines with the peer's key need none. */
+  offers(): Promise<WaitingOffer[]>;
+  /** Resolves once the download has begun. The sender's user may have to confirm the code first. */
+  acceptOffer(offer: WaitingOffer, options?: AcceptOptions): Promise<ContentHandle>;
+}
+
+export interface WaitingOffer {
+  /** Distinguishes offers of one content. */
+  readonly id?: string | undefined;
+  readonly sha1: string;
+  readonly name: string;
+  readonly size: number;
+  /** The name of the offering machine. Any machine can claim any name. */
+  readonly from: string;
+  /** Its IP address. */
+  readonly host: string;
+  /** Only for `send`, such as `1234 5678`. It proves who sends, if the sender shows the same. */
+  readonly code?: string | undefined;
+  /** The files that it replaces or deletes in an earlier delivery are not kept. */
+  readonly isMirror?: boolean | undefined;
+  /** Accepting it follows its publisher, so the files keep changing. */
+  readonly isFollowed?: boolean | undefined;
+}
+
+export interface AcceptOptions {
+  /** Default: where `swarmkeeper accept` would save it, within the download folder of the peer. */
+  readonly folder?: string | undefined;
 }
 
 export interface TrackerOptions {
@@ -74,7 +105,7 @@ export async function openPeer(options: PeerOptions = {}): Promise<PeerControl> 
 }
 
 /** Connects to the peer that `swarmkeeper peer` runs for this user on this machine. Rejects with NO_PEER if there is none. */
-export async function connectPeer(options: ConnectOptions = {}): Promise<PeerControl> {
+export async function connectPeer(options: ConnectOptions = {}): Promise<RunningPeer> {
   const client = await import('./api/peer/client/find-peer.ts');
   return await client.connectPeer(options.data);
 }

@@ -1,4 +1,5 @@
 // node running-peer.ts
+/// <reference types="node" />
 import { connectPeer } from 'swarmkeeper';
 
 await using peer = await connectPeer();

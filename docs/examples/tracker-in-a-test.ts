@@ -1,4 +1,5 @@
 // node tracker-in-a-test.ts
+/// <reference types="node" />
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

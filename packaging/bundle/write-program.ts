@@ -5,6 +5,7 @@ import type { OutputChunk } from 'rolldown';
 import { transformSync } from 'rolldown/utils';
 import { chunkFunction, LOAD, withLoad } from './chunk-function.ts';
 import type { ChunkPlace } from './loader.ts';
+import { nodeCheck } from './node-check.ts';
 
 /** The library stays an ES module, because other programs import it. */
 const LIBRARY = 'index.js';
@@ -21,7 +22,7 @@ export function writeProgram(dist: string, chunks: readonly OutputChunk[]): void
   for (const { fileName, code, map } of chunks) {
     if (map) write(`${fileName}.map`, map.toString());
     if (fileName === LIBRARY) {
-      const load = `import { loadFor } from './loader.js'; const ${LOAD} = loadFor('${LIBRARY}');`;
+      const load = `import './node-check.js'; import { loadFor } from './loader.js'; const ${LOAD} = loadFor('${LIBRARY}');`;
       write(LIBRARY, `${load} ${withLoad(fileName, code)}//# sourceMappingURL=${LIBRARY}.map\n`);
       continue;
     }
@@ -31,6 +32,7 @@ export function writeProgram(dist: string, chunks: readonly OutputChunk[]): void
     start += Buffer.byteLength(text);
     line += text.split('\n').length - 1;
   }
+  write('node-check.js', nodeCheck());
   write('program.js', `//${JSON.stringify(places)}\n${body}`);
   const loader = transformSync('loader.ts', readFileSync(join(import.meta.dirname, 'loader.ts'), 'utf8')).code;
   write('loader.js', `${loader}export const loadFor = openProgram(import.meta.dirname);\n`);

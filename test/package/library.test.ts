@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { cp, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
@@ -23,6 +23,7 @@ const node = (...args: string[]) => [
   process.execPath,
   ...args,
 ];
+const command = (...args: string[]) => node(path('node_modules/swarmkeeper/dist/cli/main.js'), ...args, '--json');
 
 async function outputOf(running: RunningProcess): Promise<string> {
   await using process = running;
@@ -35,24 +36,46 @@ before(async () => {
   const { tarball } = await packTarball(project.path);
   await writeFile(path('package.json'), '{"private":true,"type":"module"}');
   await npm(['install', '--ignore-scripts', tarball], project.path);
-  await cp(join(ROOT, 'docs/examples'), path('examples'), { recursive: true });
+  await cp(path('node_modules/swarmkeeper/docs/examples'), path('examples'), { recursive: true });
   for (const folder of ['home', 'tmp']) await mkdir(path(folder));
 });
 after(() => project[Symbol.asyncDispose]());
 
-test('the examples pass `tsc --strict`, and the declarations need no others', async () => {
-  const check = async (include: string, compilerOptions: object) => {
-    const config = { include: [include], compilerOptions: { module: 'nodenext', ...compilerOptions } };
-    await writeFile(path('tsconfig.json'), JSON.stringify(config));
-    const tsc = join(ROOT, 'node_modules/typescript/bin/tsc');
-    await outputOf(new RunningProcess(process.execPath, [tsc, '--project', project.path, '--strict', '--noEmit']));
-  };
-  await check('examples', { target: 'esnext', types: ['node'], typeRoots: [join(ROOT, 'node_modules/@types')] });
+const tsc = (...args: string[]) =>
+  outputOf(
+    new RunningProcess('env', [
+      '-C',
+      project.path,
+      process.execPath,
+      join(ROOT, 'node_modules/typescript/bin/tsc'),
+      ...args,
+    ]),
+  );
+
+test('the examples compile with the settings of `tsc --init`', async () => {
+  await mkdir(path('examples/node_modules'));
+  await symlink(join(ROOT, 'node_modules/@types'), path('examples/node_modules/@types'));
+  await tsc('--init');
+  await tsc('--noEmit');
+});
+
+test('the declarations need no others', async () => {
+  const compilerOptions = { module: 'nodenext', target: 'es2022', types: [] };
+  await writeFile(path('bare.json'), JSON.stringify({ include: ['bare.ts'], compilerOptions }));
   await writeFile(
     path('bare.ts'),
     "import { openPeer } from 'swarmkeeper';\n// @ts-expect-error\n(await openPeer()).pause(7);\n",
   );
-  await check('bare.ts', { target: 'es2022', types: [] });
+  await tsc('--project', 'bare.json', '--strict', '--noEmit');
+});
+
+test('importing with too old a Node says so, before anything else fails', async () => {
+  const program = `
+    Object.defineProperty(process.versions, 'node', { value: '18.19.0' });
+    delete process.getBuiltinModule;
+    await import('swarmkeeper').catch(({ code, message }) => console.log(code, message));`;
+  const args = ['-C', project.path, ...node('--input-type=module', '--eval', program)];
+  assert.match(await outputOf(new RunningProcess('env', args)), /^OLD_NODE .* needs Node 24 or later, .* Node 18\.19/);
 });
 
 test('a test starts a tracker and moves a file between two peers', async () => {
@@ -92,10 +115,45 @@ test('programs send a build to a machine, list it there, and download it', { ski
   await peer.until('it listens', () => peer.jsonLines.find(({ event }) => event === 'listening'));
   assert.match(await example('builder', 'send-build.ts', path('build'), path('key'), 'lab'), / has build\n$/);
   assert.deepEqual(await readFile(path('received/build/app')), bytes);
+  // The next run misses the machines in this file if they are off.
+  assert.match(await readFile(path('home/.send-build/machines.json'), 'utf8'), /"lab"/);
   assert.equal(await example('lab', 'running-peer.ts'), 'build: seeding\n');
 
   await writeFile(path('build.torrent'), (await makeTorrent(path('build'))).metainfo);
   const progress = await example('builder', 'download.ts', path('build.torrent'), path('copy'));
   assert.ok(progress.endsWith(`seeding: 300000 of 300000 bytes\nsaved as ${path('copy/build')}\n`), progress);
   assert.deepEqual(await readFile(path('copy/build/app')), bytes);
+});
+
+test('the download example gets the newest version in each run', { skip: missingForLan() }, async () => {
+  await using lan = await Lan.open(['server', 'reader']);
+  await mkdir(path('site'));
+  for (const text of ['first', 'first', 'second']) {
+    await writeFile(path('site/page'), text);
+    await using share = lan.run('server', 'env', command('share', path('site'), '--data', path('server')));
+    await share.until('it is shared', () => share.jsonLines.find(({ event }) => event === 'seeding'));
+    await outputOf(lan.run('reader', 'env', node(path('examples/download.ts'), 'site', path('sites'))));
+    assert.equal(await readFile(path('sites/site/page'), 'utf8'), text);
+  }
+});
+
+test('a program accepts an offer by its code, and then the next one', { skip: missingForLan() }, async () => {
+  await using lan = await Lan.open(['sender', 'desk']);
+  await mkdir(path('notes'));
+  await using peer = lan.run('desk', 'env', command('peer', '--label', 'desk', '--downloads', path('inbox')));
+  await peer.until('it listens', () => peer.jsonLines.find(({ event }) => event === 'listening'));
+  for (const text of ['first', 'second']) {
+    await writeFile(path('notes/today'), text);
+    await using send = lan.run(
+      'sender',
+      'env',
+      command('send', path('notes'), '--to', 'desk', '--data', path('sender')),
+    );
+    const [, code] = await send.until('the code', () => /"code":"(\d{4} \d{4})"/.exec(send.stdout));
+    await peer.until('the offer', () => peer.stdout.includes(code));
+    const output = await outputOf(lan.run('desk', 'env', node(path('examples/accept-offer.ts'), code)));
+    const [, saved] = /^saved as (.*\/inbox\/from-.*)\n$/.exec(output)!;
+    assert.equal(await readFile(join(saved, 'today'), 'utf8'), text);
+    assert.equal((await send.ended()).code, 0);
+  }
 });

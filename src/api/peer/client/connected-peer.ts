@@ -271,6 +271,18 @@ export class ConnectedPeer implements PeerControl {
     });
   }
 
+  /** `accept` as the library has it. */
+  async acceptOffer(
+    offer: Pick<OfferView, 'sha1' | 'id'>,
+    { folder }: Pick<GetOptions, 'folder'> = {},
+  ): Promise<ContentHandle> {
+    const { sha1, following } = await this.accept(offer.sha1, folder, offer.id);
+    const isFollowed = following?.role === 'follow';
+    const follow = (listener: (event: PeerEvent) => void) => this.#listen(listener, isFollowed ? undefined : sha1);
+    const started = { sha1, warnings: [], files: undefined, follow, isFollowed, stallAfter: this.#stallAfter };
+    return contentHandle(this, started, this.#scope);
+  }
+
   async decline(sha1: string, id?: string): Promise<void> {
     await this.#bytes('POST', `/offers/${sha1}/decline${offerQuery(id)}`);
   }

@@ -22,7 +22,7 @@ export function CorrectionButton({ content }: { content: PeerContentView }) {
           Save your changes, then choose <bdi>“{savedAs}”</bdi> in <bdi>{folder}</bdi> again. It goes to{' '}
           <bdi>{delivery.to.join(', ')}</bdi>.
         </p>
-        <p class="soft">Their edits stay, and get another name only if you changed that file.</p>
+        <p class="soft">Edits on those machines stay, and get another name only if you changed that file.</p>
         <p class="soft">
           If you sent it with <code>--exclude</code>, <code>--confirm</code> or another option, repeat that command
           instead. This page does not apply those options.

@@ -62,8 +62,12 @@ export function outlookText({ state, until }: DeliveryView): string {
 }
 
 /** Returns the machines that lack it, and then those with a remark. */
-export function notesOf({ missing, remarks }: DeliveryView): MachineNote[] {
-  return [...missing, ...remarks.map(({ name, text }) => ({ name, reason: text }))];
+export function notesOf(delivery: DeliveryView): MachineNote[] {
+  return [...delivery.missing, ...remarksOf(delivery)];
+}
+
+export function remarksOf({ remarks }: DeliveryView): MachineNote[] {
+  return remarks.map(({ name, text }) => ({ name, reason: text }));
 }
 
 export function byReason(notes: readonly MachineNote[]): { names: string; reason: string }[] {

@@ -15,7 +15,7 @@ export function HandInsCard() {
   if (!data || data.labels.length === 0) return null;
   const labels = data.labels.toSorted((a, b) => b.total - a.total).slice(0, MAX_LABELS);
   return (
-    <Card title="Handed in" note="Any received file counts. To start anew, remove them from the list below." flush>
+    <Card title="Handed in" note="All received files count. To start anew, remove them from the list below." flush>
       <ul class="shares">
         {labels.map(({ label, since, done, total, missing }) => (
           <li key={label} class="share">

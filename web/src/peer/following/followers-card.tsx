@@ -3,7 +3,7 @@ import type { FollowersView, FollowerView } from '../../../../src/api/peer/follo
 import type { MachinesView, PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Card } from '../../components/card.tsx';
 import { RelativeTime } from '../../components/text.tsx';
-import { hasEnded, notesOf, outlookText } from '../deliveries/delivery-words.ts';
+import { hasEnded, outlookText, remarksOf } from '../deliveries/delivery-words.ts';
 import { MachineNotes } from '../deliveries/machine-notes.tsx';
 import { usePolled } from '../live/use-polled.ts';
 import { MachineTile, RecipientTile } from '../machines/machine-tiles.tsx';
@@ -48,7 +48,7 @@ export function FollowersCard({ content }: { content: ReadonlySignal<PeerContent
               ))}
           </ul>
         )}
-        {isOffered && <MachineNotes notes={notesOf(delivery)} />}
+        {isOffered && <MachineNotes notes={remarksOf(delivery)} />}
         {isWatched && delivery && <p class="soft">{outlookText(delivery)}</p>}
         {isWatched && !isOffered && <OfferForm content={content.value} onChange={reload} />}
       </div>

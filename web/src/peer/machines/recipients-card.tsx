@@ -2,7 +2,7 @@ import type { ReadonlySignal } from '@preact/signals';
 import type { MachinesView, PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Card } from '../../components/card.tsx';
 import { CorrectionButton, UploadNote } from '../deliveries/correction.tsx';
-import { countText, hasEnded, notesOf, outlookText } from '../deliveries/delivery-words.ts';
+import { countText, hasEnded, notesOf, outlookText, remarksOf } from '../deliveries/delivery-words.ts';
 import { MachineNotes } from '../deliveries/machine-notes.tsx';
 import { isReceived } from '../downloads/content-words.ts';
 import { usePolled } from '../live/use-polled.ts';
@@ -30,6 +30,8 @@ export function RecipientsCard({ content }: { content: ReadonlySignal<PeerConten
   }
   const machines = data?.machines.toSorted((a, b) => Number(a.state === 'done') - Number(b.state === 'done')) ?? [];
   const isOver = hasEnded(delivery);
+  // The tiles give the reasons, but a withdrawn delivery has no tiles.
+  const notes = machines.length > 0 ? remarksOf(delivery) : notesOf(delivery);
   const note = (
     <span class="wrap">
       To {delivery.to.join(', ')}: {countText(delivery)}
@@ -50,7 +52,7 @@ export function RecipientsCard({ content }: { content: ReadonlySignal<PeerConten
             Run <code>swarmkeeper peer</code> on the machines that should get it.
           </p>
         )}
-        <MachineNotes notes={notesOf(delivery)} />
+        <MachineNotes notes={notes} />
         {machines.length > 0 && (
           <ul class="machine-tiles">
             {machines.map((machine) => (

@@ -15,7 +15,7 @@ import { acceptOffer, declineOffer } from '../peer-actions.ts';
 /** An offer can be accepted once it has been on the page this long. An earlier click was meant for something else. */
 const NOTICE_MS = 1_000;
 const KEEPS_EDITS =
-  'corrects any earlier delivery. Your edits stay, and get another name only if the sender changed that file.';
+  'may correct an earlier delivery. Your edits stay, and get another name only if the sender changed that file.';
 
 /** The ids of the offers whose acceptance is under way. */
 const accepting = signal<ReadonlySet<OfferView['id']>>(new Set());

@@ -56,6 +56,10 @@ export interface WaitingOffer {
   readonly code?: string | undefined;
   /** The files that it replaces or deletes in an earlier delivery are not kept. */
   readonly isMirror?: boolean | undefined;
+  /** The same for a public content. */
+  readonly isUpdate?: boolean | undefined;
+  /** It corrects an earlier delivery, and leaves edits in the files that the sender has not changed. */
+  readonly keepsEdits?: boolean | undefined;
   /** Accepting it follows its publisher, so the files keep changing. */
   readonly isFollowed?: boolean | undefined;
 }

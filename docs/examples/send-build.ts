@@ -12,6 +12,6 @@ if (!folder || !keyFile || !label) throw new Error('usage: node send-build.ts FO
 const data = join(homedir(), '.send-build');
 await using peer = await openPeer({ data, key: await readFile(keyFile, 'utf8') });
 const build = await peer.share(folder);
-const delivery = await peer.offer(build.sha1, [label]);
+const delivery = await peer.offer(build.sha1, [label], { update: true });
 const machines = await delivery.completed({ signal: AbortSignal.timeout(600_000) });
 for (const machine of machines) console.log(`${machine.name} has ${build.name}`);

@@ -82,3 +82,34 @@ for (const release of releasesFrom('0.3.0')) {
     }
   });
 }
+
+test('0.4.0 is named when it cannot do what was asked, and its edits stay', async (t) => {
+  await using peers = await mixedPeers(t, releasesFrom('0.4.0')[0]);
+  const { stage } = peers;
+  writeFileSync(stage.path('key'), formatMemberKey(generateMemberKey()));
+  const key = ['--key-file', stage.path('key')];
+  const peer = peers.run('old', 'peer', '--api-port', '0', '--label', 'lab', '--downloads', stage.path('in'), ...key);
+  await peer.until('it listens', () => peer.jsonLines.find(({ event }) => event === 'listening'));
+  const deliver = async (text: string) => {
+    writeEntries(stage.path('exam'), entriesOf({ questions: text, answers: 'Answer:' }));
+    for (const name of ['scene', 'assets']) writeFileSync(stage.path(name), stage.path(text));
+    const run = (verb: string, name: string, ...options: string[]) =>
+      peers.run('new', verb, stage.path(name), '--to', 'lab', ...key, ...options).ended();
+    return await Promise.all([
+      run('send', 'exam', '--keep-edits'),
+      run('send', 'scene', '--mirror'),
+      run('share', 'assets', '--update', '--wait'),
+    ]);
+  };
+  assert.deepEqual(
+    (await deliver('first')).map(({ code }) => code),
+    [0, 0, 1],
+  );
+  const [exam] = globSync(stage.path('in/from-*/exam'));
+  writeFileSync(join(exam, 'answers'), '42');
+  for (const { code, stderr } of await deliver('second')) {
+    assert.equal(code, 1);
+    assert.match(stderr, /its release cannot do --/);
+  }
+  assert.deepEqual(readEntries(exam), entriesOf({ questions: 'first', answers: '42' }));
+});

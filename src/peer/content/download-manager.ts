@@ -361,7 +361,7 @@ export class DownloadManager implements ContentHost {
     await this.storage.close().finally(() => this.scope.close());
   }
 
-  async #openFiles({ sha1, scope }: PeerContent, options: AddOptions): Promise<OpenContent | undefined> {
+  async #openFiles({ sha1, scope, versions }: PeerContent, options: AddOptions): Promise<OpenContent | undefined> {
     if (scope.isClosed) return undefined;
     const { metainfo, manifest, folder, saveAs, hashedStates, follows, copies, areCopies, choices } = options;
     const { info } = readMetainfo(metainfo);
@@ -369,7 +369,8 @@ export class DownloadManager implements ContentHost {
     const isRequested = choices !== undefined;
     const isSequential = choices?.sequential;
     const wanted = { sha1, folder, metainfo, manifest, saveAs, follows, copies, hashed, isRequested, isSequential };
-    const opened = await this.storage.open(wanted, info.pieceCount);
+    const version = versions.known.pinnedKey === undefined ? undefined : versions.known.stored;
+    const opened = await this.storage.open({ ...wanted, version }, info.pieceCount);
     if (!choices?.wants) return opened;
     const unwanted = unwantedFiles(info, choices.wants);
     await this.storage.choose(sha1, unwanted);

@@ -57,7 +57,7 @@ async function planOf(peer: SendingPeer, arrival: Arrival): Promise<Plan> {
   // A content gets its name when its files open.
   const opening = earlierDeliveries(peer, arrival).filter(({ isOpening }) => isOpening);
   await Promise.allSettled(opening.map((each) => each.settled()));
-  const isNameFree = isExact(mode) && !(await mayExist(join(folder, visibleName(wanted.name!))));
+  const isNameFree = isExact(mode) && (await isFree(peer, folder, visibleName(wanted.name!)));
   const same = peer.contents.get(formatInfoHash(wanted.infoHash));
   const all = earlierDeliveries(peer, arrival);
   if (same && mode === 'update' && !arrival.mayReplace(same)) {
@@ -78,6 +78,11 @@ async function planOf(peer: SendingPeer, arrival: Arrival): Promise<Plan> {
     throw new OfferError('PAUSED', 'its user has paused the earlier version');
   }
   return earlier !== same || (await needsRepair(same, version, mode)) ? { name: 'update', earlier } : { name: 'keep' };
+}
+
+async function isFree({ contents }: SendingPeer, folder: string, name: string): Promise<boolean> {
+  const isListed = contents.all.some((each) => each.folder === folder && each.savedAs === name);
+  return !isListed && !(await mayExist(join(folder, name)));
 }
 
 /** A followed path is left out, because its follower updates it. */

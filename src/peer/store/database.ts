@@ -244,8 +244,12 @@ export class PeerDatabase {
     this.#run('UPDATE CONTENT SET unwanted = ? WHERE sha1 = ?', unwanted, sha1);
   }
 
-  /** Adds a content without chunks, or changes the folder of an existing one. */
-  saveContent({ sha1, folder, metainfo, renamed }: Omit<Content, 'savedAs'>, saved?: Saved): void {
+  /** Adds a content without chunks, or changes the folder of an existing one. @param version only for a new one */
+  saveContent(
+    { sha1, folder, metainfo, renamed }: Omit<Content, 'savedAs'>,
+    saved?: Saved,
+    version?: Uint8Array,
+  ): void {
     const paths = renamed && JSON.stringify([...renamed]);
     if (saved && paths) {
       const same = `SELECT 1 FROM CONTENT JOIN SAVED USING (sha1) JOIN TORRENT USING (sha1)
@@ -256,9 +260,9 @@ export class PeerDatabase {
       if (this.#value(same, ...values)) return;
     }
     this.#transaction(() => {
-      const add = `INSERT INTO CONTENT (sha1, folder, clean, added) VALUES (?, ?, 0, ?)
+      const add = `INSERT INTO CONTENT (sha1, folder, clean, added, version) VALUES (?, ?, 0, ?, ?)
         ON CONFLICT (sha1) DO UPDATE SET folder = excluded.folder`;
-      this.#run(add, sha1, folder, this.#clock.unixMs());
+      this.#run(add, sha1, folder, this.#clock.unixMs(), version ?? null);
       this.#run('INSERT OR REPLACE INTO TORRENT VALUES (?, ?)', sha1, metainfo);
       if (paths) this.#run('UPDATE CONTENT SET renamed = ? WHERE sha1 = ?', paths, sha1);
       if (!saved) return;

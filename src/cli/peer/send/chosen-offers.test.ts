@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chosenOffers } from './chosen-offers.ts';
+import { acceptAdvice, acceptCall, chosenOffers } from './chosen-offers.ts';
 
 const offer = (digit: string, name: string, code: string, from = 'pc-1', host = '10.0.0.1') => ({
   sha1: digit.repeat(40),
@@ -57,4 +57,20 @@ test('a mistake gets the nearest name, but never the nearest code', () => {
       () => chosenOffers(room, text),
       ({ message }: Error) => !message.includes('did you mean'),
     );
+});
+
+test('each advised command takes exactly its offer, and none advises what an offer refuses', () => {
+  const common = { sha1: '1'.repeat(40), name: 'assets', size: 1, from: 'boss', host: '192.0.2.1' };
+  const all = [
+    { ...common, id: 'aaaaaaaaaaaaaaaa' },
+    { ...common, id: 'bbbbbbbbbbbbbbbb', isUpdate: true },
+    { ...common, id: 'cccccccccccccccc', sha1: '2'.repeat(40), isFollowed: true },
+    { ...common, id: 'dddddddddddddddd', sha1: '3'.repeat(40), isMirror: true, code: '1234 5678' },
+  ];
+  for (const each of all) {
+    const text = acceptCall(each, all).replace('swarmkeeper accept ', '');
+    assert.deepEqual(chosenOffers(all, text), { offers: [each], inBulk: false });
+    assert.doesNotMatch(acceptAdvice([each]).join(), /CODE|MACHINE|--all/);
+  }
+  assert.throws(() => chosenOffers(all, 'assets'), { message: /match "assets"; run/ });
 });

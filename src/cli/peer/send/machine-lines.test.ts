@@ -51,7 +51,9 @@ test('--to takes names and addresses, but no ports', () => {
   for (const target of ['pc-2.local', '192.0.2.1', 'fe80::1%eth0'])
     assert.deepEqual(machineTargets(target, []), [target]);
   assert.deepEqual(machineTargets('[2001:db8::1]', undefined), ['2001:db8::1']);
-  for (const target of ['', 'a b', '192.0.2.1:7070', 'pc%1']) assert.throws(() => machineTargets(target, []), target);
+  assert.deepEqual(machineTargets('pc-2, pc-3,[::1]', ['lab']), ['lab', 'pc-2', 'pc-3', '::1']);
+  for (const target of ['', 'a b', 'pc-2,', '192.0.2.1:7070', 'pc%1'])
+    assert.throws(() => machineTargets(target, []), target);
 });
 
 test('a stalled download shows its reason, although another one of that machine continues', () => {

@@ -49,7 +49,7 @@ export function remarksOn({ state, savedAs = '', isBeside, edits }: MachineStatu
   return [
     ...(isBeside ? [`saved it as ${shownName(savedAs)}`] : []),
     ...(edits?.kept ? [`kept ${files(edits.kept)} in place`] : []),
-    ...(edits?.setAside ? [`set ${files(edits.setAside)} aside, with "(yours)" in the name`] : []),
+    ...(edits?.setAside ? [`set ${files(edits.setAside)} aside under another name`] : []),
   ];
 }
 

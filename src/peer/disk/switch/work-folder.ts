@@ -111,12 +111,12 @@ export class WorkFolder {
   }
 
   /** Returns a free path next to the work folder, such as `scans (replaced 2026-03-31)`. */
-  visiblePath(): string {
+  visiblePath(isFolder: boolean): string {
     const now = new Date(this.#scope.clock.unixMs());
     const day = new Date(now.getTime() - now.getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
     for (let number = 1; ; number++) {
       const ending = ` (replaced ${day}${number > 1 ? `, ${number}` : ''})`;
-      const path = join(dirname(this.path), withEnding(this.#place.savedAs, ending, false));
+      const path = join(dirname(this.path), withEnding(this.#place.savedAs, ending, !isFolder));
       if (!look(path)) return relative(this.#place.folder, path).replaceAll(sep, '/');
     }
   }

@@ -35,15 +35,15 @@ export class Machines {
   }
 
   /** Opens a machine that downloads to the folder of its name. It resumes what an earlier one of that name has left. */
-  async open(name: string, key: MemberKey | null = null): Promise<TestMachine> {
+  async open(name: string, key: MemberKey | null = null, labels: string[] = []): Promise<TestMachine> {
     const dataFolder = this.path(`${name}-data`);
     const downloads = this.path(name);
     const scope = Scope.root();
     const pathKeys = new PathKeys(join(dataFolder, PATH_KEYS_FILE), scope);
     const peer = await Peer.open({ scope, dataFolder, pathKeys, remembers: true, cluster: this.lan, host: HOST });
-    const control = new LocalPeer(peer, { key, dataFolder, downloads });
+    const control = new LocalPeer(peer, { key, dataFolder, userFolder: dataFolder, downloads });
     this.#t.after(() => control.close());
-    const service = await control.serve({ uploadFolder: join(dataFolder, 'up'), machine: { name, labels: [] } });
+    const service = await control.serve({ uploadFolder: join(dataFolder, 'up'), machine: { name, labels } });
     return { peer, control, service };
   }
 }

@@ -5,6 +5,7 @@ import { atOnce } from '../../../runtime/steps.ts';
 import type { ManifestFolder } from '../../base/manifest/manifest.ts';
 import { judgeLinks, judgeNames } from '../../disk/tree/judge-entries.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
+import { unchosenTargets } from '../../disk/tree/unchosen-targets.ts';
 import {
   linkMark,
   RealTree,
@@ -59,7 +60,9 @@ export function stageTree(
     if (reason) notCopied.push({ path: link.path.join('/'), what: 'link', reason });
     else links.set(path, name);
   }
-  return { folders, links, notCopied };
+  const root = next.manifest && { top, tree: next.manifest, files: next.info.files, unwanted: next.unwanted };
+  const withoutTargets = root ? atOnce(unchosenTargets(root, notCopied)) : [];
+  return { folders, links, notCopied: notCopied.concat(withoutTargets) };
 }
 
 /** Judges the links again after the switch: only the disk knows which names it takes for the same, and the user may have added a link. */

@@ -309,7 +309,10 @@ export class StagedUpdate {
     const whole = () => plan.whole(locations, tree, (path, name) => disks.stagedPath(path, name));
     const isNewFolder = this.#isAtomic && (!isRepair || changedPaths(planned).length > 0);
     const retired = former === undefined ? retiredBy(change) : (versions.marksOf(former) ?? []);
-    const keptIn = this.#options.next.keepsReplaced && retiredBy(change).length > 0 ? work.visiblePath() : undefined;
+    const keptIn =
+      this.#options.next.keepsReplaced && retiredBy(change).length > 0
+        ? work.visiblePath(old.info.isFolder)
+        : undefined;
     const foreign = indexesThat((where) => where === 'live').filter((at) => !plan.isMade(at));
     const journal = {
       from: old.sha1,

@@ -77,7 +77,8 @@ export class OpenContents {
       !isOfUser && former?.isShared === false && former.follows !== undefined && (!isRequested || isLink());
     const follows = isShared ? wanted.follows : isOfUser || isAtomic ? former?.follows : undefined;
     const files = follows || wanted.copies ? new DiskFiles({ ...disk, follows, copies: wanted.copies }) : plain;
-    const save = () => database.saveContent({ sha1, folder, metainfo, renamed }, { name, isShared: isOfUser, follows });
+    const save = () =>
+      database.saveContent({ sha1, folder, metainfo, renamed }, { name, isShared: isOfUser, follows }, wanted.version);
     // Opening the store of a new content syncs the database.
     if (former) save();
     else database.withoutSyncs(save);

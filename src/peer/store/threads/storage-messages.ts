@@ -120,6 +120,8 @@ export interface ContentToOpen extends Omit<Content, 'savedAs' | 'renamed'> {
   readonly saveAs?: string | undefined;
   /** Defined if the user shares it, and its torrent was just made from their files. See `ChunkStore.adopt`. */
   readonly hashed?: { readonly states: StateList; readonly areCopies?: boolean | undefined } | undefined;
+  /** A trusted `ContentVersion.stored`. A new row has it from the start, or a crash could keep its publisher from updating it. */
+  readonly version?: Uint8Array | undefined;
   readonly copies?: FileCopies | undefined;
   /** For a version whose rows were just installed. See `ChunkStoreOptions`. */
   readonly carried?: StateList | undefined;

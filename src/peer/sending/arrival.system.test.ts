@@ -1,0 +1,167 @@
+// The second delivery of a path, in each mode.
+
+import assert from 'node:assert/strict';
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { dirname } from 'node:path';
+import { describe, test } from 'node:test';
+import { waitFor } from '../../../test/harness/wait-for.ts';
+import { generateMemberKey } from '../../cluster/transport/member-key.ts';
+import { folderOfSender } from './sender-folder.ts';
+import { acceptNext, Machines, rowOf } from './testing/machines.ts';
+
+const EDITS = {
+  overwritten: (path) => writeFileSync(path, 'mine', { flag: 'r+' }),
+  extended: (path) => appendFileSync(path, 'mine'),
+  shortened: (path) => writeFileSync(path, 'mine'),
+};
+
+/** @param file the path `work`, or a file in it */
+async function pair(t, verb, file = 'work/task', key = generateMemberKey()) {
+  const machines = new Machines(t);
+  const [boss, node] = await Promise.all(['boss', 'node'].map((name) => machines.open(name, key)));
+  // Peers of other tests would find equal contents.
+  const mark = machines.path();
+  const there = (name = '') => machines.path('node', verb === 'send' ? folderOfSender(hostname()) : '', name);
+  const write = (text, name = file) => {
+    mkdirSync(dirname(machines.path(name)), { recursive: true });
+    writeFileSync(machines.path(name), text && text + mark);
+  };
+  const begin = async (options = {}, { control } = boss) => {
+    if (verb === 'send') return await control.send(machines.path('work'), ['node'], options);
+    return await control.offer((await control.share(machines.path('work'))).sha1, ['node'], options);
+  };
+  /** Returns the first report that ends a wait, so that a false one in between fails the test. */
+  const deliver = async (options = {}, expected = 'done', sender = boss) => {
+    const delivery = await begin(options, sender);
+    const isOver = ({ state }) => state !== 'silent' && state !== 'downloading';
+    const row = await waitFor('an outcome', async () => (await delivery.machines()).find(isOver));
+    assert.equal(row.state, expected, String(row.reason));
+    return row;
+  };
+  const read = (name = file) => readFileSync(there(name), 'utf8').replace(mark, '');
+  const names = () => readdirSync(there()).filter((name) => !name.startsWith('.'));
+  return { machines, node, key, there, write, begin, deliver, read, names };
+}
+
+for (const [verb, exact] of [
+  ['share', { update: true }],
+  ['send', { mirror: true }],
+]) {
+  describe(`${verb} --${Object.keys(exact)}`, { concurrency: 3 }, () => {
+    for (const file of ['work', 'work/task']) {
+      test(`gives ${file} the sender's bytes, changed or not, and keeps each edit`, async (t) => {
+        const { there, write, deliver, read, names } = await pair(t, verb, file);
+        for (const text of ['first', 'second', 'first']) {
+          write(text);
+          assert.equal((await deliver(exact)).savedAs, 'work');
+          assert.deepEqual([read(), names()], [text, ['work']]);
+        }
+        for (const [how, edit] of Object.entries(EDITS)) {
+          write(how);
+          for (const version of ['new', 'same']) {
+            edit(there(file));
+            const edited = read();
+            assert.deepEqual((await deliver(exact)).edits, { kept: 0, setAside: 1 }, `${how}, ${version}`);
+            assert.deepEqual([read(), read(`${file} (edited)`)], [how, edited]);
+            rmSync(there(`${file} (edited)`));
+          }
+        }
+        write('last');
+        for (const version of ['new', 'same']) {
+          rmSync(there('work'), { recursive: true });
+          await deliver(exact);
+          assert.equal(read(), 'last', version);
+        }
+      });
+    }
+
+    test('updates the first name after a delivery has landed beside it, and leaves that copy', async (t) => {
+      const { write, deliver, read } = await pair(t, verb, 'work');
+      write('first');
+      await deliver();
+      write('second');
+      const { savedAs, isBeside } = await deliver();
+      assert.deepEqual([savedAs, isBeside], ['work (2)', true]);
+      await deliver(exact);
+      assert.deepEqual([read(), read('work (2)')], ['second', 'second']);
+    });
+
+    test('fails for another sender without piling up copies, and succeeds once the name is free', async (t) => {
+      const { machines, node, key, write, deliver, read, names } = await pair(t, verb);
+      const other = await machines.open('other', key);
+      write('first');
+      await deliver(exact);
+      const [first] = node.control.contents;
+      for (const text of ['second', 'third']) {
+        write(text);
+        assert.match((await deliver(exact, 'paused', other)).reason, /arrived as "work \(2\)"/);
+        assert.deepEqual([read(), names()], ['first', ['work', 'work (2)']]);
+      }
+      await node.control.remove(first.sha1, { deleteFiles: true });
+      await deliver(exact, 'done', other);
+      assert.equal(read(), 'third');
+    });
+
+    test('without a key, asks before it renames an edit, and is never accepted in bulk', async (t) => {
+      const { node, there, write, begin, deliver, read } = await pair(t, verb, 'work/task', null);
+      write('first');
+      for (const time of ['first', 'edited']) {
+        if (time === 'edited') EDITS.shortened(there('work/task'));
+        const delivery = await begin(exact);
+        const { sha1, id, isMirror, isUpdate } = await waitFor('the offer', () => node.service.offers[0]);
+        assert.ok(isMirror ?? isUpdate);
+        await assert.rejects(node.service.acceptOffer(sha1, undefined, id, true), { code: 'NOT_IN_BULK' });
+        if (time === 'edited') assert.equal(read(), 'mine');
+        await acceptNext(node);
+        await rowOf(delivery, 'node', 'done');
+        assert.equal(read(), 'first');
+        await deliver(exact);
+      }
+    });
+  });
+}
+
+describe('send --keep-edits', { concurrency: 3 }, () => {
+  const keep = { keepEdits: true };
+  const sheets = [...Object.entries(EDITS), ['filled', EDITS.extended, '']];
+  for (const [how, edit, form = 'Answer:'] of sheets) {
+    test(`leaves a sheet that was ${how}, until the sender changes that file`, async (t) => {
+      const { there, write, deliver, read } = await pair(t, 'send');
+      write('6 x 8');
+      write(form, 'work/sheet');
+      await deliver(keep);
+      edit(there('work/sheet'));
+      const edited = read('work/sheet');
+      const { reason } = await deliver({}, 'paused');
+      assert.match(reason, /edited work\/sheet; --keep-edits/);
+      const steps = {
+        'the same again': () => {},
+        'a correction': () => write('6 x 7'),
+        'a second one': () => write('What is 6 x 7?'),
+        'a deleted file': () => rmSync(there('work/task')),
+      };
+      for (const [step, act] of Object.entries(steps)) {
+        act();
+        assert.deepEqual((await deliver(keep)).edits, { kept: 1, setAside: 0 }, step);
+        assert.equal(read('work/sheet'), edited, step);
+      }
+      assert.equal(read(), 'What is 6 x 7?');
+      write('Your answer:', 'work/sheet');
+      assert.deepEqual((await deliver(keep)).edits, { kept: 0, setAside: 1 });
+      assert.deepEqual([read('work/sheet'), read('work/sheet (edited)')], ['Your answer:', edited]);
+    });
+  }
+
+  test('corrects a single file, and keeps what it replaces', async (t) => {
+    const { there, write, deliver, read } = await pair(t, 'send', 'work');
+    write('first');
+    await deliver(keep);
+    write('second');
+    const { replaced } = await deliver(keep);
+    assert.deepEqual([read(), read(replaced.folder)], ['second', 'first']);
+    EDITS.shortened(there('work'));
+    assert.equal((await deliver(keep)).edits.kept, 1);
+    assert.equal(read(), 'mine');
+  });
+});

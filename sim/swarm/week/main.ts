@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util';
 import { Simulator } from '../simulator.ts';
 import { WEEK_MODES } from './week-options.ts';
 
-const USAGE = `Deliver a path on seven nights to machines that go on and off, and check what the sender says.
+const USAGE = `Deliver a path on seven nights to machines that come and go, and check what the sender says.
 
   npm run sim:week -- --seeds 30
 

@@ -1,4 +1,4 @@
-// Machines go on and off for seven days, while a path is delivered each night and the sender restarts.
+// Machines come and go for seven days, while a path is delivered each night and the sender restarts.
 
 import type { Program } from '../scenario/program.ts';
 import { Violation, World } from '../world/world.ts';

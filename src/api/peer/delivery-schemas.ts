@@ -1,4 +1,4 @@
-// Who has a delivery, and who has handed something in.
+// The machines that lack a delivery, and those that have handed nothing in.
 
 import { z } from 'zod';
 import { count } from './field-schemas.ts';

@@ -1,7 +1,7 @@
 // The second delivery of a path, in each mode.
 
 import assert from 'node:assert/strict';
-import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { describe, test } from 'node:test';
@@ -75,6 +75,17 @@ for (const [verb, exact] of [
         }
       });
     }
+
+    test('removes a link and an empty folder, which leaves the sha1 as it is', async (t) => {
+      const { machines, there, write, deliver } = await pair(t, verb);
+      write('first');
+      symlinkSync('task', machines.path('work/link'));
+      mkdirSync(machines.path('work/empty'));
+      await deliver(exact);
+      for (const name of ['link', 'empty']) rmSync(machines.path('work', name), { recursive: true });
+      await deliver(exact);
+      assert.deepEqual(readdirSync(there('work')), ['task']);
+    });
 
     test('updates the first name after a delivery has landed beside it, and leaves that copy', async (t) => {
       const { write, deliver, read } = await pair(t, verb, 'work');

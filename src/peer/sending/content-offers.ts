@@ -37,7 +37,7 @@ const OPENING_REPEATS = 10;
 /** From then on, only one repeat in this many goes to the group. That keeps release 0.2.0 from counting as silent. */
 const GROUP_EVERY = 3;
 
-/** The machines that have a stored delivery or have declined it, and the targets that include any of them. */
+/** The machines that get no more offers of a stored delivery, and the targets that include any of them. */
 export interface Settled {
   readonly ids: ReadonlySet<string>;
   readonly targets: ReadonlySet<string>;

@@ -165,7 +165,8 @@ export class MachineRoster {
     const absent = absentOf(this.#remembered, [...this.#answered.values()]).filter(isHere);
     const missed = absent.map(({ machine, name, host, labels, seenAt }) => {
       const refuses = present.find((each) => each.id === machine && each.host === host)?.reason;
-      const reason = refuses ?? `it was last seen at ${localMinute(seenAt)}`;
+      // Without the comma, `withoutCodes` would take the digits for a code.
+      const reason = refuses ?? `it was last seen at ${localMinute(seenAt).replace(' ', ', ')}`;
       // `isRemembered` recognizes this form.
       return { id: `${machine}@${host}`, name, host, labels, reason, refuses: refuses !== undefined, isExpected: true };
     });

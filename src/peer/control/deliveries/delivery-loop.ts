@@ -214,9 +214,9 @@ export class DeliveryLoop {
 
   #settled(): Settled {
     this.#merge();
-    const { settled } = this.#ledger;
+    const { settled, strangers } = this.#ledger;
     return {
-      ids: new Set(settled.flatMap(({ id }) => id ?? [])),
+      ids: new Set(settled.flatMap(({ id }) => id ?? [])).union(strangers),
       targets: new Set(settled.flatMap(({ entry }) => [entry.name, ...entry.targets])),
     };
   }
@@ -229,6 +229,7 @@ export class DeliveryLoop {
     if (state.name === 'held') return this.#scope.isClosed ? machines : withoutRun(machines, state.problem);
     // A watched path recovers by itself, with its next version.
     const source = this.#wanted.mode === 'follow' ? undefined : this.source;
+    if (source?.state === 'downloading') return withoutSource(machines, 'its files have changed; send it again');
     return source?.state === 'paused' ? withoutSource(machines, source.reason) : machines;
   }
 

@@ -1,4 +1,4 @@
-// Who has sent something to this machine, and who has not, among the machines of a label.
+// Finds the machines of a label that have sent nothing to this one.
 
 import { compareNames } from '../../../runtime/text/name-order.ts';
 import type { UndecidedOffer } from '../../sending/received-offer.ts';
@@ -27,9 +27,6 @@ export function handIns({ machines, ownLabels, contents, offers }: HandInFacts):
   const received = contents.filter(({ sentBy, isShared }) => sentBy !== undefined && !isShared);
   const bySender = Map.groupBy(received, ({ sentBy }) => sentBy);
   const waiting = new Set(offers.filter(({ isPrivate }) => isPrivate).map(({ from }) => from));
-  const handedOut = inLowerCase(
-    contents.flatMap(({ delivery }) => (delivery?.mode === 'keep-edits' ? delivery.to : [])),
-  );
   const namesakes = Map.groupBy(machines, ({ name }) => name);
   const reasonOf = (name: string): string | undefined => {
     const sent = bySender.get(name) ?? [];
@@ -44,7 +41,7 @@ export function handIns({ machines, ownLabels, contents, offers }: HandInFacts):
     const senders = names.filter((name) => bySender.has(name) || waiting.has(name));
     // One file from a machine of the same room is no collection.
     const least = inLowerCase(ownLabels).has(label) ? 2 : 1;
-    if (senders.length < least && !handedOut.has(label)) return [];
+    if (senders.length < least) return [];
     const missing = names.flatMap((name) => {
       const reason = reasonOf(name);
       return reason === undefined ? [] : { name, reason };

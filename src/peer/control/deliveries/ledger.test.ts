@@ -55,3 +55,11 @@ test('a remembered machine that returns without the label is owed nothing', () =
   assert.deepEqual(statesAfter(ledger, remembered(A)), ['silent']);
   assert.deepEqual(statesAfter(ledger, seen('m', A, 'silent', { targets: [] })), []);
 });
+
+test('another machine that takes the address of a recipient gets nothing', () => {
+  const ledger = new Ledger([A], [{ ...entry(A), targets: [A] }], true);
+  const moved = seen('m', B, 'silent', { targets: [] });
+  for (const _ of [1, 2])
+    ledger.merge([], [moved, seen('x', A, 'silent', { machine: 'x', name: 'other', targets: [A] })]);
+  assert.deepEqual([[...ledger.strangers], ledger.rows.map(({ name }) => name)], [['x'], ['pc']]);
+});

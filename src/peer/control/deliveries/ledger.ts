@@ -2,7 +2,7 @@ import { compareNames } from '../../../runtime/text/name-order.ts';
 import { MAX_RECIPIENTS, type Recipient, type Sighting } from '../../sending/recipients.ts';
 import { absentOf } from '../../sending/seen-machines.ts';
 import { isAll } from '../../sending/silent-targets.ts';
-import { isSameAddress } from '../../sending/targets.ts';
+import { isAddress, isSameAddress } from '../../sending/targets.ts';
 
 type Outcome = Pick<Recipient, 'state' | 'bytesDone' | 'reason' | 'savedAs' | 'isBeside' | 'edits' | 'replaced'>;
 
@@ -27,6 +27,8 @@ const SILENT = { host: undefined, state: 'silent', bytesDone: 0, bytesPerSecond:
  * process. Here a machine keeps its line while it is off, restarts or changes its address.
  */
 export class Ledger {
+  /** The ids of the machines that have only taken the address of a recipient. */
+  readonly strangers = new Set<string>();
   readonly #isDoneFinal: boolean;
   #lines: Line[];
   /** The ids that have lost their line to a later process. */
@@ -61,7 +63,9 @@ export class Ledger {
   /** Takes what the present run knows. */
   merge(rows: readonly Recipient[], sightings: readonly Sighting[]): void {
     const rowsById = new Map(rows.map((row) => [row.id, row]));
-    const meant = sightings.filter(({ targets }) => targets.length > 0);
+    const targeted = sightings.filter(({ targets }) => targets.length > 0);
+    if (this.#isDoneFinal) this.#findStrangers(targeted);
+    const meant = targeted.filter(({ id }) => !this.strangers.has(id));
     const heard = meant.filter(({ presence }) => presence !== 'remembered');
     for (const line of this.#lines) line.row = undefined;
     this.#mergeHeard(heard, rowsById);
@@ -69,6 +73,15 @@ export class Ledger {
     this.#dropUntargeted(sightings);
     const ids = new Set(meant.map(({ id }) => id));
     this.#unanswered = rows.filter(({ id }) => !ids.has(id));
+  }
+
+  /** An address means the machine that had it first. Within days, DHCP may give it to another. */
+  #findStrangers(targeted: readonly Sighting[]): void {
+    this.strangers.clear();
+    for (const { id, name, targets } of targeted.filter(({ targets }) => targets.every(isAddress))) {
+      const owners = this.entries.filter((entry) => entry.targets.some((target) => targets.includes(target)));
+      if (owners.length > 0 && owners.every((owner) => owner.name !== name)) this.strangers.add(id);
+    }
   }
 
   #mergeHeard(heard: readonly Sighting[], rows: ReadonlyMap<string, Recipient>): void {
@@ -124,7 +137,9 @@ export class Ledger {
   /** A machine that was only remembered with a label, and returns without it, is owed nothing. */
   #dropUntargeted(sightings: readonly Sighting[]): void {
     const others = sightings.filter(({ targets, isListed }) => isListed && targets.length === 0);
-    const unheard = this.#lines.filter(({ id, row, entry }) => id === undefined && !row && !entry.outcome);
+    const unheard = this.#lines.filter(
+      ({ id, row, entry }) => id === undefined && !row && !entry.outcome && !entry.targets.some(isAddress),
+    );
     const dropped = new Set(unheard.map(({ entry }) => entry));
     for (const entry of absentOf([...dropped], others)) dropped.delete(entry);
     this.#lines = this.#lines.filter(({ entry }) => !dropped.has(entry));

@@ -219,9 +219,10 @@ export class Visit {
     if (isFirst && content && this.#hasSigned(content.version) && !this.#sharedKey(content)) {
       this.#options.peer.manager.sentKeys.expire(content);
     }
-    // The same files may come with other modes or links.
+    // The same files may come with other modes or links. Only an update also removes links, and `get` starts that.
     const isNewer = content?.version && version && succession(content.version, version) === 'newer';
-    if (isNewer && this.#mayUpdate(content, offer.from)) content.expectVersion(version);
+    const isUpdated = modeOf(offer, true) !== 'plain' && content?.download?.picker.isDone;
+    if (isNewer && !isUpdated && this.#mayUpdate(content, offer.from)) content.expectVersion(version);
     this.#options.hear(offer, this.#channel.host, this);
   }
 

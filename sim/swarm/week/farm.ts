@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { DeliverySummary } from '../../../src/peer/control/peer-control.ts';
 import { DOWNLOADS } from '../peer-process.ts';
 import { Program } from '../scenario/program.ts';
@@ -60,9 +59,13 @@ export class Farm {
     this.#latest = { sha1, files, served: new Set() };
   }
 
-  hasLatest({ machine }: Program): boolean {
+  /** Returns the paths at which a machine differs from the latest delivery. */
+  differences({ machine }: Program): string[] {
     const folder = this.#mode === 'update' ? DOWNLOADS : `${DOWNLOADS}/from-${SENDER}`;
-    return isDeepStrictEqual(structuredClone(readTree(machine.disk, `${folder}/${NAME}`)), this.#latest?.files);
+    const there = readTree(machine.disk, `${folder}/${NAME}`);
+    const { files } = this.#latest!;
+    const isSame = (path: string) => files.has(path) && there.get(path)?.equals(files.get(path)!);
+    return [...new Set([...files.keys(), ...there.keys()])].filter((path) => !isSame(path));
   }
 
   /** @throws {Violation} */
@@ -74,7 +77,9 @@ export class Farm {
     for (const node of this.nodes) {
       const { name } = node.machine;
       if (this.#latest.served.has(node) || delivery.missing.some((each) => each.name === name)) continue;
-      if (!this.hasLatest(node)) throw new Violation('false-claim', `${name} has other files, but ${says()}`);
+      const paths = this.differences(node);
+      if (paths.length > 0)
+        throw new Violation('false-claim', `${name} differs at ${JSON.stringify(paths)}, but ${says()}`);
       this.#latest.served.add(node);
       this.claims++;
     }

@@ -51,7 +51,7 @@ async function playWeek(world: World, farm: Farm, dayMs: number): Promise<void> 
   world.log('---', 'all machines return');
   await startAll();
   await reach(world, farm, () => farm.delivery?.state === 'complete');
-  const behind = nodes.find((node) => !farm.hasLatest(node));
+  const behind = nodes.find((node) => farm.differences(node).length > 0);
   if (behind) throw new Violation('behind', `${behind.machine.name} lacks the last version`);
 }
 

@@ -10,11 +10,11 @@ const WHAT = { link: 'Links', folder: 'Folders', mode: 'Modes', time: 'Times' } 
 export function NotCopied({ groups }: { groups: NonNullable<PeerContentView['notCopied']> }) {
   return (
     <Banner tone="warning" title="The copy is not exact">
-      {groups.map(({ what, reason, count, paths }) => {
+      {groups.map(({ what, reason, count, paths, targets }) => {
         const names = paths.slice(0, NAMED).map((path) => path || 'the top folder');
         return (
           <p key={`${what} ${reason}`}>
-            {WHAT[what]} not copied: <Name value={names.join(', ')} />
+            {WHAT[what]} {targets ? 'without a target' : 'not copied'}: <Name value={names.join(', ')} />
             {count > names.length && ` and ${formatCount(count - names.length)} more`}; {reason}.
           </p>
         );

@@ -20,12 +20,14 @@ interface Known {
  * - the same process is the same machine, at any address;
  * - a new process at a known address is that machine after a restart, unless the earlier one speaks again, as behind a
  *   NAT;
- * - any other process is another machine. If it is not, its former self stays silent, and that fails on the safe side.
+ * - any other process is another machine. If it is not, its former self stays silent; see `successorOf`.
  */
 export class MachineIds {
   /** By claimed identity. */
   readonly #known = new Map<string, Known[]>();
   #count = 0;
+  /** For each id, the next one of its identity that has appeared since it last spoke. */
+  readonly #successors = new Map<string, string>();
 
   /** Returns the claimed identity in hex, with `-2` and so on for clones; undefined if there are too many machines. */
   of(machine: Uint8Array, instance: Uint8Array, host: string, addresses?: readonly string[]): string | undefined {
@@ -46,13 +48,20 @@ export class MachineIds {
         earlier: [],
         addresses: [],
       };
+      for (const { id } of clones) if (!this.#successors.has(id)) this.#successors.set(id, known.id);
       this.#known.set(claimed, [...clones, known]);
     }
     if (known.process !== process) keep(known.earlier, known.process);
     known.process = process;
+    this.#successors.delete(known.id);
     keep(known.hosts, host);
     if (addresses) known.addresses = addresses.map(withoutZone);
     return known.id;
+  }
+
+  /** If a machine stays silent, this id is probably the same machine at a new address. Clones speak in turns. */
+  successorOf(id: string): string | undefined {
+    return this.#successors.get(id);
   }
 
   /** Returns the id of a process that has spoken before. Unlike `of`, this does not count as a sign of life. */

@@ -15,11 +15,13 @@ export interface Demand {
 /** Releases up to 0.4.0 give this advice, but the file is somebody else's work. */
 const MOVE_AWAY = /; move it away.*$/;
 
+const OTHER_NAME = 'you can deliver it under another name';
+
 export function judged(report: Report, demand: Demand): Report {
   const shortfall = report.state === 'done' ? shortfallOf(report, demand) : undefined;
   if (shortfall !== undefined) return { ...report, state: 'paused', reason: shortfall };
   if (report.reason === undefined) return report;
-  const reason = report.reason.replace(MOVE_AWAY, '');
+  const reason = report.reason.replace(MOVE_AWAY, `; ${OTHER_NAME}`);
   if (report.state !== 'paused' || !report.editsKept || demand.mode !== 'plain') return { ...report, reason };
   const advice = demand.isPrivate
     ? '--keep-edits accepts edits, and --mirror keeps them under another name'
@@ -33,7 +35,7 @@ function shortfallOf({ savedAs, isBeside }: Report, demand: Demand): string | un
     return `its release cannot do --${demand.mode} for this, so any earlier copy there is unchanged; upgrade it`;
   }
   if (!isBeside || !isExact(demand.mode)) return undefined;
-  return `it arrived as ${shownName(savedAs)}, because its own name is taken by something that you cannot update`;
+  return `it arrived as ${shownName(savedAs)}, because its own name is taken by something that you cannot update; ${OTHER_NAME}`;
 }
 
 function suitsOlderRelease({ mode, isFolder, hasEarlier }: Demand): boolean {

@@ -127,6 +127,7 @@ export class MachineRoster {
       if (machine.accepts && clock.unixMs() - seenAt > RENEW_MS) this.found(machine);
     }
     if (clock.now() - this.#savedAtMs >= SAVE_MS) this.save();
+    this.#forgetFormerAddresses();
   }
 
   save(): void {
@@ -136,6 +137,18 @@ export class MachineRoster {
     const ids = this.#presentIds.union(this.#unsaved);
     this.#unsaved.clear();
     this.#options.seen?.add([...this.#answered].filter(([id]) => ids.has(id)).map(([, machine]) => machine));
+  }
+
+  /** A machine that has changed its address within seconds was present twice, and would be missed for days. */
+  #forgetFormerAddresses(): void {
+    const present = this.#presentIds;
+    for (const [id, former] of this.#answered) {
+      const successor = this.ids.successorOf(id);
+      if (successor === undefined || present.has(id) || !present.has(successor)) continue;
+      this.#answered.delete(id);
+      const clones = this.#remembered.filter(({ machine }) => machine === former.machine);
+      this.#options.seen?.moved(former, Math.max(1, clones.length));
+    }
   }
 
   get #presentIds(): Set<string | undefined> {

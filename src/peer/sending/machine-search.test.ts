@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
@@ -136,3 +137,18 @@ test('a long list is repeated to the group without the machines that were found'
   await room.lan.pass(1_500);
   assert.deepEqual(targets(), names.slice(3));
 });
+
+for (const isClone of [false, true]) {
+  test(`one identity at a second address is remembered ${isClone ? 'twice if the first still answers' : 'once if the first is gone'}`, async (t) => {
+    const room = new TestRoom(t);
+    const seenFile = `${temporaryFolder()}/machines.json`;
+    await room.machine(1);
+    (await room.sender({ seenFile })).offer('lab');
+    await room.lan.pass(4_000);
+    room.losesUnicast = (from) => !isClone && from === '192.0.2.1';
+    await room.machine(1, room.peer('192.0.2.33'));
+    await room.lan.pass(20_000);
+    const hosts = JSON.parse(readFileSync(seenFile, 'utf8')).machines.map(({ host }) => host);
+    assert.deepEqual(hosts.sort(), [...(isClone ? ['192.0.2.1'] : []), '192.0.2.33']);
+  });
+}

@@ -194,6 +194,11 @@ export class Recipients {
     return [...all.values()];
   }
 
+  /** See `MachineIds`. */
+  successorOf(id: string): string | undefined {
+    return this.#ids.successorOf(id);
+  }
+
   #isAt({ host, addresses = [] }: KnownMachine, address: string): boolean {
     return [host, ...(this.#isUnique(address) ? addresses : [])].some((each) => isSameAddress(each, address));
   }

@@ -57,8 +57,20 @@ export class SeenMachines {
     const circle = this.#circle;
     const own = entries.filter((each) => each.circle === circle);
     const kept = [...entries.filter((each) => each.circle !== circle), ...absentOf(own, present)];
+    this.#tryToWrite([...present.map((each) => ({ ...each, circle })), ...kept]);
+  }
+
+  /** Removes the former address of a machine, unless fewer than `least` of its clones would remain. */
+  moved({ machine, host }: SeenMachine, least: number): void {
+    const entries = this.#entries() ?? [];
+    const alike = entries.filter((each) => each.circle === this.#circle && each.machine === machine);
+    const former = alike.find((each) => each.host === host);
+    if (former && alike.length > least) this.#tryToWrite(entries.filter((each) => each !== former));
+  }
+
+  #tryToWrite(entries: readonly Entry[]): void {
     try {
-      this.#write([...present.map((each) => ({ ...each, circle })), ...kept]);
+      this.#write(entries);
     } catch (error) {
       this.#environment.logger.debug(`cannot save the machines that were seen: ${error}`);
     }

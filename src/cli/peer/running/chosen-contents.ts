@@ -25,11 +25,16 @@ export function chosenContents(
 }
 
 /** Returns the error for a content that a problem keeps paused. */
-export function stillPaused({ sha1, name, reason, reasonCode }: ContentStatus): CommandError {
+export function stillPaused({ sha1, name, reason, reasonCode, isShared }: ContentStatus): CommandError {
+  const problem = `${name ?? sha1} is paused: ${reason}`;
+  // Overwriting would undo the user's own changes.
+  if (isShared && reasonCode === 'FILE_EXISTS') return new CommandError('PAUSED', problem);
+  if (isShared && reasonCode === 'CHANGED')
+    return new CommandError('PAUSED', `${problem} and resume it, or share or send the new version`);
   const command = `swarmkeeper resume ${sha1}`;
   const again = reason?.endsWith('then resume') ? ` with \`${command}\`` : `; then run \`${command}\``;
   const advice = reasonCode === 'FILE_EXISTS' ? `, or replace it with \`${command} --overwrite\`` : again;
-  return new CommandError('PAUSED', `${name ?? sha1} is paused: ${reason}${advice}`);
+  return new CommandError('PAUSED', `${problem}${advice}`);
 }
 
 /** Returns whether a text is the name, the path or the beginning of the sha1 of a content. */

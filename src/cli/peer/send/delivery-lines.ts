@@ -28,6 +28,7 @@ export function isUndelivered({ delivery }: ContentStatus): boolean {
 /** Returns undefined if the state of the content says more. */
 export function deliveryState(content: ContentStatus): string | undefined {
   const { delivery, state } = content;
+  if (delivery && content.isShared && state === 'downloading') return 'changed';
   if (state !== 'seeding') return undefined;
   if (!delivery) return isUntracked(content) ? 'not sending' : undefined;
   return isEverywhere(delivery) ? STATE_WORDS.complete : STATE_WORDS[delivery.state];
@@ -67,7 +68,7 @@ function isUntracked({ isShared, sentBy }: ContentStatus): boolean {
 function countText({ done, total, mode }: DeliverySummary): string {
   if (total === 0) return 'no machine has answered';
   const [one, many] = mode === 'follow' ? ['follows', 'follow'] : ['has', 'have'];
-  return `${done} of ${total} ${total === 1 ? 'machine' : 'machines'} ${done === 1 ? one : many} it`;
+  return `${done} of ${total} ${total === 1 ? 'machine' : 'machines'} ${done === 1 || total === 1 ? one : many} it`;
 }
 
 function outlook(delivery: DeliverySummary): string {

@@ -16,7 +16,10 @@ export function silentLine(machine: MachineStatus): string {
 /** For commands that leave the sending to the background peer. */
 export async function tellHandedOver(delivery: Delivery, view: TransferView): Promise<void> {
   await warnOfSilence(delivery, view);
-  view.hint('Your peer sends it now. `swarmkeeper list` shows who lacks it, and any codes to compare.');
+  const machines = await delivery.machines();
+  if (machines.length > 0 && machines.every(({ mistake }) => mistake))
+    view.warn('nothing is sent until you correct that');
+  else view.hint('Your peer sends it now. `swarmkeeper list` shows who lacks it, and any codes to compare.');
 }
 
 /** Warns of the targets that do not answer. It returns as soon as all do. */

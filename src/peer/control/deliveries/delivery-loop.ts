@@ -7,6 +7,7 @@ import type { Recipients } from '../../sending/recipients.ts';
 import type { SendingPeer } from '../../sending/sending-peer.ts';
 import { isAll, type KnownMachine } from '../../sending/silent-targets.ts';
 import type { Jobs } from '../../store/jobs.ts';
+import { CHANGES } from '../../store/storage.ts';
 import type { DeliverySummary, MachineStatus } from '../peer-control.ts';
 import type { DeliveryEnd, DeliveryRecord } from './delivery-record.ts';
 import { type RunOptions, sourceOf, startRun } from './delivery-run.ts';
@@ -209,7 +210,7 @@ export class DeliveryLoop {
     if (this.#state.name !== 'open') return;
     const { recipients } = this.#state;
     const nowMs = this.#scope.clock.now();
-    this.#ledger.merge(recipients.at(nowMs), recipients.sightings(nowMs));
+    this.#ledger.merge(recipients.at(nowMs), recipients.sightings(nowMs), (id) => recipients.successorOf(id));
   }
 
   #settled(): Settled {
@@ -229,7 +230,11 @@ export class DeliveryLoop {
     if (state.name === 'held') return this.#scope.isClosed ? machines : withoutRun(machines, state.problem);
     // A watched path recovers by itself, with its next version.
     const source = this.#wanted.mode === 'follow' ? undefined : this.source;
-    if (source?.state === 'downloading') return withoutSource(machines, 'its files have changed; send it again');
+    if (source && this.#parts.jobs && hasChanged(source)) {
+      // Only a public content can still come from the machines that have it.
+      const mayArrive = ({ state, stall }: MachineStatus) => !source.isPrivate && state === 'downloading' && !stall;
+      return machines.flatMap((machine) => (mayArrive(machine) ? machine : withoutSource([machine], SOURCE_CHANGED)));
+    }
     return source?.state === 'paused' ? withoutSource(machines, source.reason) : machines;
   }
 
@@ -247,6 +252,12 @@ function endOf(machines: readonly MachineStatus[]): DeliveryEnd | undefined {
   return lacking.length === 0 ? 'complete' : 'declined';
 }
 
+/** A source that lacks pieces after a check looks for them like a download. */
+function hasChanged({ state, reasonCode = '' }: PeerContent): boolean {
+  return state === 'downloading' || reasonCode === 'FILE_EXISTS' || CHANGES.has(reasonCode);
+}
+
+const SOURCE_CHANGED = 'its files have changed since; send it again';
 const OTHER_CIRCLE = 'your peer had another key or group when you sent this; start it as it was, or send again';
 const NOBODY_CONFIRMS = 'its code must be confirmed, and the sender has restarted; send again';
 const NOBODY_KNOWN = 'no machine answered before the sender restarted; send again';

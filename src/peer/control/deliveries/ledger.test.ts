@@ -19,6 +19,7 @@ function statesAfter(ledger, ...sightings) {
   ledger.merge(
     sightings.filter(({ targets }) => targets.length > 0),
     sightings,
+    (id) => sightings.find(({ succeeds }) => succeeds === id)?.id,
   );
   return ledger.rows.map(({ state }) => state).sort();
 }
@@ -60,6 +61,21 @@ test('another machine that takes the address of a recipient gets nothing', () =>
   const ledger = new Ledger([A], [{ ...entry(A), targets: [A] }], true);
   const moved = seen('m', B, 'silent', { targets: [] });
   for (const _ of [1, 2])
-    ledger.merge([], [moved, seen('x', A, 'silent', { machine: 'x', name: 'other', targets: [A] })]);
+    ledger.merge([], [moved, seen('x', A, 'silent', { machine: 'x', name: 'other', targets: [A] })], () => undefined);
   assert.deepEqual([[...ledger.strangers], ledger.rows.map(({ name }) => name)], [['x'], ['pc']]);
+});
+
+test('a machine that moves within seconds ends with one line, but a known clone replaces no other', () => {
+  for (const [entries, expected] of [
+    [[], ['done']],
+    [
+      [entry(A), entry(B)],
+      ['done', 'silent'],
+    ],
+  ]) {
+    const ledger = new Ledger(['lab'], entries, true);
+    const next = seen('m-2', B, 'done', { succeeds: 'm' });
+    assert.deepEqual(statesAfter(ledger, seen('m', A, 'downloading'), next), ['done', 'downloading']);
+    assert.deepEqual(statesAfter(ledger, next), expected);
+  }
 });

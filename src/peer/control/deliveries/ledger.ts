@@ -12,8 +12,13 @@ export interface LedgerEntry extends Pick<Sighting, 'machine' | 'name' | 'host' 
   readonly outcome?: Outcome | undefined;
 }
 
+/** See `MachineIds`. */
+type SuccessorOf = (id: string) => string | undefined;
+
 interface Line {
   entry: LedgerEntry;
+  /** True if no machine was expected for it, so that it may be a second line of a known one. */
+  isUnexpected?: boolean;
   /** Undefined until the machine answers this process. */
   id?: string | undefined;
   /** Undefined if the present run says nothing about the machine. */
@@ -61,14 +66,16 @@ export class Ledger {
   }
 
   /** Takes what the present run knows. */
-  merge(rows: readonly Recipient[], sightings: readonly Sighting[]): void {
+  merge(rows: readonly Recipient[], sightings: readonly Sighting[], successorOf: SuccessorOf): void {
     const rowsById = new Map(rows.map((row) => [row.id, row]));
     const targeted = sightings.filter(({ targets }) => targets.length > 0);
     if (this.#isDoneFinal) this.#findStrangers(targeted);
     const meant = targeted.filter(({ id }) => !this.strangers.has(id));
     const heard = meant.filter(({ presence }) => presence !== 'remembered');
     for (const line of this.#lines) line.row = undefined;
-    this.#mergeHeard(heard, rowsById);
+    const there = new Set(heard.filter(({ presence }) => presence === 'there').map(({ id }) => id));
+    this.#mergeHeard(heard, there, rowsById);
+    this.#dropMoved(there, successorOf);
     this.#mergeRemembered(meant, rowsById);
     this.#dropUntargeted(sightings);
     const ids = new Set(meant.map(({ id }) => id));
@@ -84,8 +91,7 @@ export class Ledger {
     }
   }
 
-  #mergeHeard(heard: readonly Sighting[], rows: ReadonlyMap<string, Recipient>): void {
-    const there = new Set(heard.filter(({ presence }) => presence === 'there').map(({ id }) => id));
+  #mergeHeard(heard: readonly Sighting[], there: ReadonlySet<string>, rows: ReadonlyMap<string, Recipient>): void {
     const lines = new Map(this.#lines.map((line) => [line.id, line]));
     for (const sighting of heard) {
       const { id, machine, name, host, targets } = sighting;
@@ -118,6 +124,19 @@ export class Ledger {
     return line;
   }
 
+  /** A machine that changes its address within seconds has two lines, until its former process is known to be gone. */
+  #dropMoved(there: ReadonlySet<string>, successorOf: SuccessorOf): void {
+    for (const line of this.#lines) {
+      const { id } = line;
+      const successor = id === undefined || there.has(id) ? undefined : successorOf(id);
+      const next = successor && this.#lines.find((each) => each.id === successor && each.isUnexpected);
+      if (!next) continue;
+      next.isUnexpected = false;
+      this.#retired.add(id!);
+      this.#lines = this.#lines.filter((each) => each !== line);
+    }
+  }
+
   #outcomeOf({ entry: { outcome }, row }: Line): Outcome | undefined {
     if (!row || row.state === 'silent' || (this.#isDoneFinal && outcome?.state === 'done')) return outcome;
     if (row.state !== 'done' && row.state !== 'declined') return undefined;
@@ -145,9 +164,9 @@ export class Ledger {
     this.#lines = this.#lines.filter(({ entry }) => !dropped.has(entry));
   }
 
-  #add({ machine, name, host, targets }: Sighting): Line | undefined {
+  #add({ machine, name, host, targets, presence }: Sighting): Line | undefined {
     if (this.#lines.length >= MAX_RECIPIENTS) return undefined;
-    const line = { entry: { machine, name, host, targets } };
+    const line = { entry: { machine, name, host, targets }, isUnexpected: presence !== 'remembered' };
     this.#lines.push(line);
     return line;
   }

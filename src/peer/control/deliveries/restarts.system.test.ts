@@ -1,11 +1,11 @@
 // What a stored delivery gives to whom after a restart. `sim/swarm/week/` has the kills and the expiry.
 
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { generateMemberKey } from '../../../cluster/transport/member-key.ts';
-import { acceptNext, Machines, rowOf } from '../../sending/testing/machines.ts';
+import { acceptNext, HOST, Machines, rowOf } from '../../sending/testing/machines.ts';
 
 async function exam(t, key) {
   const machines = new Machines(t);
@@ -85,4 +85,25 @@ describe('After a restart of the sender', { concurrency: true }, () => {
     await restart();
     assert.deepEqual([summary().state, summary().missing.map(({ name }) => name)], ['withdrawn', ['anna']]);
   });
+});
+
+test('a source that was edited is named as the reason, and restoring it never makes its files deletable', async (t) => {
+  const machines = new Machines(t);
+  const key = generateMemberKey();
+  const [first, node] = await Promise.all(['boss', 'node'].map((name) => machines.open(name, key)));
+  const path = machines.path('assets');
+  mkdirSync(path);
+  for (const name of ['a', 'b']) writeFileSync(`${path}/${name}`, path);
+  const { sha1 } = await first.control.share(path);
+  await rowOf(await first.control.offer(sha1, ['node', 'late']), 'node', 'done');
+  await first.control.close();
+  writeFileSync(`${path}/b`, path.toUpperCase());
+  const { control, peer } = await machines.open('boss', key);
+  assert.match(await waitFor('the pause', () => control.contents[0].reason), /share or send it again$/);
+  await waitFor('the reason', () => /have changed/.test(control.contents[0].delivery.missing[0].reason));
+  await control.resume(sha1, { overwrite: true });
+  peer.contents.get(sha1).addPeers([{ host: HOST, port: node.peer.port }]);
+  await waitFor('the old bytes', () => control.contents[0].state === 'seeding');
+  await control.remove(sha1, { deleteFiles: true });
+  assert.deepEqual(readdirSync(path), ['a', 'b']);
 });

@@ -157,7 +157,10 @@ export class OwnFiles {
    * @param isEdited returns whether another program has changed a file
    */
   deletable(isEdited: (index: number) => boolean): number[] {
-    return [...this.#info.files.keys()].filter((index) => unlessFileError(() => this.isCreated(index, isEdited)));
+    // The originals in a shared folder stay the user's, even after this peer has restored them.
+    const isSource = this.isShared && this.#info.isFolder && unlessFileError(() => this.folderOwner()) !== 'peer';
+    const indexes = [...this.#info.files.keys()].filter((index) => !isSource || this.#names.isPart(index));
+    return indexes.filter((index) => unlessFileError(() => this.isCreated(index, isEdited)));
   }
 
   /** Records that this peer created all existing files: they are copies of what the user uploaded. @throws {FileError} */
@@ -424,7 +427,10 @@ export class OwnFiles {
     // The content writes nothing to an empty file, so it does no harm if the user has filled it.
     if (length === 0 && isMade) return undefined;
     if (there.bytes > length) return "already exists and is larger than the torrent's file";
-    if (this.isShared && !this.#names.isPart(index)) return 'was changed since this peer began to share it';
+    if (this.isShared && !this.#names.isPart(index)) {
+      // A piece that spans several files does not show which of them differs.
+      return `${this.#info.isFolder ? 'or a file beside it ' : ''}was changed since this peer began to share it`;
+    }
     const isOurs = isMade ? this.#isAsMade(index, there.bytes) : length === 0 || this.#isPartial(index, there);
     if (!isOurs) return NOT_OURS;
     const mayDiffer = !isMade && !overwrite && !this.#isCutOff(index, there.bytes);
@@ -495,6 +501,7 @@ export class OwnFiles {
 
   #exists(index: number, why: string): FileError {
     const name = this.#path(index).join('/');
-    return new FileError('FILE_EXISTS', name, `${name} ${why}; move it away`);
+    const advice = this.isShared ? 'share or send it again' : 'move it away';
+    return new FileError('FILE_EXISTS', name, `${name} ${why}; ${advice}`);
   }
 }

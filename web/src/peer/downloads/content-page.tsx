@@ -177,7 +177,9 @@ function Actions({ content }: { content: ReadonlySignal<PeerContentView> }) {
 /** Says why the download does not make progress, or why others may not find the content. */
 function Trouble({ content }: { content: ReadonlySignal<PeerContentView> }) {
   const { sha1, state, reason, reasonCode, stall, trackerWarning, following } = content.value;
-  if (reasonCode === 'FILE_EXISTS' || reasonCode === 'FOLDER_EXISTS') return <InTheWay content={content.value} />;
+  const isInTheWay = reasonCode === 'FILE_EXISTS' || reasonCode === 'FOLDER_EXISTS';
+  // Replacing a shared file would undo the user's own changes.
+  if (isInTheWay && !content.value.isShared) return <InTheWay content={content.value} />;
   if (stall) {
     return (
       <Banner tone="warning" title="The download is waiting">

@@ -1,7 +1,8 @@
 import { networkInterfaces } from 'node:os';
 import { notedInstances } from '../../api/access/local-token.ts';
 import { SettingsSchema } from '../../api/schemas.ts';
-import { isWildcard } from '../../net/address.ts';
+import { familyOf, isWildcard, withoutZone } from '../../net/address.ts';
+import { addressKind } from '../../net/address-kind.ts';
 import type { MulticastGroup } from '../../tracker/tracker.ts';
 import { instanceSettings } from '../options/configuration.ts';
 import { DEFAULT_GROUP, formatGroup, type TrackerAddress } from '../options/option-values.ts';
@@ -25,7 +26,8 @@ export interface LocalSearch {
  */
 export async function localInstance(search: LocalSearch): Promise<TrackerAddress | undefined> {
   const group = formatGroup(search.group);
-  const addresses = [...(await configuredAddresses(search)), ...notedInstances(group), ...usualAddresses(search)];
+  const noted = notedInstances(group).filter(({ host }) => mayBeHere(host));
+  const addresses = [...(await configuredAddresses(search)), ...noted, ...usualAddresses(search)];
   const matches = addresses.map((address) =>
     askApi(address, '/api/v1/settings', SettingsSchema, { timeoutMs: ANSWER_MS }).then(
       (settings) => settings.group === group && settings.cluster === (search.name ?? settings.cluster),
@@ -34,6 +36,12 @@ export async function localInstance(search: LocalSearch): Promise<TrackerAddress
   );
   for (const [i, address] of addresses.entries()) if (await matches[i]) return address;
   return undefined;
+}
+
+/** A killed instance leaves its note behind. Its address may now be that of another machine, or of none. */
+export function mayBeHere(host: string): boolean {
+  if (familyOf(host) === undefined || isWildcard(host) || addressKind(host) === 'loopback') return true;
+  return Object.values(networkInterfaces()).some((each) => each?.some(({ address }) => address === withoutZone(host)));
 }
 
 /** Returns where the instance of the configuration file listens. */

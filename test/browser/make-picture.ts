@@ -21,8 +21,14 @@ await room.accept(pupils);
 for (const [i, pupil] of pupils.slice(0, ANSWERS).entries())
   await room.handIn(pupil, ['answers.odt'], 21_000 + 3_700 * i);
 
-await browser.visit(await room.pagesOf(teacher), { width: 1_280, height: 640 }, async (page) => {
-  for (const text of [`Accept all ${ANSWERS}`, `${PUPILS} found`, `${PUPILS} of ${PUPILS} have`, 'of 6 have']) {
+await browser.visit(await room.pagesOf(teacher), { width: 1_280, height: 760 }, async (page) => {
+  for (const text of [
+    `Accept all ${ANSWERS}`,
+    `${PUPILS} found`,
+    `${PUPILS} of ${PUPILS} have`,
+    'of 6 have it',
+    'have handed in',
+  ]) {
     await page.getByText(text).waitFor();
   }
   await page.locator('.downloads-rate div').first().waitFor({ state: 'detached' });

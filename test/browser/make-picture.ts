@@ -21,7 +21,7 @@ await room.accept(pupils);
 for (const [i, pupil] of pupils.slice(0, ANSWERS).entries())
   await room.handIn(pupil, ['answers.odt'], 21_000 + 3_700 * i);
 
-await browser.visit(await room.pagesOf(teacher), { width: 1_280, height: 760 }, async (page) => {
+await browser.visit(await room.pagesOf(teacher), { width: 1_280, height: 800 }, async (page) => {
   for (const text of [
     `Accept all ${ANSWERS}`,
     `${PUPILS} found`,

@@ -229,3 +229,21 @@ test('`accept --all` sorts by sender and leaves mirrors waiting, and `remove --f
     ['/answer.txt', '/public.txt'],
   );
 });
+
+test('`list`, `stop` and `remove` name the machine that lacks a delivery, also after a restart', async (t) => {
+  const stage = await Stage.open(t, cluster);
+  const key = await writeKey(stage, 'key');
+  await Promise.all([startPeer(stage, 'boss', ...key), startPeer(stage, 'node', ...key, '--label', 'farm')]);
+  const run = async (...args: string[]) => {
+    const { code, stdout, stderr } = await runSwarmkeeper([...args, '--data', stage.path('boss')]);
+    assert.equal(code, 0, stderr);
+    return stdout;
+  };
+  await stage.write('scene', 1_000);
+  await run('send', stage.path('scene'), '--to', 'farm,switched-off', '--background', ...key);
+  await waitFor('the first machine', async () => JSON.parse(await run('list', '--json')).delivery.done === 1);
+  assert.match(await run('stop'), /1 of 2 machines has it.*\n {2}switched-off: /);
+  await startPeer(stage, 'boss', ...key);
+  assert.match(await run('list'), /^scene +sending +1 of 2 .*\n {2}switched-off: /ms);
+  assert.match(await run('remove', 'scene'), /had not reached switched-off/);
+});

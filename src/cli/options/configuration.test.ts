@@ -113,3 +113,8 @@ test('names the line of a value that its option refuses', async () => {
   const args = await allArguments(tracker, ['--config', path], {});
   assert.throws(() => tracker.parseOptions([...args]), /Set by .*toml, line 3\. Give a whole number/);
 });
+
+test('SWARMKEEPER_UPDATE sets the option of `get`, and not that of `share`', async () => {
+  const argumentsOf = (name) => allArguments(new Command(name).option('--update'), [], { SWARMKEEPER_UPDATE: 'true' });
+  assert.deepEqual([await argumentsOf('get'), await argumentsOf('share')], [['--update'], []]);
+});

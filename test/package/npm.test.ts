@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { programVersion } from '../../src/runtime/program-version.ts';
@@ -24,8 +24,11 @@ test("the tarball runs every command after a global installation with this machi
   ]) {
     assert.ok(paths.includes(wanted), `${wanted} is missing`);
   }
-  const strangers = paths.filter((path) => /\.test\.|^src\/|^test\/|^bench\/|(?<!\.d)\.ts$/.test(path));
-  assert.deepEqual(strangers, []);
+  const sources = paths.filter((path) => /\.test\.|^src\/|^test\/|^bench\/|(?<!\.d)\.ts$/.test(path));
+  const examples = readdirSync(new URL('../../docs/examples', import.meta.url))
+    .filter((name) => name.endsWith('.ts'))
+    .map((name) => `docs/examples/${name}`);
+  assert.deepEqual(sources.toSorted(), examples.toSorted(), 'the examples are the only source files');
 
   await prefix.install(tarball);
   assert.equal(existsSync(join(prefix.root, 'runtime/node')), prefix.hasOldNode, 'it brings Node only if it must');

@@ -3,6 +3,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { Bitfield } from '../../base/bitfield.ts';
 import { encodeManifest } from '../../base/manifest/encode-manifest.ts';
 import { TEST_MTIME_US, testManifest } from '../../base/manifest/testing/test-manifest.ts';
 import { attributesOf } from '../../disk/tree/testing/disk-tree.ts';
@@ -106,6 +107,20 @@ test('a link is judged with the other links of its version, also if it was there
   const { notCopied } = await place.update(version({ file: 'a', ...links }));
   assert.deepEqual(Object.keys(entries(place)).sort(), ['file', 'here', 'out']);
   assert.deepEqual(notCopied.map(({ path }) => path).sort(), ['fresh', 'old']);
+});
+
+test('an update names a new link whose target is not among the chosen files', async (t) => {
+  const disk = new DiskSteps(t);
+  const place = new TestPlace(() => disk.calls);
+  await place.update(version({ 'model/config': 'a' }));
+  const next = version({ 'model/config': 'a', 'model/weights': '-> ../store/11', 'store/11': 'b' });
+  const unwanted = new Bitfield(next.info.files.length);
+  unwanted.add(next.info.files.findIndex(({ path }) => path.includes('store')));
+  place.unwanted = unwanted.bytes;
+  const { notCopied } = await place.update(next);
+  assert.equal(entries(place)['model/weights'], '-> ../store/11');
+  assert.equal(entries(place)['store/11'], undefined);
+  assert.partialDeepStrictEqual(notCopied, [{ path: 'model/weights', what: 'link', targets: ['store/11'] }]);
 });
 
 test('a file that the user has added is fetched although it is equal, and stays theirs', async (t) => {

@@ -29,6 +29,8 @@ export class TestPlace {
   /** The pieces that the last update has hashed on the disk, and those that it has fetched. */
   work = { hashed: 0, fetched: 0 };
   style: UpdateStyle = {};
+  /** The files of the next version that `--files` leaves out. */
+  unwanted: LiveRecord['unwanted'];
   beforeSwitch = () => {};
   /** What the database would have. */
   record: LiveRecord;
@@ -55,7 +57,7 @@ export class TestPlace {
   /** @param manifest null for none */
   update({ info, metainfo, data, ...tree }: TestTree, manifest: Uint8Array | null = tree.manifest.bytes) {
     return this.#locked(async (locked) => {
-      const next = { sha1: formatInfoHash(info.infoHash), metainfo, manifest: undefined, unwanted: undefined };
+      const next = { sha1: formatInfoHash(info.infoHash), metainfo, manifest: undefined, unwanted: this.unwanted };
       const opened = await locked.open(this.record, { ...next, ...this.style });
       if (manifest) locked.saveManifest(manifest);
       const have = Bitfield.fromWire(opened.have, info.pieceCount);

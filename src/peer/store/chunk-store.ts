@@ -360,12 +360,13 @@ export class ChunkStore {
 
   /**
    * Marks chunks as doubtful if another program changed their files since they were verified.
+   * @param indexes of the files to look at. Default: all
    * @returns these chunks
    * @throws {FileError}
    */
-  doubtChanged(): number[] {
+  doubtChanged(indexes = this.#parts.verified.indexes): number[] {
     const { info, files, rows, verified, edits } = this.#parts;
-    const changed = edits.suspectChanged();
+    const changed = edits.suspectChanged(indexes);
     // The user may have undone an edit, so the lost chunks of these files are hashed too.
     const ofTaken = verified.isFinished ? changed.flatMap((index) => piecesOf(info, index)) : [];
     const pieces = [...new Set([...rows.doubtSuspects(), ...ofTaken])];

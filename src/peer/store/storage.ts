@@ -313,6 +313,17 @@ export class Storage {
   }
 
   /**
+   * Looks whether another program has changed some files of a finished content.
+   * @returns as `finish`
+   */
+  async lookAt(sha1: string, indexes: readonly number[]): Promise<readonly number[]> {
+    const { changed, news } = await this.#writing.call('lookAt', sha1, indexes);
+    if (changed.length > 0) this.#startAnew(sha1, news);
+    else this.#learn(sha1, news);
+    return changed;
+  }
+
+  /**
    * Fills `into`, in shared memory, with the content's bytes from `offset`, if they are all in the page cache.
    * @returns false if not; call `read` then
    */

@@ -147,10 +147,10 @@ export class FileEdits {
     if (this.#store.own.hasNumber(index)) this.refresh(index);
   }
 
-  /** Makes the chunks of all changed files suspect, for a caller that will have them hashed. @returns these files */
-  suspectChanged(): number[] {
+  /** Makes the chunks of changed files suspect, for a caller that will have them hashed. @returns these files */
+  suspectChanged(indexes: readonly number[]): number[] {
     const { own, verified } = this.#store;
-    const changed = verified.indexes.filter((index) => verified.wasChanged(index));
+    const changed = indexes.filter((index) => verified.wasChanged(index));
     for (const index of changed) this.#suspect(index);
     own.hashedAgain();
     return changed;

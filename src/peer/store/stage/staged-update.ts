@@ -58,6 +58,11 @@ export interface UpdateStyle {
    * same.
    */
   readonly leavesEdits?: boolean | undefined;
+  /**
+   * The caller hears when files of the open version change, and has them verified. So the update looks only at the
+   * files that differ between the versions, or are known to be edited. It counts only with `leavesEdits`.
+   */
+  readonly trustsRecords?: boolean | undefined;
 }
 
 export interface StagedUpdateOptions {

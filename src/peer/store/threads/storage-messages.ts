@@ -47,6 +47,8 @@ export interface WritingCalls extends JobCalls {
   /** Records which files the user does not want, as a bit field of file indexes. */
   choose(sha1: string, unwanted: Uint8Array): void;
   finish(sha1: string, looksForChanges: boolean): FinishedContent;
+  /** Like `finish` of a finished content, but looks only at these files. */
+  lookAt(sha1: string, indexes: readonly number[]): Pick<FinishedContent, 'changed' | 'news'>;
   /** Takes note that changed files were hashed again and are correct in these states. */
   verified(sha1: string, states: FileStates): void;
   doubtAll(sha1: string): FileNews;

@@ -107,6 +107,11 @@ export class WritableContent {
     return this.#changeInTurns(this.#finish(looksForChanges));
   }
 
+  lookAt(indexes: readonly number[]): ReturnType<WritingCalls['lookAt']> {
+    this.parts.requireDisks();
+    return this.change((store) => ({ changed: store.doubtChanged(indexes), news: store.takeNews() }));
+  }
+
   doubtAll(): FileNews {
     const { sha1, store, applied } = this.parts;
     this.#failure = undefined;

@@ -46,6 +46,7 @@ export async function writingCalls(scope: Scope, dataFolder: string): Promise<An
     claim: (sha1, choices) => contents.get(sha1).claim(choices),
     choose: (sha1, unwanted) => contents.get(sha1).choose(unwanted),
     finish: (sha1, looksForChanges) => contents.get(sha1).finish(looksForChanges),
+    lookAt: (sha1, indexes) => contents.get(sha1).lookAt(indexes),
     news: (sha1) => contents.get(sha1).parts.store.takeNews(),
     verified: (sha1, states) => contents.get(sha1).change((store) => store.verified(states)),
     doubtAll: (sha1) => contents.get(sha1).doubtAll(),

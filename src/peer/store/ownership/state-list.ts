@@ -39,6 +39,53 @@ export function stateIn(list: StateList, index: number): FileState | undefined |
   return { bytes, changed: entry.slice(changedAt), inode: entry.slice(inodeAt, changedAt - 1) };
 }
 
+/** Consecutive files that two lists have in common. */
+export interface FileRun {
+  /** The index of the first one in the earlier list, and in the later one. */
+  readonly from: number;
+  readonly to: number;
+  readonly count: number;
+}
+
+/**
+ * Like `listStates`, but takes most files from an earlier list.
+ * @param runs ordered by `to`, without overlaps
+ * @param stateOf is called for the other files
+ */
+export function spliceStates(
+  earlier: StateList,
+  runs: readonly FileRun[],
+  count: number,
+  stateOf: (index: number) => FileState | undefined | null,
+): StateList {
+  const ends = new Uint32Array(count);
+  const parts: string[] = [];
+  let end = 0;
+  let index = 0;
+  for (const run of [...runs, { from: 0, to: count, count: 0 }]) {
+    for (; index < run.to; index++) {
+      const entry = entryOf(stateOf(index));
+      parts.push(entry);
+      end += entry.length;
+      ends[index] = end;
+    }
+    const text = textOf(earlier, run.from, run.count);
+    const shift = end - startOf(earlier, run.from);
+    for (let at = 0; at < run.count; at++) ends[index++] = earlier.ends[run.from + at] + shift;
+    parts.push(text);
+    end += text.length;
+  }
+  return { text: parts.join(''), ends };
+}
+
+function textOf(list: StateList, first: number, count: number): string {
+  return list.text.slice(startOf(list, first), startOf(list, first + count));
+}
+
+function startOf({ ends }: StateList, index: number): number {
+  return index === 0 ? 0 : ends[index - 1];
+}
+
 /** Returns a list with only some of the files. */
 export function filterStates(list: StateList, isKept: (index: number) => boolean): StateList {
   const ends = new Uint32Array(list.ends.length);

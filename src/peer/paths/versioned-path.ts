@@ -270,7 +270,7 @@ export class VersionedPath {
   }
 
   #nextVersion(sha1: string, stage: Stage, options: UpdateOptions): NextVersion {
-    const { choices, version, publisher, isAtomic, keepsReplaced, leavesEdits } = options;
+    const { choices, version, publisher, isAtomic, keepsReplaced, leavesEdits, trustsRecords } = options;
     const { contents } = this.#parts;
     const from = this.#present;
     return {
@@ -279,6 +279,7 @@ export class VersionedPath {
       isAtomic,
       keepsReplaced,
       leavesEdits,
+      trustsRecords,
       onOpen: () => this.#stopWriting(),
       requireReady: () => this.requireUpdatable(isAtomic),
       wants: choices?.wants,

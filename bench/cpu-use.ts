@@ -28,6 +28,12 @@ export function programSeconds(): number {
   );
 }
 
+/** Returns the same for the programs that have ended. */
+export function endedProgramSeconds(): number {
+  const [, , user, system] = ticksOf('self');
+  return (user + system) / TICKS_PER_SECOND;
+}
+
 /** Returns the processor time that one process has used so far, in seconds. */
 export function processSeconds(pid: number): number {
   return treeTicks(pid) / TICKS_PER_SECOND;
@@ -78,18 +84,20 @@ function allTicks(): number {
 
 /** Ticks of a process and its ended children. 0 if the process itself has ended: its parent's count then includes them. */
 function treeTicks(pid: number | string): number {
+  return ticksOf(pid).reduce((sum, one) => sum + one, 0);
+}
+
+/** The user and system time of a process, then those of its ended children. */
+function ticksOf(pid: number | string): number[] {
   let stat: string;
   try {
     stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   } catch {
-    return 0;
+    return [];
   }
   // Fields 14 to 17 are utime, stime, cutime and cstime. The name before them may contain spaces.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  return fields
-    .slice(11, 15)
-    .map(Number)
-    .reduce((sum, one) => sum + one, 0);
+  return fields.slice(11, 15).map(Number);
 }
 
 export function noiseLines(othersShare: number): string[] {

@@ -15,7 +15,7 @@ import { LAUNCHER, swarmkeeper } from './folders/swarmkeeper.ts';
 import { syncthing } from './folders/syncthing.ts';
 import type { FolderSystem } from './folders/system.ts';
 import { describeMachine } from './machine.ts';
-import { count, names, runBenchmark, UsageError } from './options.ts';
+import { count, names, positive, positiveCount, runBenchmark, UsageError } from './options.ts';
 
 const SYSTEMS = { swarmkeeper, rsync, syncthing };
 const ALL_SYSTEMS = Object.keys(SYSTEMS) as (keyof typeof SYSTEMS)[];
@@ -26,9 +26,11 @@ const HELP = `usage: npm run bench:folders -- [options]
   --steps NAMES    comma-separated: ${ALL_STEPS.join(', ')} (default all)
   --systems NAMES  comma-separated: ${ALL_SYSTEMS.join(', ')} (default all)
   --files N        files of the step many, a multiple of 100 (default 100000)
+  --beside N       files beside the note in the steps note and idle (default 20000, for which the targets hold)
+  --idle SECONDS   length of the step idle (default: see METHOD.md)
   --followers N    machines that follow in the step saving (default 10)
   --crowd N        machines that follow in the step crowd (default 30)
-  --versions N     versions of the step memory, each about half a second (default 500)
+  --versions N     versions in each half of the step memory (default 500)
   --earlier PATH   bin/swarmkeeper of another checkout, to compare with in the step share
   --data DIR       where all files are (default bench/build)
   --json           one JSON object instead of the table
@@ -41,6 +43,8 @@ function parse() {
       steps: { type: 'string', default: ALL_STEPS.join(',') },
       systems: { type: 'string', default: ALL_SYSTEMS.join(',') },
       files: { type: 'string', default: '100000' },
+      beside: { type: 'string', default: '20000' },
+      idle: { type: 'string' },
       followers: { type: 'string', default: '10' },
       crowd: { type: 'string', default: '30' },
       versions: { type: 'string', default: '500' },
@@ -52,6 +56,8 @@ function parse() {
   });
   const sizes = {
     files: count('--files', values.files),
+    beside: positiveCount('--beside', values.beside),
+    idle: values.idle === undefined ? undefined : positive('--idle', values.idle),
     followers: count('--followers', values.followers),
     crowd: count('--crowd', values.crowd),
     versions: count('--versions', values.versions),

@@ -27,18 +27,23 @@ const MOST: Figures = {
   oneLonger: 200,
   percentChanged: 25,
   besideVideo: 2,
-  amongFiles: 3,
+  amongFiles: 2,
+  followerWritten: 1.5,
+  statCalls: 500,
+  followerMemory: 250,
+  idle: 0.5,
   moreMemory: 10,
+  moreResident: 5,
   crowd: 1.5,
 };
 const MOST_TIMES: Readonly<Record<string, Figures>> = {
   rsync: { firstSeconds: 2, oneChanged: 1 },
-  syncthing: { saved: 1 },
+  syncthing: { saved: 1.2 },
 };
 const MOST_TIMES_EARLIER = 1.5;
 
 export function asText(results: Results): string {
-  const { machine, files, followers, crowd, versions, figures, shareSeconds, others } = results;
+  const { machine, files, beside, followers, crowd, versions, figures, shareSeconds, others } = results;
   const { swarmkeeper: ours = {}, ...rivals } = figures;
   const cell = (value: number | undefined) => (value === undefined || Number.isNaN(value) ? '' : format(value, 2));
   const head = ['', ...Object.keys(figures), ...Object.keys(rivals).map((name) => `ours / ${name}`)];
@@ -51,7 +56,8 @@ export function asText(results: Results): string {
     ]);
   return [
     machineLine(machine),
-    `many files: ${format(files, 0)} of 4 KiB; followers: ${followers}; a crowd: ${crowd}; many versions: ${versions}`,
+    `many files: ${format(files, 0)} of 4 KiB; other files beside the note: ${format(beside, 0)}`,
+    `followers: ${followers}; a crowd: ${crowd}; many versions: ${format(2 * versions, 0)}`,
     '',
     ...(rows.length > 0 ? aligned([head, ...rows], 1) : []),
     ...shareSeconds.map(

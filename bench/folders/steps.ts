@@ -32,9 +32,14 @@ export const FIGURES = {
   percentChanged: 'many files: 1 % changed, MiB',
   noteAlone: 'a longer note, processor ms of both sides',
   besideVideo: 'the same beside a video of 1 GiB, relative to the note alone',
-  amongFiles: 'the same among 20,000 files, relative to the note alone',
-  moreMemory: 'memory of the publisher after many versions, MB more',
-  moreResident: 'the same as resident memory, with garbage and free heap, MB more',
+  amongFiles: 'the same among other files, relative to the note alone',
+  publisherWritten: 'that note: written by the publisher, MiB',
+  followerWritten: 'that note: written by the follower, MiB',
+  statCalls: 'that note: stat calls of the follower',
+  followerMemory: 'peak memory of that follower, MiB',
+  idle: 'an idle follower of those files, % of a core',
+  moreMemory: 'memory in use by the publisher after many versions, MB more',
+  moreResident: 'its resident memory in the second half of them, MB more',
   saved: 'from saving until the followers have it, seconds',
   crowd: 'bytes that leave the publisher, a crowd / one follower',
 } as const;
@@ -43,6 +48,10 @@ export type Figures = Partial<Record<keyof typeof FIGURES, number>>;
 
 export interface Sizes {
   readonly files: number;
+  /** Files beside the note. */
+  readonly beside: number;
+  /** Seconds; undefined leaves the choice to each system. */
+  readonly idle: number | undefined;
   readonly followers: number;
   readonly crowd: number;
   readonly versions: number;
@@ -53,10 +62,13 @@ export type OnStage = <Result>(followers: number, use: (stage: Stage) => Promise
 
 const WATCHED_FILES = 10_000;
 const SAVES = 5;
-const FILES_BESIDE_NOTE = 20_000;
+const TIMED_NOTES = 10;
+const TRACED_NOTES = 3;
 /** The first versions compile code and start threads, so they do not count. */
 const WARMING_NOTES = 2;
 const WARMING_VERSIONS = 25;
+/** Resident memory rises and falls with each garbage collection. Its level is the median of this share of `versions`. */
+const LEVEL_SHARE = 0.2;
 
 export const STEPS = {
   changes: (onStage) =>
@@ -74,40 +86,58 @@ export const STEPS = {
   many: (onStage, { files }) =>
     onStage(1, async (stage) => ({
       firstSeconds: (await stage.measure(smallFiles(files, files))).processorSeconds,
-      firstMemory: stage.memoryBytes('peak') / MIB,
+      firstMemory: stage.memoryBytes('publisher', 'peak') / MIB,
       oneChanged: (await stage.measure(smallFiles(1, files))).received / KIB,
       percentChanged: (await stage.measure(smallFiles(files / 100, files))).received / MIB,
       oneLonger: (await stage.measure(smallFiles(1, files, 4 * KIB + 100))).received / KIB,
     })),
 
-  async note(onStage) {
-    const costBeside = (others: Change) =>
+  async note(onStage, { beside }) {
+    const secondsBeside = (videoBytes: number) =>
       onStage(1, async (stage) => {
-        await stage.measure((folder) => [...longerNote(folder), ...others(folder)]);
-        await stage.repeat(longerNote, WARMING_NOTES);
-        // The system counts processor time in steps of 10 ms, so a mean is more exact than a median.
-        let seconds = 0;
-        for (let save = 0; save < SAVES; save++) seconds += (await stage.measure(longerNote)).processorSeconds;
-        return seconds / SAVES;
+        await startWithNote(stage, write(['video.mp4'], videoBytes));
+        return (await stage.measureMean(longerNote, TIMED_NOTES)).processorSeconds;
       });
-    const alone = await costBeside(write(['video.mp4'], KIB));
-    return {
-      noteAlone: alone * 1000,
-      besideVideo: (await costBeside(write(['video.mp4'], 1024 * MIB))) / alone,
-      amongFiles: (await costBeside(smallFiles(FILES_BESIDE_NOTE, FILES_BESIDE_NOTE))) / alone,
-    };
+    const alone = await secondsBeside(KIB);
+    const besideVideo = await secondsBeside(1024 * MIB);
+    return onStage(1, async (stage) => {
+      await startWithNote(stage, smallFiles(beside, beside));
+      const cost = await stage.measureMean(longerNote, TIMED_NOTES);
+      return {
+        noteAlone: alone * 1000,
+        besideVideo: besideVideo / alone,
+        amongFiles: cost.processorSeconds / alone,
+        publisherWritten: cost.publisherWritten / MIB,
+        followerWritten: cost.followerWritten / MIB,
+        followerMemory: stage.memoryBytes('follower', 'peak') / MIB,
+        statCalls: await stage.meanStatCalls(longerNote, TRACED_NOTES),
+      };
+    });
   },
+
+  idle: (onStage, { beside, idle }) =>
+    onStage(1, async (stage) => {
+      const { idleSeconds } = stage.system;
+      if (idleSeconds === undefined) return {};
+      await startWithNote(stage, smallFiles(beside, beside));
+      return { idle: 100 * (await stage.idleShare(idle ?? idleSeconds)) };
+    }),
 
   memory: (onStage, { versions }) =>
     onStage(1, async (stage) => {
+      if (!stage.system.hasProbe) return {};
       stage.isProbed = true;
       await stage.measure(longerNote);
-      if (Number.isNaN(stage.memoryBytes('now'))) return {};
-      await stage.repeat(longerNote, WARMING_VERSIONS);
-      const [resident, used] = [stage.memoryBytes('now'), await stage.usedBytes()];
-      await stage.repeat(longerNote, versions);
+      const warming = Math.min(WARMING_VERSIONS, versions - 1);
+      await stage.repeat(longerNote, warming);
+      const used = await stage.usedBytes();
+      const resident: number[] = [];
+      await stage.repeat(longerNote, 2 * versions - warming, () => {
+        resident.push(stage.memoryBytes('publisher', 'now'));
+      });
+      const levelAtEnd = (samples: number[]) => median(samples.slice(-Math.ceil(LEVEL_SHARE * versions)));
       return {
-        moreResident: (stage.memoryBytes('now') - resident) / 1e6,
+        moreResident: (levelAtEnd(resident) - levelAtEnd(resident.slice(0, -versions))) / 1e6,
         moreMemory: ((await stage.usedBytes()) - used) / 1e6,
       };
     }),
@@ -130,6 +160,12 @@ export const STEPS = {
     return { crowd: (await onStage(crowd, sent)) / (await onStage(1, sent)) };
   },
 } satisfies Record<string, (onStage: OnStage, sizes: Sizes) => Promise<Figures>>;
+
+/** Publishes the note and other files, and makes the versions that do not count. */
+async function startWithNote(stage: Stage, others: Change): Promise<void> {
+  await stage.measure((folder) => [...longerNote(folder), ...others(folder)]);
+  await stage.repeat(longerNote, WARMING_NOTES);
+}
 
 const SHARES = 3;
 

@@ -7,11 +7,14 @@ import { announced, polled } from '../transfer/events.ts';
 import { FOLDER, type FolderSystem, type Seat } from './system.ts';
 
 export const LAUNCHER = join(import.meta.dirname, '..', '..', 'bin', 'swarmkeeper');
-const START_MS = 300_000;
+const START_MS = 900_000;
 
 /** `share --watch` and `get --follow`, without a tracker. */
 export const swarmkeeper: FolderSystem = {
   name: 'swarmkeeper',
+  // One full scan falls into this time.
+  idleSeconds: 600,
+  hasProbe: true,
   async start(publisher, followers, isProbed) {
     const running: Program<unknown>[] = [];
     const run = async ({ machine, home }: Seat, args: string[], ready: (child: ChildProcess) => Promise<unknown>) => {
@@ -41,6 +44,7 @@ export const swarmkeeper: FolderSystem = {
     let reached = 0;
     return {
       publisherPid: running[0].pid,
+      followerPid: running[1].pid,
       async update() {
         await polled(async () => versions.every((version) => version > reached));
         reached = Math.max(...versions);

@@ -19,7 +19,7 @@ import { PathLoop } from './path-loop.ts';
 import type { PathParts } from './path-parts.ts';
 import { type PolicyJob, PolicyJobs } from './policy-jobs.ts';
 import { ResumedUpdates } from './resumed-updates.ts';
-import { type SharedPath, type ShareOptions, sharePath } from './share-path.ts';
+import { type SharedPath, type ShareOptions, type SharingPeer, sharePath } from './share-path.ts';
 import { jobIn, type UpdateInOptions } from './update/update-job.ts';
 import { VersionedPath } from './versioned-path.ts';
 
@@ -35,7 +35,7 @@ export class Paths {
   readonly #byPath = new Map<string, VersionedPath>();
   /** The oldest first. */
   readonly #loops = new Set<PathLoop>();
-  /** Outlasts `close`, because a share that waits for its content ends only when the contents have closed. */
+  /** Outlasts `close`, because a share that checks a download ends only when the contents have closed. */
   readonly #shares: Scope;
 
   constructor(parts: Omit<PathParts, 'updates'>, remembers: boolean) {
@@ -86,13 +86,7 @@ export class Paths {
    * @throws as `sharePath`
    */
   share(path: string, options: ShareOptions = {}): Promise<SharedPath> {
-    const { manager, contents, publisher, keys: pathKeys, hashes, own } = this.#parts;
-    const add = contents.add.bind(contents);
-    const peer = { scope: this.#shares, manager, publisher, pathKeys, hashes, add, remove: this.#remove };
-    return this.#shares.run((closing) => {
-      const signal = options.signal ? AbortSignal.any([closing, options.signal]) : closing;
-      return sharePath(path, { own, createdBy: 'Swarmkeeper', ...options, signal }, peer);
-    });
+    return this.#share(this.#at(resolve(path)), path, options, false);
   }
 
   isWatched(path: string): boolean {
@@ -189,8 +183,9 @@ export class Paths {
     const loop = (await contents.settled(sha1)) ? undefined : this.#loopOf(sha1);
     if (!loop) return contents.get(sha1);
     const { policy, path } = loop;
-    if (policy instanceof Follower) await path?.settled();
     // A watcher learns the sha1 of a new version only after that has replaced the old one.
+    if (!(policy instanceof Follower)) return await contents.settled(path?.present ?? policy.state.sha1);
+    await path?.settled();
     return (await contents.settled(policy.state.sha1)) ?? contents.all.find((each) => isAt(each, path, policy.saved));
   }
 
@@ -275,6 +270,23 @@ export class Paths {
     if (deletesFiles && isLive) await path?.deleteVersions();
   };
 
+  /** @param isInTask true if a task of the path waits for this */
+  #share(path: VersionedPath, typed: string, options: ShareOptions, isInTask: boolean): Promise<SharedPath> {
+    const { own, scope } = this.#parts;
+    return this.#shares.run((closing) => {
+      const signal = options.signal ? AbortSignal.any([closing, options.signal]) : closing;
+      const peer: SharingPeer = {
+        ...this.#parts,
+        scope: this.#shares,
+        closing: scope.signal,
+        remove: this.#remove,
+        asTask: (task) => (isInTask ? task() : path.enqueueUnlessAborted(task, signal)),
+        adopt: (content) => path.adoptShared(content),
+      };
+      return sharePath(typed, { own, createdBy: 'Swarmkeeper', ...options, signal }, peer);
+    });
+  }
+
   /** The next share must read a damaged source again. A watcher must not, or it would publish the damage unasked. */
   #forgetIfDamaged(sha1: string): void {
     const { scope, contents, hashes } = this.#parts;
@@ -358,7 +370,9 @@ export class Paths {
   }
 
   #watcher(saved: SavedWatch, first: WatchOptions) {
-    const share = (options: ShareOptions) => this.share(saved.path, options);
+    const path = this.#at(saved.path);
+    // `watch` waits for the first version in a task of the path.
+    const share = (options: ShareOptions, isFirst: boolean) => this.#share(path, saved.path, options, isFirst);
     return watcherOf(saved, first, { ...this.#parts, share });
   }
 

@@ -1,20 +1,15 @@
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import type { Scope } from '../../runtime/scope.ts';
 import { inSlices } from '../../runtime/steps.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { haveSameChunks } from '../base/manifest/compare-manifests.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
 import type { Version } from '../base/versions/version.ts';
-import type { PeerContentOptions } from '../content/content-options.ts';
-import type { DownloadManager } from '../content/download-manager.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import type { PathKeys } from '../content/signing/path-keys.ts';
 import type { FileCopies } from '../disk/file-layer.ts';
 import { SourceError } from '../disk/tree/source.ts';
-import type { HashMemory } from '../store/create-torrent/hash-memory.ts';
 import {
   changedMeanwhile,
   type MadeTorrent,
@@ -22,7 +17,7 @@ import {
   makeTorrent,
 } from '../store/create-torrent/make-torrent.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
-import type { Publisher } from './versions/publisher.ts';
+import type { PathParts } from './path-parts.ts';
 
 export interface ShareOptions extends Omit<MakeTorrentOptions, 'scope' | 'sent' | 'isWatched'> {
   /** The name of this machine, to make it a sent content (`PeerContent.sent`). Needs `PeerOptions.pathKeys`. */
@@ -40,81 +35,106 @@ export interface SharedPath extends Pick<MadeTorrent, 'metainfo' | 'skipped' | '
 }
 
 /** The parts of a `Peer` that sharing needs. */
-interface SharingPeer {
-  readonly scope: Scope;
-  readonly manager: Pick<DownloadManager, 'contents' | 'storage'>;
-  readonly publisher: Publisher | undefined;
-  readonly pathKeys: PathKeys | undefined;
-  readonly hashes: HashMemory | undefined;
-  /** Starts a content, or returns the existing one. */
-  add(options: PeerContentOptions): Promise<PeerContent>;
+export interface SharingPeer
+  extends Pick<PathParts, 'scope' | 'manager' | 'contents' | 'publisher' | 'keys' | 'hashes'> {
+  /** Aborted when the paths close, which is before the contents do. */
+  readonly closing: AbortSignal;
   remove(sha1: string): Promise<void>;
+  /** Runs the step that changes the contents of the path after its other tasks. */
+  asTask(task: () => Promise<SharedPath>): Promise<SharedPath>;
+  /** Tells the path of its new version, before the earlier ones are removed. */
+  adopt(content: PeerContent): void;
 }
 
 /** `Source.copies` of the contents that were opened with some. */
 const copiesOf = new WeakMap<PeerContent, FileCopies>();
 
 /**
- * The steps of `Paths.share`: hashes a path, numbers its version, adds the content, publishes the version, and removes
- * the earlier ones.
+ * The steps of `Paths.share`: hashes a path, and makes the result its next version.
  * @throws as `makeTorrent`; {@link StoreError}; ABORTED also if the content is removed while its files are opened or
  * checked
  */
 export async function sharePath(path: string, options: ShareOptions, peer: SharingPeer): Promise<SharedPath> {
-  const { scope, manager, publisher } = peer;
-  const { sentBy } = options;
-  const sent = sentBy === undefined ? undefined : (info: Uint8Array) => peer.pathKeys!.sent(sentBy, info);
+  const { sentBy, signal } = options;
+  const sent = sentBy === undefined ? undefined : (info: Uint8Array) => peer.keys!.sent(sentBy, info);
   // Only a watcher brings a scan of its own.
   const isWatched = options.source !== undefined;
-  const torrent = await makeTorrent(path, { ...options, scope, sent, isWatched, memory: peer.hashes });
-  const { metainfo, manifest, folder, states, skipped, leftOut } = torrent;
+  const torrent = await makeTorrent(path, { ...options, scope: peer.scope, sent, isWatched, memory: peer.hashes });
+  const listed = peer.contents.get(formatInfoHash(readMetainfo(torrent.metainfo).info.infoHash));
+  if (listed) await settleListed(listed, path, options, peer);
+  return await peer
+    .asTask(() => replaceVersion(path, torrent, options, peer))
+    .catch((error) => {
+      throw signal?.aborted && error === signal.reason ? cancelled(path) : error;
+    });
+}
+
+/**
+ * Deals with a content that has the new sha1 already: removes it if it cannot supply the files, and lets an update to it
+ * open. Both may need tasks of the path, so this is not part of one.
+ */
+async function settleListed(listed: PeerContent, path: string, options: ShareOptions, peer: SharingPeer) {
+  const { signal, source } = options;
+  // The user may have moved a download here.
+  if (listed.download?.isShared === false) await unlessCancelled(listed.verify(), path, signal);
+  // The store learns only on opening a content where its bytes are.
+  const isWatchedHere = source !== undefined && listed.sharedPath === resolve(path);
+  const hasOtherCopies = isWatchedHere && !isDeepStrictEqual(copiesOf.get(listed), source.copies);
+  if (listed.download?.userModified.length || hasOtherCopies) await peer.remove(listed.sha1);
+  else if (listed.isStaged) await unlessCancelled(listed.settled(), path, signal);
+}
+
+/** Numbers the version, adds its content, publishes it, and removes the earlier ones. */
+async function replaceVersion(
+  path: string,
+  torrent: MadeTorrent,
+  options: ShareOptions,
+  peer: SharingPeer,
+): Promise<SharedPath> {
+  const { scope, manager, contents, publisher } = peer;
+  const { metainfo, manifest, folder, skipped, leftOut } = torrent;
   const { info } = readMetainfo(metainfo);
-  const { infoHash } = info;
-  // The user may have moved a download here. It could not supply the files.
-  const listed = manager.contents.get(formatInfoHash(infoHash));
-  if (listed?.download?.isShared === false) await unlessCancelled(listed.verify(), path, options.signal);
-  if (listed?.download?.userModified.length) await peer.remove(listed.sha1);
-  const { areCopies } = options;
-  const audience = sent ? 'sent' : info.isPrivate ? 'private' : 'public';
+  const sha1 = formatInfoHash(info.infoHash);
+  const audience = info.sent ? 'sent' : info.isPrivate ? 'private' : 'public';
   const hashed = { path: join(folder, info.name), audience } as const;
   const earlier = manager.contents.sharedFrom(hashed.path);
-  const version = await publisher?.number(hashed, formatInfoHash(infoHash), torrent.manifestHash, earlier);
+  const version = await publisher?.number(hashed, sha1, torrent.manifestHash, earlier);
   const copies = options.source?.copies;
-  const same = earlier.find(({ sha1 }) => sha1 === formatInfoHash(infoHash));
-  // The store learns only on opening a content where its bytes are.
-  if (same && isWatched && !isDeepStrictEqual(copiesOf.get(same), copies)) await peer.remove(same.sha1);
-  const isNew = !manager.contents.get(formatInfoHash(infoHash));
+  const isNew = !contents.get(sha1);
+  const replaces = earlier.find((each) => hasKeyOf(each, version))?.sha1;
   const made = {
-    ...(isNew && { version }),
-    infoHash,
+    ...(isNew && { version, replaces }),
+    infoHash: info.infoHash,
     folder,
     metainfo,
     manifest,
-    hashedStates: states,
+    hashedStates: torrent.states,
     follows: torrent.follows,
     copies,
-    areCopies,
+    areCopies: options.areCopies,
     areTrackersTyped: true,
     sharedMs: scope.clock.unixMs(),
   };
-  const content = await peer.add(made);
+  const content = await unlessCancelled(contents.add(made), path, peer.closing);
   if (isNew && copies) copiesOf.set(content, copies);
   // A content that was there before may be in a long re-check. A new one must not stay behind unpublished.
-  const isOpen = await unlessCancelled(content.settled(), path, isNew ? undefined : options.signal);
+  const signal = isNew || !options.signal ? peer.closing : AbortSignal.any([peer.closing, options.signal]);
+  const isOpen = await unlessCancelled(content.settled(), path, signal);
   if (!isOpen) throw cancelled(path, ', because its content was removed or the peer stopped');
   if (isNew && content.state === 'downloading') {
-    await peer.remove(content.sha1);
+    await peer.remove(sha1);
     throw changedMeanwhile(path);
   }
   // A download keeps the manifest of its publisher.
-  if (!isNew && content.download?.isShared) await manager.storage.saveManifest(content.sha1, manifest);
+  if (!isNew && content.download?.isShared) await manager.storage.saveManifest(sha1, manifest);
   if (version) publisher?.publish(hashed, version, content);
+  peer.adopt(content);
   const replaced: string[] = [];
   for (const other of manager.contents.sharedFrom(content.sharedPath ?? '').filter((each) => each !== content)) {
     // The same data may be shared twice, for example as a private torrent too.
     if (hasKeyOf(other, version) || !(await hasSameFiles(other, torrent, peer))) replaced.push(other.sha1);
   }
-  for (const sha1 of replaced) await peer.remove(sha1);
+  for (const each of replaced) await peer.remove(each);
   return { content, metainfo, skipped, leftOut, replaced, version };
 }
 

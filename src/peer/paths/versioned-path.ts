@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { Queue } from '../../runtime/queue.ts';
+import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { WantedContent } from '../content/wanted-content.ts';
 import { unmountedError } from '../disk/mount-points.ts';
@@ -56,7 +57,7 @@ export class VersionedPath {
     this.#parts = parts;
   }
 
-  /** The sha1 of the download that is there, once an update or a follower has looked. */
+  /** The sha1 of the content that is there, once it was shared, or an update or a policy has looked. */
   get present(): string | undefined {
     return this.#present;
   }
@@ -78,6 +79,28 @@ export class VersionedPath {
   /** Runs a task after all earlier ones. Nothing aborts it. */
   enqueue<Result>(task: () => Promise<Result>): Promise<Result> {
     return this.#tasks.run(task).finally(() => this.policy?.wake?.());
+  }
+
+  /**
+   * Like `enqueue`, but gives up waiting for earlier tasks, because one of them may be waiting for the caller.
+   * @throws the reason of the signal; the task then never runs
+   */
+  async enqueueUnlessAborted<Result>(task: () => Promise<Result>, signal: AbortSignal): Promise<Result> {
+    if (!this.isBusy) return await this.enqueue(task);
+    let hasBegun = false;
+    const result = this.enqueue(() => {
+      signal.throwIfAborted();
+      hasBegun = true;
+      return task();
+    });
+    return await untilAborted(result, signal).catch((error) => (hasBegun ? result : Promise.reject(error)));
+  }
+
+  /** Takes note of a new version that the user has shared. */
+  adoptShared({ sha1, sharedPath, isPrivate }: PeerContent): void {
+    // A follower and an update under way must still find their download.
+    const isUpdated = this.#state.name !== 'idle' || this.policy?.saved.role === 'follow';
+    if (sharedPath === this.path && !isPrivate && !isUpdated) this.#present = sha1;
   }
 
   /** Takes note of a download that is at this path. */

@@ -13,7 +13,8 @@ export interface WatchOptions
     Pick<WatchParts, 'pace' | 'watchFolder'> {}
 
 export interface WatcherParts extends Pick<PathParts, 'scope' | 'contents' | 'versions' | 'own' | 'hashes' | 'keys'> {
-  share(options: ShareOptions): Promise<SharedPath>;
+  /** @param isFirst true during `publishFirst` */
+  share(options: ShareOptions, isFirst: boolean): Promise<SharedPath>;
 }
 
 export interface Watcher {
@@ -44,11 +45,8 @@ export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: Watch
     publish: async (source, signal) => {
       const onProgress = first && options.onProgress;
       const how = { exclude, followLinks, onSecrets, source, signal };
-      const shared = await share({
-        ...how,
-        ...(onProgress && { onProgress }),
-        trackers: trackers.length > 0 ? [trackers] : [],
-      });
+      const tiers = trackers.length > 0 ? [trackers] : [];
+      const shared = await share({ ...how, ...(onProgress && { onProgress }), trackers: tiers }, first !== undefined);
       requireFrom(path, shared);
       if (first) first.shared = shared;
       return shared.content.sha1;

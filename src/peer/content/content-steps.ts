@@ -118,7 +118,9 @@ async function finish(
 }
 
 async function verify(desired: DesiredState, download: Download): Promise<Transition> {
-  desired.wantsVerifying = false;
-  desired.doubt(await download.files.verify());
+  const { unverified = 'all' } = desired;
+  desired.unverified = undefined;
+  const { files } = download;
+  desired.doubt(await (unverified === 'all' ? files.verify() : files.verifySome(unverified)));
   return { to: { name: 'seeding' }, because: 'no piece has changed' };
 }

@@ -29,13 +29,19 @@ export class DesiredState {
   choice: { readonly wantsMore: boolean } | undefined;
   /** The files must be claimed again before more pieces are requested. */
   wantsClaim = false;
-  /** A complete content must look for changed files. */
-  wantsVerifying = false;
+  /** The indexes of the files in which a complete content must look for changes. */
+  unverified: 'all' | readonly number[] | undefined;
   /** A complete content must download until it has its manifest. */
   wantsManifest = false;
 
   doubt(pieces: readonly number[]): void {
     if (pieces.length > 0) this.doubted = (this.doubted ?? []).concat(pieces);
+  }
+
+  /** @param indexes default: all files */
+  verify(indexes?: readonly number[]): void {
+    const before = this.unverified ?? [];
+    this.unverified = indexes && before !== 'all' ? [...new Set([...before, ...indexes])] : 'all';
   }
 
   /** Notes what a failure says about the pieces on the disk. */

@@ -65,7 +65,7 @@ export function successorOf(state: LoopState, desired: DesiredState, facts: Cont
     case 'finished':
       return afterFinishing(state.appliedManifest, download);
     case 'seeding':
-      return desired.wantsVerifying ? { to: { name: 'verifying' }, because: 'files may have changed' } : undefined;
+      return desired.unverified ? { to: { name: 'verifying' }, because: 'files may have changed' } : undefined;
     case 'verifying':
       return undefined;
     default:

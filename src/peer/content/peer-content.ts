@@ -366,10 +366,11 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   /**
    * Looks for files of a complete content that changed or vanished, and hashes only their pieces again. A failure also
    * stops it.
+   * @param indexes of the files to look at. Default: all
    */
-  async verify(): Promise<void> {
+  async verify(indexes?: readonly number[]): Promise<void> {
     if (this.state !== 'seeding') return;
-    this.#loop.desired.wantsVerifying = true;
+    this.#loop.desired.verify(indexes);
     await this.#rest();
   }
 
@@ -499,7 +500,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     // The user may change a finished download. It then shares what is left.
     const isUsersChange =
       this.#download?.files.areLeftToUser && CHANGES.has(error.code) && this.state !== 'downloading';
-    if (isUsersChange) this.#loop.desired.wantsVerifying = true;
+    if (isUsersChange) this.#loop.desired.verify();
     else this.#loop.noteFailure(error);
     this.#loop.update();
   }

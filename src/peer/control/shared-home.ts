@@ -8,21 +8,11 @@ import { dirname, join, sep } from 'node:path';
 import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
 import { lockForMachine, type Machine, type MachineLock, thisMachine } from '../disk/machine-lock.ts';
+import { NETWORK_DISKS } from '../paths/following/network-disks.ts';
 
 const LOCK_FILE = 'machine.db';
 const MACHINES_FOLDER = 'by-machine';
 const TURNS_FOLDER = 'get/turns';
-/** As `statfs` reports them on Linux. */
-const NETWORK_DISKS = Object.values({
-  nfs: 0x6969,
-  cifs: 0xff534d42,
-  smb2: 0xfe534d42,
-  afs: 0x5346414f,
-  ceph: 0x00c36400,
-  lustre: 0x0bd00bd0,
-  gpfs: 0x47504653,
-  beegfs: 0x19830326,
-});
 
 /** The default data folder of a user, as one machine sees it. */
 export class SharedHome {

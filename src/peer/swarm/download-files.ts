@@ -161,6 +161,19 @@ export class DownloadFiles {
     return changed;
   }
 
+  /** Like `verify`, but only for these files. */
+  async verifySome(indexes: readonly number[]): Promise<readonly number[]> {
+    const { sha1, info } = this.#owner;
+    const changed = await this.#storage.lookAt(sha1, indexes).catch((error: StoreError) => {
+      this.#owner.lost(error.pieces ?? []);
+      throw error;
+    });
+    this.#hasRechecked = changed.length > 0;
+    const hasEmptyFile = indexes.some((index) => info.files[index].length === 0);
+    if (changed.length === 0 && hasEmptyFile && this.areLeftToUser) await this.claim();
+    return changed;
+  }
+
   #setUserModified(userModified: UserModified | undefined): void {
     const isSame = isDeepStrictEqual(userModified ?? UNMODIFIED, this.#userModified ?? UNMODIFIED);
     this.#userModified = userModified;

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import type { PeerContent } from '../../content/peer-content.ts';
+import { databaseOf } from '../../disk/work-folders/database-files.ts';
 import { isCachePath } from '../../store/stage/program-caches.ts';
 import type { Problem } from './policy.ts';
 
@@ -17,6 +18,17 @@ export function problemOfContent(content: PeerContent, hasKey: boolean): Problem
   if (state !== 'seeding' || version) return undefined;
   const why = 'none of its peers knows a version of it. Its publisher must share it with Swarmkeeper 0.3.0 or later';
   return { code: 'NO_VERSIONS', message: `${name} is complete, but cannot be followed: ${why}` };
+}
+
+/** Returns whether a followed download lacks files that an update must restore. */
+export function hasDeletions({ download }: PeerContent): boolean {
+  if (!download?.userModified.some(({ isMissing }) => isMissing)) return false;
+  const pathOf = (index: number) => download.info.files[index].path.join('/');
+  const edited = new Set(download.userModified.flatMap(({ index, isMissing }) => (isMissing ? [] : pathOf(index))));
+  // SQLite deletes the companions of a database when it closes that. The published ones would damage an edited database.
+  return download.userModified.some(
+    ({ index, isMissing }) => isMissing && !edited.has(databaseOf(pathOf(index)) ?? ''),
+  );
 }
 
 /** Returns what the user must know of the edits that stay in a followed download. */

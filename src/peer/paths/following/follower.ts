@@ -12,7 +12,8 @@ import type { PathParts } from '../path-parts.ts';
 import type { UpdateOptions } from '../update/update-job.ts';
 import type { VersionedPath } from '../versioned-path.ts';
 import type { Following } from '../versions/version-network.ts';
-import { problemOfContent, problemOfEdits } from './follower-problems.ts';
+import { type FollowedContent, FollowedFiles, LOOK_MS } from './followed-files.ts';
+import { hasDeletions, problemOfContent, problemOfEdits } from './follower-problems.ts';
 import { joinKept, keptList } from './kept-list.ts';
 import { Notifier } from './notifier.ts';
 import {
@@ -28,11 +29,6 @@ import {
 const RETRY = { firstMs: 1_000, longestMs: 30_000 };
 /** Looking for a disk costs next to nothing. */
 const LOOK_FOR_DISK_MS = 2_000;
-/** Nothing else tells an idle follower that the user has changed a file, or that its disk has gone. */
-const LOOK_MS = 5_000;
-const LONGEST_LOOK_MS = 30_000;
-/** In a large folder, the pause after a look is this many times as long as the look. */
-const PAUSE_PER_LOOK = 40;
 
 export interface FollowerParts extends Pick<PathParts, 'scope' | 'contents' | 'versions'> {
   /** Returns the path of a download; undefined if only its torrent can tell. */
@@ -58,6 +54,7 @@ export class Follower implements Policy {
   readonly #parts: FollowerParts;
   readonly #now: () => number;
   readonly #notifier = new Notifier();
+  readonly #files: FollowedFiles;
   /** Undefined until the torrent of a first download has told its name. `#saved.sha1` names the download until then. */
   #path: VersionedPath | undefined;
   #saved: SavedFollow;
@@ -71,15 +68,16 @@ export class Follower implements Policy {
   #checked: { readonly reason: string | undefined } | undefined;
   /** The content whose events wake the loop; undefined while the follower is stopped. */
   #heard: { readonly content: PeerContent; readonly forget: () => void } | undefined;
-  /** When to look at the files again, on the monotonic clock. */
-  #lookAtMs: number;
+  /** When to look whether its disk has gone, on the monotonic clock. No event tells that for certain. */
+  #lookForDiskAtMs: number;
 
   constructor(saved: SavedFollow, path: VersionedPath | undefined, parts: FollowerParts) {
     this.#saved = saved;
     this.#path = path;
     this.#parts = parts;
     this.#now = parts.scope.clock.now;
-    this.#lookAtMs = this.#now() + LOOK_MS;
+    this.#files = new FollowedFiles(parts.scope.clock, this.wake);
+    this.#lookForDiskAtMs = this.#now() + LOOK_MS;
     this.#progress = saved.version ? { name: 'whole', content: undefined } : { name: 'fetching' };
   }
 
@@ -121,7 +119,7 @@ export class Follower implements Policy {
   readonly wake = this.#notifier.notify;
 
   async restore(signal: AbortSignal): Promise<boolean> {
-    await this.#lookAtFiles(signal);
+    await this.#lookAtFiles(signal, true);
     if (!this.#isStopped && !(this.#isThere && this.#content?.download?.userModified.length)) return false;
     this.#progress = { name: 'repairing', leavesEdits: false };
     return true;
@@ -155,6 +153,7 @@ export class Follower implements Policy {
   stop(): void {
     this.#heard?.forget();
     this.#heard = undefined;
+    this.#files.close();
   }
 
   close(): void {
@@ -168,17 +167,28 @@ export class Follower implements Policy {
   }
 
   /** Finds edits, deletions and a disk that has gone. Never rejects. */
-  async #lookAtFiles(signal: AbortSignal): Promise<void> {
-    const beganMs = this.#now();
+  async #lookAtFiles(signal: AbortSignal, isUrgent = false): Promise<void> {
     try {
-      if ((await this.#path?.record())?.away !== undefined) this.#checked = undefined;
-      else if (this.#isThere && this.#content) await untilAborted(this.#content.verify(), signal);
+      const isAway = (await this.#path?.record())?.away !== undefined;
+      if (isAway) this.#checked = undefined;
+      if (isAway) this.#files.close();
+      else if (this.#seeded && (isUrgent || this.#now() >= this.#files.dueAtMs))
+        await this.#files.look(this.#seeded, signal);
     } catch (error) {
+      this.#files.close();
       // A content that cannot be verified stops, and has the reason itself.
       if (error !== signal.reason && !this.#isStopped) this.#retry.problem = problemOf(error);
     }
-    const nowMs = this.#now();
-    this.#lookAtMs = nowMs + Math.min(LONGEST_LOOK_MS, Math.max(LOOK_MS, PAUSE_PER_LOOK * (nowMs - beganMs)));
+    this.#lookForDiskAtMs = this.#now() + LOOK_MS;
+  }
+
+  /** Returns whether an update may rely on what the present version knows of its files. */
+  async #trustsRecords(signal: AbortSignal): Promise<boolean> {
+    const files = this.#files;
+    if (this.#progress.name === 'repairing' || this.#saved.isAtomic || !files.isHearing) return false;
+    if (this.#seeded && !files.covers(this.#seeded)) await this.#lookAtFiles(signal, true);
+    const present = this.#parts.contents.get(this.#present);
+    return isSeeding(present) && files.covers(present) && !hasDeletions(present);
   }
 
   /** Does what the present state asks for, whatever has led to it. */
@@ -300,7 +310,6 @@ export class Follower implements Policy {
     this.#progress = { name: 'whole', content };
     this.#retry = {};
     this.#retryDelay.reset();
-    this.#lookAtMs = this.#now() + LOOK_MS;
     // Tell of this version, even if the next one begins immediately.
     this.changed.emit();
   }
@@ -312,6 +321,7 @@ export class Follower implements Policy {
   /** Once the path is asked for the version, this runs to its end, so that nothing of a switch is lost. */
   async #fetch(version: Version, signal: AbortSignal): Promise<void> {
     const { contents, updateIn, remove } = this.#parts;
+    const trustsRecords = await this.#trustsRecords(signal);
     const path = this.#path;
     const { sha1, folder, savedAs, peers, files, isAtomic } = this.saved;
     const first = contents.get(sha1);
@@ -327,7 +337,7 @@ export class Follower implements Policy {
     signal.throwIfAborted();
     if (isUpdate) {
       path.requireForeign(version.key);
-      await path.update(wanted, options);
+      await path.update(wanted, { ...options, trustsRecords });
       // Its switch may have ended meanwhile. It will never count as arrived, but the user must hear what it has
       // renamed.
       if (overtaken?.update?.kept.length && !this.#hasArrived(overtaken)) {
@@ -373,6 +383,17 @@ export class Follower implements Policy {
     return this.#progress.name === 'whole' && !this.#next;
   }
 
+  /** The version in the folder, while its files can be verified. The renames of a switch would count as edits. */
+  get #seeded(): FollowedContent | undefined {
+    const content = this.#content;
+    const isChanging = this.#path?.isBusy || this.#parts.contents.get(this.#path?.next ?? '')?.isSwitching;
+    return this.#isThere && !isChanging && isSeeding(content) ? content : undefined;
+  }
+
+  get #lookAtMs(): number {
+    return Math.min(this.#lookForDiskAtMs, this.#seeded ? this.#files.dueAtMs : Number.POSITIVE_INFINITY);
+  }
+
   /**
    * Whether a problem with its files has paused the version in the folder. Only an update may replace these, because it
    * keeps them.
@@ -383,7 +404,7 @@ export class Follower implements Policy {
   }
 
   get #hasDeletions(): boolean {
-    return this.#content?.download?.userModified.some(({ isMissing }) => isMissing) ?? false;
+    return this.#content !== undefined && hasDeletions(this.#content);
   }
 
   get #isWhole(): boolean {
@@ -409,4 +430,8 @@ export class Follower implements Policy {
     }
     return problemOfContent(content, this.#saved.newest !== undefined);
   }
+}
+
+function isSeeding(content: PeerContent | undefined): content is PeerContent & FollowedContent {
+  return content?.state === 'seeding';
 }

@@ -13,7 +13,7 @@ export interface UpdateInOptions extends UpdateOptions {
 }
 
 /** An update that has begun. It tells the next run where to look for a journal. Bytes are in base64. */
-export interface UpdateJob extends UpdateStyle {
+export interface UpdateJob extends Omit<UpdateStyle, 'trustsRecords'> {
   readonly folder: string;
   /** Undefined until the torrent has told it. */
   readonly savedAs?: string | undefined;

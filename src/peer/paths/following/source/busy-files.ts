@@ -3,7 +3,7 @@
 
 import { fileIn, withFiles } from '../../../disk/tree/packed-files.ts';
 import type { FoundFile, Source } from '../../../disk/tree/source.ts';
-import { EVERYTHING } from './change-events.ts';
+import { EVERYTHING } from '../change-events.ts';
 import type { Period } from './pending-changes.ts';
 import type { QuietCopies } from './quiet-copies.ts';
 import { isEmpty } from './source-losses.ts';

@@ -1,7 +1,7 @@
 // When the paths changed that are not published yet. All times are on the monotonic clock.
 
 import type { Clock } from '../../../../runtime/clock.ts';
-import { EVERYTHING } from './change-events.ts';
+import { EVERYTHING } from '../change-events.ts';
 import type { WatchPace } from './watch-pace.ts';
 
 /** Older ones are kept together, as EVERYTHING. */

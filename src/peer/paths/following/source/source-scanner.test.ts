@@ -8,7 +8,7 @@ import { testScope } from '../../../../runtime/testing/test-scope.ts';
 import { fileIn } from '../../../disk/tree/packed-files.ts';
 import { findSource } from '../../../store/create-torrent/source-files.ts';
 import { InProcessMachine } from '../../../store/testing/in-process-machine.ts';
-import type { WatchFolder } from './change-events.ts';
+import type { WatchFolder } from '../change-events.ts';
 import { differences, SourceScanner } from './source-scanner.ts';
 import { WATCH_PACE } from './watch-pace.ts';
 

@@ -1,12 +1,14 @@
 // Knows what a source contains. It looks only at the files that events name. Systems lose events without notice, so a
 // slow full scan finds the rest.
 
+import { basename, join } from 'node:path';
 import type { Scope } from '../../../../runtime/scope.ts';
+import { IGNORE_FILE, ignoreRules } from '../../../disk/tree/ignore-rules.ts';
 import { differentFiles } from '../../../disk/tree/packed-files.ts';
 import type { ScanChoices, Source } from '../../../disk/tree/source.ts';
 import { findAgain, findSource } from '../../../store/create-torrent/source-files.ts';
+import { ChangeEvents, type ChangeListener, EVERYTHING, type WatchedTree, type WatchFolder } from '../change-events.ts';
 import type { Problem } from '../policy.ts';
-import { ChangeEvents, type ChangeListener, EVERYTHING, type WatchFolder } from './change-events.ts';
 import type { WatchPace } from './watch-pace.ts';
 
 /** With more names than this, a full scan costs little more. */
@@ -42,7 +44,8 @@ export class SourceScanner {
     this.#choices = choices;
     this.#pace = pace;
     this.#scope = scope;
-    const listener: ChangeListener = (changed) => {
+    const listener: ChangeListener = (path) => {
+      const changed = path !== undefined && basename(path) === IGNORE_FILE ? EVERYTHING : path;
       if (changed === undefined) this.doubt();
       else this.#named.add(this.#named.size < MAX_NAMED ? changed : EVERYTHING);
       this.#isDeaf = false;
@@ -89,7 +92,7 @@ export class SourceScanner {
     this.#last = source;
     if (source === found) return { source, unheard: [] };
 
-    const isCovered = await this.#events.cover(source);
+    const isCovered = await this.#events.cover(watchedTreeOf(source));
     let unheard = last ? differences(last, source) : [EVERYTHING];
     // An event for anything but a plain file may stand for any change.
     if (last && isCovered) unheard = found ? unheard.filter((path) => !named.has(path) && !this.#named.has(path)) : [];
@@ -122,6 +125,15 @@ export class SourceScanner {
     this.doubt();
     this.#full.isCovered = false;
   }
+}
+
+function watchedTreeOf(source: Source): WatchedTree {
+  const isIgnored = ignoreRules(source);
+  return {
+    top: join(source.folder, source.name),
+    folders: new Set(source.folders.map(({ path }) => path.join('/'))),
+    isIgnored: (path, isFolder) => path.at(-1) !== IGNORE_FILE && isIgnored(path, isFolder),
+  };
 }
 
 /**

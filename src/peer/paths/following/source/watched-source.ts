@@ -16,6 +16,7 @@ import { type LeftOut, type LeftOutReason, type Source, SourceError } from '../.
 import type { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
 import { keepTorrentThread } from '../../../store/threads/thread-pool.ts';
 import { DAMAGED } from '../../../swarm/damage-check.ts';
+import { EVERYTHING, type WatchFolder } from '../change-events.ts';
 import { Notifier } from '../notifier.ts';
 import {
   type FollowingState,
@@ -27,7 +28,6 @@ import {
   type SavedWatch,
 } from '../policy.ts';
 import { aroundBusyFiles, type BusyFile, type Obstacle } from './busy-files.ts';
-import { EVERYTHING, type WatchFolder } from './change-events.ts';
 import { mountPointsOf } from './mount-points.ts';
 import { filesBeingWritten } from './open-files.ts';
 import { PendingChanges } from './pending-changes.ts';

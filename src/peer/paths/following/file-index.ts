@@ -1,0 +1,85 @@
+import { join } from 'node:path';
+import type { ContentFile } from '../../../bittorrent/content-layout.ts';
+import type { Bitfield } from '../../base/bitfield.ts';
+import { parentOf } from '../../disk/work-folders/paths.ts';
+import { EVERYTHING, type WatchedTree } from './change-events.ts';
+
+/** Neighbours in the list of files that lie in one folder. Pad files and unwanted files may be among them. */
+interface Run {
+  readonly first: number;
+  end: number;
+}
+
+/**
+ * Finds the wanted files of a version by the paths that events name. Each version needs a new index, so it holds
+ * nothing for a single file.
+ */
+export class FileIndex implements WatchedTree {
+  readonly top: string;
+  /** Those with wanted files in them or below them. */
+  readonly folders = new Set<string>();
+  /** Of the wanted files. */
+  readonly count: number = 0;
+  readonly #files: readonly ContentFile[];
+  readonly #unwanted: Bitfield;
+  /** By the path of the folder. */
+  readonly #runs = new Map<string, Run[]>();
+
+  /** @param files with the paths that they have in `folder` */
+  constructor(folder: string, files: readonly ContentFile[], unwanted: Bitfield) {
+    this.top = join(folder, files[0].path[0]);
+    this.#files = files;
+    this.#unwanted = unwanted;
+    let run: Run | undefined;
+    for (let index = 0; index < files.length; index++) {
+      if (!this.#isWanted(index)) continue;
+      if (!run || !haveSameFolder(files[run.first].path, files[index].path)) run = this.#beginRun(index);
+      run.end = index + 1;
+      this.count++;
+    }
+  }
+
+  /** Returns the indexes of the files at these paths, and of all files directly in these folders. */
+  find(paths: Iterable<string>, folders: readonly string[]): number[] {
+    const all = new Set(paths);
+    const isFile = this.folders.size === 0;
+    if (isFile) return all.has(EVERYTHING) || folders.length > 0 ? this.#filesIn(EVERYTHING) : [];
+    const found = folders.flatMap((folder) => this.#filesIn(folder));
+    // Some disks report names in another Unicode form than the one that they were given.
+    for (const path of [...all]) all.add(path.normalize());
+    for (const [folder, inside] of Map.groupBy(all, parentOf)) {
+      const names = new Set(inside.map((path) => path.slice(path.lastIndexOf('/') + 1)));
+      for (const index of this.#filesIn(folder)) if (names.has(this.#files[index].path.at(-1)!)) found.push(index);
+    }
+    return [...new Set(found)];
+  }
+
+  #filesIn(folder: string): number[] {
+    const indexes: number[] = [];
+    for (const { first, end } of this.#runs.get(folder) ?? []) {
+      for (let index = first; index < end; index++) if (this.#isWanted(index)) indexes.push(index);
+    }
+    return indexes;
+  }
+
+  #beginRun(first: number): Run {
+    const { path } = this.#files[first];
+    const folder = path.slice(1, -1).join('/');
+    const run = { first, end: first };
+    const runs = this.#runs.get(folder) ?? [];
+    runs.push(run);
+    this.#runs.set(folder, runs);
+    if (path.length > 1) for (let at = folder; !this.folders.has(at); at = parentOf(at)) this.folders.add(at);
+    return run;
+  }
+
+  #isWanted(index: number): boolean {
+    return this.#files[index].kind === 'file' && !this.#unwanted.has(index);
+  }
+}
+
+function haveSameFolder(one: readonly string[], other: readonly string[]): boolean {
+  if (one.length !== other.length) return false;
+  for (let depth = one.length - 2; depth > 0; depth--) if (one[depth] !== other[depth]) return false;
+  return true;
+}

@@ -1,0 +1,21 @@
+import { statfs } from 'node:fs/promises';
+
+/** As `statfs` reports them on Linux. */
+export const NETWORK_DISKS: readonly number[] = Object.values({
+  nfs: 0x6969,
+  cifs: 0xff534d42,
+  smb2: 0xfe534d42,
+  afs: 0x5346414f,
+  ceph: 0x00c36400,
+  lustre: 0x0bd00bd0,
+  gpfs: 0x47504653,
+  beegfs: 0x19830326,
+});
+/** Such a disk may be local, but sshfs and the shared folders of virtual machines are not. */
+const MAYBE_REMOTE: readonly number[] = Object.values({ fuse: 0x65735546, plan9: 0x01021997, vboxsf: 0x786f4256 });
+
+/** Returns whether other machines may change the files at a path. Their changes send no events. */
+export async function mayBeRemote(path: string): Promise<boolean> {
+  const disk = await statfs(path).catch(() => undefined);
+  return disk !== undefined && (NETWORK_DISKS.includes(disk.type) || MAYBE_REMOTE.includes(disk.type));
+}

@@ -137,7 +137,7 @@ export class Peer {
       machine: network.machine.hostname(),
       scope,
     };
-    this.versions = new VersionNetwork({ ...member, cluster, neighbours });
+    this.versions = new VersionNetwork({ ...member, cluster, neighbours, directory: discovery.directory });
     manager.sharePort(this.versions);
     const { contents, versions } = this;
     const publisher = keys && new Publisher(keys, versions, (warning) => this.#events.emit(warning));

@@ -1,6 +1,7 @@
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { isLoopback } from '../../net/address.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { ContentsPage, ContentsQuery, ListedContent } from './cluster/cluster-api.ts';
 import {
@@ -49,6 +50,15 @@ export interface LateNamesake {
 export interface NamedFind extends FoundContent {
   /** What the peers of this network say that it is: one version for each key. */
   readonly versions?: readonly Version[];
+}
+
+/** A content that some peer has completely. */
+export interface SeededContent {
+  readonly sha1: string;
+  /** What the peers of this network say that it is: one genuine version for each key. */
+  readonly versions: readonly Version[];
+  /** The key that published it first, as the cluster says. */
+  readonly listedKey: string | undefined;
 }
 
 export interface NearbyNames {
@@ -152,6 +162,19 @@ export class Directory {
     }
   }
 
+  /**
+   * Returns all contents of exactly this name that have seeders, whoever has published them. One may occur twice.
+   * @throws the signal's reason
+   */
+  async seeded(name: string, signal: AbortSignal): Promise<SeededContent[]> {
+    const listing = async () => ((await this.#cluster.answersNow()) ? await this.#cluster.named(name) : []);
+    const both = Promise.all([listing().catch(ignoreTrackerError), this.#hearAll(name, signal)]);
+    const [listed = [], nearby] = await untilAborted(both, signal);
+    return [...listed, ...(nearby?.all ?? [])]
+      .filter((each) => each.seeders > 0 && each.name?.normalize() === name.normalize())
+      .map(({ sha1, publisher }) => ({ sha1, versions: nearby?.versions.of(sha1) ?? [], listedKey: publisher }));
+  }
+
   /** Returns one page of the contents that match a search. @throws {TrackerError} as `PeerInfoRequester.search` */
   async search(query: ContentsQuery): Promise<ContentsPage> {
     const neighbours = this.#neighbours;
@@ -174,6 +197,19 @@ export class Directory {
 
   close(): void {
     void this.#scope.close(new TrackerError('STOPPED', 'the peer was closed'));
+  }
+
+  async #hearAll(name: string, signal: AbortSignal): Promise<NameSearch['found'] | undefined> {
+    const search = this.#neighbours?.names.search(name, () => {}, 'whole');
+    if (!search) return undefined;
+    try {
+      await search.asked;
+      await pause(this.#scope.clock, COLLECT_MS, signal);
+      await search.hearAll(() => false, signal);
+      return search.found;
+    } finally {
+      search.end();
+    }
   }
 
   async #listOf(neighbours: Neighbourhood): Promise<KeptList> {

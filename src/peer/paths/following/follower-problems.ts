@@ -20,6 +20,13 @@ export function problemOfContent(content: PeerContent, hasKey: boolean): Problem
   return { code: 'NO_VERSIONS', message: `${name} is complete, but cannot be followed: ${why}` };
 }
 
+/** @param had the number of the version that is whole in the folder */
+export function problemOfNewest(path: string, newest: number, had: number | undefined): Problem {
+  const what = `${path} ${had === undefined ? '' : `has version ${had}, and `}waits for version ${newest}`;
+  const message = `${what}: no peer sends all of it. It arrives when its publisher or a complete copy can be reached`;
+  return { code: 'INCOMPLETE', message };
+}
+
 /** Returns whether a followed download lacks files that an update must restore. */
 export function hasDeletions({ download }: PeerContent): boolean {
   if (!download?.userModified.some(({ isMissing }) => isMissing)) return false;

@@ -8,12 +8,13 @@ import { fileFilter } from '../../base/file-filter.ts';
 import type { Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { DAMAGED } from '../../swarm/damage-check.ts';
-import type { PathParts } from '../path-parts.ts';
 import type { UpdateOptions } from '../update/update-job.ts';
 import type { VersionedPath } from '../versioned-path.ts';
 import type { Following } from '../versions/version-network.ts';
+import type { WholeVersion } from '../versions/whole-version.ts';
+import { Fallback, type FallbackParts, isStarved } from './fallback.ts';
 import { type FollowedContent, FollowedFiles, LOOK_MS } from './followed-files.ts';
-import { hasDeletions, problemOfContent, problemOfEdits } from './follower-problems.ts';
+import { hasDeletions, problemOfContent, problemOfEdits, problemOfNewest } from './follower-problems.ts';
 import { joinKept, keptList } from './kept-list.ts';
 import { Notifier } from './notifier.ts';
 import {
@@ -30,7 +31,7 @@ const RETRY = { firstMs: 1_000, longestMs: 30_000 };
 /** Looking for a disk costs next to nothing. */
 const LOOK_FOR_DISK_MS = 2_000;
 
-export interface FollowerParts extends Pick<PathParts, 'scope' | 'contents' | 'versions'> {
+export interface FollowerParts extends FallbackParts {
   /** Returns the path of a download; undefined if only its torrent can tell. */
   pathOf(content: PeerContent): VersionedPath | undefined;
   /** See `Paths.updateIn`. */
@@ -55,6 +56,7 @@ export class Follower implements Policy {
   readonly #now: () => number;
   readonly #notifier = new Notifier();
   readonly #files: FollowedFiles;
+  readonly #fallback: Fallback;
   /** Undefined until the torrent of a first download has told its name. `#saved.sha1` names the download until then. */
   #path: VersionedPath | undefined;
   #saved: SavedFollow;
@@ -77,6 +79,7 @@ export class Follower implements Policy {
     this.#parts = parts;
     this.#now = parts.scope.clock.now;
     this.#files = new FollowedFiles(parts.scope.clock, this.wake);
+    this.#fallback = new Fallback(parts);
     this.#lookForDiskAtMs = this.#now() + LOOK_MS;
     this.#progress = saved.version ? { name: 'whole', content: undefined } : { name: 'fetching' };
   }
@@ -97,7 +100,7 @@ export class Follower implements Policy {
       sha1: this.#next?.sha1 ?? this.#present,
       ...numbersOf(this.isReplaced ? undefined : version, newest),
       state,
-      problem: problem ?? this.lastingProblem ?? null,
+      problem: problem ?? this.lastingProblem ?? this.#awaited ?? null,
       kept,
       leftOut: [],
     };
@@ -205,8 +208,10 @@ export class Follower implements Policy {
     const content = this.#content;
     const { newest } = this.#saved;
     const isBehind = content?.version?.key !== newest?.key || (content?.version?.number ?? 0) < (newest?.number ?? 0);
-    if (newest && (isBehind || this.#progress.name === 'repairing')) {
+    if (newest && (this.#progress.name === 'repairing' || (isBehind && !this.#finishesFirst))) {
       await this.#fetch(newest, signal);
+    } else if (await this.#fallBack(signal)) {
+      // The newest version follows when this one has arrived, or is starved too.
     } else if (content?.isHeldByUpdate) {
       // The user has begun another update, whose end wakes the loop.
     } else if (content?.isPausedByHand) {
@@ -225,6 +230,18 @@ export class Follower implements Policy {
       content.retryManifest();
     }
     this.#retry.problem = undefined;
+  }
+
+  /** Begins an earlier version if the newest is starved. @returns whether it has found one */
+  async #fallBack(signal: AbortSignal): Promise<boolean> {
+    const content = this.#starved;
+    const { newest, version: had } = this.#saved;
+    if (!newest || content?.name === undefined || !this.#fallback.isDue) return false;
+    const whole = await this.#fallback.choose({ name: content.name, newest, had }, this.#path, signal);
+    // The search takes a moment.
+    if (!whole || this.#starved !== content || this.#path?.isBusy) return false;
+    await this.#fetch(whole, signal);
+    return true;
   }
 
   /**
@@ -287,9 +304,11 @@ export class Follower implements Policy {
         this.#saved = { ...this.#saved, newest: version };
         this.#swarm = { following, hints };
         this.#retry.atMs = undefined;
+        this.#fallback.reset();
         this.wake();
         if (!this.#heard) this.changed.emit();
       },
+      onPublisher: this.wake,
       onProblem: (message) => {
         this.#swarm!.conflict = { code: 'CONFLICT', message };
         this.changed.emit();
@@ -309,6 +328,7 @@ export class Follower implements Policy {
     this.#saved = { ...this.#saved, version, kept };
     this.#progress = { name: 'whole', content };
     this.#retry = {};
+    this.#fallback.reset();
     this.#retryDelay.reset();
     // Tell of this version, even if the next one begins immediately.
     this.changed.emit();
@@ -319,7 +339,9 @@ export class Follower implements Policy {
   }
 
   /** Once the path is asked for the version, this runs to its end, so that nothing of a switch is lost. */
-  async #fetch(version: Version, signal: AbortSignal): Promise<void> {
+  async #fetch(target: Version | WholeVersion, signal: AbortSignal): Promise<void> {
+    const version = 'key' in target ? target : target.version;
+    const { key } = this.#saved.newest!;
     const { contents, updateIn, remove } = this.#parts;
     const trustsRecords = await this.#trustsRecords(signal);
     const path = this.#path;
@@ -329,14 +351,15 @@ export class Follower implements Policy {
     const name = first?.name ?? savedAs;
     const trackers = first?.tiers.flat() ?? [];
     const neighbours = this.#swarm?.hints ?? [];
-    const wanted = { infoHash: parseInfoHash(version.sha1), name, trackers, peers: [], neighbours };
+    const wanted = { infoHash: parseInfoHash(target.sha1), name, trackers, peers: [], neighbours };
     const choices = { keepsEdits: true, ...(files && { wants: fileFilter(files) }) };
     const leavesEdits = this.#progress.name !== 'repairing' || this.#progress.leavesEdits;
-    const options: UpdateOptions = { peers, version, choices, isAtomic, leavesEdits };
+    const publisher = version ? undefined : key;
+    const options: UpdateOptions = { peers, version, publisher, choices, isAtomic, leavesEdits };
     const isUpdate = path && (isAtomic || (await path.record()));
     signal.throwIfAborted();
     if (isUpdate) {
-      path.requireForeign(version.key);
+      path.requireForeign(key);
       await path.update(wanted, { ...options, trustsRecords });
       // Its switch may have ended meanwhile. It will never count as arrived, but the user must hear what it has
       // renamed.
@@ -370,8 +393,36 @@ export class Follower implements Policy {
   get #next(): PeerContent | undefined {
     const next = this.#parts.contents.get(this.#path?.next ?? '');
     const { newest, version } = this.#saved;
-    const isOurs = !newest || (next?.version?.key === newest.key && next.version.number >= (version?.number ?? 0));
-    return isOurs ? next : undefined;
+    if (!next || !newest) return next;
+    // A fallback from the cluster's list has no version until a peer proves the key.
+    const key = next.version?.key ?? next.versions.awaitedKey;
+    return key === newest.key && (next.version?.number ?? 0) >= (version?.number ?? 0) ? next : undefined;
+  }
+
+  /** The download of the newest version, if no peer sends the rest of it. */
+  get #starved(): PeerContent | undefined {
+    const content = this.#content;
+    return content && content.sha1 === this.#saved.newest?.sha1 && isStarved(content) ? content : undefined;
+  }
+
+  /**
+   * Whether the download of an earlier version continues while it makes progress. A fallback does. So does a first
+   * download while the publisher is away, because nobody may have all of the newest version.
+   */
+  get #finishesFirst(): boolean {
+    const content = this.#content;
+    if (!content || content.state === 'paused' || isStarved(content)) return false;
+    if (this.#fallback.isChosen(content)) return true;
+    const { version, newest } = this.#saved;
+    return !version && content.version?.key === newest?.key && this.#swarm?.following.swarm.hasPublisher === false;
+  }
+
+  /** Says which version the follower waits for. */
+  get #awaited(): Problem | undefined {
+    const content = this.#starved;
+    const { version, newest } = this.#saved;
+    if (!content || !newest || version?.number === newest.number) return undefined;
+    return problemOfNewest(this.#path?.path ?? content.name ?? content.sha1, newest.number, version?.number);
   }
 
   get #content(): PeerContent | undefined {
@@ -419,6 +470,8 @@ export class Follower implements Policy {
     if (this.isReplaced)
       return { code: 'REPLACED', message: `${path} has another version by your choice; resume it to follow again` };
     if (this.#retry.problem || !content) return this.#retry.problem;
+    // The next step gives up a fallback that has stopped.
+    if (this.#fallback.isChosen(content) && content.sha1 !== this.#saved.newest?.sha1) return undefined;
     if (this.#isStopped && content.reasonCode !== 'OTHER_PUBLISHER') {
       if (content.reason !== this.#checked?.reason) return undefined;
       const message = `files of ${path} were changed here, so it is not passed on to others until its next version: ${content.reason}`;

@@ -12,6 +12,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import type { PeerLink, PeerLinkEvents } from '../../base/transport/peer-transport.ts';
 import { succession, type Version } from '../../base/versions/version.ts';
+import type { Directory } from '../../discovery/directory.ts';
 import type { KnownPeer } from '../../swarm/connecting/candidates.ts';
 import { KeySwarm, type KeySwarmEvents } from './key-swarm.ts';
 import { MachineList, type MachineVersion } from './machine-list.ts';
@@ -20,6 +21,7 @@ import { MemberSearch, type MemberSources } from './member-search.ts';
 import type { SwarmHost } from './members.ts';
 import { hiddenOf, type Published, PublishedVersions } from './published-versions.ts';
 import { ID_BYTES, type MachineState } from './swarm-messages.ts';
+import { type WholeVersion, wholeVersions } from './whole-version.ts';
 
 export type { MachineVersion };
 
@@ -50,6 +52,8 @@ export interface VersionNetworkOptions extends Omit<SwarmHost, 'incoming' | 'adm
   readonly identity: string;
   /** The name under which publishers list this peer. Default: the host name. */
   readonly machine?: string | undefined;
+  /** Without it, `whole` finds nothing. */
+  readonly directory?: Pick<Directory, 'seeded'> | undefined;
 }
 
 export interface VersionNews {
@@ -66,6 +70,8 @@ export interface FollowOptions {
    * returns.
    */
   readonly onVersion: (news: VersionNews) => void;
+  /** Is called each time that the publisher has become reachable. */
+  readonly onPublisher?: (() => void) | undefined;
   /** Is told if there are two different versions with one number. */
   readonly onProblem?: ((message: string) => void) | undefined;
 }
@@ -127,10 +133,13 @@ export class VersionNetwork {
    * Reports each newer version of the same key, until `close`.
    * @throws {RangeError} for the version of a private content
    */
-  follow(have: Version, { peers = [], onVersion, onProblem }: FollowOptions): Following {
+  follow(have: Version, { peers = [], onVersion, onPublisher, onProblem }: FollowOptions): Following {
     let told = have;
     let toldRival = 0;
-    const { swarm, leave } = this.#subscribe(have, peers, ({ newest, rival, informed }) => {
+    let hadPublisher = false;
+    const { swarm, leave } = this.#subscribe(have, peers, ({ newest, rival, informed, hasPublisher }) => {
+      if (hasPublisher && !hadPublisher) onPublisher?.();
+      hadPublisher = hasPublisher;
       const isNewer = succession(told, newest) === 'newer';
       if (isNewer) told = newest;
       if (isNewer) onVersion({ version: newest, peers: informed });
@@ -187,6 +196,15 @@ export class VersionNetwork {
     }
     const isAnswered = swarm.hasPublisher || swarm.members.count > 0 || swarm.newest.number > have.number;
     return isAnswered ? { version: swarm.newest, peers: swarm.informed } : undefined;
+  }
+
+  /**
+   * Finds earlier versions of the same key that some peer has completely. See `wholeVersions`.
+   * @param name of their torrents
+   * @throws the signal's reason
+   */
+  async whole(name: string, newest: Version, above: number, signal: AbortSignal): Promise<WholeVersion[]> {
+    return wholeVersions((await this.#options.directory?.seeded(name, signal)) ?? [], newest, above);
   }
 
   /** Makes this peer the publisher of a version, and tells its followers. Does nothing for a private one. */

@@ -4,16 +4,21 @@ import { dirname, resolve } from 'node:path';
 import type { TestContext } from 'node:test';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
+import type { Clock } from '../../../runtime/clock.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { InProcessMachine } from '../../store/testing/in-process-machine.ts';
 import type { LocalPeer } from '../local-peer.ts';
 import { type OpenPeerOptions, openPeer } from '../open-peer.ts';
 import type { ContentStatus, PeerControl } from '../peer-control.ts';
 
+export interface RoomOptions extends Pick<OpenPeerOptions, 'localDiscovery' | 'uploadRate'> {
+  readonly clock?: Clock;
+}
+
 /** Peers in this process that find each other without a tracker, on loopback. They are closed after the test. */
 export class Room {
   readonly #root = temporaryFolder();
-  readonly #group = testNetwork().group;
+  readonly network = testNetwork();
   /** Begins each text. Peers of other tests would find a content with the same sha1, because all share the loopback. */
   readonly #mark = randomUUID();
   readonly #peers: LocalPeer[] = [];
@@ -27,11 +32,15 @@ export class Room {
   }
 
   /** Opens a peer that downloads to the folder of this name. */
-  async open(name: string, keeps: OpenPeerOptions['keeps'] = 'everything'): Promise<LocalPeer> {
-    const cluster = { group: this.#group, interfaces: ['127.0.0.1'] };
+  async open(
+    name: string,
+    keeps: OpenPeerOptions['keeps'] = 'everything',
+    { clock, ...options }: RoomOptions = {},
+  ): Promise<LocalPeer> {
+    const cluster = { group: this.network.group, interfaces: ['127.0.0.1'] };
     const folders = { data: this.path(`${name}-data`), downloads: this.path(name) };
-    const environment = { machine: new InProcessMachine() };
-    const peer = await openPeer({ ...folders, keeps, cluster, host: '127.0.0.1', environment });
+    const environment = { machine: new InProcessMachine(), ...(clock && { clock }) };
+    const peer = await openPeer({ ...folders, ...options, keeps, cluster, host: '127.0.0.1', environment });
     this.#peers.push(peer);
     return peer;
   }

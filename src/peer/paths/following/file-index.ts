@@ -18,8 +18,6 @@ export class FileIndex implements WatchedTree {
   readonly top: string;
   /** Those with wanted files in them or below them. */
   readonly folders = new Set<string>();
-  /** Of the wanted files. */
-  readonly count: number = 0;
   readonly #files: readonly ContentFile[];
   readonly #unwanted: Bitfield;
   /** By the path of the folder. */
@@ -35,8 +33,12 @@ export class FileIndex implements WatchedTree {
       if (!this.#isWanted(index)) continue;
       if (!run || !haveSameFolder(files[run.first].path, files[index].path)) run = this.#beginRun(index);
       run.end = index + 1;
-      this.count++;
     }
+  }
+
+  /** The number of entries that a full scan passes, pad files included. */
+  get count(): number {
+    return this.#files.length;
   }
 
   /** Returns the indexes of the files at these paths, and of all files directly in these folders. */

@@ -9,6 +9,7 @@ import { encode } from '../../bittorrent/bencode.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
+import { VersionedPath } from '../paths/versioned-path.ts';
 import { sha1 } from '../store/local-metainfo.ts';
 import { Storage } from '../store/storage.ts';
 import { inProcessScope } from '../store/testing/in-process-machine.ts';
@@ -173,9 +174,9 @@ describe('A peer', () => {
 
   it('ends a second share of a path only when the first one has opened the files', async (t) => {
     const { peer, path, gate, shared } = await sharingHeldUp(t);
-    const enters = t.mock.method(DownloadManager.prototype, 'enter');
+    const tasks = t.mock.method(VersionedPath.prototype, 'enqueue');
     const second = peer.paths.share(path).then(({ content }) => content.sharedPath);
-    await waitFor('the second share to find the content', () => enters.mock.callCount() > 0);
+    await waitFor('the second share to wait for the first', () => tasks.mock.callCount() > 0);
     gate.resolve();
     assert.equal(await second, path);
     await shared;

@@ -28,7 +28,7 @@ import type { FolderOwner } from './ownership/owner.ts';
 import { PossibleCopies } from './ownership/possible-copies.ts';
 import type { FileStates } from './ownership/sealed-files.ts';
 import { entryIn, type StateList, stateIn } from './ownership/state-list.ts';
-import { findUserModified } from './ownership/user-modified-files.ts';
+import { findUserModified, readUntouched } from './ownership/user-modified-files.ts';
 import { VerifiedFiles } from './ownership/verified-files.ts';
 import { PartNames } from './part-names.ts';
 import type { SourceAttributes } from './source-attributes.ts';
@@ -323,6 +323,11 @@ export class ChunkStore {
   /** Reads bytes of the content. Pad files read as zeros. @throws {FileError} */
   read(offset: number, into: Uint8Array): void {
     readContent(this.#parts.info.files, this.#parts.files, offset, into, this.names);
+  }
+
+  /** See `readUntouched`. */
+  readUntouched(offset: number, into: Uint8Array): boolean {
+    return readUntouched(this.#parts, offset, into);
   }
 
   /**

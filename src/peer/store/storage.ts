@@ -369,6 +369,11 @@ export class Storage {
     }
   }
 
+  /** See `readUntouched`. @param into shared memory */
+  async readUntouched(sha1: string, offset: number, into: Uint8Array): Promise<boolean> {
+    return await this.#writing.call('readUntouched', sha1, offset, into);
+  }
+
   /** Returns undefined unless the content is staged now. */
   staged(sha1: string): Stage | undefined {
     for (const stage of this.#stages) if (stage.sha1 === sha1) return stage;

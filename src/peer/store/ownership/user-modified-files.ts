@@ -1,7 +1,9 @@
-import { piecesOf } from '../../../bittorrent/content-layout.ts';
+import { fileSpans, piecesOf } from '../../../bittorrent/content-layout.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
 import type { StoreParts } from '../chunk-writer.ts';
+import { readContent } from '../content-reader.ts';
 import type { UserModified, UserModifiedFile } from '../threads/storage-messages.ts';
+import { unlessFileError } from '../unless-file-error.ts';
 
 // A finished download belongs to the user. What the user moves, deletes or edits is neither offered nor wanted.
 
@@ -24,6 +26,32 @@ export function findUserModified(store: StoreParts, wanted: Bitfield): UserModif
   const all = files.concat(userModifiedEmptyFiles(store, files.length > 0));
   const pieces = [...wanted].filter(isLost);
   return all.length > 0 || pieces.length === 0 ? { files: all, pieces } : undefined;
+}
+
+/**
+ * Reads bytes of a finished download whose piece may be lost with a user-modified file. No hash can vouch for them, so
+ * their files must be in the states in which they were verified, both before and after the read.
+ * @returns false if one is not; `into` must not be sent then
+ */
+export function readUntouched(store: StoreParts, offset: number, into: Uint8Array): boolean {
+  const { info, files, names, verified } = store;
+  const spans = fileSpans(info.files, offset, offset + into.length);
+  const areUntouched = () => spans.every(({ file }) => info.files[file].kind !== 'file' || isUntouched(store, file));
+  // A path may lead to another file than the open one.
+  files.close();
+  const isRead = unlessFileError(() => {
+    if (!verified.isFinished || !areUntouched()) return false;
+    readContent(info.files, files, offset, into, names);
+    return areUntouched();
+  });
+  files.close();
+  return isRead ?? false;
+}
+
+function isUntouched({ info, names, verified, isWanted }: StoreParts, index: number): boolean {
+  const isFinished = isWanted(index) && !names.isPart(index);
+  const isWhole = verified.stateOf(index)?.bytes === info.files[index].length;
+  return isFinished && isWhole && !verified.isEdited(index) && !verified.wasChanged(index);
 }
 
 /**

@@ -49,6 +49,8 @@ export interface WritingCalls extends JobCalls {
   finish(sha1: string, looksForChanges: boolean): FinishedContent;
   /** Like `finish` of a finished content, but looks only at these files. */
   lookAt(sha1: string, indexes: readonly number[]): Pick<FinishedContent, 'changed' | 'news'>;
+  /** See `readUntouched`. @param into shared memory */
+  readUntouched(sha1: string, offset: number, into: Uint8Array): boolean;
   /** Takes note that changed files were hashed again and are correct in these states. */
   verified(sha1: string, states: FileStates): void;
   doubtAll(sha1: string): FileNews;

@@ -379,7 +379,11 @@ export class ChunkStore {
     // The path may now lead to another file than the open one.
     files.close();
     for (const piece of pieces) for (const { file } of this.#writer.spansOf(piece)) this.#writer.forgetFile(file);
-    for (const index of verified.indexes) if (!this.#writer.isWhole(index)) verified.note(index);
+    for (const index of changed) verified.note(index);
+    // An existing neighbour keeps its state. It may have an edit that nobody has looked for yet.
+    for (const index of verified.indexes) {
+      if (!this.#writer.isWhole(index) && !verified.stateOf(index)) verified.note(index);
+    }
     return pieces;
   }
 

@@ -184,6 +184,12 @@ export class Recipes {
   }
 
   #fromChunks(attempt: Attempt): Recipe {
+    const { parts, firsts } = this.chunksOf(attempt);
+    return this.#recipe(attempt, this.#spoiled.has(attempt.piece) ? [] : parts, firsts, false);
+  }
+
+  /** Returns all that this machine seems to have of a piece, according to the manifest. */
+  chunksOf(attempt: Attempt): Pick<Recipe, 'attempt' | 'parts' | 'firsts'> {
     const { offsets, lengths, hashes } = this.#chunks;
     const start = attempt.piece * this.#layout.pieceLength;
     const end = start + pieceBytes(this.#layout, attempt.piece);
@@ -212,7 +218,7 @@ export class Recipes {
       }
     }
     parts.sort((one, other) => one.begin - other.begin);
-    return this.#recipe(attempt, this.#spoiled.has(attempt.piece) ? [] : parts, firsts, false);
+    return { attempt, parts, firsts };
   }
 
   /** Returns undefined unless more of the piece has arrived for an overtaken version than `other` has. */

@@ -34,6 +34,7 @@ import { neighbourMessages } from './targets/neighbour-messages.ts';
 import { opentrackerFiles } from './targets/opentracker-files.ts';
 import { optionValues } from './targets/option-values.ts';
 import { otherAddresses } from './targets/other-addresses.ts';
+import { partialPieces } from './targets/partial-pieces.ts';
 import { peerWire } from './targets/peer-wire.ts';
 import { passkeyLists, privateBatches, privateRequests } from './targets/private-trackers.ts';
 import { proxiedClients } from './targets/proxied-clients.ts';
@@ -103,6 +104,7 @@ export const TARGETS: readonly Target[] = [
   udpRequests,
   updateRecords,
   otherAddresses,
+  partialPieces,
   urlData,
   utpForgeries,
   utpPackets,

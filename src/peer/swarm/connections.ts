@@ -17,7 +17,6 @@ import { CONNECTED_ALREADY, TwinConnections } from './connecting/twin-connection
 import type { DownloadStatus } from './download-status.ts';
 import type { RateLimiter } from './exchange/rate-limiter.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
-import type { Judge } from './judge.ts';
 import type { DialLimits } from './neighbours/dial-choice.ts';
 import { PEER_IS_FULL } from './neighbours/introduction-receiver.ts';
 import { takesIntroductions } from './neighbours/neighbour.ts';
@@ -26,12 +25,11 @@ import { dialLimitsOf } from './neighbours/neighbour-search.ts';
 import { Neighbours } from './neighbours/neighbours.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import type { Random } from './picking/availability.ts';
-import { PieceExchange } from './piece-exchange.ts';
+import { type ExchangeParts, PieceExchange } from './piece-exchange.ts';
 import type { PieceIntake } from './piece-intake.ts';
 import { ReceiveBrake } from './rate-queue.ts';
 import type { RequestPlanner } from './request-planner.ts';
 import { type EndCause, PeerSession, type SessionOwner } from './session/peer-session.ts';
-import type { UploadedContent } from './uploader.ts';
 import type { WebSeedProblem } from './web/web-seed.ts';
 import { WebSeeds } from './web/web-seeds.ts';
 
@@ -67,14 +65,10 @@ export interface ConnectionsOptions extends FasterNetworkOptions {
 }
 
 /** The parts of a download that its connections use. */
-export interface ConnectedParts {
-  readonly judge: Judge;
+export interface ConnectedParts extends ExchangeParts {
   readonly intake: Pick<PieceIntake, 'bufferOf'>;
-  readonly uploaded: UploadedContent;
   /** True if this machine has an earlier version of the content. */
   readonly isUpdate: boolean;
-  /** Called when all blocks of a piece have arrived. */
-  readonly pieceArrived: (piece: number) => void;
   readonly webSeedFailed?: (problem: WebSeedProblem) => void;
 }
 

@@ -15,6 +15,7 @@ import { DownloadFiles } from './download-files.ts';
 import type { DownloadChoices, DownloadOptions } from './download-options.ts';
 import type { DownloadOwner, DownloadState, DownloadStatus } from './download-status.ts';
 import { Judge } from './judge.ts';
+import { PartialOffer } from './partial/partial-offer.ts';
 import { PiecePicker } from './picking/piece-picker.ts';
 import type { Fault } from './picking/trust.ts';
 import { PieceFiller } from './piece-filler.ts';
@@ -86,6 +87,7 @@ export class Download implements DownloadStatus {
   readonly now: () => number;
   readonly #storage: Storage;
   readonly #intake: PieceIntake;
+  readonly #partialOffer: PartialOffer;
   readonly #events = new Emitter<DownloadEvent>();
   readonly #isSequential: boolean;
   /** The pieces that peers have completed in this turn of the event loop. They are stored together. */
@@ -132,16 +134,19 @@ export class Download implements DownloadStatus {
     const isReadSoon = () =>
       this.isUrgent || this.connections.sessions.values().some((each) => each.isLeecher && !each.hidesPieces);
     this.#intake = new PieceIntake({ info, picker, storage, filler, judge, sha1, maxActive, isReadSoon });
+    this.#partialOffer = new PartialOffer(this, {
+      cachedRange: ({ piece, begin, length }) => storage.cachedRange(sha1, piece * pieceLength + begin, length),
+      readCached: ({ piece, begin }, into) => storage.readCached(sha1, piece * pieceLength + begin, into),
+      read: ({ piece, begin }, into) => storage.read(sha1, piece * pieceLength + begin, into),
+      readUntouched: (offset, into) => storage.readUntouched(sha1, offset, into),
+      failed: (error) => this.filesFailed(error as StoreError),
+    });
     this.connections = new Connections(this, options, {
       isUpdate: options.earlier !== undefined,
       judge: this.judge,
       intake: this.#intake,
-      uploaded: {
-        cachedRange: ({ piece, begin, length }) => storage.cachedRange(sha1, piece * pieceLength + begin, length),
-        readCached: ({ piece, begin }, into) => storage.readCached(sha1, piece * pieceLength + begin, into),
-        read: ({ piece, begin }, into) => storage.read(sha1, piece * pieceLength + begin, into),
-        failed: (error) => this.filesFailed(error as StoreError),
-      },
+      uploaded: this.#partialOffer,
+      partial: { offer: this.#partialOffer, filler },
       webSeedFailed: (problem) => this.#events.emit({ type: 'web seed', ...problem }),
       pieceArrived: (piece) => filler.arrived(piece),
     });
@@ -252,6 +257,7 @@ export class Download implements DownloadStatus {
   followState(wasPaused: boolean): void {
     const { state, reason, connections } = this;
     this.publisher.end();
+    this.#partialOffer.reset();
     if (state === 'paused') connections.disconnectAll('the download is paused');
     else if (wasPaused) connections.webSeeds?.retryAll();
     if (state === 'seeding') {
@@ -321,6 +327,7 @@ export class Download implements DownloadStatus {
   }
 
   userModifiedChanged(): void {
+    this.#partialOffer.reset();
     this.connections.needsChanged();
     this.#events.emit({ type: 'user-modified' });
   }

@@ -1,3 +1,4 @@
+import { parseGaps, SK_PARTIAL } from '../../bittorrent/partial-pieces.ts';
 import type { Block } from '../../bittorrent/peer-wire.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { isSwarmkeeper } from '../base/new-peer-id.ts';
@@ -8,6 +9,9 @@ import type { SpeedMeter } from './exchange/speed-meter.ts';
 import { FirstCopy } from './first-copy.ts';
 import { type JobOwner, JobSize } from './job-size.ts';
 import type { Judge } from './judge.ts';
+import type { PartialOffer } from './partial/partial-offer.ts';
+import type { GapFiller } from './partial/partial-source.ts';
+import { PartialSources } from './partial/partial-sources.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import type { Random } from './picking/availability.ts';
 import { PieceNews } from './piece-news.ts';
@@ -33,10 +37,13 @@ interface ExchangeOptions {
   readonly uploadLimiter: RateLimiter;
 }
 
-interface ExchangeParts {
+export interface ExchangeParts {
   readonly judge: Judge;
   readonly uploaded: UploadedContent;
+  /** Called when all blocks of a piece have arrived. */
   readonly pieceArrived: (piece: number) => void;
+  /** Undefined in simulations, which have no files. */
+  readonly partial?: { readonly offer: PartialOffer; readonly filler: GapFiller };
 }
 
 /** Decides who sends which pieces to whom, among the connections of one content. */
@@ -49,6 +56,7 @@ export class PieceExchange {
   readonly #owner: ExchangeOwner;
   readonly #parts: ExchangeParts;
   readonly #job: JobSize;
+  readonly #partialSources: PartialSources | undefined;
   /** Undefined until a peer must hear of a new piece, which never happens for most contents. */
   #news: PieceNews | undefined;
 
@@ -60,6 +68,7 @@ export class PieceExchange {
     this.#job = new JobSize(owner, () => owner.helloHeard());
     this.demand = new SeederDemand(owner);
     this.planner = new RequestPlanner(download, sources, parts.judge, downMeter, this.demand);
+    this.#partialSources = parts.partial && new PartialSources(owner, parts.partial.filler);
     this.firstCopy = new FirstCopy(download, this.#job);
     this.uploadSlots = new UploadSlots(download, sessions, {
       random: options.random,
@@ -93,6 +102,8 @@ export class PieceExchange {
   /** Call this every second. */
   tick(nowMs: number): void {
     this.#news?.flush();
+    this.#parts.partial?.offer.tell(this.#owner.sessions.values());
+    this.#partialSources?.tick(nowMs);
     this.planner.tick(nowMs);
     this.uploadSlots.tick(nowMs);
     this.firstCopy.tick(nowMs);
@@ -110,7 +121,10 @@ export class PieceExchange {
   pieceRemoved(piece: number): void {
     this.firstCopy.end();
     this.#news?.flush();
-    for (const session of this.#owner.sessions.values()) session.extensions.tellDontHave(piece);
+    for (const { extensions, uploads } of this.#owner.sessions.values()) {
+      extensions.tellDontHave(piece);
+      uploads.pieceRemoved(piece);
+    }
   }
 
   ratesChanged(): void {
@@ -143,6 +157,11 @@ export class PieceExchange {
 
   heard(session: PeerSession, extension: number, payload: Uint8Array): void {
     if (extension === EXCHANGE_NUMBERS.get(OFFERS)) this.firstCopy.demanded(session, parseDemand(payload));
+    else if (extension === EXCHANGE_NUMBERS.get(SK_PARTIAL)) this.#partialSources?.hear(session, parseGaps(payload));
+  }
+
+  rejected(session: PeerSession, piece: number): void {
+    this.#partialSources?.rejected(session, piece);
   }
 
   piecesChanged(session: PeerSession): void {
@@ -166,6 +185,7 @@ export class PieceExchange {
     this.firstCopy.leave(session);
     this.demand.leave(session);
     this.#job.left();
+    this.#partialSources?.leave(session);
     const { scope, download } = this.#owner;
     if (!scope.isClosed && !session.uploads.amChoking) this.uploadSlots.assign();
     // Other peers take over its requests.

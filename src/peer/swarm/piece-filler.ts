@@ -1,15 +1,16 @@
-import { padsIn } from '../../bittorrent/content-layout.ts';
+import { padsIn, pieceBytes } from '../../bittorrent/content-layout.ts';
 import type { Timer } from '../../runtime/clock.ts';
 import { LazyMap, LazySet } from '../../runtime/lazy-collections.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { inSlices, SLICE_MS } from '../../runtime/steps.ts';
-import type { NeededBytes } from '../base/needed-bytes.ts';
+import type { NeededBytes, PieceSpan } from '../base/needed-bytes.ts';
 import type { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { type Recipe, Recipes, type RepeatPart } from '../store/reuse/recipes.ts';
 import { storedIndex } from '../store/reuse/stored-index.ts';
 import { StoreError } from '../store/threads/storage-messages.ts';
 import type { DownloadStatus } from './download-status.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
+import { gapRecipe } from './partial/gap-recipe.ts';
 import type { LocalBytes } from './picking/piece-picker.ts';
 
 /**
@@ -136,6 +137,20 @@ export class PieceFiller implements LocalBytes {
     return recipe?.parts.length ? recipe : undefined;
   }
 
+  /** Returns whether this machine has all these bytes of a piece. */
+  canFill(piece: number, gaps: readonly PieceSpan[]): boolean {
+    return this.#gapRecipe(piece, gaps) !== undefined;
+  }
+
+  /** Begins a piece of which only the gaps are filled, if it is open and `canFill`. There must be room for it. */
+  beginWithGaps(piece: number, gaps: readonly PieceSpan[]): void {
+    const { picker } = this.#owner.download;
+    const recipe = this.#gapRecipe(piece, gaps);
+    if (!recipe || !picker.availability.isOpen(piece)) return;
+    this.#byPiece.set(piece, recipe);
+    picker.beginLocal(piece);
+  }
+
   /**
    * Puts the local bytes into a piece.
    * @param bytes the piece, in shared memory
@@ -168,7 +183,7 @@ export class PieceFiller implements LocalBytes {
   // ---- Callbacks of the picker ----
 
   begin(piece: number): NeededBytes | undefined {
-    const recipe = this.#recipes?.of(piece);
+    const recipe = this.#byPiece.get(piece) ?? this.#recipes?.of(piece);
     if (!recipe) return undefined;
     this.#recipes?.begin(recipe);
     this.#byPiece.set(piece, recipe);
@@ -186,6 +201,11 @@ export class PieceFiller implements LocalBytes {
     this.#waiting.delete(piece);
     this.#own.delete(piece);
     this.#schedule();
+  }
+
+  #gapRecipe(piece: number, gaps: readonly PieceSpan[]): Recipe | undefined {
+    const local = this.#recipes?.chunksOf({ piece, isActive: true });
+    return local && gapRecipe(local, pieceBytes(this.#owner.download.info, piece), gaps);
   }
 
   async #findRecipes(signal: AbortSignal): Promise<Recipes> {

@@ -56,7 +56,7 @@ function setting(maxActive = PIECES) {
         number: sessions.size + 1,
         requests,
         downMeter: meter,
-        pieces: { bits, isInteresting: true },
+        pieces: { bits, isInteresting: true, withPartial: (whole: Bitfield) => whole },
         requestBytes: BLOCK_BYTES,
         room: (now: number, fair: number) => Math.min(fair, requests.room(now, meter.bytesPerSecond(now), BLOCK_BYTES)),
         counted: (now: number) => requests.counted(now, meter.bytesPerSecond(now)),

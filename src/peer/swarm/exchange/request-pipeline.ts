@@ -96,6 +96,11 @@ export class RequestPipeline {
     );
   }
 
+  /** Returns the pending requests for some pieces. */
+  ofPieces(isMeant: (piece: number) => boolean): Block[] {
+    return [...this.#waiting.values()].filter(({ piece }) => isMeant(piece));
+  }
+
   /** Returns whether requests are pending, but nothing has arrived for this long. */
   isStalled(nowMs: number, forMs = STALL_MS): boolean {
     return this.#waiting.size > 0 && nowMs - this.#quietSinceMs >= forMs;

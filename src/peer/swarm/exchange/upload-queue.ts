@@ -23,6 +23,11 @@ export class UploadQueue {
     return this.#waiting.delete(keyOf(block));
   }
 
+  /** Returns the requests for a piece. */
+  ofPiece(piece: number): Block[] {
+    return [...this.#waiting.values()].filter((block) => block.piece === piece);
+  }
+
   /** Removes and returns all requests, because we choke the peer. */
   clear(): Block[] {
     const blocks = [...this.#waiting.values()];

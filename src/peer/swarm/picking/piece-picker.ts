@@ -206,7 +206,7 @@ export class PiecePicker {
     return blocks;
   }
 
-  /** Begins an open piece that needs no peer. There must be room for it. */
+  /** Begins an open piece without a request. There must be room for it. */
   beginLocal(piece: number): void {
     this.#begin({}, piece);
   }

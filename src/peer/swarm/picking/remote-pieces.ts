@@ -1,4 +1,4 @@
-import { Bitfield } from '../../base/bitfield.ts';
+import { Bitfield, type PieceSet } from '../../base/bitfield.ts';
 import type { PiecePicker } from './piece-picker.ts';
 
 /**
@@ -7,6 +7,8 @@ import type { PiecePicker } from './piece-picker.ts';
  */
 export class RemotePieces {
   readonly bits: Bitfield;
+  /** Defined if it has offered parts of pieces. These do not count towards the availability. */
+  partial: { readonly isInteresting: boolean; has(piece: number): boolean } | undefined;
   readonly #picker: PiecePicker;
   /** Number of its pieces that we need. */
   #needed = 0;
@@ -19,7 +21,13 @@ export class RemotePieces {
   }
 
   get isInteresting(): boolean {
-    return this.#needed > 0;
+    return this.#needed > 0 || this.partial?.isInteresting === true;
+  }
+
+  /** Adds the partial pieces that it may be asked for now to some of its whole ones. */
+  withPartial(whole: PieceSet): PieceSet {
+    const { partial } = this;
+    return partial ? { size: whole.size, has: (piece) => whole.has(piece) || partial.has(piece) } : whole;
   }
 
   /** Sets its pieces from its first message: BITFIELD, HAVE ALL or HAVE NONE. */

@@ -112,6 +112,15 @@ export class BlockRequests {
     }
   }
 
+  /** Cancels the requests for some pieces, and accepts no answer to them, not even an overdue one. */
+  abandon(isMeant: (piece: number) => boolean): void {
+    for (const asked of this.pipeline.ofPieces(isMeant)) {
+      this.#out.cancel(asked);
+      this.forget(asked);
+    }
+    for (const asked of this.#overdue?.ofPieces(isMeant) ?? []) this.#overdue!.remove(asked);
+  }
+
   /** Releases a request that the peer will not answer. @returns false if there is no such request */
   forget(block: Block): boolean {
     if (!this.pipeline.remove(block)) return false;

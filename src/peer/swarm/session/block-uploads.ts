@@ -12,6 +12,8 @@ export class BlockUploads {
   readonly queue = new UploadQueue();
   /** True if the peer wants to request blocks. */
   isInterested = false;
+  /** The pieces that the peer may request although we have only parts of them. `PartialOffer` has told it so. */
+  partial: ReadonlyMap<number, unknown> | undefined;
   readonly #download: DownloadStatus;
   readonly #out: MessageWriter;
   readonly #pieces: RemotePieces;
@@ -53,7 +55,8 @@ export class BlockUploads {
 
   /** Queues a valid request, or rejects it. @returns true if it is in the queue */
   add(block: Block): boolean {
-    const mayAsk = this.#download.have.has(block.piece) && (!this.#amChoking || this.#mayAskChoked(block));
+    const isThere = this.#download.have.has(block.piece) || this.partial?.has(block.piece);
+    const mayAsk = isThere && (!this.#amChoking || this.#mayAskChoked(block));
     if (mayAsk && this.queue.add(block)) return true;
     this.#out.reject(block);
     return false;
@@ -61,6 +64,11 @@ export class BlockUploads {
 
   cancel(block: Block): void {
     if (this.queue.cancel(block)) this.#out.reject(block);
+  }
+
+  /** Rejects the requests for a piece that we have lost. The peer expects all of it. */
+  pieceRemoved(piece: number): void {
+    for (const block of this.queue.ofPiece(piece)) this.cancel(block);
   }
 
   /** True if a choked peer may request this block: each offered piece once, and only while it has few pieces. */

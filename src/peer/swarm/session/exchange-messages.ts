@@ -1,9 +1,14 @@
+import { SK_PARTIAL } from '../../../bittorrent/partial-pieces.ts';
+
 /**
  * Our own extension. A receiver tells a seeder that hides its pieces what to announce, in a message of one byte. The
  * seeder offers pieces with HAVE, and ends its offers with HAVE ALL.
  */
 export const OFFERS = 'sk_offers';
-export const EXCHANGE_NUMBERS = new Map([[OFFERS, 20]]);
+export const EXCHANGE_NUMBERS = new Map([
+  [OFFERS, 20],
+  [SK_PARTIAL, 21],
+]);
 
 /** By their byte. The demand is `nothing` until the first message. */
 const DEMANDS = ['nothing', 'offers', 'everything'] as const;

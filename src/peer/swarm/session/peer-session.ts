@@ -384,6 +384,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   reject(block: Block): void {
     if (!this.requests.rejected(block)) return;
+    this.#owner.exchange.rejected(this, block.piece);
     if (block.length > LARGE_REQUEST_BYTES) this.#hasRejectedHuge = true;
     if (!this.requests.isRefusing) this.#owner.exchange.planner.update(this);
   }

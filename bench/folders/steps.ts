@@ -120,7 +120,7 @@ export const STEPS = {
       const { idleSeconds } = stage.system;
       if (idleSeconds === undefined) return {};
       await startWithNote(stage, smallFiles(beside, beside));
-      return { idle: 100 * (await stage.idleShare(idle ?? idleSeconds)) };
+      return { idle: 100 * (await stage.idleShare(idle ?? idleSeconds(beside))) };
     }),
 
   memory: (onStage, { versions }) =>

@@ -1,6 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { SCAN_MS_PER_FILE } from '../../src/peer/paths/following/followed-files.ts';
 import { WITH_MEMORY_PROBE } from '../../test/harness/used-memory.ts';
 import { type Program, startProgram } from '../program.ts';
 import { announced, polled } from '../transfer/events.ts';
@@ -8,12 +9,13 @@ import { FOLDER, type FolderSystem, type Seat } from './system.ts';
 
 export const LAUNCHER = join(import.meta.dirname, '..', '..', 'bin', 'swarmkeeper');
 const START_MS = 900_000;
+const LEAST_IDLE_SECONDS = 60;
 
 /** `share --watch` and `get --follow`, without a tracker. */
 export const swarmkeeper: FolderSystem = {
   name: 'swarmkeeper',
-  // One full scan falls into this time.
-  idleSeconds: 600,
+  // The time between two full scans.
+  idleSeconds: (files) => Math.max(LEAST_IDLE_SECONDS, (files * SCAN_MS_PER_FILE) / 1000),
   hasProbe: true,
   async start(publisher, followers, isProbed) {
     const running: Program<unknown>[] = [];

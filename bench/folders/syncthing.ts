@@ -10,7 +10,7 @@ const PORT = 22_000;
 export const syncthing: FolderSystem = {
   name: 'syncthing',
   // This leaves out its hourly scan, in its favour.
-  idleSeconds: 60,
+  idleSeconds: () => 60,
   async start(publisher, followers) {
     const seats = [publisher, ...followers];
     const devices = seats.map((seat) => ({ id: createIdentity(seat), host: seat.machine.host }));

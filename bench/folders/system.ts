@@ -12,8 +12,8 @@ export interface Seat {
 /** A program that keeps copies of a folder equal to the original. */
 export interface FolderSystem {
   readonly name: string;
-  /** How long to watch an idle follower; undefined if a new process starts for each copy. */
-  readonly idleSeconds?: number;
+  /** Returns how long to watch an idle follower of this many files. Undefined if a new process starts for each copy. */
+  readonly idleSeconds?: (files: number) => number;
   /** True if it has `usedBytes`. */
   readonly hasProbe?: boolean;
   /** Starts the programs. The first copy may begin at any time. @param isProbed asks for `usedBytes`, which has a cost */

@@ -224,12 +224,18 @@ export interface Encoder {
   raw(text: string): void;
   /** @throws as `encode` */
   value(value: BencodeInput): void;
+  /** Returns the number of bytes so far. */
+  written(): number;
 }
 
 /** @param likelyBytes the room to begin with, which saves growing */
 export function encodeBy(writeAll: (encoder: Encoder) => void, likelyBytes?: number): Uint8Array {
   const output = new Output(likelyBytes);
-  writeAll({ raw: (text) => output.byteString(text), value: (value) => write(output, value, 0) });
+  writeAll({
+    raw: (text) => output.byteString(text),
+    value: (value) => write(output, value, 0),
+    written: () => output.length,
+  });
   return output.finish();
 }
 

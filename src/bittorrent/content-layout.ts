@@ -3,6 +3,7 @@
 // written to disk.
 
 import { CodedError } from '../runtime/coded-error.ts';
+import { joinLists } from './stretches.ts';
 import { checkPaths, type PathRules } from './torrent-paths.ts';
 
 /** Longer pieces are refused, because each piece is verified in memory. */
@@ -32,6 +33,17 @@ export interface ContentFile {
   readonly offset: number;
   readonly kind: FileKind;
   readonly executable: boolean;
+}
+
+/** A file of a new torrent, before it is laid out. */
+export interface SourceFile {
+  /** Path inside the torrent's folder. Empty if the torrent is a single file. */
+  readonly path: readonly string[];
+  /** Bytes. */
+  readonly length: number;
+  readonly executable?: boolean;
+  /** See `padFile`. */
+  readonly isPad?: boolean;
 }
 
 export interface ContentLayout {
@@ -66,9 +78,16 @@ export function padsOf({ files }: Pick<ContentLayout, 'files'>): readonly Conten
   if (files.length < 2) return files[0]?.kind === 'pad' ? files : NO_PADS;
   let pads = padsByFiles.get(files);
   if (!pads) {
-    pads = files.filter(({ kind }) => kind === 'pad');
+    pads = padsAmong(files);
     padsByFiles.set(files, pads);
   }
+  return pads;
+}
+
+/** `filter` takes three times as long. */
+function padsAmong(files: readonly ContentFile[]): ContentFile[] {
+  const pads: ContentFile[] = [];
+  for (let index = 0; index < files.length; index++) if (files[index].kind === 'pad') pads.push(files[index]);
   return pads;
 }
 
@@ -111,43 +130,77 @@ export function piecesOf({ files, pieceLength }: ContentLayout, index: number): 
 }
 
 /**
- * Computes the layout of a torrent from its files. A file of another layout stays the same object if its offset is the
- * same.
+ * Computes the layout of a torrent from its files.
  * @throws {ContentLayoutError}
  */
 export function layOut(
   name: string,
   isFolder: boolean,
-  files: readonly (Omit<ContentFile, 'offset'> | ContentFile)[],
+  files: readonly Omit<ContentFile, 'offset'>[],
   pieceLength: number,
 ): ContentLayout {
-  if (!Number.isSafeInteger(pieceLength) || pieceLength < 1 || pieceLength > MAX_PIECE_LENGTH) {
-    throw new ContentLayoutError(
-      'INVALID_PIECE_LENGTH',
-      `the torrent has pieces of ${pieceLength} bytes; 1 to ${MAX_PIECE_LENGTH} are allowed`,
-    );
+  const placed = new PlacedFiles();
+  for (const file of files) placed.add(file);
+  return placed.layOut(name, isFolder, pieceLength);
+}
+
+/** Gives the files of a torrent their offsets, one after the other. */
+export class PlacedFiles {
+  /** Stretches of an earlier layout, and between them the added files. They are joined in one step. */
+  readonly #parts: ContentFile[][] = [[]];
+  #count = 0;
+  #size = 0;
+  /** The first file whose length is not a number of bytes, or makes the size too large. */
+  #invalid: ContentFile | undefined;
+
+  get count(): number {
+    return this.#count;
   }
-  if (files.length > MAX_FILES) {
-    throw new ContentLayoutError('TOO_MANY_FILES', `${files.length} files; at most ${MAX_FILES} are allowed`);
+
+  add({ path, length, kind, executable }: Omit<ContentFile, 'offset'>): void {
+    const file = { path, length, offset: this.#size, kind, executable };
+    this.#parts[this.#parts.length - 1].push(file);
+    this.#count++;
+    this.#size += length;
+    if (!Number.isSafeInteger(length) || length < 0 || !Number.isSafeInteger(this.#size)) this.#invalid ??= file;
   }
-  let size = 0;
-  const placed = files.map((file): ContentFile => {
-    const { path, length, kind, executable } = file;
-    const offset = size;
-    size += length;
-    if (!Number.isSafeInteger(length) || length < 0 || !Number.isSafeInteger(size)) {
+
+  /** Adds at least one file of another layout. They stay the same objects if their offsets are the same. */
+  copy(files: readonly ContentFile[], first: number, end: number): void {
+    if (files[first].offset !== this.#size) {
+      for (let index = first; index < end; index++) this.add(files[index]);
+      return;
+    }
+    this.#parts.push(files.slice(first, end), []);
+    this.#count += end - first;
+    this.#size = files[end - 1].offset + files[end - 1].length;
+  }
+
+  /** @throws {ContentLayoutError} */
+  layOut(name: string, isFolder: boolean, pieceLength: number): ContentLayout {
+    if (!Number.isSafeInteger(pieceLength) || pieceLength < 1 || pieceLength > MAX_PIECE_LENGTH) {
+      throw new ContentLayoutError(
+        'INVALID_PIECE_LENGTH',
+        `the torrent has pieces of ${pieceLength} bytes; 1 to ${MAX_PIECE_LENGTH} are allowed`,
+      );
+    }
+    if (this.#count > MAX_FILES) {
+      throw new ContentLayoutError('TOO_MANY_FILES', `${this.#count} files; at most ${MAX_FILES} are allowed`);
+    }
+    if (this.#invalid) {
+      const { offset, length } = this.#invalid;
       throw new ContentLayoutError('INVALID_LENGTH', `the file at byte ${offset} has an invalid length, ${length}`);
     }
-    return 'offset' in file && file.offset === offset ? file : { path, length, offset, kind, executable };
-  });
-  const pieceCount = Math.ceil(size / pieceLength);
-  if (pieceCount > MAX_PIECES) {
-    throw new ContentLayoutError(
-      'TOO_MANY_PIECES',
-      `${size} bytes make ${pieceCount} pieces of ${pieceLength}; at most ${MAX_PIECES} are allowed: use longer pieces`,
-    );
+    const size = this.#size;
+    const pieceCount = Math.ceil(size / pieceLength);
+    if (pieceCount > MAX_PIECES) {
+      throw new ContentLayoutError(
+        'TOO_MANY_PIECES',
+        `${size} bytes make ${pieceCount} pieces of ${pieceLength}; at most ${MAX_PIECES} are allowed: use longer pieces`,
+      );
+    }
+    return { name, isFolder, files: joinLists(this.#parts), size, pieceLength, pieceCount };
   }
-  return { name, isFolder, files: placed, size, pieceLength, pieceCount };
 }
 
 /** Returns the paths of all files that are stored on disk, or the path of the folder if there are none. */

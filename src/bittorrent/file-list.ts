@@ -2,8 +2,10 @@
 // taken from a list that was read before. That never changes the result.
 
 import type { BencodeValue, ListItems } from './bencode.ts';
-import { type ContentFile, MAX_FILES } from './content-layout.ts';
+import { commonBytes } from './common-bytes.ts';
+import { type ContentFile, type ContentLayout, MAX_FILES, PlacedFiles } from './content-layout.ts';
 import { type FolderFile, PlainFileEntries } from './plain-file-entries.ts';
+import { copyShifted } from './stretches.ts';
 import type { PathRules } from './torrent-paths.ts';
 
 /** Shorter lists are read in a millisecond. */
@@ -14,7 +16,7 @@ const FIRST_FILES = 16;
 /** The search for changed entries in the earlier list may pass over all of it this many times. After that, it looks only a little ahead. */
 const SEARCHES = 8;
 const LITTLE_AHEAD = 4;
-const COMPARED_TOGETHER = 128;
+const COMPARED_TOGETHER = 1_024;
 
 /** A list whose paths are valid without repairs. */
 interface KnownList {
@@ -72,11 +74,10 @@ export class FileList implements ListItems {
   readonly #bytes: Uint8Array;
   readonly #options: FileListOptions;
   readonly #plain: PlainFileEntries;
-  readonly #files: ContentFile[] = [];
-  /** Those of `#files` whose paths still have a gap for the torrent's name. */
-  readonly #nameless: (ContentFile & FolderFile)[] = [];
-  /** The bytes of `#files` together. */
-  #size = 0;
+  readonly #files = new PlacedFiles();
+  /** The paths that still have a gap for the torrent's name. */
+  readonly #nameless: string[][] = [];
+  readonly #newPaths = new Set<readonly string[]>();
   /** By file index, with room to spare. */
   #starts = new Uint32Array(FIRST_FILES);
   #lengths = new Uint32Array(FIRST_FILES);
@@ -98,9 +99,9 @@ export class FileList implements ListItems {
     return this.#earlier !== undefined;
   }
 
-  /** After `named`: the paths that the earlier list lacks; undefined without such a list. The others are valid among themselves. */
+  /** After `layOut`: the paths that the earlier list lacks; undefined without such a list. The others are valid among themselves. */
   get newPaths(): Set<readonly string[]> | undefined {
-    return this.#earlier && new Set(this.#nameless.filter(({ kind }) => kind === 'file').map(({ path }) => path));
+    return this.#earlier && this.#newPaths;
   }
 
   read(at: number): number | undefined {
@@ -108,8 +109,8 @@ export class FileList implements ListItems {
     if (end > at) return end;
     const file = this.#plain.read(at);
     this.#reserve(1);
-    this.#starts[this.#files.length] = at;
-    this.#lengths[this.#files.length] = file ? this.#plain.end - at : 0;
+    this.#starts[this.#files.count] = at;
+    this.#lengths[this.#files.count] = file ? this.#plain.end - at : 0;
     if (file) this.#add(file);
     return file && this.#plain.end;
   }
@@ -118,37 +119,38 @@ export class FileList implements ListItems {
     this.#add(this.#options.fileOf(entry));
   }
 
-  /** Returns the files, with paths that begin with the torrent's name. Call it once. @throws if the earlier list has another name */
-  named(name: string): readonly ContentFile[] {
+  /**
+   * Returns the layout, with paths that begin with the torrent's name. Call it once.
+   * @throws {ContentLayoutError}; also if the earlier list has another name
+   */
+  layOut(name: string, pieceLength: number): ContentLayout {
     if (this.#earlier && this.#earlier.files[0].path[0] !== name) throw new Error('the earlier list has another name');
-    for (const file of this.#nameless) file.path[0] = name;
-    return this.#files;
+    for (const path of this.#nameless) path[0] = name;
+    return this.#files.layOut(name, true, pieceLength);
   }
 
-  /** Lets later lists use this one. @param files as `named` returned them, with their offsets; their paths must be valid */
+  /** Lets later lists use this one. @param files from `layOut`; their paths must be valid */
   keep(files: readonly ContentFile[]): void {
-    if (this.#files.length < LEAST_KNOWN_FILES) return;
+    if (this.#files.count < LEAST_KNOWN_FILES) return;
     const { known, rules } = this.#options;
     known?.add({ bytes: this.#bytes, rules, files, starts: this.#starts, lengths: this.#lengths });
   }
 
   #add(file: FolderFile): void {
     const { known, rules, mayReuse, tooMany } = this.#options;
-    const index = this.#files.length;
+    const index = this.#files.count;
     if (index >= MAX_FILES) throw tooMany();
     if (index < FIRST_FILES && mayReuse && file.kind === 'file') this.#earlier ??= known?.find(file, rules);
     const earlier = this.#earlier && this.#seek(file, this.#earlier);
-    const { length, kind, executable } = file;
-    const offset = this.#size;
-    this.#size += length;
     // Each file gets its final form now. A form that lasted only until the end of the list would outlive the collector's quick rounds.
     if (!earlier) {
-      const nameless = { path: file.path.toSpliced(0, 0, ''), length, offset, kind, executable };
-      this.#nameless.push(nameless);
-      this.#files.push(nameless);
-    } else if (earlier.length === length && earlier.offset === offset && earlier.executable === executable) {
-      this.#files.push(earlier);
-    } else this.#files.push({ path: earlier.path, length, offset, kind, executable });
+      const path = file.path.toSpliced(0, 0, '');
+      this.#nameless.push(path);
+      if (file.kind === 'file' && (this.#earlier || index < FIRST_FILES)) this.#newPaths.add(path);
+      this.#files.add({ ...file, path });
+    } else if (earlier.length === file.length && earlier.executable === file.executable) {
+      this.#files.copy(this.#earlier!.files, this.#next - 1, this.#next);
+    } else this.#files.add({ ...file, path: earlier.path });
   }
 
   /** Looks ahead for an entry with the same path and kind, and continues after it. */
@@ -168,26 +170,30 @@ export class FileList implements ListItems {
   #reuse(at: number, { bytes, files, starts, lengths }: KnownList): number {
     const first = this.#next;
     if (first === files.length || lengths[first] === 0) return at;
-    let next = first;
-    while (next < files.length && lengths[next] > 0 && next - first < COMPARED_TOGETHER) next++;
-    const common = commonBytes(this.#bytes, at, bytes.subarray(starts[first], starts[next - 1] + lengths[next - 1]));
-    while (next > first && starts[next - 1] + lengths[next - 1] - starts[first] > common) next--;
-    if (this.#files.length + next - first > MAX_FILES) throw this.#options.tooMany();
+    const most = lengths.subarray(first, Math.min(files.length, first + COMPARED_TOGETHER));
+    const firstOdd = most.indexOf(0);
+    let next = first + (firstOdd < 0 ? most.length : firstOdd);
+    const bytesUpTo = (end: number) => starts[end - 1] + lengths[end - 1] - starts[first];
+    const common = commonBytes(
+      this.#bytes.subarray(at),
+      bytes.subarray(starts[first], starts[first] + bytesUpTo(next)),
+    );
+    if (common < bytesUpTo(next)) for (next = first; bytesUpTo(next + 1) <= common; ) next++;
+    if (next === first) return at;
+    const index = this.#files.count;
+    if (index + next - first > MAX_FILES) throw this.#options.tooMany();
     this.#reserve(next - first);
-    let end = at;
-    for (; this.#next < next; end += lengths[this.#next++]) {
-      this.#starts[this.#files.length] = end;
-      this.#lengths[this.#files.length] = lengths[this.#next];
-      this.#files.push(files[this.#next]);
-      this.#size += files[this.#next].length;
-    }
-    return end;
+    copyShifted(starts.subarray(first, next), at - starts[first], this.#starts, index);
+    this.#lengths.set(lengths.subarray(first, next), index);
+    this.#files.copy(files, first, next);
+    this.#next = next;
+    return at + bytesUpTo(next);
   }
 
   #reserve(count: number): void {
-    const needed = this.#files.length + count;
+    const needed = this.#files.count + count;
     if (needed <= this.#starts.length) return;
-    const room = Math.max(2 * needed, this.#earlier?.starts.length ?? 0);
+    const room = Math.max(2 * needed, (this.#earlier?.files.length ?? 0) + FIRST_FILES);
     [this.#starts, this.#lengths] = [this.#starts, this.#lengths].map((full) => {
       const larger = new Uint32Array(room);
       larger.set(full);
@@ -201,15 +207,4 @@ function isSameEntry({ path, kind }: FolderFile, named: ContentFile): boolean {
   // Neighbours differ in their last names.
   for (let depth = path.length; depth > 0; depth--) if (path[depth - 1] !== named.path[depth]) return false;
   return true;
-}
-
-/** Returns how many bytes from `at` on equal those of `other`. */
-function commonBytes(one: Uint8Array, at: number, other: Uint8Array): number {
-  const most = Math.min(one.length - at, other.length);
-  const ours = new DataView(one.buffer, one.byteOffset + at, most);
-  const theirs = new DataView(other.buffer, other.byteOffset, most);
-  let count = 0;
-  while (count + 4 <= most && ours.getInt32(count, true) === theirs.getInt32(count, true)) count += 4;
-  while (count < most && one[at + count] === other[count]) count++;
-  return count;
 }

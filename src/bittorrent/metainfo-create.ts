@@ -2,8 +2,10 @@
 // `encodeInfo` writes the info dictionary. Parsing the result gives the same layout.
 
 import { type BencodeInput, encode, encodeBy } from './bencode.ts';
-import { type ContentFile, type ContentLayout, checkLayout, layOut } from './content-layout.ts';
+import { type ContentFile, type ContentLayout, checkLayout, PlacedFiles, type SourceFile } from './content-layout.ts';
 import { MetainfoError, PIECE_HASH_BYTES, SENT_KEY, type Sent } from './metainfo.ts';
+import { padFile, withNamedPads } from './pad-files.ts';
+import { type Earlier, type EncodedList, joinBytes, spliceList } from './stretches.ts';
 import { type PathRules, PORTABLE_PATHS } from './torrent-paths.ts';
 
 /** The piece length is the smallest power of two that gives no more pieces than this. */
@@ -11,15 +13,7 @@ export const WANTED_PIECES = 1536;
 export const SHORTEST_CHOSEN_PIECE = 32 * 1024;
 export const LONGEST_CHOSEN_PIECE = 16 * 1024 * 1024;
 
-export interface SourceFile {
-  /** Path inside the torrent's folder. Empty if the torrent is a single file. */
-  readonly path: readonly string[];
-  /** Bytes. */
-  readonly length: number;
-  readonly executable?: boolean;
-  /** See `padFile`. */
-  readonly isPad?: boolean;
-}
+export type { SourceFile };
 
 export interface PlanOptions {
   /** `choosePieceLength` by default. */
@@ -27,8 +21,8 @@ export interface PlanOptions {
   /** Start each file at a new piece (BEP 47), so that the same file has the same pieces in different torrents. */
   readonly padFiles?: boolean;
   readonly paths?: PathRules;
-  /** Returns the entry that a file has in one earlier torrent of this name, with the same rules, if it has not changed. That saves time. */
-  readonly known?: ((index: number) => ContentFile | undefined) | undefined;
+  /** The files of an earlier torrent of this name, with the same rules. They save time. Not with `padFiles`. */
+  readonly earlier?: Earlier<readonly ContentFile[]> | undefined;
 }
 
 export interface InfoOptions {
@@ -43,11 +37,6 @@ export function choosePieceLength(size: number): number {
   return length;
 }
 
-/** Returns a pad file with the name that libtorrent gives it. Two of one length share a name, but they are never written. */
-export function padFile(length: number): SourceFile {
-  return { path: ['.pad', String(length)], length, isPad: true };
-}
-
 /**
  * Lays out the files of a new torrent in the given order.
  * @param files a single file without a path, or the files of the folder `name`
@@ -57,20 +46,35 @@ export function planContent(name: string, files: readonly SourceFile[], options:
   const isFolder = files.length !== 1 || files[0].path.length > 0;
   const pieceLength = options.pieceLength ?? choosePieceLength(files.reduce((sum, file) => sum + file.length, 0));
   const padded = options.padFiles ? withPadFiles(files, pieceLength) : files;
-  const newPaths = new Set<readonly string[]>();
-  let size = 0;
-  const listed = padded.map(({ path, length, executable = false, isPad }, index): ContentFile => {
-    size += length;
-    const kind = isPad ? 'pad' : 'file';
-    const known = options.known?.(index);
-    if (known?.kind === kind) return known;
-    const named = path.toSpliced(0, 0, name);
-    if (options.known && !isPad) newPaths.add(named);
-    return { path: named, length, offset: size - length, kind, executable };
-  });
-  const layout = layOut(name, isFolder, listed, pieceLength);
-  checkLayout(layout, options.paths ?? PORTABLE_PATHS, options.known && newPaths);
+  const { earlier } = options;
+  const placed = new PlacedFiles();
+  const added: (readonly string[])[] = [];
+  for (const { from, to, count } of earlier?.stretches ?? [{ from: -1, to: 0, count: padded.length }]) {
+    if (from >= 0) {
+      placed.copy(earlier!.list, from, from + count);
+      continue;
+    }
+    for (let index = to; index < to + count; index++) {
+      const { length, executable = false, isPad } = padded[index];
+      const path = padded[index].path.toSpliced(0, 0, name);
+      if (earlier && !isPad) added.push(path);
+      placed.add({ path, length, kind: isPad ? 'pad' : 'file', executable });
+    }
+  }
+  const layout = placed.layOut(name, isFolder, pieceLength);
+  checkLayout(layout, options.paths ?? PORTABLE_PATHS, earlier && newPaths(added, earlier));
   return layout;
+}
+
+/** Returns the paths that the earlier torrent lacks. Those of files that have only changed were checked with it. */
+function newPaths(added: readonly (readonly string[])[], { list, stretches }: Earlier<readonly ContentFile[]>) {
+  const isKept = new Uint8Array(list.length);
+  for (const { from, count } of stretches) if (from >= 0) isKept.fill(1, from, from + count);
+  const freed = new Set<string>();
+  for (let index = isKept.indexOf(0); index >= 0; index = isKept.indexOf(0, index + 1)) {
+    if (list[index].kind === 'file') freed.add(JSON.stringify(list[index].path));
+  }
+  return new Set(added.filter((path) => !freed.delete(JSON.stringify(path))));
 }
 
 function withPadFiles(files: readonly SourceFile[], pieceLength: number): SourceFile[] {
@@ -82,7 +86,7 @@ function withPadFiles(files: readonly SourceFile[], pieceLength: number): Source
     padded.push(file);
     size += gap + file.length;
   }
-  return padded;
+  return withNamedPads(padded);
 }
 
 /**
@@ -91,30 +95,37 @@ function withPadFiles(files: readonly SourceFile[], pieceLength: number): Source
  * @throws {MetainfoError} PIECES_MISMATCH
  */
 export function encodeInfo(layout: ContentLayout, pieceHashes: Uint8Array, options?: InfoOptions): Uint8Array {
-  return infoEncoder(layout)(pieceHashes, options);
+  return joinBytes(infoParts(layout, encodeFileList(layout.files), pieceHashes, options));
 }
 
-/** Returns `encodeInfo` for one layout. The list of files, which takes nearly all the time, is encoded only once. */
-export function infoEncoder(layout: ContentLayout): (pieceHashes: Uint8Array, options?: InfoOptions) => Uint8Array {
-  // All of these keys sort before the others.
-  const rest = { name: layout.name, 'piece length': layout.pieceLength };
-  const head = layout.isFolder
-    ? [FILES_START, ...fileEntries(layout.files), LIST_END, encode(rest).subarray(1, -1)]
-    : [encode({ attr: layout.files[0].executable ? 'x' : undefined, length: layout.size, ...rest }).subarray(0, -1)];
-  return (pieceHashes, { isPrivate, sent } = {}) => {
-    if (pieceHashes.length !== layout.pieceCount * PIECE_HASH_BYTES) {
-      throw new MetainfoError(
-        'PIECES_MISMATCH',
-        `${layout.pieceCount} pieces have ${layout.pieceCount * PIECE_HASH_BYTES} bytes of hashes, got ${pieceHashes.length}`,
-      );
-    }
-    const tail = encode({
-      pieces: pieceHashes,
-      private: isPrivate || sent ? 1 : undefined,
-      [SENT_KEY]: sent && { ...sent },
-    }).subarray(1);
-    return joined([...head, tail]);
+/** Returns the entries of `files` in an info dictionary. Encoding them takes nearly all the time of `encodeInfo`. */
+export function encodeFileList(files: readonly ContentFile[], earlier?: Earlier<EncodedList>): EncodedList {
+  return spliceList(files.length, earlier, (first, end) => encodeFiles(files, first, end));
+}
+
+/** `encodeInfo` in parts, which saves a copy of a long list. @param list from `encodeFileList` */
+export function infoParts(
+  layout: ContentLayout,
+  list: EncodedList,
+  pieceHashes: Uint8Array,
+  { isPrivate, sent }: InfoOptions = {},
+): Uint8Array[] {
+  if (pieceHashes.length !== layout.pieceCount * PIECE_HASH_BYTES) {
+    throw new MetainfoError(
+      'PIECES_MISMATCH',
+      `${layout.pieceCount} pieces have ${layout.pieceCount * PIECE_HASH_BYTES} bytes of hashes, got ${pieceHashes.length}`,
+    );
+  }
+  const rest = {
+    name: layout.name,
+    'piece length': layout.pieceLength,
+    pieces: pieceHashes,
+    private: isPrivate || sent ? 1 : undefined,
+    [SENT_KEY]: sent && { ...sent },
   };
+  // The key `files` sorts before all others.
+  if (layout.isFolder) return [FILES_START, list.bytes, LIST_END, encode(rest).subarray(1)];
+  return [encode({ attr: layout.files[0].executable ? 'x' : undefined, length: layout.size, ...rest })];
 }
 
 export interface MetainfoFields {
@@ -128,8 +139,8 @@ export interface MetainfoFields {
   readonly creationDate?: number;
 }
 
-/** Returns a torrent file with this info dictionary, whose bytes are not changed. */
-export function encodeMetainfo(infoBytes: Uint8Array, fields: MetainfoFields = {}): Uint8Array {
+/** Returns a torrent file with this info dictionary, whole or in parts. Its bytes are not changed. */
+export function encodeMetainfo(info: Uint8Array | readonly Uint8Array[], fields: MetainfoFields = {}): Uint8Array {
   const tiers = fields.trackers?.filter((tier) => tier.length > 0) ?? [];
   const before: Record<string, BencodeInput | undefined> = {
     announce: tiers[0]?.[0],
@@ -141,50 +152,26 @@ export function encodeMetainfo(infoBytes: Uint8Array, fields: MetainfoFields = {
   // `info` is already encoded, so insert it between the keys that sort before it and those that sort after it.
   const head = encode(before).subarray(0, -1);
   const tail = encode({ 'url-list': fields.webSeeds?.length ? fields.webSeeds : undefined }).subarray(1);
-  return joined([head, INFO_KEY, infoBytes, tail]);
+  return joinBytes([head, INFO_KEY, ...[info].flat(), tail]);
 }
 
-/** By the first file of a group. The next version of a torrent has mostly the same objects in the same groups (`PlanOptions.known`). */
-const encodedGroups = new WeakMap<
-  ContentFile,
-  { readonly files: readonly ContentFile[]; readonly bytes: Uint8Array }
->();
-
-function* fileEntries(all: readonly ContentFile[]): Generator<Uint8Array> {
-  for (let first = 0; first < all.length; first += ENCODED_TOGETHER) {
-    const files = all.slice(first, first + ENCODED_TOGETHER);
-    const known = encodedGroups.get(files[0]);
-    const isSame = known?.files.length === files.length && known.files.every((file, index) => file === files[index]);
-    const bytes = isSame ? known.bytes : encodeFiles(files);
-    encodedGroups.set(files[0], { files, bytes });
-    yield bytes;
-  }
-}
-
-function encodeFiles(files: readonly ContentFile[]): Uint8Array {
-  return encodeBy(({ raw, value }) => {
-    for (const { kind, executable, length, path } of files) {
+function encodeFiles(files: readonly ContentFile[], first: number, end: number): EncodedList {
+  const ends = new Uint32Array(end - first);
+  const bytes = encodeBy(({ raw, value, written }) => {
+    for (let index = first; index < end; index++) {
+      const { kind, executable, length, path } = files[index];
       if (kind === 'pad' || executable) raw(`d4:attr1:${kind === 'pad' ? 'p' : 'x'}6:lengthi`);
       else raw('d6:lengthi');
       raw(String(length));
       raw('e4:pathl');
       for (let depth = 1; depth < path.length; depth++) value(path[depth]);
       raw('ee');
+      ends[index - first] = written();
     }
-  }, files.length * LIKELY_ENTRY_BYTES);
+  }, ends.length * LIKELY_ENTRY_BYTES);
+  return { bytes, ends };
 }
 
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const out = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const part of parts) {
-    out.set(part, at);
-    at += part.length;
-  }
-  return out;
-}
-
-const ENCODED_TOGETHER = 250;
 const LIKELY_ENTRY_BYTES = 64;
 const FILES_START = new TextEncoder().encode('d5:filesl');
 const LIST_END = new TextEncoder().encode('e');

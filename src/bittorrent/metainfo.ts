@@ -162,9 +162,10 @@ function readInfo(
   const name = text(info, 'name');
   if (name === undefined) throw missing('name');
   const isFolder = Array.isArray(info.get('files'));
-  const files = isFolder ? inFolder.named(name) : [singleFile(info, name)];
   // A bigint is far above the limit, so the layout refuses the converted number as well.
-  const layout = layOut(name, isFolder, files, Number(pieceLength));
+  const layout = isFolder
+    ? inFolder.layOut(name, Number(pieceLength))
+    : layOut(name, false, [singleFile(info, name)], Number(pieceLength));
   if (pieceHashes.length !== layout.pieceCount * PIECE_HASH_BYTES) {
     throw new MetainfoError(
       'PIECES_MISMATCH',

@@ -23,6 +23,7 @@ test('in any history, large files keep their pieces, padding stays small, and th
       const entries = nextEntries(earlier, files, PIECE);
       const pads = entries.filter(({ isPad }) => isPad);
       assert.ok(entries.length === files.length + pads.length && files.every((file) => entries.includes(file)));
+      assert.equal(new Set(entries.map(({ path }) => path.join('/'))).size, entries.length);
       assert.ok(total(pads) <= total(files) / BYTES_PER_PAD_BYTE && pads.length <= total(files) / PIECE);
       for (const file of files.filter((each) => each.length >= BYTES_PER_PAD_BYTE * PIECE && earlier.includes(each))) {
         const [before, after] = [earlier, entries].map((list) => total(list.slice(0, list.indexOf(file))));

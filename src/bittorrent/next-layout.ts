@@ -2,7 +2,9 @@
 // the pieces. Any other file leaves a gap, which a pad file fills (BEP 47), and goes to the end of the list. So a file that is saved again
 // and again soon lies at the end, where its length matters to no other file.
 
-import { choosePieceLength, padFile, type SourceFile } from './metainfo-create.ts';
+import { choosePieceLength, type SourceFile } from './metainfo-create.ts';
+import { isAmongPads, padFile, withNamedPads } from './pad-files.ts';
+import { joinLists } from './stretches.ts';
 
 /**
  * A gap is filled only before files that together are this many times as long, and at least as long as a piece. Shorter ones move up, and
@@ -22,6 +24,7 @@ export function isPieceLengthFit(pieceLength: number, size: number): boolean {
 
 /**
  * Returns the entries of the next version: `files`, and pad files. If the paths and lengths are those of `earlier`, so is their order.
+ * A pad file that stays keeps its name.
  * @param earlier the entries of the present version, in the order of its torrent
  * @param files it saves time if those that have not changed are the same objects as in `earlier`
  */
@@ -30,23 +33,35 @@ export function nextEntries(
   files: readonly SourceFile[],
   pieceLength: number,
 ): SourceFile[] {
-  const { kept, added } = succeed(earlier, files);
-  const entries: SourceFile[] = [];
+  const { kept, added, changed } = succeed(earlier, files);
+  const parts: SourceFile[][] = [];
+  let needsNames = changed.some(isAmongPads);
   /** How far the next entry would lie before its earlier position. */
   let shift = 0;
   for (let index = 0; index < earlier.length; ) {
     while (index < earlier.length && !kept[index]) shift += earlier[index++].length;
-    let [end, bytes] = [index, 0];
-    while (kept[end]) bytes += earlier[end++].length;
+    const nextGap = kept.indexOf(undefined, index);
+    const stretch = kept.slice(index, nextGap < 0 ? undefined : nextGap) as SourceFile[];
     const gap = shift % pieceLength;
-    if (gap > 0 && bytes >= Math.max(pieceLength, BYTES_PER_PAD_BYTE * gap)) {
+    if (gap > 0 && hasBytes(stretch, Math.max(pieceLength, BYTES_PER_PAD_BYTE * gap))) {
       const before = earlier[index - 1];
-      entries.push(before.isPad && before.length === gap ? before : padFile(gap));
+      const isSamePad = before.isPad && before.length === gap;
+      parts.push([isSamePad ? before : padFile(gap)]);
+      needsNames ||= !isSamePad;
       shift = 0;
     }
-    while (index < end) entries.push(kept[index++]!);
+    parts.push(stretch);
+    index += stretch.length;
   }
-  return entries.concat(added);
+  const entries = joinLists([...parts, added]);
+  return needsNames ? withNamedPads(entries) : entries;
+}
+
+/** Returns whether the files together are at least this long. */
+function hasBytes(files: readonly SourceFile[], bytes: number): boolean {
+  let missing = bytes;
+  for (let index = 0; index < files.length && missing > 0; index++) missing -= files[index].length;
+  return missing <= 0;
 }
 
 /** Returns for each of `files` the index of the same object in `list`, or -1. It is fast if they have almost the same order. */
@@ -70,22 +85,24 @@ export function indexesIn(list: readonly SourceFile[], files: readonly SourceFil
 function succeed(earlier: readonly SourceFile[], files: readonly SourceFile[]) {
   const indexes = indexesIn(earlier, files);
   const kept = new Array<SourceFile | undefined>(earlier.length).fill(undefined);
-  let added: SourceFile[] = [];
+  const changed: SourceFile[] = [];
   for (let at = 0; at < files.length; at++) {
-    if (indexes[at] < 0) added.push(files[at]);
+    if (indexes[at] < 0) changed.push(files[at]);
     else kept[indexes[at]] = files[at];
   }
   const keys = [({ length, path }: SourceFile) => `${length} ${path.join('/')}`, ({ length }: SourceFile) => length];
+  let added = changed;
   for (const keyOf of keys) {
     const free: number[] = [];
-    for (let index = earlier.length - 1; index >= 0; index--)
-      if (!kept[index] && !earlier[index].isPad) free.push(index);
-    const freeByKey = Map.groupBy(free, (index) => keyOf(earlier[index]));
+    for (let index = kept.indexOf(undefined); index >= 0; index = kept.indexOf(undefined, index + 1)) {
+      if (!earlier[index].isPad) free.push(index);
+    }
+    const freeByKey = Map.groupBy(free.reverse(), (index) => keyOf(earlier[index]));
     added = added.filter((file) => {
       const index = freeByKey.get(keyOf(file))?.pop();
       if (index !== undefined) kept[index] = file;
       return index === undefined;
     });
   }
-  return { kept, added };
+  return { kept, added, changed };
 }

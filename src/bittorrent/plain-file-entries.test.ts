@@ -25,9 +25,16 @@ describe('Plain entries in the file list of a torrent', () => {
     );
   });
 
+  it('may be executable, or pad files', () => {
+    const read = (attr: string) => new PlainFileEntries(encode({ attr, length: 7, path: ['a'] })).read(0);
+    assert.deepEqual(read('x'), { path: ['a'], length: 7, kind: 'file', executable: true });
+    assert.deepEqual(read('p'), { path: ['a'], length: 7, kind: 'pad', executable: false });
+  });
+
   it('are left to the decoder if they have other fields', () => {
     const others = [
-      'd4:attr1:x6:lengthi1e4:pathl1:aee',
+      'd4:attr1:l6:lengthi1e4:pathl1:aee',
+      'd4:attr2:px6:lengthi1e4:pathl1:aee',
       'd6:lengthi1e4:pathl1:ae10:path.utf-8l1:aee',
       'd4:pathl1:ae6:lengthi1ee',
       'd6:lengthi-1e4:pathl1:aee',

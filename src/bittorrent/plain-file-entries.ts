@@ -12,8 +12,8 @@ export function kindByName(path: readonly string[]): 'file' | 'pad' {
 }
 
 /**
- * Reads the usual entries of `files`, which have only a length and a path (BEP 3) in canonical encoding. This takes a third of
- * the decoder's time for a torrent with many files, and creates no temporary values.
+ * Reads the usual entries of `files` in canonical encoding: a length and a path (BEP 3), and at most the attribute of a pad file or
+ * an executable one (BEP 47). This takes a third of the decoder's time for a torrent with many files, and creates no temporary values.
  */
 export class PlainFileEntries {
   readonly #bytes: Uint8Array;
@@ -38,7 +38,10 @@ export class PlainFileEntries {
   /** Reads the entry at `start`. Returns undefined if it has another form, which the decoder must read. */
   read(start: number): FolderFile | undefined {
     this.#at = start;
-    if (!this.#skip(BEFORE_LENGTH)) return undefined;
+    const isPlain = this.#skip(PLAIN);
+    const executable = !isPlain && this.#skip(EXECUTABLE);
+    const isPad = !isPlain && !executable;
+    if (isPad && !this.#skip(PAD)) return undefined;
     const length = this.#digits(MAX_LENGTH_DIGITS);
     if (length < 0 || !this.#skip(BEFORE_PATH)) return undefined;
     let depth = 0;
@@ -48,7 +51,7 @@ export class PlainFileEntries {
     if (depth === 0 || !this.#skip(BEHIND_PATH)) return undefined;
     // An array that grows has room for 17 names, which would double the memory of a file.
     const path = this.#names.slice(0, depth);
-    return { path, length, kind: kindByName(path), executable: false };
+    return { path, length, kind: isPad ? 'pad' : kindByName(path), executable };
   }
 
   #skip(expected: Uint8Array): boolean {
@@ -94,7 +97,9 @@ export class PlainFileEntries {
 }
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);
-const BEFORE_LENGTH = bytesOf('d6:lengthi');
+const PLAIN = bytesOf('d6:lengthi');
+const EXECUTABLE = bytesOf('d4:attr1:x6:lengthi');
+const PAD = bytesOf('d4:attr1:p6:lengthi');
 const BEFORE_PATH = bytesOf('e4:pathl');
 const BEHIND_PATH = bytesOf('ee');
 const END = 0x65; // e

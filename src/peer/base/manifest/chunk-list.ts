@@ -1,16 +1,21 @@
+import { copyShifted, type Stretch } from '../../../bittorrent/stretches.ts';
 import { type ChunkColumns, ZEROS } from './manifest.ts';
+
+const SPARE_CHUNKS = 64;
 
 /** Collects the chunks of files, in the order of the files. */
 export class ChunkList {
   readonly #first: Uint32Array;
-  #lengths = new Float64Array(64);
-  #hashes = new BigUint64Array(64);
+  #lengths: Float64Array;
+  #hashes: BigUint64Array;
   #count = 0;
   /** `#first` is final up to this index. */
   #index = 0;
 
-  constructor(fileCount: number) {
+  constructor(fileCount: number, likelyChunks = 0) {
     this.#first = new Uint32Array(fileCount + 1);
+    this.#lengths = new Float64Array(likelyChunks + SPARE_CHUNKS);
+    this.#hashes = new BigUint64Array(likelyChunks + SPARE_CHUNKS);
   }
 
   /** Appends a chunk to the last file that has any, or to a later one. Zeros that follow zeros extend them. */
@@ -20,15 +25,22 @@ export class ChunkList {
       this.#lengths[this.#count - 1] += length;
       return;
     }
-    if (this.#count === this.#lengths.length) this.#grow();
+    this.#reserve(1);
     this.#lengths[this.#count] = length;
     this.#hashes[this.#count++] = hash;
   }
 
-  /** Appends the chunks that the file `theirPlace` has in `other`. */
-  copy(index: number, other: ChunkColumns, theirIndex: number): void {
-    const { first, lengths, hashes } = other;
-    for (let at = first[theirIndex]; at < first[theirIndex + 1]; at++) this.add(index, lengths[at], hashes[at]);
+  /** Appends the chunks that some files have in an earlier list. */
+  copy({ first, lengths, hashes }: ChunkColumns, { from, to, count }: Stretch): void {
+    const start = first[from];
+    const end = first[from + count];
+    this.#moveTo(to);
+    this.#reserve(end - start);
+    this.#lengths.set(lengths.subarray(start, end), this.#count);
+    this.#hashes.set(hashes.subarray(start, end), this.#count);
+    copyShifted(first.subarray(from, from + count), this.#count - start, this.#first, to);
+    this.#index = to + count - 1;
+    this.#count += end - start;
   }
 
   finish(): ChunkColumns {
@@ -41,11 +53,14 @@ export class ChunkList {
     while (this.#index < index) this.#first[++this.#index] = this.#count;
   }
 
-  #grow(): void {
-    const [lengths, hashes] = [this.#lengths, this.#hashes];
-    this.#lengths = new Float64Array(2 * lengths.length);
+  #reserve(chunks: number): void {
+    const lengths = this.#lengths;
+    const hashes = this.#hashes;
+    if (this.#count + chunks <= lengths.length) return;
+    const room = Math.max(2 * lengths.length, this.#count + chunks);
+    this.#lengths = new Float64Array(room);
     this.#lengths.set(lengths);
-    this.#hashes = new BigUint64Array(2 * hashes.length);
+    this.#hashes = new BigUint64Array(room);
     this.#hashes.set(hashes);
   }
 }

@@ -1,3 +1,5 @@
+import { padsOf } from '../../../bittorrent/content-layout.ts';
+import { type Earlier, type EncodedList, joinBytes, spliceList } from '../../../bittorrent/stretches.ts';
 import { utf8Bytes } from '../../../bittorrent/torrent-paths.ts';
 import {
   type Attributes,
@@ -27,39 +29,73 @@ export interface ManifestParts {
   readonly chunks: ChunkColumns;
 }
 
+export interface EncodedManifest {
+  readonly bytes: Uint8Array;
+  /** The entries of its files, as a view of `bytes`. Undefined if some have lost their chunks, which depends on the others. */
+  readonly list: EncodedList | undefined;
+}
+
 /**
  * Returns the canonical bytes of a manifest. If there are more than `MAX_CHUNKS` chunks, the files with the most get none.
  * Only `parseManifest` checks that the parts agree with each other.
  * @throws {ManifestError} TOO_LARGE if the folders and links exceed the limits
  */
 export function encodeManifest(info: ManifestInfo, parts: ManifestParts): Uint8Array {
-  const out = new FieldWriter();
-  out.uint32(MANIFEST_MAGIC);
-  out.count(MANIFEST_VERSION);
-  out.bytes(info.infoHash);
-  out.count(parts.chunkScale);
-  const { counts, total } = countsWithinLimit(info, parts.chunks.first);
-  out.count(total);
-  writeTree(out, parts);
-  const { first, lengths, hashes } = parts.chunks;
-  for (let index = 0; index < info.files.length; index++) {
-    if (info.files[index].kind !== 'file') continue;
-    const { mode, mtimeUs } = parts.files[index] as Attributes;
-    out.uint16(mode & MODE_BITS);
-    out.time(mtimeUs);
-    out.count(counts[index]);
-    for (let chunk = first[index]; chunk < first[index] + counts[index]; chunk++) {
-      out.count(lengths[chunk]);
-      out.uint64(hashes[chunk]);
-    }
-  }
-  if (out.length > MAX_MANIFEST_BYTES) {
+  return encodeNextManifest(info, parts).bytes;
+}
+
+/** Like `encodeManifest`, but copies the entries of the files that have not changed. */
+export function encodeNextManifest(
+  info: ManifestInfo,
+  parts: ManifestParts,
+  earlier?: Earlier<EncodedList>,
+): EncodedManifest {
+  const { dropped, total } = withinLimit(info, parts.chunks.first);
+  const head = new FieldWriter();
+  head.uint32(MANIFEST_MAGIC);
+  head.count(MANIFEST_VERSION);
+  head.bytes(info.infoHash);
+  head.count(parts.chunkScale);
+  head.count(total);
+  writeTree(head, parts);
+  const isWhole = dropped.size === 0;
+  const encode = (from: number, to: number) => encodeFiles(info, parts, dropped, from, to);
+  const list = spliceList(info.files.length, isWhole ? earlier : undefined, encode);
+  if (head.length + list.bytes.length > MAX_MANIFEST_BYTES) {
     throw new ManifestError(
       'TOO_LARGE',
       `its folders and links take more than ${MAX_MANIFEST_BYTES >> 20} MiB to list`,
     );
   }
-  return out.finish();
+  const bytes = joinBytes([head.finish(), list.bytes]);
+  return { bytes, list: isWhole ? { bytes: bytes.subarray(head.length), ends: list.ends } : undefined };
+}
+
+function encodeFiles(
+  { files }: ManifestInfo,
+  parts: ManifestParts,
+  dropped: ReadonlySet<number>,
+  from: number,
+  to: number,
+): EncodedList {
+  const { first, lengths, hashes } = parts.chunks;
+  const out = new FieldWriter();
+  const ends = new Uint32Array(to - from);
+  for (let index = from; index < to; index++) {
+    if (files[index].kind === 'file') {
+      const { mode, mtimeUs } = parts.files[index] as Attributes;
+      const end = dropped.has(index) ? first[index] : first[index + 1];
+      out.uint16(mode & MODE_BITS);
+      out.time(mtimeUs);
+      out.count(end - first[index]);
+      for (let chunk = first[index]; chunk < end; chunk++) {
+        out.count(lengths[chunk]);
+        out.uint64(hashes[chunk]);
+      }
+    }
+    ends[index - from] = out.length;
+  }
+  return { bytes: out.finish(), ends };
 }
 
 function writeTree(out: FieldWriter, { folders, links }: ManifestParts): void {
@@ -94,19 +130,25 @@ function comparePaths(one: readonly string[], other: readonly string[]): number 
   return one.length - other.length;
 }
 
-/** Returns the number of chunks to write for each file, and their sum. */
-function countsWithinLimit({ files }: ManifestInfo, first: Uint32Array) {
-  const counts = new Uint32Array(files.length);
-  let total = 0;
-  for (let index = 0; index < files.length; index++) {
-    if (files[index].kind === 'file') counts[index] = first[index + 1] - first[index];
-    total += counts[index];
+/** Returns the indexes of the files that get no chunks, and the number of chunks of the others. */
+function withinLimit(info: ManifestInfo, first: Uint32Array) {
+  const { files } = info;
+  const countOf = (index: number) => first[index + 1] - first[index];
+  const dropped = new Set<number>();
+  let total = first[files.length];
+  // A real file whose name makes it a pad file has chunks, which are not written.
+  let padIndex = 0;
+  for (const pad of padsOf(info)) {
+    padIndex = files.indexOf(pad, padIndex);
+    total -= countOf(padIndex);
   }
-  const mostFirst = total > MAX_CHUNKS ? [...counts.keys()].sort((one, other) => counts[other] - counts[one]) : [];
+  if (total <= MAX_CHUNKS) return { dropped, total };
+  const indexes = [...files.keys()].filter((index) => files[index].kind === 'file');
+  const mostFirst = indexes.sort((one, other) => countOf(other) - countOf(one));
   for (const index of mostFirst) {
     if (total <= MAX_CHUNKS) break;
-    total -= counts[index];
-    counts[index] = 0;
+    total -= countOf(index);
+    dropped.add(index);
   }
-  return { counts, total };
+  return { dropped, total };
 }

@@ -11,7 +11,7 @@ export function malformed(what: string): ManifestError {
 }
 
 export class FieldWriter {
-  #bytes = new Uint8Array(4096);
+  #bytes = new Uint8Array(256);
   #view = new DataView(this.#bytes.buffer);
   #length = 0;
 

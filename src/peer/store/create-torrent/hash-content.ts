@@ -102,7 +102,9 @@ class JoinedChunks {
   readonly #plan: TorrentPlan;
   readonly #hashedFolder: HashedFolder;
   readonly #list: ChunkList;
-  /** The last file that has its remembered chunks, or some from a batch. */
+  /** The stretches of the plan that are in the list, or are being added. */
+  #stretchCount = 0;
+  /** The last file that has chunks from a batch. */
   #file = -1;
   /** Where its last chunk from a batch ends. */
   #end = 0;
@@ -110,7 +112,7 @@ class JoinedChunks {
   constructor(plan: TorrentPlan, hashedFolder: HashedFolder) {
     this.#plan = plan;
     this.#hashedFolder = hashedFolder;
-    this.#list = new ChunkList(plan.entries.length);
+    this.#list = new ChunkList(plan.entries.length, plan.earlier?.chunks.lengths.length);
   }
 
   /** Takes the batches in order. */
@@ -149,11 +151,14 @@ class JoinedChunks {
     }
   }
 
+  /** Adds the remembered chunks of the stretches up to that of a file. */
   #moveTo(file: number): void {
-    const { sameAs, earlier } = this.#plan;
-    while (this.#file < file) {
-      this.#end = 0;
-      if (sameAs[++this.#file] >= 0) this.#list.copy(this.#file, earlier!.chunks, sameAs[this.#file]);
+    const { stretches, earlier } = this.#plan;
+    while (this.#stretchCount < stretches.length && stretches[this.#stretchCount].to <= file) {
+      const stretch = stretches[this.#stretchCount++];
+      if (stretch.from >= 0) this.#list.copy(earlier!.chunks, stretch);
     }
+    if (file !== this.#file) this.#end = 0;
+    this.#file = file;
   }
 }

@@ -1,9 +1,22 @@
 import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
+import { deserialize, serialize } from 'node:v8';
+import fc from 'fast-check';
+import { LEAST_KNOWN_FILES } from '../../../bittorrent/file-list.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TestClock } from '../../../runtime/testing/test-clock.ts';
 import { parseManifest } from '../../base/manifest/parse-manifest.ts';
@@ -128,6 +141,53 @@ test('later versions of a watched folder read only the pieces of what has change
     assert.deepEqual((await share()).metainfo, (await fresh()).metainfo, entries);
     const again = await share(watched);
     assert.deepEqual([again.metainfo, again.manifest, again.reads], [metainfo, manifest, false], entries);
+  }
+});
+
+test('pad files have distinct names, which survive a restart; a record without them gets them in order', async (t) => {
+  const { path, records, write, share } = stage(t);
+  const watched = { isWatched: true, pieceLength: PIECE / 8 };
+  const pads = async () => {
+    const { files } = readMetainfo((await share(watched)).metainfo).info;
+    return files.flatMap(({ kind, path }) => (kind === 'pad' ? path[2] : []));
+  };
+  for (const name of ['a-note', 'b-note']) write(name, 100);
+  await share(watched);
+  rmSync(join(path, 'b-note'));
+  assert.deepEqual(await pads(), ['100']);
+  rmSync(join(path, 'a-note'));
+  assert.deepEqual(await pads(), ['100-2', '100']);
+  assert.deepEqual(await pads(), ['100-2', '100']);
+
+  const file = join(records, readdirSync(records)[0]);
+  const { padNames: _, ...record } = deserialize(readFileSync(file).subarray(20));
+  const bytes = serialize(record);
+  writeFileSync(file, Buffer.concat([hash('sha1', bytes, 'buffer'), bytes]));
+  assert.deepEqual(await pads(), ['100', '100-2']);
+  assert.equal((await share(watched)).reads, false);
+
+  mkdirSync(join(path, '.pad'));
+  write('.pad/100', 5);
+  assert.deepEqual(await pads(), ['100-3', '100-2']);
+});
+
+test('a running watcher makes the same versions as one that restarts for each', async (t) => {
+  const { path, records, scope, write } = stage(t);
+  const nameOf = (number: number) => `file-${number}`;
+  for (let number = 0; number < LEAST_KNOWN_FILES; number++) write(nameOf(number), number % 7 === 0 ? 0 : number);
+  const running = new HashMemory(`${records}-running`, scope);
+  const change = fc.tuple(fc.nat(LEAST_KNOWN_FILES + 200), fc.constantFrom(-1, 0, 1, 100, 40_000), fc.boolean());
+  for (const changes of fc.sample(fc.array(change, { maxLength: 4 }), { numRuns: 12, seed: 1 })) {
+    for (const [number, length, isExecutable] of changes) {
+      rmSync(join(path, nameOf(number)), { force: true });
+      if (length >= 0) write(nameOf(number), length);
+      if (length >= 0 && isExecutable) chmodSync(join(path, nameOf(number)), 0o755);
+    }
+    await pause(20);
+    const options = { isWatched: true, scope, source: await findSource(path, { scope }) };
+    const spliced = await makeTorrent(path, { ...options, memory: running });
+    assert.deepEqual(spliced, await makeTorrent(path, { ...options, memory: new HashMemory(records, scope) }));
+    parseManifest(spliced.manifest, readMetainfo(spliced.metainfo).info);
   }
 });
 

@@ -7,8 +7,8 @@ import { readdir, readFile, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { DefaultSerializer, deserialize } from 'node:v8';
-import { padFile } from '../../../bittorrent/metainfo-create.ts';
 import { indexesIn } from '../../../bittorrent/next-layout.ts';
+import { padFile, withNamedPads } from '../../../bittorrent/pad-files.ts';
 import type { Timer } from '../../../runtime/clock.ts';
 import { makeFolder } from '../../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
@@ -32,10 +32,12 @@ const MAX_UNSAVED_BYTES = 16 << 20;
 const CHECKSUM_BYTES = 20;
 
 /** On disk, it follows its SHA-1. */
-interface HashRecord extends Omit<Hashed, 'batches' | 'entries' | 'files'> {
+interface HashRecord extends Omit<Hashed, 'batches' | 'entries' | 'lists'> {
   readonly batches: readonly string[];
   /** For each entry, the index of its file in the scan; for a pad file, its negative length. */
   readonly order: Int32Array;
+  /** In the order of the pad files. Release 0.4.0 neither writes nor reads them. */
+  readonly padNames?: readonly string[];
 }
 
 /**
@@ -146,17 +148,22 @@ export class HashMemory {
  */
 function changedBytes({ entries, pieceLength }: Hashed, earlier: Hashed | undefined): number {
   if (earlier?.pieceLength !== pieceLength || earlier.entries.length !== entries.length) return Infinity;
-  return entries.reduce((bytes, entry, index) => {
+  let bytes = 0;
+  for (let index = 0; index < entries.length; index++) {
+    const entry = entries[index];
     const before = earlier.entries[index];
-    if (entry === before) return bytes;
+    if (entry === before) continue;
     const isInPlace = entry.length === before.length || index === entries.length - 1;
-    return isInPlace && isDeepStrictEqual(entry.path, before.path) ? bytes + entry.length : Infinity;
-  }, 0);
+    if (!isInPlace || !isDeepStrictEqual(entry.path, before.path)) return Infinity;
+    bytes += entry.length;
+  }
+  return bytes;
 }
 
 function recordOf({ batches, entries, pieceLength, chunkScale, hashes, chunks }: Hashed): Uint8Array {
   const order = indexesIn(filesOf(batches), entries).map((index, at) => (index < 0 ? -entries[at].length : index));
-  const record: HashRecord = { batches: [...batches.keys()], order, pieceLength, chunkScale, hashes, chunks };
+  const padNames = entries.filter(({ isPad }) => isPad).map(({ path }) => path[1]);
+  const record: HashRecord = { batches: [...batches.keys()], order, padNames, pieceLength, chunkScale, hashes, chunks };
   // Leave room for the checksum, which saves a copy of many megabytes.
   const serializer = new DefaultSerializer();
   serializer.writeRawBytes(new Uint8Array(CHECKSUM_BYTES));
@@ -172,8 +179,10 @@ async function read(file: string, now: Date): Promise<Hashed | undefined> {
   const bytes = whole.subarray(CHECKSUM_BYTES);
   if (!hash('sha1', bytes, 'buffer').equals(whole.subarray(0, CHECKSUM_BYTES))) return undefined;
   await utimes(file, now, now).catch(() => {});
-  const { order, ...record } = deserialize(bytes) as HashRecord;
+  const { order, padNames = [], ...record } = deserialize(bytes) as HashRecord;
   const batches = unpack(record.batches);
   const files = filesOf(batches);
-  return { ...record, batches, entries: Array.from(order, (index) => (index < 0 ? padFile(-index) : files[index])) };
+  const names = padNames.values();
+  const entries = Array.from(order, (index) => (index < 0 ? padFile(-index, names.next().value) : files[index]));
+  return { ...record, batches, entries: withNamedPads(entries) };
 }

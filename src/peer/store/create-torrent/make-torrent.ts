@@ -1,21 +1,22 @@
 import { join } from 'node:path';
 import { MAX_METAINFO_BYTES, type Sent } from '../../../bittorrent/metainfo.ts';
-import { encodeMetainfo, infoEncoder, type MetainfoFields } from '../../../bittorrent/metainfo-create.ts';
+import { encodeFileList, encodeMetainfo, infoParts, type MetainfoFields } from '../../../bittorrent/metainfo-create.ts';
+import { byteCount, type Earlier, type EncodedList, joinBytes } from '../../../bittorrent/stretches.ts';
 import { loadNative } from '../../../net/platform.ts';
 import { Scope } from '../../../runtime/scope.ts';
-import { encodeManifest, type ManifestParts } from '../../base/manifest/encode-manifest.ts';
-import { ManifestError } from '../../base/manifest/manifest.ts';
+import { type EncodedManifest, encodeNextManifest, type ManifestParts } from '../../base/manifest/encode-manifest.ts';
+import { ManifestError, type ManifestInfo } from '../../base/manifest/manifest.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import { LOCAL_PATHS } from '../../disk/local-paths.ts';
 import { SHARE_LESS } from '../../disk/tree/source.ts';
 import { KNOWN_LISTS } from '../known-info.ts';
 import { readMetainfo } from '../local-metainfo.ts';
-import { listStates, type StateList } from '../ownership/state-list.ts';
+import { listStates, type StateList, spliceStates } from '../ownership/state-list.ts';
 import { poolOf } from '../threads/thread-pool.ts';
 import { type HashingOptions, hashContent } from './hash-content.ts';
 import type { HashMemory } from './hash-memory.ts';
 import { findSource, isStillAsFound, listTooLong, type ScanOptions, type Source, SourceError } from './source-files.ts';
-import { planTorrent } from './torrent-plan.ts';
+import { planTorrent, type TorrentPlan } from './torrent-plan.ts';
 
 /** Scanning and hashing this many files leaves tens of megabytes on each thread. */
 const MANY_FILES = 50_000;
@@ -70,14 +71,15 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   const earlier = own ?? (await memory?.recall(whole, !isWatched));
   const keepsPieces = mayPad && isWatched && own !== undefined;
   const plan = planTorrent(source, earlier, { pieceLength, keepsPieces });
-  const { batches, entries, layout, chunkScale, hashes, known } = plan;
-  const encodeInfo = infoEncoder(layout);
+  const { batches, entries, layout, chunkScale, hashes, known, stretches } = plan;
+  const lists = earlier?.lists;
+  const fileList = encodeFileList(layout.files, lists && { list: lists.info, stretches });
   const encode = () => {
-    const sent = options.sent?.(encodeInfo(hashes));
-    return encodeInfo(hashes, { isPrivate, sent });
+    const sent = options.sent?.(joinBytes(infoParts(layout, fileList, hashes)));
+    return infoParts(layout, fileList, hashes, { isPrivate, sent });
   };
   // The hashes do not change the length, so it is known before the long work.
-  if (encode().length + encodeMetainfo(new Uint8Array(0), options).length > MAX_METAINFO_BYTES) {
+  if (byteCount(encode()) + encodeMetainfo([], options).length > MAX_METAINFO_BYTES) {
     if (keepsPieces) return await make(path, { ...options, source, onSecrets: undefined }, false);
     throw listTooLong(path);
   }
@@ -88,17 +90,32 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   });
   // A watcher hears of changes by itself.
   if (!isWatched && known.includes(0) && !(await isStillAsFound(source, options))) throw changedMeanwhile(path);
-  if (plan.sameAs.filter((index) => index < 0).length >= MANY_FILES) await makeRoom(scope);
+  const newFiles = stretches.reduce((sum, { from, count }) => (from < 0 ? sum + count : sum), 0);
+  if (newFiles >= MANY_FILES) await makeRoom(scope);
   const metainfo = encodeMetainfo(encode(), options);
   // Parsing then takes the files of the plan. For a later version, it has those of the earlier one.
-  if (!earlier?.files) KNOWN_LISTS.addPlanned(layout.files, LOCAL_PATHS);
-  const { files } = readMetainfo(metainfo).info;
-  const hashed = { batches, entries, files, pieceLength: layout.pieceLength, chunkScale, hashes, chunks };
+  if (!lists) KNOWN_LISTS.addPlanned(layout.files, LOCAL_PATHS);
+  const { info } = readMetainfo(metainfo);
+  const parts = { files: entries, folders, links, chunkScale, chunks };
+  const { bytes: manifest, list } = manifestOf(
+    path,
+    info,
+    parts,
+    lists?.manifest && { list: lists.manifest, stretches },
+  );
+  const states = statesOf(plan);
+  const made = { files: info.files, info: fileList, manifest: list, states };
+  const hashed = { batches, entries, lists: made, pieceLength: layout.pieceLength, chunkScale, hashes, chunks };
   await memory?.remember(whole, isWatched, hashed, own);
-  const manifest = manifestOf(path, metainfo, { files: entries, folders, links, chunkScale, chunks });
-  const states = listStates(entries.length, (index) => entries[index].state);
   const skipped = leftOut.filter(({ reason }) => reason === 'invalid-name').map((each) => each.path);
   return { metainfo, manifest, manifestHash: manifestHash(manifest), folder, states, skipped, leftOut, follows };
+}
+
+function statesOf({ entries, stretches, earlier }: TorrentPlan): StateList {
+  const stateOf = (index: number) => entries[index].state;
+  if (!earlier?.lists) return listStates(entries.length, stateOf);
+  const unchanged = stretches.filter(({ from }) => from >= 0);
+  return spliceStates(earlier.lists.states, unchanged, entries.length, stateOf);
 }
 
 /**
@@ -115,9 +132,14 @@ export function changedMeanwhile(path: string, cause?: unknown): SourceError {
   return new SourceError('CHANGED', message, { cause });
 }
 
-function manifestOf(path: string, metainfo: Uint8Array, parts: ManifestParts): Uint8Array {
+function manifestOf(
+  path: string,
+  info: ManifestInfo,
+  parts: ManifestParts,
+  earlier?: Earlier<EncodedList>,
+): EncodedManifest {
   try {
-    return encodeManifest(readMetainfo(metainfo).info, parts);
+    return encodeNextManifest(info, parts, earlier);
   } catch (cause) {
     if (!(cause instanceof ManifestError)) throw cause;
     throw new SourceError('LIST_TOO_LONG', `${path} cannot be shared: ${cause.message}; ${SHARE_LESS}`, { cause });

@@ -1,13 +1,25 @@
 // The fields of a manifest. Numbers of a fixed length are big-endian, and times are doubles. Counts are LEB128 in its shortest form.
 
-import { ManifestError } from './manifest.ts';
+import { ManifestError, MODE_BITS } from './manifest.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const MAX_COUNT_BYTES = 8;
+const SHOWN_CHARACTERS = 100;
+/** Which half of a 64-bit element holds its upper bits on this machine. */
+const UPPER_WORD = new Uint32Array(BigUint64Array.of(1n).buffer)[0];
 
 export function malformed(what: string): ManifestError {
   return new ManifestError('MALFORMED', `the manifest is damaged: ${what}`);
+}
+
+export function disagrees(how: string): ManifestError {
+  return new ManifestError('OTHER_TORRENT', `the manifest disagrees with the torrent: ${how}`);
+}
+
+/** Returns a path for a message. */
+export function show(path: readonly string[]): string {
+  return JSON.stringify(path.join('/').slice(0, SHOWN_CHARACTERS));
 }
 
 export class FieldWriter {
@@ -84,16 +96,18 @@ export class FieldWriter {
 export class FieldReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
+  readonly #end: number;
   #at = 0;
 
   constructor(bytes: Uint8Array) {
+    this.#end = bytes.length;
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
   /** Bytes that were not read yet. */
   get left(): number {
-    return this.#bytes.length - this.#at;
+    return this.#end - this.#at;
   }
 
   uint16(): number {
@@ -104,8 +118,17 @@ export class FieldReader {
     return this.#view.getUint32(this.#take(4));
   }
 
-  uint64(): bigint {
-    return this.#view.getBigUint64(this.#take(8));
+  mode(): number {
+    const mode = this.uint16();
+    if (mode > MODE_BITS) throw malformed(`it has the mode ${mode.toString(8)}`);
+    return mode;
+  }
+
+  /** Reads into an element of a `BigUint64Array`, without allocating a BigInt. @param words a view of that array */
+  uint64Into(words: Int32Array, index: number): void {
+    const at = this.#take(8);
+    words[2 * index + UPPER_WORD] = this.#view.getInt32(at);
+    words[2 * index + 1 - UPPER_WORD] = this.#view.getInt32(at + 4);
   }
 
   time(): number {
@@ -115,12 +138,14 @@ export class FieldReader {
   }
 
   count(): number {
-    let value = 0;
-    for (let i = 0, unit = 1; i < MAX_COUNT_BYTES; i++, unit *= 128) {
+    const first = this.#bytes[this.#take(1)];
+    if (first < 128) return first;
+    let value = first & 127;
+    for (let i = 1, unit = 128; i < MAX_COUNT_BYTES; i++, unit *= 128) {
       const byte = this.#bytes[this.#take(1)];
       value += (byte & 127) * unit;
       if (byte >= 128) continue;
-      if ((byte > 0 || i === 0) && Number.isSafeInteger(value)) return value;
+      if (byte > 0 && Number.isSafeInteger(value)) return value;
       break;
     }
     throw malformed('a number is too large, or not in its shortest form');
@@ -141,8 +166,9 @@ export class FieldReader {
   }
 
   #take(length: number): number {
-    if (length > this.left) throw malformed('it ends too early');
-    this.#at += length;
-    return this.#at - length;
+    const at = this.#at;
+    if (at + length > this.#end) throw malformed('it ends too early');
+    this.#at = at + length;
+    return at;
   }
 }

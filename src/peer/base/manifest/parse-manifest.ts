@@ -7,6 +7,7 @@ import {
   utf8Bytes,
 } from '../../../bittorrent/torrent-paths.ts';
 import { atOnce, endsStep, type Steps } from '../../../runtime/steps.ts';
+import { type FileColumns, FileEntries } from './file-entries.ts';
 import { type Entries, staysInside } from './link-target.ts';
 import {
   chunkSizes,
@@ -22,14 +23,12 @@ import {
   type ManifestFolder,
   type ManifestInfo,
   type ManifestLink,
-  MODE_BITS,
-  ZEROS,
 } from './manifest.ts';
-import { FieldReader, malformed } from './manifest-bytes.ts';
+import { disagrees, FieldReader, malformed, show } from './manifest-bytes.ts';
 
 /** A length and a hash. */
 const LEAST_CHUNK_BYTES = 9;
-const SHOWN_CHARACTERS = 100;
+const FILES_PER_STEP = 2_048;
 
 /**
  * Parses a manifest, which may come from a stranger. Only canonical bytes are accepted.
@@ -94,7 +93,7 @@ function* readTree(fields: FieldReader, info: ManifestInfo): Steps<Pick<Manifest
   if (count === 0) return { folders, links };
 
   if (fields.count() !== 0 || fields.text() !== '') throw malformed('it does not begin with the folder itself');
-  folders.push({ path: [], mtimeUs: fields.time(), mode: readMode(fields) });
+  folders.push({ path: [], mtimeUs: fields.time(), mode: fields.mode() });
   const root: Entries = new Map();
   /** The folders that the next entry may be in, by depth. */
   const open = [{ path: folders[0].path, pathBytes: -1, entries: root, lastName: '' }];
@@ -121,7 +120,7 @@ function* readTree(fields: FieldReader, info: ManifestInfo): Steps<Pick<Manifest
       parent.entries.set(name, null);
     } else {
       const entries: Entries = new Map();
-      folders.push({ path, mtimeUs, mode: readMode(fields) });
+      folders.push({ path, mtimeUs, mode: fields.mode() });
       parent.entries.set(name, entries);
       open.push({ path, pathBytes, entries, lastName: '' });
     }
@@ -131,16 +130,33 @@ function* readTree(fields: FieldReader, info: ManifestInfo): Steps<Pick<Manifest
     if (!staysInside(path, target, root)) throw badPath(path, 'is a link that may lead outside the folder');
     yield;
   }
-  for (let index = 0; index < info.files.length; index++) {
-    if (endsStep(index)) yield;
-    const file = info.files[index];
-    if (file.kind !== 'file') continue;
-    const path = file.torrentPath ?? file.path;
-    const entries = folderOf(root, path);
-    if (!entries) throw disagrees(`it lacks the folder of ${show(path)}`);
-    if (entries.has(path.at(-1)!)) throw disagrees(`${show(path)} is a file there`);
+  for (let first = 0; first < info.files.length; first += FILES_PER_STEP) {
+    checkFolders(info, first, root);
+    yield;
   }
   return { folders, links };
+}
+
+/** Checks that the tree has the folders of the files of one step, and nothing else with their paths. */
+function checkFolders({ files }: ManifestInfo, first: number, root: Entries): void {
+  const end = Math.min(files.length, first + FILES_PER_STEP);
+  let previous: readonly string[] = [];
+  let entries: Entries | undefined;
+  for (let index = first; index < end; index++) {
+    const file = files[index];
+    if (file.kind !== 'file') continue;
+    const path = file.torrentPath ?? file.path;
+    if (!areInOneFolder(path, previous)) entries = folderOf(root, path);
+    if (!entries) throw disagrees(`it lacks the folder of ${show(path)}`);
+    if (entries.size > 0 && entries.has(path[path.length - 1])) throw disagrees(`${show(path)} is a file there`);
+    previous = path;
+  }
+}
+
+function areInOneFolder(one: readonly string[], other: readonly string[]): boolean {
+  if (one.length !== other.length) return false;
+  for (let depth = one.length - 2; depth > 0; depth--) if (one[depth] !== other[depth]) return false;
+  return true;
 }
 
 /** Returns the folder of a file. @param path begins with the name of the content */
@@ -152,62 +168,19 @@ function folderOf(root: Entries, path: readonly string[]): Entries | undefined {
 
 function* readFiles(
   fields: FieldReader,
-  { files }: ManifestInfo,
+  info: ManifestInfo,
   chunkCount: number,
   maxChunkBytes: number,
-): Steps<Pick<Manifest, 'modes' | 'mtimesUs' | 'chunks'>> {
-  const modes = new Uint16Array(files.length);
-  const mtimesUs = new Float64Array(files.length);
-  const first = new Uint32Array(files.length + 1);
-  const offsets = new Float64Array(chunkCount);
-  const lengths = new Float64Array(chunkCount);
-  const hashes = new BigUint64Array(chunkCount);
-  let chunk = 0;
-  for (let index = 0; index < files.length; first[++index] = chunk) {
-    const { kind, path, offset, length, executable } = files[index];
-    if (endsStep(index)) yield;
-    if (kind !== 'file') continue;
-    modes[index] = readMode(fields);
-    if (((modes[index] & 0o100) !== 0) !== executable) throw disagrees(`only one makes ${show(path)} executable`);
-    mtimesUs[index] = fields.time();
-    const end = chunk + fields.count();
-    if (end > chunkCount) throw malformed('it has more chunks than it says');
-    if (end === chunk) continue;
-    let covered = 0;
-    for (; chunk < end; chunk++) {
-      const bytes = fields.count();
-      const hash = fields.uint64();
-      if (bytes === 0 || (bytes > maxChunkBytes && hash !== ZEROS)) throw malformed('a chunk is empty or too long');
-      offsets[chunk] = offset + covered;
-      lengths[chunk] = bytes;
-      hashes[chunk] = hash;
-      covered += bytes;
-      if (endsStep(chunk)) yield;
-    }
-    if (covered !== length) throw disagrees(`${show(path)} has another length there`);
-  }
-  if (chunk !== chunkCount) throw malformed('it has fewer chunks than it says');
-  return { modes, mtimesUs, chunks: { first, offsets, lengths, hashes } };
-}
-
-function readMode(fields: FieldReader): number {
-  const mode = fields.uint16();
-  if (mode > MODE_BITS) throw malformed(`it has the mode ${mode.toString(8)}`);
-  return mode;
+): Steps<FileColumns> {
+  const reader = new FileEntries(fields, info.files, chunkCount, maxChunkBytes);
+  while (reader.readSome()) yield;
+  return reader.columns;
 }
 
 function tooLarge(limit: string): ManifestError {
   return new ManifestError('TOO_LARGE', `the manifest has more than ${limit}`);
 }
 
-function disagrees(how: string): ManifestError {
-  return new ManifestError('OTHER_TORRENT', `the manifest disagrees with the torrent: ${how}`);
-}
-
 function badPath(path: readonly string[], what: string): ManifestError {
   return new ManifestError('BAD_PATH', `the manifest is refused: ${show(path)} ${what}`);
-}
-
-function show(path: readonly string[]): string {
-  return JSON.stringify(path.join('/').slice(0, SHOWN_CHARACTERS));
 }

@@ -68,9 +68,13 @@ export function fileIn({ batches, ends }: PackedFiles, path: string): FoundFile 
 export function differentFiles(one: PackedFiles, other: PackedFiles): string[] {
   const [ours, theirs] = [new Set(one.batches), new Set(other.batches)];
   const [before, after] = [byPath([...ours.difference(theirs)]), byPath([...theirs.difference(ours)])];
-  const textOf = (file: FoundFile | undefined) => JSON.stringify([file?.mode, file?.state]);
   const paths = new Set([...before.keys(), ...after.keys()]);
-  return [...paths].filter((path) => textOf(before.get(path)) !== textOf(after.get(path)));
+  return [...paths].filter((path) => !haveSameState(before.get(path), after.get(path)));
+}
+
+function haveSameState(one: FoundFile | undefined, other: FoundFile | undefined): boolean {
+  if (!one || !other || one.mode !== other.mode || one.length !== other.length) return false;
+  return one.state.changed === other.state.changed && one.state.inode === other.state.inode;
 }
 
 /** Returns what a scan would find after these changes. @param changes by path; undefined for a file that is gone */
@@ -78,10 +82,11 @@ export function withFiles(files: PackedFiles, changes: ReadonlyMap<string, Found
   const [batches, ends] = [[...files.batches], [...files.ends]];
   let { count, unsettled } = files;
   for (const [path, file] of changes) {
-    // The next batch counts too, because the file may be the one that ends its own.
     const found = ends.findIndex((end) => end >= path);
     const first = found < 0 ? Math.max(0, ends.length - 1) : found;
-    const some = byPath(batches.slice(first, first + 2));
+    // Without its last file, a batch merges with the next one.
+    const batchCount = !file && ends[first] === path ? 2 : 1;
+    const some = byPath(batches.slice(first, first + batchCount));
     const former = some.get(path);
     count += Number(file !== undefined) - Number(former !== undefined);
     unsettled += Number(file?.isSettled === false) - Number(former?.isSettled === false);
@@ -90,8 +95,8 @@ export function withFiles(files: PackedFiles, changes: ReadonlyMap<string, Found
     const packer = new FilePacker();
     for (const each of [...some.keys()].sort()) packer.add(some.get(each)!);
     const packed = packer.finish();
-    batches.splice(first, 2, ...packed.batches);
-    ends.splice(first, 2, ...packed.ends);
+    batches.splice(first, batchCount, ...packed.batches);
+    ends.splice(first, batchCount, ...packed.ends);
   }
   const emptied = changes.keys().filter((path) => changes.get(path)?.length === 0);
   return {

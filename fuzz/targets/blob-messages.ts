@@ -21,7 +21,7 @@ const textOf = (lines: number) => Buffer.from(Array.from({ length: lines }, (_, 
 const BLOB = textOf(1_000);
 const HELD = { hash: hash('sha256', BLOB), isLimited: true, load: async () => BLOB };
 const TREE = await buildTree(BLOB, SYSTEM_CLOCK);
-const KNOWN = knownBlocks(textOf(500), SYSTEM_CLOCK);
+const KNOWN = buildTree(textOf(500), SYSTEM_CLOCK).then(knownBlocks);
 const server = new BlobServer(new RateLimiter(Number.POSITIVE_INFINITY, 0), Scope.root());
 
 /** The messages for file lists and manifests. Questions go to a real sender, and answers to a real receiver. */

@@ -316,6 +316,7 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
     return new BlobSearch({
       scope: this.#scope,
       maxBytes: MAX_METADATA_BYTES,
+      trees: this.server.trees,
       channels: () => [...this.#conversations].flatMap((each) => each.blobs ?? []),
       offerOf: ({ status }) => (status?.hasInfo ? this.#sha1 : undefined),
       isSeeking: ({ status }) => status?.hasInfo === false,

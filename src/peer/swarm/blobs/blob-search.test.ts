@@ -8,6 +8,7 @@ import { testScope } from '../../../runtime/testing/test-scope.ts';
 import { BlobChannel, MAX_QUEUED_QUESTIONS } from './blob-channel.ts';
 import { BlobSearch, OVERDUE_MS, REFERRED_WAITING_MS } from './blob-search.ts';
 import { CACHE_BYTES, type HeldBlob } from './blob-server.ts';
+import { RecentTrees } from './recent-trees.ts';
 import { held, newServer } from './testing/test-transfer.ts';
 
 const NOTHING: BlobStatus = {
@@ -27,6 +28,7 @@ function scene(t: TestContext) {
   const state = { found: '', asked: [] as string[], referred: [] as readonly PeerEndpoint[] };
   const search = new BlobSearch({
     maxBytes: 10_000,
+    trees: new RecentTrees(scope),
     channels: () => channels,
     offerOf: ({ status }) => status?.manifest,
     isSeeking: ({ status }) => status?.seeksManifest ?? false,

@@ -5,8 +5,9 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { mayTellOf } from '../../base/named-by-strangers.ts';
 import type { BlobChannel } from './blob-channel.ts';
 import { REJECT } from './blob-server.ts';
-import { type KnownBlocks, knownBlocks } from './block-tree.ts';
+import type { KnownBlocks } from './block-tree.ts';
 import { fetchBlob } from './fetch-blob.ts';
+import type { RecentTrees } from './recent-trees.ts';
 
 /** A transfer that takes longer than this, plus `earnedMs`, gets a second one beside it. */
 export const OVERDUE_MS = 2_000;
@@ -33,6 +34,7 @@ export function earnedMs(receivedBytes: number): number {
 export interface BlobSearchOptions {
   readonly scope: Scope;
   readonly maxBytes: number;
+  readonly trees: RecentTrees;
   /** The open channels of the content. */
   channels(): Iterable<BlobChannel>;
   /** Returns the hash of the wanted blob that a peer offers, if any. */
@@ -145,7 +147,7 @@ export class BlobSearch {
   }
 
   async #transfer(channel: BlobChannel, hash: string): Promise<void> {
-    const { maxBytes, port, referred } = this.#options;
+    const { maxBytes, trees, port, referred } = this.#options;
     const { clock, logger } = this.#scope;
     const transfer = { sinceMs: clock.now(), answeredMs: clock.now(), receivedBytes: 0 };
     this.#transfers.set(channel, transfer);
@@ -160,7 +162,7 @@ export class BlobSearch {
     };
     // Without its earlier version, the blob only takes longer.
     this.#base ??= this.#options.base(channel).then(
-      (base) => base && { known: knownBlocks(base, clock) },
+      (base) => base && { known: trees.build(base).then(({ known }) => known) },
       (error) => void logger.debug(`cannot read the earlier file list or manifest: ${error.message}`),
     );
     const known = (await this.#base)?.known;

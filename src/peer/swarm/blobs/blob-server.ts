@@ -5,7 +5,8 @@ import { Queue } from '../../../runtime/queue.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { afterInput } from '../../base/after-input.ts';
 import type { RateLimiter } from '../exchange/rate-limiter.ts';
-import { type BlockTree, buildTree, TOP_BYTES } from './block-tree.ts';
+import { type BlockTree, TOP_BYTES } from './block-tree.ts';
+import { RecentTrees } from './recent-trees.ts';
 
 /** Blobs that are kept for further questions. The one that was used last stays even if it is larger. */
 export const CACHE_BYTES = 64 * 1024 * 1024;
@@ -39,6 +40,8 @@ interface CachedBlob {
 
 /** Answers the questions about blobs for all contents of a peer, one in each turn of the event loop. */
 export class BlobServer {
+  /** Searches use them too. */
+  readonly trees: RecentTrees;
   readonly #limiter: RateLimiter;
   /** By hash, least recently used first. */
   readonly #blobs = new Map<string, CachedBlob>();
@@ -50,6 +53,7 @@ export class BlobServer {
   constructor(uploadLimiter: RateLimiter, scope: Scope) {
     this.#scope = scope.child();
     this.#limiter = uploadLimiter;
+    this.trees = new RecentTrees(this.#scope);
   }
 
   /** The memory of the blobs that are kept now. */
@@ -96,7 +100,7 @@ export class BlobServer {
     return this.#preparing.run(async () => {
       if (!isWanted()) return undefined;
       const cached = this.#take(blob.hash, false) ?? (await this.#load(blob));
-      if (cached && needsTree) cached.tree ??= await buildTree(cached.bytes, this.#scope.clock);
+      if (cached && needsTree) cached.tree ??= (await this.trees.build(cached.bytes)).tree;
       return cached;
     });
   }

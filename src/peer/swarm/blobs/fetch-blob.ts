@@ -49,7 +49,7 @@ export async function fetchBlob(wanted: WantedBlob): Promise<Uint8Array | readon
   while (known && level > 0) {
     const list = bytes;
     bytes = new Uint8Array(sizes[--level]);
-    await fetchRanges(wanted, level, await copyKnown(list, await known, bytes, clock), bytes);
+    await fetchRanges(wanted, level, await copyKnown(list, (await known).at(level), bytes, clock), bytes);
   }
   if (await hasHash(bytes, hash, clock)) return bytes;
   if (sizes.length === 1) throw new BlobError('the peer sent other bytes than it had promised');

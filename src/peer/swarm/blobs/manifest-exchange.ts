@@ -205,6 +205,7 @@ export class ManifestExchange implements BlobHolder {
     return new BlobSearch({
       scope: owner.scope,
       maxBytes: MAX_MANIFEST_BYTES,
+      trees: this.server.trees,
       channels: () => connections.blobChannels(),
       offerOf: ({ status }) => this.#offerIn(status),
       isSeeking: ({ status }) => status?.seeksManifest ?? false,

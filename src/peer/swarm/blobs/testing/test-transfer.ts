@@ -4,7 +4,7 @@ import { SYSTEM_CLOCK } from '../../../../runtime/clock.ts';
 import { Scope } from '../../../../runtime/scope.ts';
 import { RateLimiter } from '../../exchange/rate-limiter.ts';
 import { BlobServer, type HeldBlob } from '../blob-server.ts';
-import { knownBlocks } from '../block-tree.ts';
+import { buildTree, knownBlocks } from '../block-tree.ts';
 import { fetchBlob } from '../fetch-blob.ts';
 
 export function newServer(bytesPerSecond = Number.POSITIVE_INFINITY): BlobServer {
@@ -32,7 +32,7 @@ export async function transfer(
     for (const message of [question, answer]) cost += encodeBlobMessage({ ...message, id: 1 }).length;
     return answer;
   };
-  const known = base && knownBlocks(base, SYSTEM_CLOCK);
+  const known = base && buildTree(base, SYSTEM_CLOCK).then(knownBlocks);
   const fetched = await fetchBlob({
     clock: SYSTEM_CLOCK,
     hash: offered.hash,

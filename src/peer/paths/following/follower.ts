@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { Backoff } from '../../../runtime/backoff.ts';
@@ -141,9 +142,12 @@ export class Follower implements Policy {
   async step(scope: Scope): Promise<void> {
     try {
       const wakeAtMs = Math.min(this.#retry.atMs ?? this.#lookAtMs, this.#lookAtMs);
-      await this.#notifier.wait(scope, wakeAtMs - this.#now());
+      const before = this.state;
+      const wasWoken = await this.#notifier.wait(scope, wakeAtMs - this.#now());
       if (this.#now() >= this.#lookAtMs) await this.#lookAtFiles(scope.signal);
       await this.#act(scope.signal);
+      // Telling the listeners would cost an idle follower more than its look.
+      if (!wasWoken && before.state === 'current' && isDeepStrictEqual(before, this.state)) return;
     } catch (error) {
       if (scope.isClosed) return;
       this.#retry.problem = problemOf(error);

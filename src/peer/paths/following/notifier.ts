@@ -16,12 +16,22 @@ export class Notifier {
     this.#isPending = false;
   }
 
-  /** Resolves after a notification or after the time. @throws the reason of the scope's signal */
-  async wait(scope: Scope, atMostMs: number): Promise<void> {
+  /**
+   * Resolves after a notification or after the time.
+   * @returns whether there was a notification
+   * @throws the reason of the scope's signal
+   */
+  async wait(scope: Scope, atMostMs: number): Promise<boolean> {
     const { signal } = scope;
-    const timer = scope.after(atMostMs, this.notify);
-    await this.#notified.until(() => this.#isPending, signal).finally(() => timer.cancel());
+    let isOver = false;
+    const timer = scope.after(atMostMs, () => {
+      isOver = true;
+      this.#notified.emit();
+    });
+    await this.#notified.until(() => this.#isPending || isOver, signal).finally(() => timer.cancel());
+    const wasNotified = this.#isPending;
     this.clear();
     signal.throwIfAborted();
+    return wasNotified;
   }
 }

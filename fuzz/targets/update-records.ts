@@ -13,15 +13,18 @@ export const updateRecords: Target = {
   name: 'update-records',
   covers: ['peer/disk/switch/journal.ts'],
   refusals: [UpdateError],
-  tokens: ['../', '/', '\\u0000', 'null', '-1', '"format":3', '[]', '{}'],
+  tokens: ['../', '/', '\\u0000', 'null', '-1', '"format":4', '[]', '{}'],
   sample: (random) => {
     const path = () => `lesson/${random.pick(['a', 'b/c', anyText(random)])}`;
     const displaced = () => ({ path: path(), mark: random.pick([undefined, '3 17']), why: 'edited' as const });
-    const files = { marks: ['3 17', null], foreign: [0], partial: [], have: 'gA==' };
+    const looked = [[0, '3 17'] as const, [1, null] as const];
+    const delta = random.pick([{ marks: ['3 17', null] }, { runs: [{ from: 0, to: 1, count: 2 }], looked }]);
+    const metainfo = random.pick(['ZGU=', { base: 'a'.repeat(64), patch: 'ZGU=' }]);
+    const files = { ...delta, foreign: [0], partial: [], have: 'gA==' };
     const journal: Journal = {
       from: SHA1,
       isRepair: random.chance(0.5),
-      next: { sha1: SHA1, metainfo: 'ZGU=', renamed: [[0, ['a']]], unwanted: 'AA==', isOwnFolder: true, ...files },
+      next: { sha1: SHA1, metainfo, renamed: [[0, ['a']]], unwanted: 'AA==', isOwnFolder: true, ...files },
       change: {
         leaving: anyList(random, 2, displaced),
         goneFolders: anyList(random, 2, path),

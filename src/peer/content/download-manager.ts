@@ -370,7 +370,7 @@ export class DownloadManager implements ContentHost {
     const isSequential = choices?.sequential;
     const wanted = { sha1, folder, metainfo, manifest, saveAs, follows, copies, hashed, isRequested, isSequential };
     const version = versions.known.pinnedKey === undefined ? undefined : versions.known.stored;
-    const opened = await this.storage.open({ ...wanted, version }, info.pieceCount);
+    const opened = await this.storage.open({ ...wanted, version, replaces: options.replaces }, info.pieceCount);
     if (!choices?.wants) return opened;
     const unwanted = unwantedFiles(info, choices.wants);
     await this.storage.choose(sha1, unwanted);

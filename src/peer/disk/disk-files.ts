@@ -13,7 +13,7 @@ import {
   statSync,
   unlinkSync,
 } from 'node:fs';
-import { join, sep } from 'node:path';
+import { sep } from 'node:path';
 import { renamePatientlySync } from '../../runtime/files/rename-patiently.ts';
 import { syncFile, syncFolder } from '../../runtime/files/sync-to-disk.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
@@ -34,6 +34,7 @@ import {
   type NewFile,
   type WrittenFile,
 } from './file-layer.ts';
+import { hasOnlyFiles } from './has-only-files.ts';
 import { type PunchHole, writeParts } from './holes.ts';
 import { openNew, type Preallocate, SAFE_FLAGS, setLength, writeNew } from './new-file.ts';
 import { RealFolders } from './real-folders.ts';
@@ -168,20 +169,7 @@ export class DiskFiles implements FileLayer {
   }
 
   hasOnly(path: FilePath, paths: ReadonlySet<string>): boolean {
-    const { fullPath } = this.#locate(path);
-    let hasFile = false;
-    const isKnown = (folder: string, name: string): boolean =>
-      readdirSync(folder, { withFileTypes: true }).every((entry) => {
-        hasFile ||= entry.isFile();
-        const inner = `${name}/${entry.name}`;
-        return entry.isDirectory() ? isKnown(join(folder, entry.name), inner) : !entry.isFile() || paths.has(inner);
-      });
-    try {
-      return isKnown(fullPath, path.join('/')) && hasFile;
-    } catch {
-      // A folder that cannot be read may hold anything.
-      return false;
-    }
+    return hasOnlyFiles(this.#locate(path).fullPath, path.join('/'), paths);
   }
 
   removeFolder(path: FilePath): void {

@@ -304,6 +304,7 @@ export class VersionedPath {
       leavesEdits,
       trustsRecords,
       onOpen: () => this.#stopWriting(),
+      userModified: () => this.#listed(from)?.download?.userModified.map(({ index }) => index),
       requireReady: () => this.requireUpdatable(isAtomic),
       wants: choices?.wants,
       version: () => contents.get(sha1)?.versions.known.stored,

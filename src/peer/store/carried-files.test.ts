@@ -23,17 +23,17 @@ async function secondVersion(t: TestContext, meanwhile: string) {
   t.after(() => storage.close());
   storage.listen({ has: () => true });
   const save = (name: string) => writeFileSync(join(top, name), randomBytes(PIECE));
-  const share = async (beforeOpening = () => {}) => {
+  const share = async (replaces?: string, beforeOpening = () => {}) => {
     const { metainfo, folder, states } = await makeTorrent(top, { pieceLength: PIECE, scope });
     const content = { sha1: formatInfoHash(readMetainfo(metainfo).info.infoHash), folder, metainfo };
     beforeOpening();
-    return { content, ...(await storage.open({ ...content, hashed: { states } }, 3)) };
+    return { content, ...(await storage.open({ ...content, hashed: { states }, replaces }, 3)) };
   };
   mkdirSync(top);
   for (const name of ['a', 'b', 'c']) save(name);
-  await share();
+  const first = await share();
   save('a');
-  return { storage, ...(await share(() => save(meanwhile))) };
+  return { storage, ...(await share(first.content.sha1, () => save(meanwhile))) };
 }
 
 describe('The next version of a shared folder', () => {

@@ -27,12 +27,13 @@ import { OwnFiles } from './ownership/own-files.ts';
 import type { FolderOwner } from './ownership/owner.ts';
 import { PossibleCopies } from './ownership/possible-copies.ts';
 import type { FileStates } from './ownership/sealed-files.ts';
-import { entryIn, type StateList, stateIn } from './ownership/state-list.ts';
+import { type StateList, sameStates, spliceStates, stateIn } from './ownership/state-list.ts';
 import { findUserModified, readUntouched } from './ownership/user-modified-files.ts';
 import { VerifiedFiles } from './ownership/verified-files.ts';
 import { PartNames } from './part-names.ts';
 import type { SourceAttributes } from './source-attributes.ts';
 import type { FileNews, Purpose, UserModified } from './threads/storage-messages.ts';
+import { commonRuns } from './versions/file-runs.ts';
 
 /** Rows are written for a group of chunks of this size. A crash loses at most one group. */
 export const GROUP_BYTES = 32 * 1024 * 1024;
@@ -306,18 +307,37 @@ export class ChunkStore {
     endGroup(this.#parts, this.#writer, unchanged);
   }
 
+  /** Returns the states of the files that are verified and durable. It may be called after `close`. */
+  provenStates(): StateList {
+    const { info, rows, verified } = this.#parts;
+    const unproven = new Set(this.names.parts);
+    for (let piece = 0; piece < info.pieceCount; piece++) {
+      if (this.have.has(piece) && rows.saved.has(piece)) continue;
+      for (const { file } of this.#writer.spansOf(piece)) unproven.add(file);
+    }
+    return verified.proven(unproven);
+  }
+
+  /** Indexes of the files that another program has changed; undefined unless the download is finished. */
+  get edited(): number[] | undefined {
+    const { verified } = this.#parts;
+    return verified.isFinished ? verified.edited : undefined;
+  }
+
   /**
-   * Passes on to the next version, which has no rows yet, the files that this one has verified and synced in the same
-   * states.
+   * Passes on to the next version of a shared path the files that this one has verified in the same states. Their
+   * entries move along, so this one would be hashed again if it were ever opened again.
    * @returns its `ChunkStoreOptions.carried`
    */
-  carry(next: string, hashed: StateList): StateList | undefined {
-    const { info, rows, verified, edits } = this.#parts;
-    if (!this.have.isFull || !rows.saved.isFull || !edits.isEmpty) return undefined;
-    const carried = verified.confirm(hashed);
-    const others = info.files.keys().filter((index) => entryIn(carried, index) === '');
-    this.#database.withoutSyncs(() => this.#database.carryStamps(this.#sha1, next, others));
-    return carried;
+  carry(next: TorrentInfo, hashed: StateList): StateList {
+    const sha1 = formatInfoHash(next.infoHash);
+    const proven = this.provenStates();
+    const runs = sameStates(proven, hashed, commonRuns(this.#parts.info.files, next.files));
+    this.#database.together(() => {
+      this.#database.passEntries(this.#sha1, sha1, runs, next.files.length);
+      this.#database.removeMade(sha1);
+    });
+    return spliceStates(proven, runs, next.files.length, () => null);
   }
 
   /** Reads bytes of the content. Pad files read as zeros. @throws {FileError} */

@@ -8,7 +8,14 @@ export const BUSY_MS = 5_000;
  */
 export const FILES_PER_ROW = 64;
 
-export type FileTable = 'FILE' | 'MADE';
+/** SQL for a key that no other database has, so that rows can move between them. */
+export const NEW_KEY = 'lower(hex(randomblob(12)))';
+
+/** The tables whose rows have a `sha1`, and those whose rows have an `owner`. */
+export const CONTENT_TABLES = ['CHUNK', 'TAIL', 'SAVED', 'MANIFEST', 'APPLIED', 'TORRENT', 'CONTENT'] as const;
+export const FILE_TABLES = ['FILE', 'MADE'] as const;
+
+export type FileTable = (typeof FILE_TABLES)[number];
 
 /**
  * The tables of `peer.db`, and their migrations.
@@ -26,8 +33,11 @@ export type FileTable = 'FILE' | 'MADE';
  *   `ContentVersion.stored`; NULL if the content has no version. `mounts` is a JSON list of the mount points that a
  *   download depends on; NULL if they are not known.
  * - TORRENT: the torrent file of each content. In CONTENT, each change of another column would write it again.
- * - FILE and MADE have a text for each file, by its index in the torrent. Each version of a folder needs all of them,
- *   so a row has a JSON list of 64, from the index `first` on.
+ * - BASE: a torrent or manifest that several versions of a path share. If `CONTENT.torrent_base` or
+ *   `CONTENT.manifest_base` names one, TORRENT or MANIFEST has only a patch for it (`PatchedBlobs`).
+ * - FILE and MADE have a text for each file. Their rows belong to a path: each version passes its `CONTENT.owner` on to
+ *   the next. A row has a JSON list of 64, from the slot `first` on. `CONTENT.slots` is `Slots` as JSON; NULL if each
+ *   file has the slot of its index in the torrent.
  * - FILE: the length and the time of each file when its rows of CHUNK became true. If the file has another state now,
  *   another program changed it. `edited ` before the time marks such a file until its chunks are hashed again, because
  *   its new state may be saved earlier.
@@ -109,6 +119,14 @@ export const PEER_FORMAT: SqliteFormat = {
     ${joinRows('FILE', "bytes || ' ' || changed")}
     ${joinRows('MADE', 'identity')}`,
     'CREATE TABLE JOB (kind TEXT NOT NULL, id TEXT NOT NULL, state TEXT NOT NULL, UNIQUE (kind, id));',
+    `ALTER TABLE FILE RENAME COLUMN sha1 TO owner;
+    ALTER TABLE MADE RENAME COLUMN sha1 TO owner;
+    ALTER TABLE CONTENT ADD COLUMN owner TEXT;
+    ALTER TABLE CONTENT ADD COLUMN slots TEXT;
+    ALTER TABLE CONTENT ADD COLUMN torrent_base TEXT;
+    ALTER TABLE CONTENT ADD COLUMN manifest_base TEXT;
+    UPDATE CONTENT SET owner = sha1;
+    CREATE TABLE BASE (key TEXT PRIMARY KEY NOT NULL, bytes BLOB NOT NULL);`,
   ],
 };
 

@@ -1,15 +1,18 @@
-import type { DatabaseSync, StatementSync } from 'node:sqlite';
+import type { DatabaseSync } from 'node:sqlite';
 import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
-import { closeQuietly, openSqliteFile, storageError } from '../../runtime/files/sqlite-file.ts';
+import { closeQuietly, openSqliteFile } from '../../runtime/files/sqlite-file.ts';
+import { withBytes } from '../../runtime/free-bytes.ts';
 import type { RenamedPaths } from '../disk/disk-names.ts';
 import type { FollowedLinks } from '../disk/file-layer.ts';
 import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
-import { FILES_PER_ROW, type FileTable, PEER_FORMAT } from './database-format.ts';
+import { CONTENT_TABLES, NEW_KEY, PEER_FORMAT } from './database-format.ts';
 import type { JobKind } from './jobs.ts';
+import { Statements } from './statements.ts';
+import { type EntryKeys, FileEntries, type PackedEntries } from './versions/file-entries.ts';
+import type { FileRun } from './versions/file-runs.ts';
+import { PatchedBlobs, type StoredBlob } from './versions/patched-blobs.ts';
 
 export const PEER_FILE = 'peer.db';
-
-type SqlValue = string | number | Uint8Array | null;
 
 export interface Content {
   /** The info-hash, 40 lowercase hexadecimal digits. */
@@ -30,6 +33,14 @@ export interface Saved {
   /** True if the content was shared from the user's own files. */
   readonly isShared: boolean;
   readonly follows?: FollowedLinks | undefined;
+}
+
+/** These count only for a content that has no row yet. */
+export interface NewContent {
+  /** See `ContentVersion.stored`. */
+  readonly version?: Uint8Array | undefined;
+  /** The sha1 of the version before it. Only the difference from that one is stored. */
+  readonly replaces?: string | undefined;
 }
 
 export interface Applied {
@@ -53,12 +64,10 @@ export interface KnownFiles {
   readonly stamps: ReadonlyMap<number, FileStamp>;
 }
 
+/** The entries of FILE and MADE. That of MADE for the index -1 stands for the content's folder. */
 export interface FileLists {
-  /** By file index: `FileStamp.changed`, and the text of its `MadeRecord`. */
-  readonly stamps: readonly (string | undefined)[];
-  readonly made: readonly (string | undefined)[];
-  /** The entry of MADE for the index -1, which stands for the content's folder. */
-  readonly madeFolder: string | undefined;
+  readonly stamps: PackedEntries;
+  readonly made: PackedEntries;
 }
 
 /** States of files, by file index. They may be produced only as they are read. */
@@ -78,9 +87,16 @@ interface ContentRow {
   readonly shared: number | null;
   readonly follows: FollowedLinks | null;
   readonly hash: string | null;
+  readonly owner: string | null;
+  readonly slots: string | null;
+  readonly torrent_base: string | null;
+  readonly manifest_base: string | null;
 }
 
-const CONTENT_ROW = `SELECT folder, clean, added, unwanted, renamed, version, lacks, mounts, name, shared, follows, hash
+type BaseColumn = 'torrent_base' | 'manifest_base';
+
+const CONTENT_ROW = `SELECT folder, clean, added, unwanted, renamed, version, lacks, mounts, name, shared, follows, hash,
+    owner, slots, torrent_base, manifest_base
   FROM (SELECT ? AS sha1) LEFT JOIN CONTENT USING (sha1) LEFT JOIN SAVED USING (sha1) LEFT JOIN MANIFEST USING (sha1)`;
 
 /** The changes of one transaction to one content. Chunks are given by their offsets. */
@@ -107,7 +123,10 @@ export class PeerDatabase {
   readonly path: string;
   readonly #db: DatabaseSync;
   readonly #clock: Clock;
-  readonly #statements = new Map<string, StatementSync>();
+  readonly #sql: Statements;
+  readonly #stamps: FileEntries;
+  readonly #made: FileEntries;
+  readonly #blobs: PatchedBlobs;
   /** Defined during `rememberingRows`. By sha1; any write empties it. */
   #rows: Map<string, ContentRow> | undefined;
 
@@ -123,6 +142,10 @@ export class PeerDatabase {
     this.path = path;
     this.#clock = clock;
     this.#db = db;
+    this.#sql = new Statements(path, db, () => this.#rows?.clear());
+    this.#stamps = new FileEntries(this.#sql, 'FILE');
+    this.#made = new FileEntries(this.#sql, 'MADE');
+    this.#blobs = new PatchedBlobs(this.#sql);
   }
 
   /** Reads the columns of a content only once while `act` runs. Opening a content asks for a dozen of them. */
@@ -136,15 +159,19 @@ export class PeerDatabase {
   }
 
   contents(): Content[] {
-    const sql = `SELECT sha1, folder, metainfo, name FROM CONTENT JOIN TORRENT USING (sha1) LEFT JOIN SAVED USING (sha1)
-      ORDER BY sha1`;
-    const rows = this.#all<Content & { name: string | null }>(sql);
-    return rows.map(({ name, ...content }) => (name === null ? content : { ...content, savedAs: name }));
+    const sql = `SELECT sha1, folder, name, metainfo AS bytes, torrent_base AS base
+      FROM CONTENT JOIN TORRENT USING (sha1) LEFT JOIN SAVED USING (sha1) ORDER BY sha1`;
+    const rows = this.#sql.all<StoredBlob & { sha1: string; folder: string; name: string | null }>(sql);
+    return rows.map((row) => {
+      const content = { sha1: row.sha1, folder: row.folder, metainfo: this.#blobs.unpack(row) };
+      return row.name === null ? content : { ...content, savedAs: row.name };
+    });
   }
 
   /** Returns the torrent file of a content; undefined if there is no such content. */
   metainfo(sha1: string): Uint8Array | undefined {
-    return this.#value('SELECT metainfo FROM TORRENT WHERE sha1 = ?', sha1);
+    const bytes = this.#sql.value<Uint8Array>('SELECT metainfo FROM TORRENT WHERE sha1 = ?', sha1);
+    return bytes && this.#blobs.unpack({ bytes, base: this.#row(sha1).torrent_base });
   }
 
   hasContent(sha1: string): boolean {
@@ -159,13 +186,13 @@ export class PeerDatabase {
 
   /** Returns the contents saved in a folder, with their names. */
   savedIn(folder: string): { readonly sha1: string; readonly name: string }[] {
-    return this.#all('SELECT sha1, name FROM CONTENT JOIN SAVED USING (sha1) WHERE folder = ?', folder);
+    return this.#sql.all('SELECT sha1, name FROM CONTENT JOIN SAVED USING (sha1) WHERE folder = ?', folder);
   }
 
   /** Returns the sha1s of the contents that have exactly this name in a folder. */
   savedAs(folder: string, name: string): string[] {
     const sql = 'SELECT sha1 FROM SAVED JOIN CONTENT USING (sha1) WHERE name = ? AND folder = ?';
-    return this.#all<{ sha1: string }>(sql, name, folder).map(({ sha1 }) => sha1);
+    return this.#sql.all<{ sha1: string }>(sql, name, folder).map(({ sha1 }) => sha1);
   }
 
   /** Returns when the content was added, as a Unix time in milliseconds; undefined if not known. */
@@ -184,22 +211,35 @@ export class PeerDatabase {
    */
   renamed(sha1: string): { readonly folder: string; readonly paths: RenamedPaths | undefined } | undefined {
     const { folder, renamed } = this.#row(sha1);
-    const pairs = this.#parsed<[number, string[]][]>(renamed);
+    const pairs = this.#sql.parsed<[number, string[]][]>(renamed);
     return folder === null ? undefined : { folder, paths: pairs && new Map(pairs) };
   }
 
   /** Returns the bytes of a content's manifest; undefined if it has none. */
   manifest(sha1: string): Uint8Array | undefined {
-    return this.#value('SELECT manifest FROM MANIFEST WHERE sha1 = ?', sha1);
+    const bytes = this.#sql.value<Uint8Array>('SELECT manifest FROM MANIFEST WHERE sha1 = ?', sha1);
+    return bytes && this.#blobs.unpack({ bytes, base: this.#row(sha1).manifest_base });
   }
 
   manifestHash(sha1: string): string | undefined {
     return this.#row(sha1).hash ?? undefined;
   }
 
-  /** Replaces the manifest of a content. */
-  saveManifest(sha1: string, hash: string, manifest: Uint8Array): void {
-    this.#run('INSERT OR REPLACE INTO MANIFEST VALUES (?, ?, ?)', sha1, hash, manifest);
+  /** Replaces the manifest of a content. @param replaces see `NewContent` */
+  saveManifest(sha1: string, hash: string, manifest: Uint8Array, replaces?: string): void {
+    this.#sql.transaction(() => {
+      const similar = this.manifestHash(sha1) === undefined ? replaces : sha1;
+      const { bytes, base } = this.#pack(manifest, similar, 'manifest_base');
+      this.#sql.run('INSERT OR REPLACE INTO MANIFEST VALUES (?, ?, ?)', sha1, hash, bytes);
+      this.#useBase(sha1, 'manifest_base', base);
+    });
+  }
+
+  removeManifest(sha1: string): void {
+    this.#sql.transaction(() => {
+      this.#sql.run('DELETE FROM MANIFEST WHERE sha1 = ?', sha1);
+      this.#useBase(sha1, 'manifest_base', null);
+    });
   }
 
   /** Returns `ContentVersion.stored`; undefined if the content has no version, or is unknown. */
@@ -209,140 +249,146 @@ export class PeerDatabase {
 
   /** Does nothing for an unknown content. */
   saveVersion(sha1: string, stored: Uint8Array | undefined): void {
-    this.#run('UPDATE CONTENT SET version = ? WHERE sha1 = ?', stored ?? null, sha1);
+    this.#sql.run('UPDATE CONTENT SET version = ? WHERE sha1 = ?', stored ?? null, sha1);
   }
 
   /** Returns undefined if no manifest was applied to the content yet. */
   applied(sha1: string): Applied | undefined {
-    const [row] = this.#all<{ hash: string; done: number }>('SELECT hash, done FROM APPLIED WHERE sha1 = ?', sha1);
+    const [row] = this.#sql.all<{ hash: string; done: number }>('SELECT hash, done FROM APPLIED WHERE sha1 = ?', sha1);
     return row && { hash: row.hash, isDone: row.done === 1 };
   }
 
   saveApplied(sha1: string, { hash, isDone }: Applied): void {
-    this.#run('INSERT OR REPLACE INTO APPLIED VALUES (?, ?, ?)', sha1, hash, Number(isDone));
+    this.#sql.run('INSERT OR REPLACE INTO APPLIED VALUES (?, ?, ?)', sha1, hash, Number(isDone));
   }
 
   notCopied(sha1: string): NotCopiedGroup[] | undefined {
-    return this.#parsed(this.#row(sha1).lacks);
+    return this.#sql.parsed(this.#row(sha1).lacks);
   }
 
   saveNotCopied(sha1: string, notCopied: readonly NotCopiedGroup[] | undefined): void {
-    this.#run('UPDATE CONTENT SET lacks = ? WHERE sha1 = ?', notCopied ? JSON.stringify(notCopied) : null, sha1);
+    this.#sql.run('UPDATE CONTENT SET lacks = ? WHERE sha1 = ?', notCopied ? JSON.stringify(notCopied) : null, sha1);
   }
 
   /** Returns undefined if they are not known, or are those of another download folder. */
   mounts(sha1: string, folder: string): string[] | undefined {
     const row = this.#row(sha1);
-    return row.folder === folder ? this.#parsed(row.mounts) : undefined;
+    return row.folder === folder ? this.#sql.parsed(row.mounts) : undefined;
   }
 
   saveMounts(sha1: string, mounts: readonly string[]): void {
-    this.#run('UPDATE CONTENT SET mounts = ? WHERE sha1 = ?', JSON.stringify(mounts), sha1);
+    this.#sql.run('UPDATE CONTENT SET mounts = ? WHERE sha1 = ?', JSON.stringify(mounts), sha1);
   }
 
   saveUnwanted(sha1: string, unwanted: Uint8Array): void {
-    this.#run('UPDATE CONTENT SET unwanted = ? WHERE sha1 = ?', unwanted, sha1);
+    this.#sql.run('UPDATE CONTENT SET unwanted = ? WHERE sha1 = ?', unwanted, sha1);
   }
 
-  /** Adds a content without chunks, or changes the folder of an existing one. @param version only for a new one */
+  /** Adds a content without chunks, or changes the folder of an existing one. */
   saveContent(
     { sha1, folder, metainfo, renamed }: Omit<Content, 'savedAs'>,
     saved?: Saved,
-    version?: Uint8Array,
+    { version, replaces }: NewContent = {},
   ): void {
     const paths = renamed && JSON.stringify([...renamed]);
-    if (saved && paths) {
-      const same = `SELECT 1 FROM CONTENT JOIN SAVED USING (sha1) JOIN TORRENT USING (sha1)
-        WHERE sha1 = ? AND folder = ? AND metainfo = ? AND renamed = ? AND name = ? AND shared = ?
-          AND ifnull(follows, '') = ?`;
-      const values = [sha1, folder, metainfo, paths, saved.name, saved.isShared ? 1 : 0, saved.follows ?? ''];
-      // At a start, hardly any content has changed, and none of them should wait for the disk.
-      if (this.#value(same, ...values)) return;
+    const stored = this.metainfo(sha1);
+    const hasTorrent = stored !== undefined && withBytes(stored, (bytes) => Buffer.compare(bytes, metainfo) === 0);
+    // At a start, hardly any content has changed, and none of them should wait for the disk.
+    if (saved && paths && hasTorrent) {
+      const row = this.#row(sha1);
+      const isSameKind = row.shared === Number(saved.isShared) && row.follows === (saved.follows ?? null);
+      if (isSameKind && row.folder === folder && row.renamed === paths && row.name === saved.name) return;
     }
-    this.#transaction(() => {
-      const add = `INSERT INTO CONTENT (sha1, folder, clean, added, version) VALUES (?, ?, 0, ?, ?)
+    this.#sql.transaction(() => {
+      const add = `INSERT INTO CONTENT (sha1, folder, clean, added, version, owner) VALUES (?, ?, 0, ?, ?, ${NEW_KEY})
         ON CONFLICT (sha1) DO UPDATE SET folder = excluded.folder`;
-      this.#run(add, sha1, folder, this.#clock.unixMs(), version ?? null);
-      this.#run('INSERT OR REPLACE INTO TORRENT VALUES (?, ?)', sha1, metainfo);
-      if (paths) this.#run('UPDATE CONTENT SET renamed = ? WHERE sha1 = ?', paths, sha1);
+      this.#sql.run(add, sha1, folder, this.#clock.unixMs(), version ?? null);
+      if (!hasTorrent) {
+        const { bytes, base } = this.#pack(metainfo, replaces, 'torrent_base');
+        this.#sql.run('INSERT OR REPLACE INTO TORRENT VALUES (?, ?)', sha1, bytes);
+        this.#useBase(sha1, 'torrent_base', base);
+      }
+      if (paths) this.#sql.run('UPDATE CONTENT SET renamed = ? WHERE sha1 = ?', paths, sha1);
       if (!saved) return;
       // Files that this peer created under the former name do not exist under the new one.
-      const hasOtherName = 'EXISTS (SELECT 1 FROM SAVED WHERE sha1 = MADE.sha1 AND name <> ?)';
-      this.#run(`DELETE FROM MADE WHERE sha1 = ? AND ${hasOtherName}`, sha1, saved.name);
+      if ((this.#row(sha1).name ?? saved.name) !== saved.name) this.removeMade(sha1);
       const values = [sha1, saved.name, Number(saved.isShared), saved.follows ?? null];
-      this.#run('INSERT OR REPLACE INTO SAVED VALUES (?, ?, ?, ?)', ...values);
+      this.#sql.run('INSERT OR REPLACE INTO SAVED VALUES (?, ?, ?, ?)', ...values);
     });
   }
 
   /** Returns the IDs and states of one kind of jobs, the oldest first. */
   jobs(kind: JobKind): [id: string, state: string][] {
     const sql = 'SELECT id, state FROM JOB WHERE kind = ? ORDER BY rowid';
-    return this.#guard(() => this.#all(sql, kind).map(({ id, state }) => [String(id), String(state)]));
+    return this.#sql.guard(() => this.#sql.all(sql, kind).map(({ id, state }) => [String(id), String(state)]));
   }
 
   /** @param state undefined deletes the job */
   saveJob(kind: JobKind, id: string, state: string | undefined): void {
     const save = 'INSERT INTO JOB VALUES (?, ?, ?) ON CONFLICT DO UPDATE SET state = excluded.state';
     const remove = 'DELETE FROM JOB WHERE kind = ? AND id = ?';
-    this.#guard(() => (state === undefined ? this.#run(remove, kind, id) : this.#run(save, kind, id, state)));
+    this.#sql.guard(() =>
+      state === undefined ? this.#sql.run(remove, kind, id) : this.#sql.run(save, kind, id, state),
+    );
   }
 
   /** Deletes all rows of a content. */
   removeContent(sha1: string): void {
-    this.#transaction(() => {
-      for (const table of ['CHUNK', 'TAIL', 'FILE', 'SAVED', 'MADE', 'MANIFEST', 'APPLIED', 'TORRENT', 'CONTENT'])
-        this.#run(`DELETE FROM ${table} WHERE sha1 = ?`, sha1);
+    this.#sql.transaction(() => {
+      const { torrent_base, manifest_base } = this.#row(sha1);
+      const { owner } = this.#keys(sha1);
+      for (const table of [this.#stamps, this.#made]) table.remove(owner);
+      for (const table of CONTENT_TABLES) this.#sql.run(`DELETE FROM ${table} WHERE sha1 = ?`, sha1);
+      this.#blobs.release(torrent_base, manifest_base);
+    });
+  }
+
+  /** Makes a content as if it were new, except for its torrent, its manifest and the entries of its files. */
+  resetContent(sha1: string): void {
+    const reset = 'UPDATE CONTENT SET added = ?, unwanted = NULL, version = NULL, lacks = NULL WHERE sha1 = ?';
+    this.#sql.transaction(() => {
+      for (const table of ['CHUNK', 'TAIL', 'APPLIED']) this.#sql.run(`DELETE FROM ${table} WHERE sha1 = ?`, sha1);
+      this.#sql.run(reset, this.#clock.unixMs(), sha1);
     });
   }
 
   /** Returns the identities of the files that this peer created, by their index in the torrent; '' if not known yet. */
   madeFiles(sha1: string): Map<number, string> {
     const made = new Map<number, string>();
-    this.#readEntries('MADE', sha1, (index, identity) => made.set(index, identity));
+    this.#made.read(this.#keys(sha1), (index, identity) => made.set(index, identity));
     return made;
   }
 
-  /** Returns all entries of FILE and MADE. An update needs them, and lists cost a fraction of maps. */
+  /** Forgets which files this peer has created. */
+  removeMade(sha1: string): void {
+    this.#made.remove(this.#keys(sha1).owner);
+  }
+
   fileLists(sha1: string): FileLists {
-    const stamps: (string | undefined)[] = [];
-    const made: (string | undefined)[] = [];
-    let madeFolder: string | undefined;
-    this.#readEntries('FILE', sha1, (index, entry) => {
-      stamps[index] = changedIn(entry);
-    });
-    this.#readEntries('MADE', sha1, (index, identity) => {
-      if (index < 0) madeFolder = identity;
-      else made[index] = identity;
-    });
-    return { stamps, made, madeFolder };
+    const keys = this.#keys(sha1);
+    return { stamps: this.#stamps.packed(keys), made: this.#made.packed(keys) };
   }
 
-  /** Fills FILE and MADE for a content that has no entries yet. @param lengths of its files, by index */
-  saveFileLists(sha1: string, { stamps, made, madeFolder }: FileLists, lengths: ArrayLike<number>): void {
-    const save = (table: FileTable, entries: readonly (string | undefined)[]) => {
-      for (let first = 0; first < entries.length; first += FILES_PER_ROW)
-        this.#saveEntries(table, sha1, first, entries.slice(first, first + FILES_PER_ROW));
-    };
-    this.#transaction(() => {
-      save(
-        'FILE',
-        stamps.map((changed, index) => (changed === undefined ? undefined : `${lengths[index]} ${changed}`)),
-      );
-      save('MADE', made);
-      this.#writeEntries('MADE', sha1, [[-1, madeFolder]]);
+  /**
+   * Moves the entries of FILE and MADE from one version of a path to the next, which may be the same.
+   * @param runs the files that keep their entries
+   * @param count of the next version's files
+   */
+  passEntries(from: string, to: string, runs: readonly FileRun[], count: number): void {
+    this.#sql.transaction(() => {
+      const keys = this.#keys(from);
+      this.#stamps.renumber(keys, runs, count);
+      const slots = this.#made.renumber(keys, runs, count);
+      if (from !== to) for (const table of [this.#stamps, this.#made]) table.remove(this.#keys(to).owner);
+      this.#sql.run(`UPDATE CONTENT SET owner = ${NEW_KEY}, slots = NULL WHERE sha1 = ?`, from);
+      const give = 'UPDATE CONTENT SET owner = ?, slots = ? WHERE sha1 = ?';
+      this.#sql.run(give, keys.owner, slots ? JSON.stringify(slots) : null, to);
     });
   }
 
-  /** Gives a new version the entries of FILE that the version before it has, except for some files. */
-  carryStamps(from: string, to: string, except: Iterable<number>): void {
-    this.#transaction(() => {
-      this.#run('INSERT OR REPLACE INTO FILE SELECT ?, first, entries FROM FILE WHERE sha1 = ?', to, from);
-      this.#writeEntries(
-        'FILE',
-        to,
-        Iterator.from(except).map((index) => [index, undefined]),
-      );
-    });
+  /** Makes all changes of `act` in one transaction. */
+  together(act: () => void): void {
+    this.#sql.transaction(act);
   }
 
   /**
@@ -355,11 +401,11 @@ export class PeerDatabase {
 
   /** Makes changes that survive a power cut only after the next other change, or after `close`. Their order is kept. */
   withoutSyncs<Result>(act: () => Result): Result {
-    this.#guard(() => this.#db.exec('PRAGMA synchronous = NORMAL'));
+    this.#sql.guard(() => this.#db.exec('PRAGMA synchronous = NORMAL'));
     try {
       return act();
     } finally {
-      this.#guard(() => this.#db.exec('PRAGMA synchronous = FULL'));
+      this.#sql.guard(() => this.#db.exec('PRAGMA synchronous = FULL'));
     }
   }
 
@@ -378,7 +424,7 @@ export class PeerDatabase {
     const stamps = new Map<number, FileStamp>();
     const visit = (index: number, entry: string) =>
       stamps.set(index, { bytes: Number.parseInt(entry, 10), changed: changedIn(entry) });
-    this.#readEntries('FILE', sha1, visit, indexes);
+    this.#stamps.read(this.#keys(sha1), visit, indexes);
     return { isClean: this.#row(sha1).clean === 1, stamps };
   }
 
@@ -386,21 +432,22 @@ export class PeerDatabase {
   change(sha1: string, change: ContentChange): void {
     const withList = (sql: string, offsets: Iterable<number> = []) => {
       const list = [...offsets];
-      if (list.length > 0) this.#run(sql, sha1, JSON.stringify(list));
+      if (list.length > 0) this.#sql.run(sql, sha1, JSON.stringify(list));
     };
     function* fileEntries() {
       for (const index of change.removeFiles ?? []) yield [index, undefined] as const;
       for (const [index, { bytes, changed }] of change.files ?? []) yield [index, `${bytes} ${changed}`] as const;
     }
-    this.#transaction(() => {
+    this.#sql.transaction(() => {
       withList('DELETE FROM CHUNK WHERE sha1 = ? AND offset IN (SELECT value FROM json_each(?))', change.removeChunks);
       withList('INSERT OR IGNORE INTO CHUNK SELECT ?, value FROM json_each(?)', change.addChunks);
       withList('DELETE FROM TAIL WHERE sha1 = ? AND offset IN (SELECT value FROM json_each(?))', change.removeTail);
       withList('INSERT OR IGNORE INTO TAIL SELECT ?, value FROM json_each(?)', change.addTail);
-      this.#writeEntries('MADE', sha1, change.made ?? []);
-      this.#writeEntries('FILE', sha1, fileEntries());
+      const keys = this.#keys(sha1);
+      this.#made.write(keys, change.made ?? []);
+      this.#stamps.write(keys, fileEntries());
       if (change.clean !== undefined)
-        this.#run('UPDATE CONTENT SET clean = ? WHERE sha1 = ?', Number(change.clean), sha1);
+        this.#sql.run('UPDATE CONTENT SET clean = ? WHERE sha1 = ?', Number(change.clean), sha1);
     });
   }
 
@@ -409,115 +456,35 @@ export class PeerDatabase {
     if (this.#db.isOpen) closeQuietly(this.#db);
   }
 
-  /** Reads the rows that have these files, or all. */
-  #readEntries(
-    table: FileTable,
-    sha1: string,
-    visit: (index: number, entry: string) => void,
-    indexes?: readonly number[],
-  ): void {
-    const visitRow = (first: number, entries: readonly (string | null)[]) => {
-      for (const [at, entry] of entries.entries()) if (entry !== null) visit(first + at, entry);
-    };
-    if (indexes) {
-      for (const first of new Set(indexes.map(firstOfRow))) visitRow(first, this.#entries(table, sha1, first));
-      return;
-    }
-    const all = `SELECT first, entries FROM ${table} WHERE sha1 = ? ORDER BY first`;
-    for (const { first, entries } of this.#all<{ first: number; entries: string }>(all, sha1))
-      visitRow(first, this.#parsed(entries)!);
+  /** @param similar the sha1 of a content with almost the same bytes, if there is one */
+  #pack(bytes: Uint8Array, similar: string | undefined, column: BaseColumn): StoredBlob {
+    return similar === undefined ? { bytes, base: null } : this.#blobs.pack(bytes, this.#row(similar)[column]);
   }
 
-  /**
-   * Holds one row at a time, so neighbours should come together.
-   * @param changes by file index. Undefined removes an entry
-   */
-  #writeEntries(table: FileTable, sha1: string, changes: Iterable<readonly [number, string | undefined]>): void {
-    let row: { readonly first: number; readonly entries: (string | null)[] } | undefined;
-    const save = () => row && this.#saveEntries(table, sha1, row.first, row.entries);
-    for (const [index, entry] of changes) {
-      const first = firstOfRow(index);
-      if (row?.first !== first) {
-        save();
-        row = { first, entries: this.#entries(table, sha1, first) };
-      }
-      row.entries[index - first] = entry ?? null;
-    }
-    save();
+  #useBase(sha1: string, column: BaseColumn, base: string | null): void {
+    const former = this.#row(sha1)[column];
+    if (base === former) return;
+    this.#sql.run(`UPDATE CONTENT SET ${column} = ? WHERE sha1 = ?`, base, sha1);
+    this.#blobs.release(former);
   }
 
-  #saveEntries(table: FileTable, sha1: string, first: number, row: readonly (string | null | undefined)[]): void {
-    const sql = `INSERT INTO ${table} VALUES (?, ?, ?) ON CONFLICT DO UPDATE SET entries = excluded.entries`;
-    this.#run(sql, sha1, first, JSON.stringify(row));
-  }
-
-  #entries(table: FileTable, sha1: string, first: number): (string | null)[] {
-    return this.#parsed(this.#value(`SELECT entries FROM ${table} WHERE sha1 = ? AND first = ?`, sha1, first)) ?? [];
+  #keys(sha1: string): EntryKeys {
+    const { owner, slots } = this.#row(sha1);
+    return { owner: owner ?? sha1, slots: this.#sql.parsed(slots) };
   }
 
   #row(sha1: string): ContentRow {
-    const row = this.#rows?.get(sha1) ?? this.#all<ContentRow>(CONTENT_ROW, sha1)[0];
+    const row = this.#rows?.get(sha1) ?? this.#sql.all<ContentRow>(CONTENT_ROW, sha1)[0];
     this.#rows?.set(sha1, row);
     return row;
   }
 
   #numbers(sql: string, sha1: string): number[] {
-    return this.#all<{ n: number }>(sql, sha1).map(({ n }) => n);
-  }
-
-  #transaction(act: () => void): void {
-    this.#guard(() => {
-      this.#db.exec('BEGIN IMMEDIATE');
-      try {
-        act();
-        this.#db.exec('COMMIT');
-      } catch (error) {
-        if (this.#db.isTransaction) this.#db.exec('ROLLBACK');
-        throw error;
-      }
-    });
-  }
-
-  #all<Row = Record<string, unknown>>(sql: string, ...values: SqlValue[]): Row[] {
-    return this.#guard(() => this.#prepare(sql).all(...values) as Row[]);
-  }
-
-  /** Returns the first column of the first row; undefined if there is no row, or for NULL. */
-  #value<Value>(sql: string, ...values: SqlValue[]): Value | undefined {
-    return (Object.values(this.#all(sql, ...values)[0] ?? {})[0] ?? undefined) as Value | undefined;
-  }
-
-  #parsed<Value>(json: string | null | undefined): Value | undefined {
-    return typeof json === 'string' ? this.#guard(() => JSON.parse(json)) : undefined;
-  }
-
-  #run(sql: string, ...values: SqlValue[]): void {
-    this.#rows?.clear();
-    this.#guard(() => this.#prepare(sql).run(...values));
-  }
-
-  #prepare(sql: string): StatementSync {
-    let statement = this.#statements.get(sql);
-    if (!statement) {
-      statement = this.#db.prepare(sql);
-      this.#statements.set(sql, statement);
-    }
-    return statement;
-  }
-
-  #guard<Result>(act: () => Result): Result {
-    try {
-      return act();
-    } catch (error) {
-      throw storageError(this.path, PEER_FORMAT.what, error);
-    }
+    return JSON.parse(this.#sql.value(`SELECT json_group_array(n) FROM (${sql})`, sha1)!);
   }
 }
 
-function changedIn(entry: string): string {
+/** Returns `FileStamp.changed` from an entry of FILE. */
+export function changedIn(entry: string): string {
   return entry.slice(entry.indexOf(' ') + 1);
-}
-
-function firstOfRow(index: number): number {
-  return Math.floor(index / FILES_PER_ROW) * FILES_PER_ROW;
 }

@@ -5,8 +5,8 @@ import { DatabaseSync } from 'node:sqlite';
 import { closeQuietly, storageError } from '../../runtime/files/sqlite-file.ts';
 import { importJobs } from './compat/json-jobs.ts';
 import { PEER_FILE, PeerDatabase } from './database.ts';
-import { BUSY_MS } from './database-format.ts';
-import type { StoredDownload } from './stored-downloads.ts';
+import { BUSY_MS, CONTENT_TABLES, FILE_TABLES, NEW_KEY } from './database-format.ts';
+import { keyOfEntries, type StoredDownload } from './stored-downloads.ts';
 
 /**
  * Moves a download to the database of this process, and ends its following. The old rows go only when the new ones are durable.
@@ -51,13 +51,8 @@ function copyRows(source: string, sha1: string, to: NonNullable<Parameters<typeo
   try {
     db.prepare('ATTACH ? AS source').run(source);
     db.exec('PRAGMA synchronous = FULL; PRAGMA fullfsync = ON; BEGIN IMMEDIATE');
-    const tables = `SELECT tables.name FROM main.sqlite_schema AS tables, pragma_table_info(tables.name) AS columns
-      WHERE tables.type = 'table' AND columns.name = 'sha1'`;
-    for (const { name } of db.prepare(tables).all()) {
-      for (const each of to.replaces) db.prepare(`DELETE FROM main.${name} WHERE sha1 = ?`).run(each);
-      db.prepare(`INSERT OR REPLACE INTO main.${name} SELECT * FROM source.${name} WHERE sha1 = ?`).run(sha1);
-    }
-    db.prepare('UPDATE main.CONTENT SET folder = ? WHERE sha1 = ?').run(to.folder, sha1);
+    for (const each of [sha1, ...to.replaces]) removeRows(db, each);
+    copyContent(db, sha1, to.folder);
     db.prepare(`INSERT OR REPLACE INTO main.JOB SELECT * FROM source.JOB
       WHERE kind = 'request' AND state ->> 'savedAs' = (SELECT name FROM main.SAVED WHERE sha1 = ?)`).run(sha1);
     db.exec('COMMIT');
@@ -66,4 +61,34 @@ function copyRows(source: string, sha1: string, to: NonNullable<Parameters<typeo
   } finally {
     closeQuietly(db);
   }
+}
+
+function removeRows(db: DatabaseSync, sha1: string): void {
+  const owner = '(SELECT owner FROM main.CONTENT WHERE sha1 = ?)';
+  for (const table of FILE_TABLES) db.prepare(`DELETE FROM main.${table} WHERE owner = ${owner}`).run(sha1);
+  for (const table of CONTENT_TABLES) db.prepare(`DELETE FROM main.${table} WHERE sha1 = ?`).run(sha1);
+  db.exec(`DELETE FROM main.BASE
+    WHERE NOT EXISTS (SELECT 1 FROM main.CONTENT WHERE key IN (torrent_base, manifest_base))`);
+}
+
+/** A source that a running peer has open may still have the tables of release 0.4.0. */
+function copyContent(db: DatabaseSync, sha1: string, folder: string): void {
+  const run = (sql: string, ...values: string[]) => db.prepare(sql).run(...values);
+  const columnsOf = db.prepare("SELECT group_concat(name) AS names FROM pragma_table_info(?, 'source')");
+  for (const table of CONTENT_TABLES) {
+    const { names } = columnsOf.get(table)!;
+    run(`INSERT INTO main.${table} (${names}) SELECT * FROM source.${table} WHERE sha1 = ?`, sha1);
+  }
+  // This database may still use the former owner, for another version of the path.
+  run(`UPDATE main.CONTENT SET folder = ?, owner = ${NEW_KEY} WHERE sha1 = ?`, folder, sha1);
+  const key = keyOfEntries(db, 'source');
+  for (const table of FILE_TABLES) {
+    const copy = `INSERT INTO main.${table} SELECT here.owner, first, entries FROM main.CONTENT AS here
+      JOIN source.CONTENT AS there USING (sha1) JOIN source.${table} AS rows ON rows.${key} = there.${key}
+      WHERE here.sha1 = ?`;
+    run(copy, sha1);
+  }
+  const copyBases = `INSERT OR IGNORE INTO main.BASE SELECT key, bytes FROM main.CONTENT
+    JOIN source.BASE ON key IN (torrent_base, manifest_base) WHERE sha1 = ?`;
+  if (key === 'owner') run(copyBases, sha1);
 }

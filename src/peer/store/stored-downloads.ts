@@ -19,8 +19,8 @@ export interface StoredDownload {
   readonly isShared: number;
 }
 
-const DOWNLOADS = `SELECT sha1, folder, name, ifnull(added, 0) AS added, shared AS isShared,
-  EXISTS (SELECT 1 FROM MADE WHERE MADE.sha1 = CONTENT.sha1) AS isMade
+const downloads = (key: string) => `SELECT sha1, folder, name, ifnull(added, 0) AS added, shared AS isShared,
+  EXISTS (SELECT 1 FROM MADE WHERE MADE.${key} = CONTENT.${key}) AS isMade
   FROM CONTENT JOIN SAVED USING (sha1) WHERE name = ? OR sha1 = ? ORDER BY added DESC`;
 
 /**
@@ -33,12 +33,18 @@ export function storedDownloads(dataFolder: string, name = '', sha1 = ''): Store
   let db: DatabaseSync | undefined;
   try {
     db = new DatabaseSync(path, { readOnly: true, timeout: BUSY_MS });
-    return db.prepare(DOWNLOADS).all(name, sha1) as unknown as StoredDownload[];
+    return db.prepare(downloads(keyOfEntries(db, 'main'))).all(name, sha1) as unknown as StoredDownload[];
   } catch {
     return [];
   } finally {
     closeQuietly(db);
   }
+}
+
+/** Returns the column that joins FILE and MADE with CONTENT. Up to release 0.4.0, it was the sha1. */
+export function keyOfEntries(db: DatabaseSync, schema: string): 'owner' | 'sha1' {
+  const hasOwner = db.prepare("SELECT 1 FROM pragma_table_info('MADE', ?) WHERE name = 'owner'").get(schema);
+  return hasOwner ? 'owner' : 'sha1';
 }
 
 /** Returns whether a record says more about a path than another. Both exist after a crash in a move, and in release 0.3.0. */

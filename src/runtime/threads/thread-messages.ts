@@ -56,20 +56,22 @@ function isPlain(value: unknown): boolean {
   return Array.isArray(value) ? value.every(isPlain) : !['object', 'function', 'symbol'].includes(typeof value);
 }
 
-const MOVED = new WeakMap<object, ArrayBuffer>();
+const MOVED = new WeakMap<object, ArrayBuffer[]>();
 
 /**
  * Marks a parameter or a result, so that bytes in it move to the other thread. Copying tens of megabytes would hold up both threads.
  * @param bytes nobody may use them here afterwards. They are copied if they are only part of their buffer
  */
-export function moving<Value extends object | undefined>(value: Value, bytes: Uint8Array | undefined): Value {
-  const isWhole = bytes?.buffer instanceof ArrayBuffer && bytes.length > 0 && bytes.buffer.byteLength === bytes.length;
-  if (value && isWhole) MOVED.set(value, bytes.buffer as ArrayBuffer);
+export function moving<Value extends object | undefined>(value: Value, ...bytes: (Uint8Array | undefined)[]): Value {
+  const buffers = bytes.flatMap((each) => {
+    const isWhole = each?.buffer instanceof ArrayBuffer && each.length > 0 && each.buffer.byteLength === each.length;
+    return isWhole ? [each.buffer as ArrayBuffer] : [];
+  });
+  if (value && buffers.length > 0) MOVED.set(value, buffers);
   return value;
 }
 
-/** Returns the buffer that `moving` has marked for a value, if any. */
+/** Returns the buffers that `moving` has marked for a value. */
 export function movedWith(value: unknown): ArrayBuffer[] {
-  const buffer = MOVED.get(value as object);
-  return buffer ? [buffer] : [];
+  return MOVED.get(value as object) ?? [];
 }

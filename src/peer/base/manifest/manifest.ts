@@ -114,7 +114,7 @@ export function chunkScaleFor(size: number): number {
 }
 
 /** Returns the first chunk that ends after a position in the torrent; the number of chunks if there is none. */
-export function chunkAt({ offsets, lengths }: ManifestChunks, offset: number): number {
+export function chunkAt({ offsets, lengths }: Pick<ManifestChunks, 'offsets' | 'lengths'>, offset: number): number {
   let low = 0;
   let high = offsets.length;
   while (low < high) {

@@ -3,6 +3,7 @@ import { type BigIntStats, rmdirSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { renamePatientlySync as rename } from '../../../runtime/files/rename-patiently.ts';
 import { codeOf } from '../system-errors.ts';
+import { databaseOf, presentCompanions } from '../work-folders/database-files.ts';
 import {
   isSameEntry,
   look,
@@ -38,23 +39,27 @@ export class TreeChange {
   readonly #options: ChangeOptions;
   /** Paths that the new version needs. */
   readonly #reserved: ReadonlySet<string>;
+  /** The databases whose companions are in the change, each with its files in there, itself first. */
+  readonly #databases: ReadonlyMap<string, Displaced[]>;
 
   constructor(change: Change, options: ChangeOptions) {
     this.#change = change;
     this.#options = options;
     this.#reserved = new Set([...change.newFolders, ...change.arriving.map(({ path }) => path)]);
+    this.#databases = databasesIn(change);
+  }
+
+  /** False if `remove` has nothing to do. */
+  get hasRemovals(): boolean {
+    return this.#change.leaving.length + this.#change.goneFolders.length + this.#databases.size > 0;
   }
 
   /** The first step. It must not run again after `add` has begun: some disks take a new name for an old one. */
   remove(): void {
     const { tree } = this.#options;
     this.#unlockFolders();
-    for (const leaving of this.#change.leaving) {
-      this.#judgeRetired(leaving);
-      if (tree.look(leaving.path)?.isDirectory() !== false || !this.#keepUnlessOld(leaving)) continue;
-      rename(tree.at(leaving.path), this.#slot(leaving));
-      this.#judgeRetired(leaving);
-    }
+    for (const [database, members] of this.#databases) this.#removeDatabase(database, members);
+    for (const leaving of this.#change.leaving) this.#leave(leaving);
     for (const path of this.#change.goneFolders) {
       try {
         if (tree.isFolder(path)) rmdirSync(tree.at(path));
@@ -72,6 +77,39 @@ export class TreeChange {
     const modes = new Map(folders.map(({ path, mode }) => [path, mode === undefined ? mode : mode | 0o700]));
     for (const path of newFolders) kept.makeFolder(tree, path, modes.get(path), this.#reserved);
     for (const arrival of arriving) this.#arrive(arrival);
+  }
+
+  #leave(leaving: Displaced): void {
+    const { tree } = this.#options;
+    this.#judgeRetired(leaving);
+    this.#keepIfInUse(leaving);
+    if (tree.look(leaving.path)?.isDirectory() !== false || !this.#keepUnlessOld(leaving)) return;
+    rename(tree.at(leaving.path), this.#slot(leaving));
+    this.#judgeRetired(leaving);
+  }
+
+  /** All files of a database with published companions leave before any new one arrives, so none meets a stranger. */
+  #removeDatabase(path: string, members: readonly Displaced[]): void {
+    const { tree, kept } = this.#options;
+    const companions = presentCompanions(tree, path);
+    const isOld = (each: string) => {
+      const there = tree.look(each);
+      return !there?.isFile() || members.some((old) => old.path === each && old.mark === markOf(tree.at(each), there));
+    };
+    // A lone companion may be left from a run that was interrupted after it had renamed the database.
+    const isBegun = kept.list(tree).some((each) => each.path === path);
+    if (companions.length > 0 && (isBegun || ![path, ...companions].every(isOld))) {
+      kept.keepDatabase(tree, { path, why: members[0].why, reserved: this.#reserved });
+    }
+    // The database comes last, as it must have no companion then.
+    for (const member of members.toReversed()) this.#leave(member);
+  }
+
+  /** A database is the user's while it has a companion of theirs, even if its own bytes are still the published ones. */
+  #keepIfInUse({ path, why }: Displaced): void {
+    const { tree, kept } = this.#options;
+    if (presentCompanions(tree, path).every((each) => this.#reserved.has(each))) return;
+    kept.keepDatabase(tree, { path, why, reserved: this.#reserved });
   }
 
   #unlockFolders(): void {
@@ -105,6 +143,7 @@ export class TreeChange {
   #replace(staged: string, arrival: Arrival): void {
     const { tree, calls } = this.#options;
     const target = tree.at(arrival.path);
+    this.#keepIfInUse(arrival);
     const old = this.#keepUnlessOld(arrival);
     if (!old) {
       // Unlike renaming, this fails if the user has created the file since.
@@ -153,6 +192,16 @@ export class TreeChange {
   #retired({ path, becomes }: Displaced): RealTree {
     return new RealTree(join(this.#options.disks.folderFor(path), becomes ? 'staged' : 'retired/files'));
   }
+}
+
+function databasesIn({ leaving, arriving }: Change): Map<string, Displaced[]> {
+  const vacated = new Set(leaving.map(({ path }) => path));
+  const all = [...leaving, ...arriving.filter(({ path }) => !vacated.has(path))];
+  const databases = new Set(all.flatMap(({ path }) => databaseOf(path) ?? []));
+  const databaseFor = ({ path }: Displaced) => databaseOf(path) ?? path;
+  const members = all.filter((each) => databases.has(databaseFor(each)));
+  members.sort((one, other) => one.path.length - other.path.length);
+  return Map.groupBy(members, databaseFor);
 }
 
 /** Entries of the old version keep their paths. Only release 0.3.0 moved those of the user too, for a moment. */

@@ -10,12 +10,15 @@ const bytes = z.string();
 const displaced = z.object({ path, mark: z.string().optional(), why: z.enum(['edited', 'added']) });
 const touched = z.object({ path, mode: z.int().min(0).max(0o7777).optional(), mtimeUs: z.number().optional() });
 const sha1 = z.string().regex(/^[0-9a-f]{40}$/);
+/** See `Bases`. Releases up to 0.4.0 stored all bytes whole. */
+const patched = z.union([bytes, z.object({ base: z.string().regex(/^[0-9a-f]{64}$/), patch: bytes })]);
+const mark = z.string().nullable();
 
 /** What `peer.db` needs to know of a version. Bytes are in base64. */
 export const STORED_VERSION = z.object({
   sha1,
-  metainfo: bytes,
-  manifest: bytes.optional(),
+  metainfo: patched,
+  manifest: patched.optional(),
   /** The publisher's signed version, as `encodeVersion` returns it. */
   version: bytes.optional(),
   renamed: z.array(z.tuple([index, z.array(name)])),
@@ -42,8 +45,12 @@ export const JOURNAL = z.object({
   /** The sha1 of the version that is replaced. */
   from: sha1,
   next: STORED_VERSION.extend({
-    /** The mark of each file in the state in which it was verified, by file index; null if it is not there. */
-    marks: z.array(z.string().nullable()),
+    /** The files that both versions have under the same path. Those that are not in `looked` keep their rows. */
+    runs: z.array(z.object({ from: index, to: index, count: index })).optional(),
+    /** The indexes of the files in the delta, with their marks when they were verified; null if one is not there. */
+    looked: z.array(z.tuple([index, mark])).optional(),
+    /** In place of both, releases up to 0.4.0 stored the marks of all files. */
+    marks: z.array(mark).optional(),
     /** The files that have the right bytes, but that this peer did not write. */
     foreign: z.array(index),
     /** Those of `foreign` that the user had added. */

@@ -6,8 +6,8 @@ import { UpdateError } from './update-error.ts';
 
 // The two files in a work folder that a later run depends on. Both are JSON.
 
-/** Format 1 is that of release 0.3.0, which knows only one disk. */
-const FORMAT = 2;
+/** Format 1 is that of release 0.3.0, which knows only one disk. Format 2, of release 0.4.0, holds whole versions. */
+const FORMAT = 3;
 
 type Frozen<Value> = { readonly [Key in keyof Value]: Frozen<Value[Key]> };
 
@@ -36,7 +36,7 @@ export function parseRecord<Record>(path: string, text: string, schema: z.ZodTyp
   try {
     const parsed = JSON.parse(text);
     isNewer = parsed.format > FORMAT;
-    if (![1, FORMAT].includes(parsed.format)) throw new Error(`it has the format ${parsed.format}`);
+    if (![1, 2, FORMAT].includes(parsed.format)) throw new Error(`it has the format ${parsed.format}`);
     return schema.parse(parsed);
   } catch (cause) {
     const problem = isNewer

@@ -21,6 +21,7 @@ import type { Place } from '../work-folders/place.ts';
 import { VersionFolders } from '../work-folders/version-folders.ts';
 import { WorkDisks } from '../work-folders/work-disks.ts';
 import { applyAttributes, TreeChange } from './apply-change.ts';
+import { Bases } from './bases.ts';
 import { type Change, changedPaths, retiredBy } from './change.ts';
 import { type Journal, type PreviousVersion, readJournal, readPrevious, writeRecord } from './journal.ts';
 
@@ -47,6 +48,7 @@ export interface Switched {
   readonly kept: readonly KeptFile[];
   /** Paths whose mode or time the disk refused. */
   readonly refused: readonly string[];
+  readonly bases: Bases;
 }
 
 /**
@@ -58,6 +60,7 @@ export class WorkFolder {
   readonly path: string;
   readonly disks: WorkDisks;
   readonly versions: VersionFolders;
+  readonly bases: Bases;
   readonly #place: Place;
   readonly #calls: SwitchCalls;
   readonly #scope: Scope;
@@ -71,6 +74,7 @@ export class WorkFolder {
     this.disks = new WorkDisks(place);
     this.versions = new VersionFolders(place);
     this.path = this.disks.main;
+    this.bases = new Bases(join(this.path, 'bases'));
     this.#kept = new KeptFiles(join(this.path, 'kept'));
   }
 
@@ -155,7 +159,13 @@ export class WorkFolder {
 
   /** Ends a switch that was reported. */
   close(): void {
+    const previous = join(this.path, 'previous', 'version.json');
+    const journals = PHASES.map((phase) => this.#journal(phase)).filter((path) => look(path));
+    // The next update needs the bases of the present version too.
+    const records = look(previous) ? [previous, ...journals] : journals;
+    this.bases.keepOnly(records);
     this.#deleteJournal();
+    if (!records.includes(previous)) this.bases.keepOnly([]);
     this.#kept.clear();
   }
 
@@ -197,7 +207,7 @@ export class WorkFolder {
       syncFolder(this.path);
       phase = next;
     };
-    if (phase === 'begun' && change.leaving.length + change.goneFolders.length > 0) {
+    if (phase === 'begun' && steps.hasRemovals) {
       await despiteChanges(this.#scope, tree, () => steps.remove());
       reach('removed');
     }
@@ -225,7 +235,7 @@ export class WorkFolder {
     const refused = applyAttributes(change, this.#live());
     const number = this.versions.shown;
     const folder = number === undefined ? this.#place.folder : this.versions.folderOf(number);
-    return { journal, folder, kept: this.#kept.list(this.#live()), refused };
+    return { journal, folder, kept: this.#kept.list(this.#live()), refused, bases: this.bases };
   }
 
   /** The folder is private, because the files may have been in one that is. */

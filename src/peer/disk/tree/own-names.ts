@@ -15,7 +15,9 @@ export function isOwnName(name: string): boolean {
 
 /** Returns whether some disk would take this name for that of a work folder, whose journal an update obeys. */
 export function isLikeWorkFolder(name: string): boolean {
-  return name.length >= SHORTEST && LIKE_WORK_FOLDER.test(name.replace(IGNORABLE, ''));
+  // Most names are ruled out by their first character, which spares each version of a large folder milliseconds.
+  const mayBe = name.length >= SHORTEST && (name[0] === '.' || name[0] === 's' || name[0] === 'S' || name[0] > '~');
+  return mayBe && LIKE_WORK_FOLDER.test(name.replace(IGNORABLE, ''));
 }
 
 /** `.swarmkeeper-update` -> `_.swarmkeeper-update`. Other names stay as they are. */

@@ -1,15 +1,45 @@
 // SQLite keeps a part of a database in files beside it, and finds them by their names. With those of another database,
 // it damages the one that it opens (sqlite.org/howtocorrupt.html, section 1.4). So they are never separated.
 
-export const COMPANION_ENDINGS = ['-wal', '-shm', '-journal'] as const;
+import { readSync } from 'node:fs';
+import { orNothing } from '../system-errors.ts';
+import { type RealTree, withOpen } from './entries.ts';
+
+const DATABASE_HEAD = Buffer.from('SQLite format 3\0');
+const JOURNAL_HEAD = Buffer.from('d9d505f920a163d7', 'hex');
+
+const COMPANION_ENDINGS = ['-wal', '-shm', '-journal'] as const;
 
 /** Returns the path of the database that a file would belong to; undefined if its name is not that of a companion. */
 export function databaseOf(path: string): string | undefined {
-  const ending = COMPANION_ENDINGS.find((each) => path.endsWith(each));
-  const database = ending && path.slice(0, -ending.length);
-  return database && !database.endsWith('/') ? database : undefined;
+  // An update asks this for each of its files.
+  if (path[path.length - 4] !== '-' && path[path.length - 8] !== '-') return undefined;
+  for (const ending of COMPANION_ENDINGS) {
+    if (!path.endsWith(ending)) continue;
+    const database = path.slice(0, -ending.length);
+    return database === '' || database.endsWith('/') ? undefined : database;
+  }
+  return undefined;
 }
 
 export function companionsOf(database: string): string[] {
   return COMPANION_ENDINGS.map((ending) => database + ending);
+}
+
+/** Returns the companions that a path has on the disk, whether or not a file is there itself. */
+export function presentCompanions(tree: RealTree, database: string): string[] {
+  // A name may be too long to exist.
+  return companionsOf(database).filter((path) => orNothing(() => tree.look(path))?.isFile() && isCompanion(tree, path));
+}
+
+/** People end other names in `-journal` too. @param path has the name of a companion */
+export function isCompanion(tree: RealTree, path: string): boolean {
+  if (!path.endsWith('-journal')) return true;
+  return hasHead(tree, databaseOf(path)!, DATABASE_HEAD) || hasHead(tree, path, JOURNAL_HEAD);
+}
+
+function hasHead(tree: RealTree, path: string, head: Buffer): boolean {
+  const there = Buffer.alloc(head.length);
+  if (tree.look(path)?.isFile()) orNothing(() => withOpen(tree.at(path), (fd) => readSync(fd, there)));
+  return there.equals(head);
 }

@@ -1,5 +1,6 @@
 import { type BigIntStats, rmdirSync, unlinkSync } from 'node:fs';
 import { codeOf } from '../system-errors.ts';
+import { hasCacheName, isCacheFolder } from './cache-names.ts';
 import { FOLDER_MARK, look, markOf, unlock, whileWritable } from './entries.ts';
 import type { Conflict } from './kept-files.ts';
 import { withParents } from './paths.ts';
@@ -44,7 +45,7 @@ export function deleteTree(top: string): void {
 }
 
 /**
- * Deletes a tree in which the user may have worked, through a shell or an open file.
+ * Deletes a tree in which the user may have worked, through a shell or an open file. Caches are no work.
  * @param rescue must move a stranger away. If it leaves a folder, it is called for the entries in it
  * @param deletes false to rescue only
  */
@@ -59,7 +60,8 @@ export function dissolveTree(
     const from = raw(base + inside);
     const stats = look(from);
     if (!stats) return;
-    if (markOf(from, stats) !== known.get(inside)) {
+    const isCache = stats.isDirectory() ? isCacheFolder(inside) : stats.isFile() && hasCacheName(inside);
+    if (!isCache && markOf(from, stats) !== known.get(inside)) {
       const why = known.has(inside) ? 'edited' : 'added';
       const stranger = { from, inside, stats, path: raw(inside.slice(1)).toString(), why } as const;
       // A folder gets another parent only if it may be written to.

@@ -1,6 +1,8 @@
 import { appendFileSync, readFileSync } from 'node:fs';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
+import { orNothing } from '../system-errors.ts';
+import { companionsOf } from './database-files.ts';
 import { look, type RealTree, whileUnlocked } from './entries.ts';
 import { moveEntry } from './move-entry.ts';
 import { parentOf } from './paths.ts';
@@ -19,7 +21,7 @@ export interface Conflict extends Omit<KeptFile, 'keptAs'> {
   /** The path that its new name is made from. Default: its own. */
   readonly near?: string;
   /** Paths that the new version needs. */
-  readonly reserved?: ReadonlySet<string>;
+  readonly reserved?: ReadonlySet<string> | undefined;
 }
 
 /**
@@ -36,18 +38,29 @@ export class KeptFiles {
   /** Gives an entry a free name that says whose it is, such as `task (edited).txt` or `notes (yours 2)`. */
   keep(tree: RealTree, { path, why, from = tree.at(path), near = path, reserved }: Conflict): void {
     const isFolder = look(from)?.isDirectory();
-    const start = near.lastIndexOf('/') + 1;
     this.makeFolder(tree, parentOf(near));
-    for (let number = 1; ; number++) {
-      const ending = ` (${why === 'edited' ? 'edited' : 'yours'}${number > 1 ? ` ${number}` : ''})`;
-      const keptAs = near.slice(0, start) + withEnding(near.slice(start), ending, !isFolder);
-      if (reserved?.has(keptAs) || tree.look(keptAs)) continue;
-      // The line break comes first, in case the last line was cut off.
-      appendFileSync(this.#list, `\n${why} ${encodeURIComponent(path)} ${encodeURIComponent(keptAs)} .`);
-      whileUnlocked(tree, parentOf(keptAs), () => moveEntry(from, tree.at(keptAs)));
-      if (isFolder) tree.forget();
-      return;
+    this.#move(tree, from, { path, why, keptAs: freeName(tree, { path: near, why, reserved }, isFolder) });
+    if (isFolder) tree.forget();
+  }
+
+  /** Renames a database and its companions, so that they still belong together. Any of them may be missing. */
+  keepDatabase(tree: RealTree, conflict: Pick<Conflict, 'path' | 'why' | 'reserved'>): void {
+    const { path, why } = conflict;
+    const isFile = (each: string) => orNothing(() => tree.look(each))?.isFile() === true;
+    const members = [path, ...companionsOf(path)].filter(isFile);
+    const isFree = (name: string) => members.every((each) => !tree.look(name + each.slice(path.length)));
+    // An interrupted run may have renamed only the database.
+    const begun = this.list(tree).findLast((each) => each.path === path && isFree(each.keptAs));
+    const name = begun?.keptAs ?? freeName(tree, conflict);
+    for (const each of members) {
+      this.#move(tree, tree.at(each), { path: each, why, keptAs: name + each.slice(path.length) });
     }
+  }
+
+  #move(tree: RealTree, from: string | Buffer, { path, keptAs, why }: KeptFile): void {
+    // The line break comes first, in case the last line was cut off.
+    appendFileSync(this.#list, `\n${why} ${encodeURIComponent(path)} ${encodeURIComponent(keptAs)} .`);
+    whileUnlocked(tree, parentOf(keptAs), () => moveEntry(from, tree.at(keptAs)));
   }
 
   /** Creates a folder and its parents, and keeps what has the name of one of them. */
@@ -70,5 +83,16 @@ export class KeptFiles {
   /** Call this once they were reported. */
   clear(): void {
     removeFile(this.#list);
+  }
+}
+
+/** The companions of another database must not be there either, since a database would take them for its own. */
+function freeName(tree: RealTree, { path, why, reserved }: Conflict, isFolder = false): string {
+  const start = path.lastIndexOf('/') + 1;
+  for (let number = 1; ; number++) {
+    const ending = ` (${why === 'edited' ? 'edited' : 'yours'}${number > 1 ? ` ${number}` : ''})`;
+    const name = path.slice(0, start) + withEnding(path.slice(start), ending, !isFolder);
+    const hasCompanion = companionsOf(name).some((each) => reserved?.has(each) || orNothing(() => tree.look(each)));
+    if (!reserved?.has(name) && !tree.look(name) && !hasCompanion) return name;
   }
 }

@@ -1,6 +1,7 @@
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { Saved } from '../database.ts';
-import { type OwnFilesOptions, TOP_FOLDER } from '../ownership/own-files.ts';
+import { TOP_FOLDER } from '../ownership/made-record.ts';
+import type { OwnFilesOptions } from '../ownership/own-files.ts';
 
 /**
  * Records who owns the files of a content that only release 0.1.0 has opened, because that release did not record it.

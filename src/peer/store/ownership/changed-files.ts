@@ -72,6 +72,11 @@ export class ChangedFiles {
     this.#unproven = new Bitfield(options.layout.pieceCount);
   }
 
+  /** Of the files that were found changed. */
+  get indexes(): MapIterator<number> {
+    return this.#states.keys();
+  }
+
   /** Returns whether some of these bytes must be hashed before they are sent. */
   isUnproven(offset: number, length: number): boolean {
     return this.#unproven.count > 0 && this.#unprovenOf(offset, length).length > 0;

@@ -1,3 +1,6 @@
+/** The index in MADE that stands for the folder of a content with several files. */
+export const TOP_FOLDER = -1;
+
 /** What the table MADE says about a file that this peer may write to. */
 export interface MadeRecord {
   /** '' while the file is being created. */

@@ -9,11 +9,8 @@ import type { PeerDatabase } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 import { differsOnlyInGaps, FileEvidence } from './file-evidence.ts';
-import { filledAs, formatRecord, GIVEN_BACK, type MadeRecord, madeAs, parseRecord } from './made-record.ts';
+import { filledAs, formatRecord, GIVEN_BACK, type MadeRecord, madeAs, parseRecord, TOP_FOLDER } from './made-record.ts';
 import { type FolderOwner, folderRecord, isRecordedFile, ownerOf, ownerOfFolder, recognized } from './owner.ts';
-
-/** The index in MADE that stands for the folder of a content with several files. */
-export const TOP_FOLDER = -1;
 
 export const NOT_OURS = 'already exists and is not part of this download';
 const OTHER_DATA = 'already exists and has other data than this download';

@@ -2,6 +2,7 @@
 // pass to another thread.
 
 import type { FileState } from '../../disk/file-layer.ts';
+import { type FileRun, filterRuns } from '../versions/file-runs.ts';
 
 const MISSING = '-';
 /** Short texts are joined early, so that few of them exist at a time. */
@@ -39,17 +40,8 @@ export function stateIn(list: StateList, index: number): FileState | undefined |
   return { bytes, changed: entry.slice(changedAt), inode: entry.slice(inodeAt, changedAt - 1) };
 }
 
-/** Consecutive files that two lists have in common. */
-export interface FileRun {
-  /** The index of the first one in the earlier list, and in the later one. */
-  readonly from: number;
-  readonly to: number;
-  readonly count: number;
-}
-
 /**
  * Like `listStates`, but takes most files from an earlier list.
- * @param runs ordered by `to`, without overlaps
  * @param stateOf is called for the other files
  */
 export function spliceStates(
@@ -59,23 +51,43 @@ export function spliceStates(
   stateOf: (index: number) => FileState | undefined | null,
 ): StateList {
   const ends = new Uint32Array(count);
-  const parts: string[] = [];
-  let end = 0;
+  // Joining is put off until the text is read, and a list without changes keeps its text.
+  let text = '';
   let index = 0;
   for (const run of [...runs, { from: 0, to: count, count: 0 }]) {
     for (; index < run.to; index++) {
-      const entry = entryOf(stateOf(index));
-      parts.push(entry);
-      end += entry.length;
-      ends[index] = end;
+      text += entryOf(stateOf(index));
+      ends[index] = text.length;
     }
-    const text = textOf(earlier, run.from, run.count);
-    const shift = end - startOf(earlier, run.from);
+    const shift = text.length - startOf(earlier, run.from);
     for (let at = 0; at < run.count; at++) ends[index++] = earlier.ends[run.from + at] + shift;
-    parts.push(text);
-    end += text.length;
+    text += textOf(earlier, run.from, run.count);
   }
-  return { text: parts.join(''), ends };
+  return { text, ends };
+}
+
+/** Returns the parts of runs whose files are in both lists, with the same states. */
+export function sameStates(earlier: StateList, later: StateList, runs: readonly FileRun[]): FileRun[] {
+  const same: FileRun[] = [];
+  const compare = ({ from, to, count }: FileRun): void => {
+    if (textOf(earlier, from, count) === textOf(later, to, count)) same.push({ from, to, count });
+    else if (count > 1) {
+      const half = count >>> 1;
+      compare({ from, to, count: half });
+      compare({ from: from + half, to: to + half, count: count - half });
+    }
+  };
+  for (const run of runs) compare(run);
+  // Equal texts may still be divided differently.
+  return filterRuns(same, (from, to) => lengthOf(earlier, from) === lengthOf(later, to) && hasEntry(later, to));
+}
+
+export function hasEntry(list: StateList, index: number): boolean {
+  return index < list.ends.length && lengthOf(list, index) > 0;
+}
+
+function lengthOf(list: StateList, index: number): number {
+  return list.ends[index] - startOf(list, index);
 }
 
 function textOf(list: StateList, first: number, count: number): string {

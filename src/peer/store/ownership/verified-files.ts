@@ -3,9 +3,19 @@ import { LazySet } from '../../../runtime/lazy-collections.ts';
 import { type FileLayer, type FileState, isSameState } from '../../disk/file-layer.ts';
 import type { FileStamp, FileStamps } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
+import { filterRuns } from '../versions/file-runs.ts';
 import { compareStamp, EDITED, markIn, USER_MODIFIED } from './file-stamp.ts';
 import type { FileStates } from './sealed-files.ts';
-import { entryIn, entryOf, filterStates, listStates, type StateList, stateIn } from './state-list.ts';
+import {
+  entryIn,
+  entryOf,
+  filterStates,
+  hasEntry,
+  listStates,
+  type StateList,
+  spliceStates,
+  stateIn,
+} from './state-list.ts';
 
 /** See `ChunkStoreOptions`. */
 interface KnownStates {
@@ -49,9 +59,13 @@ export class VerifiedFiles {
     this.#carried = carried;
     this.#hashed = carried ? undefined : hashed;
     this.#names = names;
-    this.#states = all.map(() => null);
+    this.#states = new Array(all.length).fill(null);
     this.#layer = layer;
-    this.indexes = [...all.keys()].filter((index) => all[index].kind === 'file' && all[index].length > 0);
+    const indexes: number[] = [];
+    for (let index = 0; index < all.length; index++) {
+      if (all[index].kind === 'file' && all[index].length > 0) indexes.push(index);
+    }
+    this.indexes = indexes;
   }
 
   /**
@@ -79,19 +93,19 @@ export class VerifiedFiles {
 
   /** Returns whether a file came with its state, and was not looked at when the content was opened. */
   isCarried(index: number): boolean {
-    return this.#carried !== undefined && entryIn(this.#carried, index) !== '';
+    return this.#carried !== undefined && hasEntry(this.#carried, index);
   }
 
-  /** Returns those of these states that are the recorded ones. */
-  confirm(states: StateList): StateList {
-    return filterStates(states, (index) => entryIn(states, index) === this.#entry(index));
-  }
-
-  /** Returns the recorded state as it would be in a `StateList`. */
-  #entry(index: number): string {
-    const state = this.#states[index];
-    if (state === AS_HASHED) return entryIn(this.#hashed!, index);
-    return state === null && this.#carried ? entryIn(this.#carried, index) : entryOf(state);
+  /** Returns the recorded states of the files that no other program is known to have changed, except for some. */
+  proven(except: ReadonlySet<number>): StateList {
+    const count = this.#states.length;
+    const isProven = (index: number) => !except.has(index) && !this.#edited.has(index);
+    const given = this.#carried ?? this.#hashed;
+    const asGiven = this.#carried ? null : AS_HASHED;
+    const all = given ? [{ from: 0, to: 0, count }] : [];
+    const unchanged = filterRuns(all, (index) => this.#states[index] === asGiven && isProven(index));
+    const stateOf = (index: number) => (isProven(index) && this.stateOf(index)) || null;
+    return given ? spliceStates(given, unchanged, count, stateOf) : listStates(count, stateOf);
   }
 
   #recorded(index: number): FileState | undefined | null {

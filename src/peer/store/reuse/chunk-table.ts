@@ -35,6 +35,15 @@ export class ChunkTable {
     return slot === undefined ? NO_CHUNK : this.#slots[slot];
   }
 
+  /** Calls `visit` for each chunk of another list that equals an added one, with the indexes of both. */
+  findAll({ lengths, hashes }: ChunkList, visit: (theirs: number, added: number) => void): void {
+    const halves = halvesOf(hashes);
+    for (let theirs = 0; theirs < lengths.length; theirs++) {
+      const slot = this.#slotOf(halves[2 * theirs], halves[2 * theirs + 1], lengths[theirs]);
+      if (slot !== undefined && this.#slots[slot] !== NO_CHUNK) visit(theirs, this.#slots[slot]);
+    }
+  }
+
   /** Returns the slot that has such a chunk, or the empty one where it belongs. */
   #slotOf(one: number, other: number, length: number): number | undefined {
     for (let probe = 0; probe < MAX_PROBES; probe++) {

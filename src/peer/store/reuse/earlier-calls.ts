@@ -1,8 +1,11 @@
 import type { Scope } from '../../../runtime/scope.ts';
+import { inSlices } from '../../../runtime/steps.ts';
 import type { StoredVersion } from '../earlier-version.ts';
+import { knownInfo } from '../known-info.ts';
 import { EarlierFiles } from './earlier-files.ts';
-import { type Findings, NOT_FOUND, type Sought } from './earlier-messages.ts';
+import { type Findings, NO_FINDINGS, NOT_FOUND, type Sought } from './earlier-messages.ts';
 import type { EarlierPart } from './recipes.ts';
+import { storedIndex } from './stored-index.ts';
 
 // What a thread of the pool does to search and read earlier versions. Each download names itself by a number.
 
@@ -22,9 +25,14 @@ export function earlierCalls(scope: Scope) {
     async search(download: number, version: number, stored: StoredVersion, sought: Sought): Promise<Findings> {
       const reader: Reader = readers.get(download) ?? { versions: new Map(), scope: scope.child() };
       readers.set(download, reader);
-      const files = reader.versions.get(version) ?? EarlierFiles.open(stored, reader.scope);
-      if (!files) return { offsets: new Float64Array(), namesakes: new Map() };
-      const findings = await files.search(sought, stored.manifest);
+      const info = knownInfo(stored);
+      const files = reader.versions.get(version) ?? EarlierFiles.open(info, stored, reader.scope);
+      if (!files) return NO_FINDINGS;
+      const index = await inSlices(
+        storedIndex(sought.chunks.lengths.length > 0 ? stored.manifest : undefined, info),
+        scope.clock,
+      );
+      const findings = await files.search(sought, index);
       const isOfUse = findings.namesakes.size > 0 || findings.offsets.some((offset) => offset !== NOT_FOUND);
       if (isOfUse) reader.versions.set(version, files);
       return findings;

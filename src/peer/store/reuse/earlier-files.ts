@@ -1,17 +1,15 @@
 import type { ContentFile } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { inSlices } from '../../../runtime/steps.ts';
-import { type ChunkSizes, chunkSizes, type ManifestChunks, sharedPathOf } from '../../base/manifest/manifest.ts';
+import { type ChunkSizes, chunkSizes, sharedPathOf } from '../../base/manifest/manifest.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { readContent } from '../../store/content-reader.ts';
 import type { StoredVersion } from '../../store/earlier-version.ts';
-import { knownInfo } from '../../store/known-info.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 import { ChunkTable, NO_CHUNK } from './chunk-table.ts';
 import { audienceOf, type Findings, NOT_FOUND, type Sought } from './earlier-messages.ts';
-import type { Namesake } from './recipes.ts';
-import { storedIndex } from './stored-index.ts';
+import type { EarlierPart, Namesake } from './recipes.ts';
+import type { ChunkIndex } from './stored-index.ts';
 
 /** Bytes that are chunked in one step. Between steps, the thread serves other downloads. */
 const STEP_BYTES = 4 * 1024 * 1024;
@@ -29,10 +27,13 @@ export class EarlierFiles {
   readonly #scope: Scope;
 
   /** Returns undefined if its download folder is gone. @param scope closing it stops a search */
-  static open(stored: StoredVersion, scope: Scope): EarlierFiles | undefined {
-    const { folder, follows } = stored;
+  static open(
+    info: TorrentInfo,
+    { folder, follows }: Pick<StoredVersion, 'folder' | 'follows'>,
+    scope: Scope,
+  ): EarlierFiles | undefined {
     const disk = unlessFileError(() => new DiskFiles({ folder, follows, readOnly: true, now: scope.clock.now }));
-    return disk && new EarlierFiles(knownInfo(stored), disk, scope);
+    return disk && new EarlierFiles(info, disk, scope);
   }
 
   private constructor(info: TorrentInfo, disk: DiskFiles, scope: Scope) {
@@ -41,17 +42,28 @@ export class EarlierFiles {
     this.#disk = disk;
   }
 
-  /** @param manifest of this version. Without one that fits, the files are chunked now */
-  async search(sought: Sought, manifest: Uint8Array | undefined): Promise<Findings> {
+  /** @param index of this version. Without one that fits, the files are chunked now */
+  async search(sought: Sought, index: ChunkIndex | undefined): Promise<Findings> {
     // The peers of the new content learn which of its bytes we have. Chunks would let them test a guess for each small
     // file.
     const own = audienceOf(this.#info);
     const givesChunks = own === 'public' || (own === sought.audience && sought.isSuccessor);
     const givesPieces = givesChunks || (own === 'private' && sought.audience === 'private');
     return {
-      offsets: givesChunks ? await this.#findChunks(sought, manifest) : new Float64Array(),
+      offsets: givesChunks ? await this.#findChunks(sought, index) : new Float64Array(),
       namesakes: this.#namesakes(givesPieces ? sought.paths : []),
     };
+  }
+
+  /** Reads parts of a piece, and closes the files. @returns the indexes of those that could not be read */
+  readParts(parts: readonly EarlierPart[], into: Uint8Array): number[] {
+    try {
+      return parts.flatMap(({ offset, begin, length }, at) =>
+        this.read(offset, into.subarray(begin, begin + length)) ? [] : at,
+      );
+    } finally {
+      this.close();
+    }
   }
 
   /** Fills `into` from a position in the torrent. Returns false if a file is gone, too short or unreadable. */
@@ -68,20 +80,20 @@ export class EarlierFiles {
     this.#disk.close();
   }
 
-  async #findChunks(sought: Sought, manifest: Uint8Array | undefined): Promise<Float64Array> {
+  async #findChunks(sought: Sought, index: ChunkIndex | undefined): Promise<Float64Array> {
     const table = new ChunkTable(sought.chunks);
     const offsets = new Float64Array(sought.chunks.lengths.length).fill(NOT_FOUND);
     for (const chunk of offsets.keys()) table.add(chunk);
     let missing = offsets.length;
-    const visit: Visit = (hash, length, offset) => {
-      const chunk = table.find(hash, length);
+    const found = (chunk: number, offset: number) => {
       if (chunk === NO_CHUNK || offsets[chunk] !== NOT_FOUND) return;
       offsets[chunk] = offset;
       missing--;
     };
-    const index = missing > 0 ? await inSlices(storedIndex(manifest, this.#info), this.#scope.clock) : undefined;
-    if (index?.chunkScale === sought.chunkScale) visitAll(index.chunks, visit);
-    else await this.#chunkFiles(sought, visit, () => missing === 0 || this.#scope.isClosed);
+    const visit: Visit = (hash, length, offset) => found(table.find(hash, length), offset);
+    if (index?.chunkScale === sought.chunkScale) {
+      table.findAll(index.chunks, (own, chunk) => found(chunk, index.chunks.offsets[own]));
+    } else await this.#chunkFiles(sought, visit, () => missing === 0 || this.#scope.isClosed);
     return offsets;
   }
 
@@ -89,9 +101,12 @@ export class EarlierFiles {
     const namesakes = new Map<number, Namesake>();
     if (paths.length === 0) return namesakes;
     const indexes = new Map(paths.map((path, index) => [path, index]));
+    const names = new Set(paths.map((path) => path.slice(path.lastIndexOf('/') + 1)));
     for (const file of this.#info.files) {
-      const index = file.kind === 'file' ? indexes.get(sharedPathOf(file).join('/')) : undefined;
-      if (index !== undefined) namesakes.set(index, { offset: file.offset, length: file.length });
+      const { length, offset, kind, path, torrentPath = path } = file;
+      if (kind !== 'file' || (torrentPath.length > 1 && !names.has(torrentPath.at(-1)!))) continue;
+      const index = indexes.get(sharedPathOf(file).join('/'));
+      if (index !== undefined) namesakes.set(index, { offset, length });
     }
     return namesakes;
   }
@@ -142,8 +157,4 @@ export class EarlierFiles {
       yield at;
     }
   }
-}
-
-function visitAll({ hashes, lengths, offsets }: ManifestChunks, visit: Visit): void {
-  for (let chunk = 0; chunk < offsets.length; chunk++) visit(hashes[chunk], lengths[chunk], offsets[chunk]);
 }

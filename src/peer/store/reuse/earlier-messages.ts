@@ -31,3 +31,5 @@ export function audienceOf({ isPrivate, sent }: { readonly isPrivate: boolean; r
   if (sent) return 'sent';
   return isPrivate ? 'private' : 'public';
 }
+
+export const NO_FINDINGS: Findings = { offsets: new Float64Array(), namesakes: new Map() };

@@ -6,7 +6,7 @@ import { sharedPathOf } from '../../base/manifest/manifest.ts';
 import type { StoredVersion } from '../../store/earlier-version.ts';
 import type { Stage } from '../stage/stage.ts';
 import { expectWork, type Lease, lease, poolOf } from '../threads/thread-pool.ts';
-import { audienceOf, NOT_FOUND } from './earlier-messages.ts';
+import { audienceOf, type Findings, NO_FINDINGS, NOT_FOUND, type Sought } from './earlier-messages.ts';
 import { type EarlierPart, type Recipes, STAGED } from './recipes.ts';
 import type { ChunkIndex } from './stored-index.ts';
 
@@ -28,7 +28,7 @@ export interface EarlierVersionsOptions {
   readonly isSuccessor: boolean;
   /** Returns a new copy; undefined if the content was removed meanwhile. */
   readonly load: (sha1: string) => Promise<StoredVersion | undefined>;
-  /** If the download is staged, what has arrived for overtaken versions counts too. */
+  /** If the download is staged, `sha1s` has the version that it replaces. What has arrived for overtaken ones counts too. */
   readonly staged?: Stage | undefined;
 }
 
@@ -48,52 +48,58 @@ export class EarlierVersions {
   constructor(options: EarlierVersionsOptions) {
     this.#options = options;
     // It loads while we wait for the manifest.
-    expectWork(options.scope, 'earlier');
+    if (!options.staged) expectWork(options.scope, 'earlier');
   }
 
   /** Tells `recipes` what the versions have of a content. @param index undefined if the content has no manifest */
   async search(info: TorrentInfo, index: ChunkIndex | undefined, recipes: Recipes): Promise<void> {
-    const { sha1s, isSuccessor, load, staged } = this.#options;
+    const { sha1s, isSuccessor, staged } = this.#options;
     this.#searches ??= this.#options.scope.child();
     const scope = this.#searches;
     if (staged && (await staged.isStaged())) recipes.gaps = await staged.call('gaps');
-    for (const [version, sha1] of sha1s.entries()) {
+    for (const version of sha1s.keys()) {
       const { chunks: sought, lengths, hashes } = await inSlices(recipes.sought(), scope.clock);
       const isNewest = version === 0;
       if (!isNewest && lengths.reduce((sum, length) => sum + length, 0) < WORTH_SEARCHING_BYTES) return;
-      const stored = await load(sha1);
+      const guessed = isNewest ? filesToGuess(info, index, recipes) : [];
+      const { offsets, namesakes } = await this.#searchIn(scope, version, {
+        chunks: { lengths, hashes },
+        chunkScale: index?.chunkScale ?? 0,
+        paths: guessed.map((index) => sharedPathOf(info.files[index]).join('/')),
+        maxChunkedBytes: isNewest ? Math.max(LEAST_CHUNKED_BYTES, MOST_CHUNKED_COPIES * info.size) : 0,
+        audience: audienceOf(info),
+        isSuccessor,
+      });
       if (scope.isClosed) return;
-      if (!stored) continue;
-      const guessed = isNewest ? filesToGuess(info, index) : [];
-      this.#reader ??= newReader(scope);
-      const { offsets, namesakes } = await this.#reader.lease.call(
-        'search',
-        this.#reader.number,
-        version,
-        moving(stored, stored.manifest),
-        {
-          chunks: { lengths, hashes },
-          chunkScale: index?.chunkScale ?? 0,
-          paths: guessed.map((index) => sharedPathOf(info.files[index]).join('/')),
-          maxChunkedBytes: isNewest ? Math.max(LEAST_CHUNKED_BYTES, MOST_CHUNKED_COPIES * info.size) : 0,
-          audience: audienceOf(info),
-          isSuccessor,
-        },
-      );
       for (let at = 0; at < offsets.length; at++)
         if (offsets[at] !== NOT_FOUND) recipes.found(sought[at], version, offsets[at]);
       for (const [at, namesake] of namesakes) recipes.namesakes.set(guessed[at], namesake);
     }
   }
 
+  /** The thread of a stage has the version that it replaces at hand. */
+  async #searchIn(scope: Scope, version: number, sought: Sought): Promise<Findings> {
+    const { sha1s, load, staged } = this.#options;
+    if (staged) return (await staged.isStaged()) ? await staged.call('searchReplaced', sought) : NO_FINDINGS;
+    const stored = await load(sha1s[version]);
+    if (!stored || scope.isClosed) return NO_FINDINGS;
+    this.#reader ??= newReader(scope);
+    const { lease, number } = this.#reader;
+    return await lease.call('search', number, version, moving(stored, stored.manifest), sought);
+  }
+
   /** Reads parts of a piece. @param into shared memory @returns the parts that could not be read */
   async read(parts: readonly EarlierPart[], into: Uint8Array): Promise<EarlierPart[]> {
+    const { staged } = this.#options;
     if (parts[0].version === STAGED) {
       const read = ({ offset, begin, length }: EarlierPart) =>
-        this.#options.staged!.call('readUnverified', offset, into.subarray(begin, begin + length)).catch(() => false);
+        staged!.call('readUnverified', offset, into.subarray(begin, begin + length)).catch(() => false);
       return (await Promise.all(parts.map(read))).includes(false) ? [...parts] : [];
     }
-    const unreadable = await this.#reader?.lease.call('read', this.#reader.number, parts, into);
+    // A stage refuses calls from its switch on.
+    const unreadable = staged
+      ? await staged.call('readReplaced', parts, into).catch(() => undefined)
+      : await this.#reader?.lease.call('read', this.#reader.number, parts, into);
     return unreadable?.map((index) => parts[index]) ?? [...parts];
   }
 
@@ -116,9 +122,9 @@ function newReader(scope: Scope): Reader {
 /**
  * Returns the indexes of the files whose chunks, if they have any, may not tell which of their pieces are unchanged.
  */
-function filesToGuess({ files, pieceLength }: TorrentInfo, index: ChunkIndex | undefined): number[] {
+function filesToGuess({ files, pieceLength }: TorrentInfo, index: ChunkIndex | undefined, recipes: Recipes): number[] {
   const first = index?.chunks.first;
-  return [...files.keys()].filter((index) => {
+  return [...recipes.missingFiles()].filter((index) => {
     const { kind, length } = files[index];
     const hasChunks = first !== undefined && first[index + 1] > first[index];
     return kind === 'file' && length > (hasChunks ? pieceLength : 0);

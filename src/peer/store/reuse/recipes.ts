@@ -1,9 +1,17 @@
-import { type ContentLayout, fileSpans, padsIn, padsOf, pieceBytes } from '../../../bittorrent/content-layout.ts';
+import {
+  type ContentLayout,
+  fileAt,
+  fileSpans,
+  padsIn,
+  padsOf,
+  pieceBytes,
+} from '../../../bittorrent/content-layout.ts';
 import { endsStep, type Steps } from '../../../runtime/steps.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { chunkAt, type ManifestChunks, ZEROS } from '../../base/manifest/manifest.ts';
 import { NeededBytes, type PieceSpan } from '../../base/needed-bytes.ts';
 import { type ChunkList, ChunkTable, NO_CHUNK } from './chunk-table.ts';
+import { type ChunkPositions, relevantChunks } from './relevant-chunks.ts';
 import { type Attempt, Repeats, type Stretch } from './repeats.ts';
 
 /** Shorter chunks are cheaper to fetch again than to read from another piece. */
@@ -69,7 +77,7 @@ export class Recipes {
   gaps = new Map<number, PieceSpan>();
   readonly #layout: ContentLayout;
   readonly #have: Bitfield;
-  readonly #chunks: ManifestChunks;
+  readonly #chunks: ChunkPositions;
   /** For each chunk, the first one that is equal to it. The next three lists have entries only for those. */
   readonly #firstEqual: Int32Array;
   readonly #isRepeated: Uint8Array;
@@ -83,17 +91,17 @@ export class Recipes {
 
   /** @param chunks undefined if the content has no manifest */
   static *from(layout: ContentLayout, have: Bitfield, chunks: ManifestChunks = NO_CHUNKS): Steps<Recipes> {
-    const recipes = new Recipes(layout, have, chunks);
+    const recipes = new Recipes(layout, have, relevantChunks(layout, have, chunks));
     recipes.#hasLocalChunks = chunks !== NO_CHUNKS && padsOf(layout).length > 0;
     yield* recipes.#findEqual();
-    for (const piece of recipes.#hasLocalChunks ? have : []) {
+    for (const piece of recipes.#isRepeated.includes(1) ? have : []) {
       recipes.begin(recipes.#fromChunks({ piece, isActive: false }));
       yield;
     }
     return recipes;
   }
 
-  private constructor(layout: ContentLayout, have: Bitfield, chunks: ManifestChunks) {
+  private constructor(layout: ContentLayout, have: Bitfield, chunks: ChunkPositions) {
     const count = chunks.lengths.length;
     this.#layout = layout;
     this.#have = have;
@@ -105,6 +113,17 @@ export class Recipes {
     this.#repeats = new Repeats(have);
     this.#guessed = new Bitfield(layout.pieceCount);
     this.#spoiled = new Bitfield(layout.pieceCount);
+  }
+
+  /** Returns the indexes of the files that have bytes in a missing piece, in order. */
+  *missingFiles(): Generator<number, void> {
+    const { files, pieceLength, pieceCount } = this.#layout;
+    let next = 0;
+    for (let piece = 0; piece < pieceCount; piece++) {
+      if (this.#have.has(piece)) continue;
+      next = Math.max(next, fileAt(files, piece * pieceLength));
+      while (next < files.length && files[next].offset < (piece + 1) * pieceLength) yield next++;
+    }
   }
 
   /** True if nothing can be filled. */

@@ -17,11 +17,16 @@ export type ChunkIndex = Pick<Manifest, 'chunks' | 'chunkScale'>;
 export function* storedIndex(manifest: Uint8Array | undefined, info: ManifestInfo): Steps<ChunkIndex | undefined> {
   try {
     const index = manifest && (yield* readChunks(manifest, info));
-    return index && !hasCrumbs(index.chunks) ? index : undefined;
+    return usableIndex(index);
   } catch (error) {
     if (error instanceof ManifestError) return undefined;
     throw error;
   }
+}
+
+/** The same for a manifest that is parsed already. */
+export function usableIndex(index: ChunkIndex | undefined): ChunkIndex | undefined {
+  return index && !hasCrumbs(index.chunks) ? index : undefined;
 }
 
 /** The chunker makes a short chunk only at the end of a file or before a run of zeros, so never two in a row before the end. */

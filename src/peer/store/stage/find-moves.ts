@@ -1,3 +1,4 @@
+import type { Delta } from './delta.ts';
 import type { LocalVersion } from './local-version.ts';
 
 type Describe = (version: LocalVersion, index: number) => string | number;
@@ -13,25 +14,25 @@ const HINTS: readonly Describe[] = [
  * Guesses which files the publisher has renamed: by their chunks if both versions have a manifest, and else by their lengths.
  * @returns the old path of each, by its index in the next version
  */
-export function findMoves(old: LocalVersion, next: LocalVersion): Map<number, string> {
+export function findMoves(old: LocalVersion, next: LocalVersion, delta: Delta): Map<number, string> {
   const sumOf = old.manifest && next.manifest ? chunkSum : () => 0n;
   const contentOf: Describe = (version, index) => `${version.info.files[index].length} ${sumOf(version, index)}`;
-  const onlyIn = (one: LocalVersion, other: LocalVersion) =>
-    [...one.indexes].filter((index) => {
-      const [path, { length }] = [one.paths[index], one.info.files[index]];
-      // Most files keep their index, which spares a search.
-      const namesake = other.paths[index] === path ? index : other.indexOf(path);
+  const onlyIn = (one: LocalVersion, indexes: readonly number[], other: LocalVersion) =>
+    indexes.filter((index) => {
+      const { length } = one.info.files[index];
+      const namesake = other.indexOf(one.pathOf(index));
       if (namesake === undefined || other.info.files[namesake].length !== length) return length > 0;
       return sumOf(one, index) !== sumOf(other, namesake);
     });
-  const [come, moves] = [onlyIn(next, old), new Map<number, string>()];
-  const gone = new Set(come.length > 0 ? onlyIn(old, next) : []);
+  const come = onlyIn(next, delta.indexes, old);
+  const moves = new Map<number, string>();
+  const gone = new Set(come.length > 0 ? onlyIn(old, delta.oldIndexes, next) : []);
   for (const hintOf of HINTS) {
     const keyOf: Describe = (version, index) => `${contentOf(version, index)} ${hintOf(version, index)}`;
     const alike = Map.groupBy([...gone].reverse(), (index) => keyOf(old, index));
     for (const index of come.filter((each) => !moves.has(each))) {
       const from = alike.get(keyOf(next, index))?.pop();
-      if (from !== undefined && gone.delete(from)) moves.set(index, old.paths[from]);
+      if (from !== undefined && gone.delete(from)) moves.set(index, old.pathOf(from));
     }
   }
   return moves;

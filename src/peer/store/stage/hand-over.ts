@@ -1,8 +1,10 @@
 import { join } from 'node:path';
+import { piecesOf } from '../../../bittorrent/content-layout.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
+import { type Bases, bytesOf, textOf } from '../../disk/switch/bases.ts';
 import { changedPaths, retiredBy } from '../../disk/switch/change.ts';
-import type { StoredVersion } from '../../disk/switch/journal.ts';
+import type { Journal, StoredVersion } from '../../disk/switch/journal.ts';
 import type { Switched } from '../../disk/switch/work-folder.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
 import type { KeptFile } from '../../disk/work-folders/kept-files.ts';
@@ -10,10 +12,10 @@ import type { Place } from '../../disk/work-folders/place.ts';
 import { USER_MODIFIED } from '../ownership/file-stamp.ts';
 import { formatRecord, GIVEN_BACK } from '../ownership/made-record.ts';
 import { type FolderOwner, folderRecord } from '../ownership/owner.ts';
-import { listStates, type StateList } from '../ownership/state-list.ts';
-import { LiveFiles } from './live-files.ts';
+import { listStates } from '../ownership/state-list.ts';
+import { LiveFiles, type Seen } from './live-files.ts';
 import { LocalVersion } from './local-version.ts';
-import type { NewRecord, VersionRecord } from './records.ts';
+import type { NewEntries, NewRecord, VersionRecord } from './records.ts';
 import { removeEscapingLinks } from './staged-links.ts';
 
 /** A version whose files are in place, and that the store must take over. */
@@ -21,8 +23,6 @@ export interface HandOver {
   /** The sha1 of the version that it has replaced. */
   readonly from: string;
   readonly record: NewRecord;
-  /** See `ChunkStoreOptions`. It has only files that are as published, in the states of `record.stamps`. */
-  readonly carried: StateList | undefined;
   readonly kept: readonly KeptFile[];
   /** The visible folder that has the retired files, if there is one. */
   readonly replaced: { readonly folder: string; readonly files: number } | undefined;
@@ -39,48 +39,21 @@ export interface Verified {
 }
 
 /** @param verified without it, the store hashes the content again */
-export function handOverOf(place: Place, { journal, folder, kept, refused }: Switched, verified?: Verified): HandOver {
+export function handOverOf(place: Place, switched: Switched, verified?: Verified): HandOver {
+  const { journal, folder, kept, refused, bases } = switched;
   const { next: stored, change, from, isRepair, keptIn, shown } = journal;
-  const record = verified ? undefined : recordOf(stored);
-  const next = verified?.next ?? new LocalVersion(place, record!);
+  const next = verified?.next ?? new LocalVersion(place, recordOf(stored, bases));
   const live = new LiveFiles(folder);
-  const retouched = new Set(change.files.map(({ path }) => path));
-  const changed = new Set(changedPaths(change));
-  // A second name changes the state of a file too.
-  const isTouched = (path: string) => shown !== undefined || changed.has(path) || retouched.has(path);
-  const foreign = new Set(stored.foreign);
-  const added = new Set(stored.added);
-  const partial = new Set(stored.partial);
-  const seen = stored.marks.map((mark, at) => {
-    if (mark === null) return undefined;
-    const path = partial.has(at) ? next.partPath(at) : next.paths[at];
-    const there = verified && !isTouched(path) ? verified.live.seen(path) : live.seen(path);
-    const isAsSet = retouched.has(path) && there?.kind === 'file' && hasTime(there.mtimeUs, next, at);
-    // The store finds no record of any other file, and so hashes it and takes it for the user's.
-    return there?.mark === mark || (isAsSet && there.bytes === next.info.files[at].length) ? there : undefined;
-  });
   const top = live.seen(place.savedAs);
   const { sha1, metainfo, renamed, manifestBytes: manifest } = next;
-  const { files, pieceCount, pieceLength } = next.info;
-  const have = Bitfield.fromWire(bytesOf(stored.have)!, pieceCount);
-  const isWhole = (index: number) => seen[index]?.bytes === files[index].length && files[index].length > 0;
-  // Without its times, the store trusts no piece of a file that was left to the user.
-  const isLeft = (index: number) =>
-    stored.marks[index] === null &&
-    files[index].kind === 'file' &&
-    files[index].length > 0 &&
-    !next.unwanted.has(index);
+  const have = Bitfield.fromWire(bytesOf(stored.have), next.info.pieceCount);
   return {
     from,
-    carried:
-      verified && have.isFull && partial.size === 0
-        ? listStates(files.length, (index) => (isWhole(index) ? seen[index] : null))
-        : undefined,
     kept,
     replaced:
       keptIn === undefined ? undefined : { folder: join(place.folder, keptIn), files: retiredBy(change).length },
     notCopied: [...removeEscapingLinks(next, folder, live), ...notKept(refused, 'mode')],
-    hasChanged: !isRepair || shown !== undefined || changed.size + retouched.size > 0,
+    hasChanged: !isRepair || shown !== undefined || changedPaths(change).length + change.files.length > 0,
     record: {
       sha1,
       metainfo,
@@ -88,18 +61,63 @@ export function handOverOf(place: Place, { journal, folder, kept, refused }: Swi
       manifest,
       unwanted: next.unwanted.bytes,
       manifestHash: manifest && manifestHash(manifest),
-      version: bytesOf(stored.version),
-      chunks: [...have].map((piece) => piece * pieceLength),
-      lengths: Float64Array.from(files, ({ length }) => length),
-      stamps: seen.map((each, index) => (each?.bytes ? each.changed : isLeft(index) ? USER_MODIFIED : undefined)),
-      made: seen.map((each, at) =>
-        added.has(at) ? formatRecord(GIVEN_BACK) : foreign.has(at) ? undefined : each?.identity,
-      ),
+      version: stored.version === undefined ? undefined : bytesOf(stored.version),
+      chunks: [...have].map((piece) => piece * next.info.pieceLength),
+      runs: stored.runs ?? [],
+      files: newEntries(journal, next, have, live, verified),
       madeFolder: top?.kind === 'folder' ? madeFolderOf(stored, top.identity) : undefined,
-      isApplied: true,
       isAtomic: folder !== place.folder,
       isProven: verified !== undefined,
     },
+  };
+}
+
+/** Returns the rows of the files in the delta. @param live as it is after the switch */
+function newEntries(
+  { next: stored, change, shown }: Journal,
+  next: LocalVersion,
+  have: Bitfield,
+  live: LiveFiles,
+  verified: Verified | undefined,
+): NewEntries {
+  const { files } = next.info;
+  const looked = stored.looked ?? [...(stored.marks ?? []).entries()];
+  const retouched = new Set(change.files.map(({ path }) => path));
+  const changed = new Set(changedPaths(change));
+  // A second name changes the state of a file too.
+  const isTouched = (path: string) => shown !== undefined || changed.has(path) || retouched.has(path);
+  const foreign = new Set(stored.foreign);
+  const added = new Set(stored.added);
+  const partial = new Set(stored.partial);
+  const seen = looked.map(([index, mark]) => {
+    if (mark === null) return undefined;
+    const path = partial.has(index) ? next.partPath(index) : next.pathOf(index);
+    const there = verified && !isTouched(path) ? verified.live.seen(path) : live.seen(path);
+    const isAsSet = retouched.has(path) && there?.kind === 'file' && hasTime(there.mtimeUs, next, index);
+    // The store finds no record of any other file, and so hashes it and takes it for the user's.
+    return there?.mark === mark || (isAsSet && there.bytes === files[index].length) ? there : undefined;
+  });
+  // Without its times, the store trusts no piece of a file that was left to the user.
+  const isLeft = (index: number) =>
+    files[index].kind === 'file' && files[index].length > 0 && !next.unwanted.has(index);
+  const isProven = (index: number, { bytes }: Seen) =>
+    bytes === files[index].length &&
+    bytes > 0 &&
+    !partial.has(index) &&
+    piecesOf(next.info, index).every((piece) => have.has(piece));
+  return {
+    indexes: Uint32Array.from(looked, ([index]) => index),
+    stamps: looked.map(([index, mark], at) => {
+      if (seen[at]?.bytes) return seen[at].changed;
+      return mark === null && isLeft(index) ? USER_MODIFIED : undefined;
+    }),
+    made: looked.map(([index], at) => {
+      if (added.has(index)) return formatRecord(GIVEN_BACK);
+      return foreign.has(index) ? undefined : seen[at]?.identity;
+    }),
+    states: listStates(looked.length, (at) =>
+      verified && seen[at] && isProven(looked[at][0], seen[at]) ? seen[at] : null,
+    ),
   };
 }
 
@@ -109,12 +127,17 @@ export function notKept(paths: readonly string[], what: 'mode' | 'time'): NotCop
   return paths.slice(0, 1).map((path) => ({ path: path.slice(path.indexOf('/') + 1), what, reason }));
 }
 
-export function storedOf(local: LocalVersion, version: Uint8Array | undefined, owner: FolderOwner): StoredVersion {
+export function storedOf(
+  local: LocalVersion,
+  version: Uint8Array | undefined,
+  owner: FolderOwner,
+  bases: Bases,
+): StoredVersion {
   const { sha1, metainfo, manifestBytes, renamed, unwanted } = local;
   return {
     sha1,
-    metainfo: textOf(metainfo),
-    manifest: manifestBytes && textOf(manifestBytes),
+    metainfo: bases.save('torrent', metainfo),
+    manifest: manifestBytes && bases.save('manifest', manifestBytes),
     version: version && textOf(version),
     renamed: [...renamed],
     unwanted: textOf(unwanted.bytes),
@@ -124,22 +147,15 @@ export function storedOf(local: LocalVersion, version: Uint8Array | undefined, o
   };
 }
 
-export function recordOf({ sha1, metainfo, manifest, renamed, unwanted }: StoredVersion): VersionRecord {
+/** @throws {UpdateError} BAD_WORK_FOLDER */
+export function recordOf({ sha1, metainfo, manifest, renamed, unwanted }: StoredVersion, bases: Bases): VersionRecord {
   return {
     sha1,
-    metainfo: bytesOf(metainfo)!,
-    manifest: bytesOf(manifest),
+    metainfo: bases.read('torrent', metainfo),
+    manifest: manifest === undefined ? undefined : bases.read('manifest', manifest),
     renamed: new Map(renamed),
     unwanted: bytesOf(unwanted),
   };
-}
-
-export function textOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64');
-}
-
-export function bytesOf(text: string | undefined): Uint8Array | undefined {
-  return text === undefined ? undefined : new Uint8Array(Buffer.from(text, 'base64'));
 }
 
 function madeFolderOf({ isOwnFolder, isLent, isCopied }: StoredVersion, identity: string): string | undefined {

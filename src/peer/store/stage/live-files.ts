@@ -2,6 +2,7 @@ import { type BigIntStats, readSync } from 'node:fs';
 import { identityOf, stateOf } from '../../disk/file-identity.ts';
 import type { IsHole } from '../../disk/holes.ts';
 import { codeOf } from '../../disk/system-errors.ts';
+import { isCompanion, presentCompanions } from '../../disk/work-folders/database-files.ts';
 import { attributesOf, markOf, RealTree, withOpen } from '../../disk/work-folders/entries.ts';
 
 /** An entry of the live folder at one moment. */
@@ -59,10 +60,20 @@ export class LiveFiles {
   }
 
   lookAgain(path: string): Seen | undefined {
-    const stats = this.isHidden(path) ? undefined : this.#tree.look(path);
-    const seen = stats && seenOf(this.#tree.at(path), stats);
+    const stats = this.#tree.look(path);
+    const seen = stats && !this.isHidden(path) ? seenOf(this.#tree.at(path), stats) : undefined;
     this.#seen.set(path, seen);
     return seen;
+  }
+
+  /** Returns whether a database at this path would have companions. */
+  hasCompanions(path: string): boolean {
+    return presentCompanions(this.#tree, path).length > 0;
+  }
+
+  /** @param path has the name of a companion */
+  isCompanion(path: string): boolean {
+    return isCompanion(this.#tree, path);
   }
 
   /** Returns whether an entry exists, and belongs to the account that runs this peer. */

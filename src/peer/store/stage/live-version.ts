@@ -5,13 +5,16 @@ import { foldCase } from '../../../bittorrent/torrent-paths.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { hashChunk } from '../../base/manifest/chunker.ts';
 import { ZEROS } from '../../base/manifest/manifest.ts';
+import { hasOnlyFiles } from '../../disk/has-only-files.ts';
 import { areZeros } from '../../disk/holes.ts';
 import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
+import { changedIn } from '../database.ts';
 import { compareStamp, EDITED, markIn, USER_MODIFIED } from '../ownership/file-stamp.ts';
-import { isGivenBack, parseRecord } from '../ownership/made-record.ts';
+import { isGivenBack, parseRecord, TOP_FOLDER } from '../ownership/made-record.ts';
 import { type FolderOwner, type Owner, ownerOf, ownerOfFolder, recognized } from '../ownership/owner.ts';
 import { hashOfPiece } from '../piece-hash.ts';
+import { entryReader } from '../versions/file-entries.ts';
 import type { LiveFiles, Seen } from './live-files.ts';
 import { LocalVersion } from './local-version.ts';
 import { type HasHole, inSteps, isPieceRight, spansOf } from './piece-check.ts';
@@ -24,6 +27,9 @@ export class LiveVersion extends LocalVersion {
   readonly #live: LiveFiles;
   readonly #have: Bitfield;
   #tree: LocalVersion['tree'] | undefined;
+  readonly #stampOf: (index: number) => string | undefined;
+  readonly #madeOf: (index: number) => string | undefined;
+  #isCopy: boolean | undefined;
   /** The paths of all its files, links and folders, as they are and in one case. */
   #allPaths: ReadonlySet<string> | undefined;
   #foldedPaths: ReadonlySet<string> | undefined;
@@ -32,6 +38,12 @@ export class LiveVersion extends LocalVersion {
     super(place, record, info);
     this.record = record;
     this.#live = live;
+    const entryOf = entryReader(record.lists.stamps);
+    this.#stampOf = (index) => {
+      const entry = entryOf(index);
+      return entry && changedIn(entry);
+    };
+    this.#madeOf = entryReader(record.lists.made);
     live.isHidden = (path) => this.#isRespelled(path);
     const { pieceCount, pieceLength } = this.info;
     this.#have = new Bitfield(pieceCount);
@@ -41,15 +53,23 @@ export class LiveVersion extends LocalVersion {
   }
 
   get folderOwner(): FolderOwner {
-    const { madeFolder } = this.record;
+    const madeFolder = this.#madeOf(TOP_FOLDER);
     const there = this.#live.seen(this.savedAs);
+    if (there?.kind !== 'folder') return 'peer';
     const record = madeFolder === undefined ? undefined : parseRecord(madeFolder);
     const isPeers = (index: number) => {
       if (this.info.files[index].length === 0 || !this.hasMade(index)) return false;
-      const seen = this.#live.seen(this.paths[index]);
+      const seen = this.#live.seen(this.pathOf(index));
       return seen ? this.ownerOf(index, seen) === 'peer' : this.#live.seen(this.partPath(index)) !== undefined;
     };
-    return there?.kind !== 'folder' ? 'peer' : ownerOfFolder(record, there.identity, () => this.indexes.some(isPeers));
+    const owner = ownerOfFolder(record, there.identity, () => this.indexes.some(isPeers));
+    if (owner !== 'user') return owner;
+    this.#isCopy ??= this.#isCopyOfContent(record !== undefined);
+    return this.#isCopy ? 'copied' : 'user';
+  }
+
+  hasPiece(piece: number): boolean {
+    return this.#have.has(piece);
   }
 
   get isComplete(): boolean {
@@ -58,20 +78,20 @@ export class LiveVersion extends LocalVersion {
 
   /** Returns whether this peer has created a file with this index. */
   hasMade(index: number): boolean {
-    const made = this.record.made[index];
+    const made = this.#madeOf(index);
     return made !== undefined && parseRecord(made).origin !== 'found';
   }
 
   /** Returns the part of a file if it is this peer's. A kill or a failed write may have left it without a record. */
   ownPart(index: number): Seen | undefined {
     const path = this.partPath(index);
-    const isOwn = this.record.made[index] === undefined ? this.#live.isOfThisUser(path) : this.hasMade(index);
+    const isOwn = this.#madeOf(index) === undefined ? this.#live.isOfThisUser(path) : this.hasMade(index);
     return isOwn ? this.#live.seen(path) : undefined;
   }
 
   /** Returns whether an unfinished file may have bytes of another program that the store has not judged yet. */
   isMarkedEdited(index: number): boolean {
-    return markIn(this.record.stamps[index]) === EDITED;
+    return markIn(this.#stampOf(index)) === EDITED;
   }
 
   /** Returns whether the user has put a file at a path of the next version, rather than changed one of this version. */
@@ -82,24 +102,24 @@ export class LiveVersion extends LocalVersion {
 
   /** Returns whether a file stays the user's even if it has the published bytes. */
   isBrought(path: string): boolean {
-    const made = this.record.made[this.indexOf(path) ?? -1];
+    const made = this.isAdded(path) ? undefined : this.#madeOf(this.indexOf(path)!);
     return this.isAdded(path) || (made !== undefined && isGivenBack(parseRecord(made)));
   }
 
   /** Returns whether the user has edited a file of the next version, and the publisher has not. */
   hasOnlyOwnEdit(next: LocalVersion, index: number): boolean {
-    const own = this.indexOf(next.paths[index]);
-    const seen = own === undefined ? undefined : this.#live.seen(next.paths[index]);
-    if (own === undefined || seen?.kind !== 'file' || this.#isAsVerified(own, seen)) return false;
-    return this.ownerOf(own, seen) === 'edited' && this.#isRepublished(own, next, index);
+    const own = this.indexOf(next.pathOf(index));
+    const seen = own === undefined ? undefined : this.#live.seen(next.pathOf(index));
+    if (own === undefined || seen?.kind !== 'file' || this.isAsVerified(own, seen)) return false;
+    return this.ownerOf(own, seen) === 'edited' && this.isRepublished(own, next, index);
   }
 
   /** Judges what is at the path of a file. Only a file with other times than those that were recorded is read. */
   ownerOf(index: number, seen: Seen): Owner {
-    if (this.isAdded(this.paths[index])) return 'user';
-    const made = this.record.made[index];
+    if (this.isAdded(this.pathOf(index))) return 'user';
+    const made = this.#madeOf(index);
     const { length } = this.info.files[index];
-    const isUntouched = this.#isAsVerified(index, seen);
+    const isUntouched = this.isAsVerified(index, seen);
     return ownerOf({
       record: made === undefined ? undefined : recognized(parseRecord(made), seen.identity, isUntouched),
       identity: seen.identity,
@@ -124,7 +144,7 @@ export class LiveVersion extends LocalVersion {
     if (Buffer.compare(hashOfPiece(this.info, own), hashOfPiece(next.info, piece)) !== 0) return false;
     const ownSpans = spansOf(this.info, own);
     // A piece that the user has modified was verified before, and the untouched files in it still are.
-    const isTaken = () => ownSpans.some(({ file }) => markIn(this.record.stamps[file]) === USER_MODIFIED);
+    const isTaken = () => ownSpans.some(({ file }) => markIn(this.#stampOf(file)) === USER_MODIFIED);
     if (!this.#have.has(own) && !(isIgnored && isTaken())) return false;
     return (
       ownSpans.length === spans.length &&
@@ -132,11 +152,11 @@ export class LiveVersion extends LocalVersion {
         const other = ownSpans[at];
         if (other.offset !== offset || other.length !== length) return false;
         if (next.info.files[file].kind !== 'file') return this.info.files[other.file].kind !== 'file';
-        if (isIgnored?.(file)) return true;
+        if (isIgnored?.(file) || staged.isKept(file)) return true;
         if (!this.#have.has(own) && this.unwanted.has(other.file)) return false;
         const seen = staged.borrowed(file);
         return (
-          this.paths[other.file] === staged.originOf(file) && seen !== undefined && this.#isAsVerified(other.file, seen)
+          this.pathOf(other.file) === staged.originOf(file) && seen !== undefined && this.isAsVerified(other.file, seen)
         );
       })
     );
@@ -146,26 +166,47 @@ export class LiveVersion extends LocalVersion {
    * Some disks find `readme` as `README`. It would pass for a file of the next version, and then leave with this one.
    */
   #isRespelled(path: string): boolean {
-    if (path === '' || path === this.savedAs || this.indexOf(path) !== undefined) return false;
+    if (path === '' || path === this.savedAs) return false;
     this.#tree ??= this.tree;
     const { folders, links } = this.#tree;
-    if (folders.has(path) || links.has(path)) return false;
-    this.#allPaths ??= withParents([...this.paths, ...folders.keys(), ...links.keys()]);
+    if (folders.has(path) || links.has(path) || this.indexOf(path) !== undefined) return false;
+    this.#allPaths ??= withParents([...this.#filePaths(), ...folders.keys(), ...links.keys()]);
     if (this.#allPaths.has(path)) return false;
     this.#foldedPaths ??= new Set(this.#allPaths.values().map((each) => foldCase(each)));
     return this.#foldedPaths.has(foldCase(path)) || this.#isRespelled(parentOf(path));
   }
 
-  #isAsVerified(index: number, seen: Seen): boolean {
-    const isSame = compareStamp(this.record.stamps[index], seen.changed) === 'same';
+  /**
+   * A folder that was restored from a backup is another one, but it has the published files.
+   * @param wasDownload true if the folder that had this path was not the user's. The user may have worked in it since
+   */
+  #isCopyOfContent(wasDownload: boolean): boolean {
+    if (!wasDownload && !hasOnlyFiles(this.#live.at(this.savedAs), this.savedAs, new Set(this.#filePaths())))
+      return false;
+    const isPublished = (index: number) => {
+      const seen = this.#live.seen(this.pathOf(index));
+      return seen !== undefined && this.ownerOf(index, seen) !== 'edited';
+    };
+    const wanted = [...this.indexes].filter((index) => this.info.files[index].length > 0 && !this.unwanted.has(index));
+    const published = wanted.filter(isPublished).length;
+    return published > 0 && published >= (wasDownload ? wanted.length / 2 : wanted.length);
+  }
+
+  #filePaths(): IteratorObject<string> {
+    return this.indexes.map((index) => this.pathOf(index));
+  }
+
+  /** Returns whether a file is in the state in which it was verified. */
+  isAsVerified(index: number, seen: Seen): boolean {
+    const isSame = compareStamp(this.#stampOf(index), seen.changed) === 'same';
     return isSame && seen.bytes === this.info.files[index].length;
   }
 
   /**
-   * The old bytes are gone, so only the manifests can tell. A mistake costs no data: the edit stays, or is kept under
+   * Returns whether the publisher has left a file as it was. The old bytes are gone, so only the manifests can tell. A mistake costs no data: the edit stays, or is kept under
    * another name.
    */
-  #isRepublished(own: number, next: LocalVersion, index: number): boolean {
+  isRepublished(own: number, next: LocalVersion, index: number): boolean {
     if (this.sha1 === next.sha1) return true;
     const before = this.manifest;
     const after = next.manifest;
@@ -179,12 +220,12 @@ export class LiveVersion extends LocalVersion {
 
   #hasRightBytes(index: number, seen: Seen): boolean {
     const read = (file: number, offset: number, into: Uint8Array) => {
-      const there = this.#live.seen(this.paths[file]);
-      return there !== undefined && this.#live.read(this.paths[file], there, offset, into);
+      const there = this.#live.seen(this.pathOf(file));
+      return there !== undefined && this.#live.read(this.pathOf(file), there, offset, into);
     };
     const hasHole: HasHole = (file, offset, length) => {
-      const there = this.#live.seen(this.paths[file]);
-      return there !== undefined && this.#live.hasHole(this.paths[file], there, offset, length);
+      const there = this.#live.seen(this.pathOf(file));
+      return there !== undefined && this.#live.hasHole(this.pathOf(file), there, offset, length);
     };
     // A piece also fails if the user has edited a neighbour.
     return (
@@ -198,9 +239,9 @@ export class LiveVersion extends LocalVersion {
     if (!this.manifest) return false;
     const { first, offsets, lengths, hashes } = this.manifest.chunks;
     const start = this.info.files[index].offset;
-    const read = (offset: number, into: Uint8Array) => this.#live.read(this.paths[index], seen, offset, into);
+    const read = (offset: number, into: Uint8Array) => this.#live.read(this.pathOf(index), seen, offset, into);
     const hasZeros = (offset: number, bytes: Uint8Array) =>
-      this.#live.hasHole(this.paths[index], seen, offset, bytes.length) || (read(offset, bytes) && areZeros(bytes));
+      this.#live.hasHole(this.pathOf(index), seen, offset, bytes.length) || (read(offset, bytes) && areZeros(bytes));
     for (let chunk = first[index]; chunk < first[index + 1]; chunk++) {
       const offset = offsets[chunk] - start;
       if (hashes[chunk] === ZEROS) {

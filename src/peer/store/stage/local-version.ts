@@ -7,7 +7,7 @@ import { wantedTree } from '../../disk/tree/wanted-tree.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
 import { knownInfo } from '../known-info.ts';
 import { PartNames } from '../part-names.ts';
-import { filePathsOf } from './file-paths.ts';
+import { FileIndex } from '../versions/file-runs.ts';
 import type { VersionRecord } from './records.ts';
 
 /** A version of a content with the paths that its files have in one place. */
@@ -17,11 +17,11 @@ export class LocalVersion {
   readonly metainfo: Uint8Array;
   readonly renamed: RenamedPaths;
   readonly info: TorrentInfo;
-  /** By file index, as in a `Change`; '' for what is not stored on the disk. */
-  readonly paths: readonly string[];
   /** Indexes of the files that the user does not want. */
   unwanted: Bitfield;
-  readonly #indexes: ReadonlyMap<string, number>;
+  readonly #index: FileIndex;
+  /** By file index, as far as they were needed. */
+  readonly #paths = new Map<number, string>();
   readonly #parts: PartNames;
   #manifestBytes: Uint8Array | undefined;
   #manifest: Manifest | undefined;
@@ -35,7 +35,7 @@ export class LocalVersion {
     this.renamed = renamed;
     this.info = info ?? knownInfo({ sha1, metainfo, savedAs, renamed });
     const { files } = this.info;
-    ({ paths: this.paths, indexes: this.#indexes } = filePathsOf(files));
+    this.#index = new FileIndex(files);
     this.unwanted = unwanted ? Bitfield.fromWire(unwanted, files.length) : new Bitfield(files.length);
     this.#parts = new PartNames(files, sha1);
     this.#manifestBytes = record.manifest;
@@ -56,18 +56,27 @@ export class LocalVersion {
     this.#manifestBytes = bytes;
   }
 
-  /** Indexes of the files that are stored on the disk. */
-  get indexes(): MapIterator<number> {
-    return this.#indexes.values();
+  /** Indexes of all files that are stored on the disk. Most work needs only those of the `Delta`. */
+  get indexes(): IteratorObject<number> {
+    const { files } = this.info;
+    return files.keys().filter((index) => files[index].kind === 'file');
+  }
+
+  /** Returns the path of a stored file, as in a `Change`. */
+  pathOf(index: number): string {
+    const path = this.#paths.get(index) ?? this.info.files[index].path.join('/');
+    this.#paths.set(index, path);
+    return path;
   }
 
   indexOf(path: string): number | undefined {
-    return this.#indexes.get(path);
+    return this.#index.indexOf(path);
   }
 
   /** The wanted folders and links of its manifest, by their paths as in a `Change`. */
   get tree(): { readonly folders: Map<string, ManifestFolder>; readonly links: Map<string, ManifestLink> } {
-    const { folders = [], links = [] } = this.manifest ? wantedTree(this.manifest, this.info.files, this.unwanted) : {};
+    const unwanted = this.unwanted.count > 0 ? this.unwanted : undefined;
+    const { folders = [], links = [] } = this.manifest ? wantedTree(this.manifest, this.info.files, unwanted) : {};
     const byPath = <Entry extends ManifestFolder | ManifestLink>(entries: readonly Entry[]) =>
       new Map(entries.map((entry) => [[this.savedAs, ...entry.path].join('/'), entry]));
     return { folders: byPath(folders), links: byPath(links) };

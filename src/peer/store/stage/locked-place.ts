@@ -1,4 +1,4 @@
-import type { Clock } from '../../../runtime/clock.ts';
+import { freeBytes } from '../../../runtime/free-bytes.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
@@ -12,6 +12,10 @@ import { WorkFolder } from '../../disk/switch/work-folder.ts';
 import { codeOf } from '../../disk/system-errors.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
 import { hasHash, hashOfPiece } from '../piece-hash.ts';
+import { EarlierFiles } from '../reuse/earlier-files.ts';
+import { type Findings, NO_FINDINGS, type Sought } from '../reuse/earlier-messages.ts';
+import type { EarlierPart } from '../reuse/recipes.ts';
+import { usableIndex } from '../reuse/stored-index.ts';
 import type { UserModified } from '../threads/storage-messages.ts';
 import { type HandOver, handOverOf, recordOf } from './hand-over.ts';
 import type { LiveRecord } from './records.ts';
@@ -38,10 +42,12 @@ interface OpenedUpdate {
 export class LockedPlace {
   readonly #place: Place;
   readonly #calls: UpdateCalls;
-  readonly #clock: Clock;
   readonly #work: WorkFolder;
   readonly #lock: { release(): void };
+  /** Closing it stops a search. */
+  readonly #scope: Scope;
   #update: StagedUpdate | undefined;
+  #replaced: EarlierFiles | undefined;
   /**
    * True from the beginning of a switch until it is over or undone. The staged files may be in the live folder then.
    */
@@ -49,7 +55,6 @@ export class LockedPlace {
 
   /** @throws {UpdateError} IN_USE, BAD_WORK_FOLDER */
   constructor(place: Place, calls: UpdateCalls, scope = Scope.root()) {
-    this.#clock = scope.clock;
     this.#place = place;
     this.#calls = calls;
     this.#work = new WorkFolder(place, calls, scope);
@@ -60,6 +65,7 @@ export class LockedPlace {
       const message = `another process is updating ${pathOfPlace(place)}; wait for it, or stop it`;
       throw new UpdateError('IN_USE', message, { cause });
     }
+    this.#scope = scope.child();
   }
 
   async recover(): Promise<HandOver | undefined> {
@@ -108,9 +114,22 @@ export class LockedPlace {
     return this.#staged.files.readUnverified(offset, into);
   }
 
+  /** Searches the version that the update replaces. */
+  async searchReplaced(sought: Sought): Promise<Findings> {
+    const { old, liveFolder } = this.#staged;
+    this.#replaced ??= EarlierFiles.open(old.info, { folder: liveFolder }, this.#scope);
+    return (await this.#replaced?.search(sought, usableIndex(old.manifest))) ?? NO_FINDINGS;
+  }
+
+  /** Reads what `searchReplaced` has found. @returns as `EarlierFiles.readParts` */
+  readReplaced(parts: readonly EarlierPart[], into: Uint8Array): number[] {
+    this.#requireNoSwitch();
+    return this.#replaced?.readParts(parts, into) ?? [...parts.keys()];
+  }
+
   choose(unwanted: Uint8Array): void {
-    const { next } = this.#staged;
-    next.unwanted = Bitfield.fromWire(unwanted, next.info.files.length);
+    const update = this.#staged;
+    update.choose(Bitfield.fromWire(unwanted, update.next.info.files.length));
   }
 
   saveManifest(bytes: Uint8Array): string {
@@ -151,7 +170,7 @@ export class LockedPlace {
     const previous = (await this.#work.previous())!;
     this.#requireNoSwitch();
     this.#work.dropStaged();
-    const update = this.#begin(old, recordOf(previous));
+    const update = this.#begin(old, recordOf(previous, this.#work.bases));
     this.#isSwitching = true;
     return await update.revert(previous);
   }
@@ -159,7 +178,10 @@ export class LockedPlace {
   /** Call this once the database has what was handed over. */
   handedOver(): void {
     this.#work.close();
+    const lists = this.#update?.old.record.lists;
+    freeBytes(lists?.stamps.bytes, lists?.made.bytes);
     this.#update = undefined;
+    this.#replaced = undefined;
     this.#isSwitching = false;
   }
 
@@ -171,7 +193,7 @@ export class LockedPlace {
       if (drops === 'all') await work.dropVersions();
       work.clear();
     } finally {
-      this.#lock.release();
+      this.abandon();
     }
     for (const folder of work.disks.all) work.disks.removeIfEmpty(folder, [LOCK_FILE]);
     return false;
@@ -179,6 +201,7 @@ export class LockedPlace {
 
   /** Unlocks the work folder and leaves it as it is, like a process that ends. */
   abandon(): void {
+    void this.#scope.close();
     this.#lock.release();
   }
 
@@ -199,7 +222,6 @@ export class LockedPlace {
       place: this.#place,
       work: this.#work,
       calls: this.#calls,
-      clock: this.#clock,
       old,
       next,
     });

@@ -6,10 +6,11 @@ import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
 import type { WholeVersion } from '../../disk/work-folders/version-folders.ts';
 import type { Owner } from '../ownership/owner.ts';
 import { modeOfCopy } from '../source-attributes.ts';
+import type { Delta } from './delta.ts';
 import type { LiveFiles } from './live-files.ts';
 import type { LiveVersion } from './live-version.ts';
 import type { LocalVersion } from './local-version.ts';
-import { isProgramCache } from './program-caches.ts';
+import { isCachePath, isProgramCache } from './program-caches.ts';
 import type { StagedFiles } from './staged-files.ts';
 import type { StagedTree } from './staged-links.ts';
 
@@ -22,13 +23,16 @@ import type { StagedTree } from './staged-links.ts';
  */
 export type FileLocation = 'live' | 'staged' | 'partial' | undefined;
 
+/** By file index, for the files of the delta, in order. */
+export type Locations = ReadonlyMap<number, FileLocation>;
+
 export interface PlanOptions {
+  readonly delta: Delta;
   readonly live: LiveFiles;
   readonly old: LiveVersion;
   readonly next: LocalVersion;
   readonly files: StagedFiles;
   readonly isAtomic: boolean;
-  readonly leavesEdits: boolean;
 }
 
 /** Without these rights, the peer could neither verify the files in a folder nor pass them on. */
@@ -52,37 +56,36 @@ export class ChangePlan {
     ({ folders: this.#oldFolders, links: this.#oldLinks } = options.old.tree);
   }
 
-  /** @param locations by file index @param left indexes of the files whose edits stay */
+  /** @param left indexes of the files whose edits stay */
   change(
-    locations: readonly FileLocation[],
-    { folders: wanted, links }: StagedTree,
+    locations: Locations,
+    { folders: wanted, links, keptFolders, isFolder }: StagedTree,
     left: ReadonlySet<number>,
   ): Change {
-    const { live, old, next } = this.#options;
+    const { old, next } = this.#options;
     this.#moving = this.#moves(locations);
     const arriving: Arrival[] = [];
     const files: TouchedFile[] = [];
-    /** The files and links of the next version. */
+    /** The links of the next version, and its files in the delta. */
     const claimed = new Set(links.keys());
-    for (const index of next.indexes) {
-      if (locations[index] === undefined) continue;
-      const path = locations[index] === 'partial' ? next.partPath(index) : next.paths[index];
+    for (const [index, where] of locations) {
+      if (where === undefined) continue;
+      const path = where === 'partial' ? next.partPath(index) : next.pathOf(index);
       claimed.add(path);
-      if (locations[index] === 'live') files.push(...this.#retouched(index));
-      if (locations[index] === 'live' && this.#options.files.originOf(index) === path) continue;
+      if (where === 'live') files.push(...this.#retouched(index));
+      if (where === 'live' && this.#options.files.originOf(index) === path) continue;
       arriving.push({ ...this.#displaced(path), staged: this.#options.files.nameOf(index) });
     }
     for (const [path, staged] of links) if (staged !== undefined) arriving.push({ ...this.#displaced(path), staged });
-    const needed = withParents([...wanted.keys(), ...new Set(claimed.values().map(parentOf))]);
+    const needed = withParents([...wanted.keys(), ...keptFolders, ...new Set(claimed.values().map(parentOf))]);
     const leaving = [...this.#moving.values(), ...this.#leaving(claimed, left)];
     // Without a manifest, nothing says that a folder or link is gone, unless it loses its files.
     const emptied = withParents(next.manifest ? this.#oldFolders.keys() : []);
     for (const path of withParents(leaving.map((each) => parentOf(each.path)))) emptied.add(path);
-    const isFolder = (path: string) => live.seen(path)?.kind === 'folder';
-    const goneFolders = parentsFirst(emptied)
-      .filter((path) => !needed.has(path) && isFolder(path) && (path !== old.savedAs || claimed.has(path)))
+    const goneFolders = parentsFirst(emptied.difference(needed))
+      .filter((path) => isFolder(path) && (path !== old.savedAs || claimed.has(path)))
       .reverse();
-    const newFolders = parentsFirst(needed).filter((path) => !isFolder(path));
+    const newFolders = parentsFirst(needed.values().filter((path) => !isFolder(path)));
     const changed = [...leaving, ...arriving].map(({ path }) => parentOf(path));
     const touched = withParents([...changed, ...goneFolders, ...newFolders, ...this.#withOtherAttributes(wanted)]);
     const { folderOwner } = old;
@@ -92,16 +95,12 @@ export class ChangePlan {
   }
 
   /** Returns all entries of the next version, for a folder of its own. @param stagedPath see `WorkDisks` */
-  whole(
-    locations: readonly FileLocation[],
-    tree: StagedTree,
-    stagedPath: (path: string, name: string) => string,
-  ): WholeVersion {
+  whole(locations: Locations, tree: StagedTree, stagedPath: (path: string, name: string) => string): WholeVersion {
     const { live, next, files } = this.#options;
     const whereIs = (index: number) =>
-      locations[index] === 'live' ? live.at(files.originOf(index)) : files.pathOf(index);
+      locations.get(index) === 'live' ? live.at(files.originOf(index)) : files.pathOf(index);
     const entries = [
-      ...next.indexes.map((index) => [next.paths[index], whereIs(index)] as const),
+      ...next.indexes.map((index) => [next.pathOf(index), whereIs(index)] as const),
       ...[...tree.links].map(([path, name]) => [path, name ? stagedPath(path, name) : live.at(path)] as const),
     ];
     const paths = parentsFirst(withParents([...tree.folders.keys(), ...entries.map(([path]) => parentOf(path))]));
@@ -118,7 +117,7 @@ export class ChangePlan {
     const seen = live.seen(origin)!;
     const oldIndex = old.indexOf(origin);
     // A part has neither its final mode nor a place in the previous version.
-    if (oldIndex === undefined && origin !== next.paths[index]) return true;
+    if (oldIndex === undefined && origin !== next.pathOf(index)) return true;
     // Versions share only the publisher's files.
     if (isAtomic && (oldIndex === undefined || !isPublishers(old.ownerOf(oldIndex, seen)))) return true;
     return (isAtomic || seen.links > 1) && this.#retouched(index).length > 0;
@@ -130,7 +129,7 @@ export class ChangePlan {
     const { manifest } = next;
     const umask = isAtomic ? this.#umask | WRITE_BITS : this.#umask;
     if (manifest) return { mode: modeOfCopy(manifest.modes[index], umask), mtimeUs: manifest.mtimesUs[index] };
-    const there = live.seen(next.paths[index]);
+    const there = live.seen(next.pathOf(index));
     const mode = (there?.kind === 'file' ? there.mode : 0o666) & ~EXECUTE_BITS;
     return { mode: modeOfCopy(next.info.files[index].executable ? mode | ((mode & 0o444) >> 2) : mode, umask) };
   }
@@ -142,34 +141,35 @@ export class ChangePlan {
     return oldIndex !== undefined && old.hasMade(oldIndex);
   }
 
-  #moves(locations: readonly FileLocation[]): Map<string, Displaced> {
+  #moves(locations: Locations): Map<string, Displaced> {
     const { live, next, files } = this.#options;
     const moves = new Map<string, Displaced>();
-    for (const index of next.indexes) {
+    for (const [index, where] of locations) {
       const path = files.originOf(index);
-      if (locations[index] !== 'live' || path === next.paths[index]) continue;
+      if (where !== 'live' || path === next.pathOf(index)) continue;
       moves.set(path, { path, mark: live.seen(path)!.mark, why: 'edited', becomes: files.nameOf(index) });
     }
     return moves;
   }
 
   #displaced(path: string): Displaced {
-    const { live, old, leavesEdits } = this.#options;
-    const index = old.indexOf(path);
+    const { live, old } = this.#options;
     const link = this.#oldLinks.get(path);
     if (link) return { path, mark: linkMark(link.target), why: 'edited' };
+    const index = old.indexOf(path);
+    const mayBeRetired = (index !== undefined || isCachePath(path)) && !this.#moving.has(path);
     // The last look may be seconds old, and a mark does not show an edit that keeps the length and the time.
-    const seen = index === undefined || this.#moving.has(path) ? undefined : live.lookAgain(path);
-    if (index === undefined || !seen) return { path, why: 'added' };
-    const owner = old.ownerOf(index, seen);
-    const isCache = leavesEdits && owner === 'edited' && isProgramCache(live, path, seen);
+    const seen = mayBeRetired ? live.lookAgain(path) : undefined;
+    if (!seen) return { path, why: 'added' };
+    const owner = index === undefined ? 'user' : old.ownerOf(index, seen);
+    const isCache = !isPublishers(owner) && isProgramCache(live, path, seen);
     if (isCache) this.caches.push(path);
     const mark = (isCache || isPublishers(owner)) && { mark: seen.mark };
     return { path, ...mark, why: owner === 'user' ? 'added' : 'edited' };
   }
 
   #leaving(claimed: ReadonlySet<string>, left: ReadonlySet<number>): Displaced[] {
-    const { live, old, next } = this.#options;
+    const { live, old, next, delta } = this.#options;
     const leaving: Displaced[] = [];
     const consider = (path: string) => {
       if (claimed.has(path) || left.has(next.indexOf(path) ?? -1) || (live.seen(path)?.kind ?? 'folder') === 'folder')
@@ -180,8 +180,8 @@ export class ChangePlan {
       if (displaced.mark !== undefined || isGone) leaving.push(displaced);
     };
     const mayHaveParts = !old.isComplete || old.unwanted.count > 0;
-    for (const index of old.indexes) {
-      consider(old.paths[index]);
+    for (const index of delta.oldIndexes) {
+      consider(old.pathOf(index));
       const part = mayHaveParts ? old.ownPart(index) : undefined;
       if (part?.kind === 'file' && !claimed.has(old.partPath(index))) {
         const mark = old.isMarkedEdited(index) ? undefined : part.mark;
@@ -195,7 +195,7 @@ export class ChangePlan {
   /** Only what the publisher has changed is set, so that a mode that the user has chosen stays. */
   #retouched(index: number): TouchedFile[] {
     const { live, old, next, files } = this.#options;
-    const path = next.paths[index];
+    const path = next.pathOf(index);
     const origin = files.originOf(index);
     if (old.isBrought(origin)) return [];
     const oldIndex = old.indexOf(origin)!;

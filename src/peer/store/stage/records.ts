@@ -1,11 +1,16 @@
+import { piecesOf } from '../../../bittorrent/content-layout.ts';
+import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
 import { awayDisk, mountsOf } from '../../disk/mount-points.ts';
 import { UpdateError } from '../../disk/switch/update-error.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
-import type { FileLists, PeerDatabase } from '../database.ts';
+import type { FileLists, FileStamp, PeerDatabase } from '../database.ts';
 import { storedVersion } from '../earlier-version.ts';
 import { knownInfo } from '../known-info.ts';
 import { markIn } from '../ownership/file-stamp.ts';
+import { TOP_FOLDER } from '../ownership/made-record.ts';
+import { hasEntry, listStates, type StateList, spliceStates, stateIn } from '../ownership/state-list.ts';
+import { type FileRun, filterRuns, withoutFiles } from '../versions/file-runs.ts';
 
 // What an update reads from `peer.db`, and what it writes there. These functions run on the writing thread.
 
@@ -18,21 +23,40 @@ export interface VersionRecord {
   readonly unwanted: Uint8Array | undefined;
 }
 
-/** A version, and the state of its files. */
-export interface LiveRecord extends VersionRecord, FileLists {
+/** A version, and the pieces that the disk has of it. */
+interface StoredRecord extends VersionRecord {
   readonly manifestHash: string | undefined;
   /** See `ContentVersion.stored`. */
   readonly version: Uint8Array | undefined;
   /** The offsets of the verified pieces. */
   readonly chunks: readonly number[];
+}
+
+/** The version that a place has. */
+export interface LiveRecord extends StoredRecord {
+  readonly lists: FileLists;
   /** Whether the folder has got the modes, times and links of the manifest. */
   readonly isApplied: boolean;
+  /** Indexes of the files that may not be as `lists` has them. Default: all. */
+  readonly suspects?: readonly number[] | undefined;
+}
+
+/** The files of a `Delta` after the switch. The lists are in the order of `indexes`. */
+export interface NewEntries {
+  readonly indexes: Uint32Array;
+  /** `FileStamp.changed`, and the text of the `MadeRecord`. */
+  readonly stamps: readonly (string | undefined)[];
+  readonly made: readonly (string | undefined)[];
+  /** Of those that are whole and verified. */
+  readonly states: StateList;
 }
 
 /** A version that was switched in. */
-export interface NewRecord extends LiveRecord {
-  /** Of the files, by their index. */
-  readonly lengths: Float64Array;
+export interface NewRecord extends StoredRecord {
+  /** See `Delta.runs`. Those that are not in `files` keep their entries. */
+  readonly runs: readonly FileRun[];
+  readonly files: NewEntries;
+  readonly madeFolder: string | undefined;
   /** False if the store must hash the pieces before it trusts them. */
   readonly isProven: boolean;
   /** True if its path is the link of `--atomic`. */
@@ -72,9 +96,14 @@ export function liveRecord(database: PeerDatabase, sha1: string): LiveRecord {
     renamed: database.renamed(sha1)?.paths ?? new Map(),
     unwanted: database.unwanted(sha1),
     chunks: database.chunks(sha1).filter((offset) => !doubtful.has(offset)),
-    ...database.fileLists(sha1),
+    lists: database.fileLists(sha1),
     isApplied: database.applied(sha1)?.isDone ?? false,
   };
+}
+
+/** Returns the long parts of a record, for `moving`. */
+export function bytesIn({ metainfo, manifest, lists }: LiveRecord): (Uint8Array | undefined)[] {
+  return [metainfo, manifest, lists.stamps.bytes, lists.made.bytes];
 }
 
 /** Returns whether a content lacks pieces, and no edit is known that could have spoiled them. */
@@ -88,21 +117,67 @@ export function isUnfinished(database: PeerDatabase, sha1: string): boolean {
     .some(({ changed }) => markIn(changed));
 }
 
-/** Replaces the contents at a place, none of which may be open. After a crash in between, the journal has this done again. */
-export function installRecord(database: PeerDatabase, { folder, savedAs }: Place, record: NewRecord): void {
-  const { sha1, metainfo, renamed, manifest, manifestHash, unwanted, version, chunks, lengths } = record;
-  database.withoutSyncs(() => {
-    const replaced = database.savedIn(folder).flatMap((each) => (each.name === savedAs ? each.sha1 : []));
-    for (const each of new Set([...replaced, sha1])) database.removeContent(each);
-    const follows = record.isAtomic ? 'top' : undefined;
-    database.saveContent({ sha1, folder, metainfo, renamed }, { name: savedAs, isShared: false, follows });
-    database.saveMounts(sha1, mountsOf(folder, knownInfo({ sha1, metainfo, savedAs, renamed }).files));
-    database.saveFileLists(sha1, record, lengths);
+/**
+ * Replaces the contents at a place, none of which may be open, in one transaction.
+ * @param from the version that the switch has replaced
+ * @param proven its `ChunkStore.provenStates`, if it was open until now
+ * @returns `ChunkStoreOptions.carried` for the new version
+ */
+export function installRecord(
+  database: PeerDatabase,
+  { folder, savedAs }: Place,
+  from: string,
+  record: NewRecord,
+  proven?: StateList,
+): StateList {
+  const { sha1, metainfo, renamed, manifest, manifestHash, unwanted, version, chunks, runs, files } = record;
+  const info = knownInfo({ sha1, metainfo, savedAs, renamed });
+  const count = info.files.length;
+  const mounts = mountsOf(folder, info.files);
+  const { carried, doubtful } = carriedStates(info, record, proven);
+  const stamped = new Map<number, FileStamp>();
+  for (const [at, changed] of files.stamps.entries()) {
+    if (changed !== undefined) stamped.set(files.indexes[at], { bytes: info.files[files.indexes[at]].length, changed });
+  }
+  database.together(() => {
+    const there = database.savedAs(folder, savedAs);
+    // After a crash, this may have been done already. Another database may not know the old version at all.
+    const replaces = there.includes(from) ? from : there.find((each) => each === sha1);
+    if (replaces === sha1) database.resetContent(sha1);
+    else database.removeContent(sha1);
+    const saved = { name: savedAs, isShared: false, follows: record.isAtomic ? ('top' as const) : undefined };
+    database.saveContent({ sha1, folder, metainfo, renamed }, saved, { replaces });
+    if (manifest && manifestHash) {
+      database.saveManifest(sha1, manifestHash, manifest, replaces);
+      database.saveApplied(sha1, { hash: manifestHash, isDone: true });
+    } else database.removeManifest(sha1);
+    if (replaces === from && from !== sha1) database.passEntries(from, sha1, runs, count);
+    for (const each of there) if (each !== sha1) database.removeContent(each);
+    database.saveMounts(sha1, mounts);
     if (unwanted) database.saveUnwanted(sha1, unwanted);
     if (version) database.saveVersion(sha1, version);
-    if (!manifest || !manifestHash) return;
-    database.saveManifest(sha1, manifestHash, manifest);
-    database.saveApplied(sha1, { hash: manifestHash, isDone: record.isApplied });
+    database.change(sha1, {
+      addChunks: chunks,
+      addTail: record.isProven ? chunks.filter((offset) => doubtful.has(offset / info.pieceLength)) : chunks,
+      removeFiles: files.indexes.filter((index) => !stamped.has(index)),
+      files: stamped,
+      made: [[TOP_FOLDER, record.madeFolder], ...files.made.map((made, at) => [files.indexes[at], made] as const)],
+      clean: true,
+    });
   });
-  database.change(sha1, { addChunks: chunks, addTail: record.isProven ? [] : chunks, clean: true });
+  return carried;
+}
+
+/** A kept file that the old version no longer vouches for was changed during the update, so its pieces are doubtful. */
+function carriedStates(info: TorrentInfo, { runs, files }: NewRecord, proven = listStates(0, () => null)) {
+  const positions = new Map(files.indexes.values().map((index, at) => [index, at]));
+  const kept = filterRuns(withoutFiles(runs, files.indexes), (from) => hasEntry(proven, from));
+  const doubtful = new Set<number>();
+  const carried = spliceStates(proven, kept, info.files.length, (index) => {
+    const at = positions.get(index);
+    if (at !== undefined) return stateIn(files.states, at);
+    if (info.files[index].kind === 'file') for (const piece of piecesOf(info, index)) doubtful.add(piece);
+    return null;
+  });
+  return { carried, doubtful };
 }

@@ -1,10 +1,11 @@
 import type { Clock } from '../../../runtime/clock.ts';
 import type { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
-import type { ParametersOf, ResultOf } from '../../../runtime/threads/thread-messages.ts';
+import { moving, type ParametersOf, type ResultOf } from '../../../runtime/threads/thread-messages.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { unwantedFiles } from '../../base/file-choice.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
 import { readMetainfo } from '../local-metainfo.ts';
+import type { PlacedContents } from '../placed-contents.ts';
 import {
   type ClaimedFiles,
   type ContentToOpen,
@@ -15,6 +16,8 @@ import {
 import type { Lease } from '../threads/thread-pool.ts';
 import type { HandOver } from './hand-over.ts';
 import type { Dropped, LockedPlace } from './locked-place.ts';
+import { bytesIn, type VersionRecord } from './records.ts';
+import { StagedContent } from './staged-content.ts';
 import type { UpdateStyle } from './staged-update.ts';
 
 /** A version that is to replace the one at a place. */
@@ -26,6 +29,8 @@ export interface NextVersion extends UpdateStyle {
   readonly onOpen?: (() => Promise<void>) | undefined;
   /** The user's choice of files. Without it, the old choice carries over. */
   readonly wants?: Parameters<typeof unwantedFiles>[1] | undefined;
+  /** Returns the indexes of the files of `from` that the user is known to have modified; undefined unless it is open. */
+  readonly userModified: () => readonly number[] | undefined;
   /** Rejects if the place cannot be changed now. */
   readonly requireReady: () => Promise<unknown>;
   /** Returns its `ContentVersion.stored`. */
@@ -52,8 +57,7 @@ export interface StageOptions {
    * @param mayReturn true if the same sha1 is about to be opened again
    */
   readonly retire: (sha1: string, mayReturn: boolean) => Promise<void>;
-  /** Opens the content from its new rows. @returns its verified pieces */
-  readonly takeOver: (wanted: ContentToOpen, pieceCount: number, handOver: HandOver) => Promise<Bitfield>;
+  readonly placed: PlacedContents;
   readonly onReleased: () => void;
 }
 
@@ -67,16 +71,14 @@ type Switch = () => Promise<HandOver | { readonly lost: number[] }>;
 export class Stage {
   /** The mount point around the place, if any. */
   readonly mounts: readonly string[];
-  /** Of the staged content. */
-  manifest: Uint8Array | undefined;
+  /** Takes the calls to the store for `sha1`. */
+  readonly content: StagedContent;
   readonly #options: StageOptions;
   /** Defined from `begin` until it is switched in. */
   #next: NextVersion | undefined;
   #wanted: ContentToOpen | undefined;
   /** The switch under way. It resolves to the pieces that must be hashed again. */
   #switching: Promise<readonly number[]> | undefined;
-  /** The pieces to hash that are not sent to the thread yet. */
-  #checks: { readonly pieces: number[]; readonly areRight: Promise<boolean[]> } | undefined;
   /** True if a switch has failed, so that it may be half done. */
   #isInterrupted = false;
   #isEnded = false;
@@ -85,6 +87,7 @@ export class Stage {
   constructor(options: StageOptions) {
     this.#options = options;
     this.mounts = options.mounts;
+    this.content = new StagedContent(this, options.placed);
   }
 
   /** Finishes a switch of an earlier run. Call it first. */
@@ -133,7 +136,7 @@ export class Stage {
     return await this.#released;
   }
 
-  // ---- For the store ----
+  // ---- For the store and `content` ----
 
   /** Undefined if no content is staged. */
   get sha1(): string | undefined {
@@ -152,21 +155,30 @@ export class Stage {
 
   /** Rejects after `end`, since the place may belong to another stage by then. */
   call<Name extends keyof LockedPlace>(name: Name, ...values: ParametersOf<LockedPlace[Name]>) {
+    return this.#call(name, values);
+  }
+
+  #call<Name extends keyof LockedPlace>(name: Name, values: ParametersOf<LockedPlace[Name]>) {
     const { thread, place } = this.#options;
     const answer = this.#isEnded ? Promise.reject(toStoreError()) : thread.call('at', place, name, values);
     return answer as Promise<Awaited<ResultOf<LockedPlace[Name]>>>;
   }
 
-  async open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {
+  /** @returns also the manifest, which a repair has from the start */
+  async open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent & Pick<VersionRecord, 'manifest'>> {
     const { sha1, metainfo } = wanted;
-    const { from, onOpen, wants, isAtomic, keepsReplaced, leavesEdits } = this.#next!;
+    const { from, onOpen, wants, isAtomic, keepsReplaced, leavesEdits, trustsRecords, userModified } = this.#next!;
     await onOpen?.();
-    const old = from === undefined ? undefined : await this.#options.writing.call('liveRecord', from);
+    const suspects = trustsRecords ? userModified() : undefined;
+    const old = from === undefined ? undefined : await this.#options.writing.call('liveRecord', from, suspects);
     const same = from === sha1 ? old : undefined;
-    this.manifest = same?.manifest;
     const unwanted = wants && unwantedFiles(readMetainfo(metainfo).info, wants).bytes;
-    const next = { sha1, metainfo, manifest: this.manifest, renamed: same?.renamed, unwanted };
-    const opened = await this.call('open', old, { ...next, isAtomic, keepsReplaced, leavesEdits });
+    const next = { sha1, metainfo, manifest: same?.manifest, renamed: same?.renamed, unwanted };
+    const style = { isAtomic, keepsReplaced, leavesEdits };
+    const opened = await this.#call(
+      'open',
+      moving([old, { ...next, ...style }], ...(old && !same ? bytesIn(old) : [])),
+    );
     this.#wanted = { ...wanted, saveAs: this.#options.place.savedAs, isRequested: false };
     return {
       savedAs: this.#options.place.savedAs,
@@ -175,6 +187,7 @@ export class Stage {
       isShared: false,
       isSettled: false,
       isStaged: true,
+      manifest: same?.manifest,
       manifestHash: same?.manifestHash,
       version: same?.version,
       earlier: old ? [old.sha1] : [],
@@ -182,26 +195,6 @@ export class Stage {
       have: Bitfield.fromWire(opened.have, pieceCount),
       doubtful: Bitfield.fromWire(opened.doubtful, pieceCount),
     };
-  }
-
-  async saveManifest(bytes: Uint8Array): Promise<string> {
-    const hash = await this.call('saveManifest', bytes);
-    this.manifest = bytes;
-    return hash;
-  }
-
-  /** Checks that begin together travel in one message, which costs as much as hashing a small piece. */
-  async check(piece: number): Promise<boolean> {
-    if (!this.#checks) {
-      const pieces: number[] = [];
-      const areRight = Promise.resolve().then(() => {
-        this.#checks = undefined;
-        return this.call('checkAll', pieces);
-      });
-      this.#checks = { pieces, areRight };
-    }
-    const index = this.#checks.pieces.push(piece) - 1;
-    return (await this.#checks.areRight)[index];
   }
 
   /** Nothing is in the way of an update, because it keeps the user's files under other names. */
@@ -253,26 +246,29 @@ export class Stage {
     const { onSwitched } = this.#next!;
     const wanted = this.#wanted!;
     const { pieceLength, pieceCount } = readMetainfo(wanted.metainfo).info;
-    const have = await this.#install(handOver, () => this.#options.takeOver(wanted, pieceCount, handOver));
+    const { place, placed, thread } = this.#options;
+    await this.#retireReplaced(handOver);
+    const have = await placed.takeOver(wanted, pieceCount, place, handOver);
+    await thread.call('at', place, 'handedOver', []);
     this.#next = undefined;
     this.#wanted = undefined;
-    this.manifest = undefined;
     onSwitched(handOver);
-    return handOver.record.chunks.map((offset) => offset / pieceLength).filter((piece) => !have!.has(piece));
+    return handOver.record.chunks.map((offset) => offset / pieceLength).filter((piece) => !have.has(piece));
   }
 
-  /**
-   * Replaces the rows, and closes the journal.
-   * @param open opens the new version for its download, which then stays in the list
-   */
-  async #install({ from, record }: HandOver, open?: () => Promise<Bitfield>): Promise<Bitfield | undefined> {
+  /** Replaces the rows for a version that no download has staged, and closes the journal. */
+  async #install(handOver: HandOver): Promise<void> {
     const { place, retire, writing, thread } = this.#options;
-    if (from !== record.sha1) await retire(from, false);
-    if (!open) await retire(record.sha1, true);
-    await writing.call('install', place, record);
-    const have = await open?.();
+    await this.#retireReplaced(handOver);
+    await retire(handOver.record.sha1, true);
+    await writing.call('install', place, handOver.from, handOver.record);
     await thread.call('at', place, 'handedOver', []);
-    return have;
+  }
+
+  async #retireReplaced({ from, record }: HandOver): Promise<void> {
+    if (from === record.sha1) return;
+    await this.#options.writing.call('expectInstall', from);
+    await this.#options.retire(from, false);
   }
 }
 

@@ -11,6 +11,7 @@ import { type IsHole, type PunchHole, writeWithHoles } from '../../disk/holes.ts
 import { look, withOpen } from '../../disk/work-folders/entries.ts';
 import type { WorkDisks } from '../../disk/work-folders/work-disks.ts';
 import { isZeroPiece } from '../piece-hash.ts';
+import type { Delta } from './delta.ts';
 import { isUnchanged, type LiveFiles, readAll, type Seen } from './live-files.ts';
 import type { LocalVersion } from './local-version.ts';
 import { type HasHole, inSteps, isPieceRight, spansOf } from './piece-check.ts';
@@ -19,7 +20,10 @@ import { type HasHole, inSteps, isPieceRight, spansOf } from './piece-check.ts';
 const GAP = Buffer.alloc(4);
 
 export interface StagedFilesOptions {
-  readonly version: Pick<LocalVersion, 'info' | 'paths' | 'indexes' | 'indexOf'>;
+  readonly version: LocalVersion;
+  readonly delta: Delta;
+  /** Returns whether a kept file is in the state in which the old version has verified it. */
+  readonly isAsRecorded: (index: number, seen: Seen) => boolean;
   readonly live: LiveFiles;
   readonly disks: WorkDisks;
   /** Returns whether the file at a path of the live folder may stand for the one with this index. */
@@ -42,8 +46,8 @@ export class StagedFiles {
   /** Pieces whose bytes are right in the staged files, and in the borrowed ones as they were seen. */
   readonly have: Bitfield;
   readonly #options: StagedFilesOptions;
-  /** By file index. */
-  readonly #sources: (Seen | 'staged' | undefined)[];
+  /** By file index, for the files of the delta. */
+  readonly #sources = new Map<number, Seen | 'staged' | undefined>();
   /** Where files are borrowed that have another path, by their index, and the reverse. */
   readonly #origins = new Map<number, string>();
   readonly #borrowers = new Map<string, number>();
@@ -53,21 +57,35 @@ export class StagedFiles {
   readonly #lost = new Set<number>();
 
   constructor(options: StagedFilesOptions) {
-    const { files, pieceCount } = options.version.info;
     this.#options = options;
-    this.have = new Bitfield(pieceCount);
-    this.#sources = files.map(({ kind }, index) => (kind === 'file' ? this.#borrow(index) : undefined));
+    this.have = new Bitfield(options.version.info.pieceCount);
+    for (const index of options.delta.indexes) this.#sources.set(index, this.#borrow(index));
     this.#takeOverStaged();
+  }
+
+  /** Returns whether a file is outside the delta, so that nobody has looked at it. */
+  isKept(index: number): boolean {
+    return this.#options.version.info.files[index].kind === 'file' && !this.#options.delta.has(index);
+  }
+
+  /** Adds a kept file to the delta. It loses its pieces unless it is as it was recorded. */
+  include(index: number): void {
+    if (!this.isKept(index)) return;
+    const { delta, isAsRecorded } = this.#options;
+    const seen = this.#borrow(index);
+    delta.add(index);
+    this.#sources.set(index, seen);
+    if (!seen || !isAsRecorded(index, seen)) this.#changed(index);
   }
 
   /** Returns the name of a file among the staged ones. */
   nameOf(index: number): string {
-    return hash('sha1', this.#options.version.paths[index]);
+    return hash('sha1', this.#options.version.pathOf(index));
   }
 
   /** Returns the path of the live folder at which a file is borrowed, if it is. */
   originOf(index: number): string {
-    return this.#origins.get(index) ?? this.#options.version.paths[index];
+    return this.#origins.get(index) ?? this.#options.version.pathOf(index);
   }
 
   /**
@@ -86,16 +104,17 @@ export class StagedFiles {
   }
 
   pathOf(index: number): string {
-    return this.#options.disks.stagedPath(this.#options.version.paths[index], this.nameOf(index));
+    return this.#options.disks.stagedPath(this.#options.version.pathOf(index), this.nameOf(index));
   }
 
   isStaged(index: number): boolean {
-    return this.#sources[index] === 'staged';
+    return this.#sources.get(index) === 'staged';
   }
 
   /** Returns undefined unless the file is borrowed. */
   borrowed(index: number): Seen | undefined {
-    const source = this.#sources[index];
+    this.include(index);
+    const source = this.#sources.get(index);
     return source === 'staged' ? undefined : source;
   }
 
@@ -106,7 +125,7 @@ export class StagedFiles {
   mayHave(piece: number): boolean {
     const { version, isAdded } = this.#options;
     const isUsable = (file: number) =>
-      this.isStaged(file) || (this.borrowed(file) && (this.#origins.has(file) || !isAdded(version.paths[file])));
+      this.isStaged(file) || (this.borrowed(file) && (this.#origins.has(file) || !isAdded(version.pathOf(file))));
     return spansOf(version.info, piece).every(({ file }) => version.info.files[file].kind !== 'file' || isUsable(file));
   }
 
@@ -144,6 +163,7 @@ export class StagedFiles {
       const first = Math.floor((offset + at) / info.pieceLength);
       const last = Math.floor((offset + at + span.length - 1) / info.pieceLength);
       at += span.length;
+      this.include(span.file);
       let isRight = true;
       for (let piece = first; piece <= last; piece++) isRight &&= this.have.has(piece);
       if (info.files[span.file].kind !== 'file') part.fill(0);
@@ -158,8 +178,8 @@ export class StagedFiles {
    * @returns what these pieces seem to lack
    */
   gaps(): Map<number, PieceSpan> {
-    const { info, indexes } = this.#options.version;
-    const begun = indexes.filter((index) => this.#inherited.has(index) || this.#isPart(index));
+    const { info } = this.#options.version;
+    const begun = this.#options.delta.indexes.filter((index) => this.#inherited.has(index) || this.#isPart(index));
     const gaps = new Map<number, PieceSpan>();
     let buffer: Buffer | undefined;
     for (const piece of new Set(begun.flatMap((index) => piecesOf(info, index)))) {
@@ -190,10 +210,11 @@ export class StagedFiles {
 
   /** Gives a file a staged copy, unless it has one. The copy has the verified pieces, and zeros elsewhere. */
   stage(index: number): void {
+    this.include(index);
     if (this.isStaged(index)) return;
     const { version, disks } = this.#options;
     const { length } = version.info.files[index];
-    disks.create(version.paths[index], this.nameOf(index), (at) => closeSync(openSync(at, 'wx', PRIVATE_FILE)));
+    disks.create(version.pathOf(index), this.nameOf(index), (at) => closeSync(openSync(at, 'wx', PRIVATE_FILE)));
     try {
       this.#write(index, (fd) => {
         ftruncateSync(fd, length);
@@ -206,14 +227,14 @@ export class StagedFiles {
       throw error;
     }
     if (this.#isPart(index)) this.#inherited.add(index);
-    this.#sources[index] = 'staged';
+    this.#sources.set(index, 'staged');
   }
 
   /** Lets the caller create a staged file. */
   adopt(index: number, create: (path: string) => void): void {
     removeFile(this.pathOf(index));
     create(this.pathOf(index));
-    this.#sources[index] = 'staged';
+    this.#sources.set(index, 'staged');
   }
 
   /** Forgets all pieces. */
@@ -223,13 +244,12 @@ export class StagedFiles {
   }
 
   /**
-   * Looks at the whole live folder again.
-   * @param mayBeStale spares that unless files are renamed
+   * Looks at the files of the delta again.
    * @returns the pieces that are no longer known to be right, since the last call
    */
-  takeLost(mayBeStale = false): number[] {
+  takeLost(): number[] {
     const { live, version, disks } = this.#options;
-    if (!mayBeStale || this.#origins.size > 0) live.forget();
+    live.forget();
     disks.forget();
     for (const [index, source] of this.#sources.entries()) {
       if (source === 'staged') {
@@ -246,7 +266,7 @@ export class StagedFiles {
    * length.
    */
   #takeOverStaged(): void {
-    const { version, disks } = this.#options;
+    const { version, delta, disks } = this.#options;
     const folders = disks.all.map((work) => join(work, 'staged')).filter((folder) => look(folder));
     const left = new Set(folders.flatMap((folder) => readdirSync(folder).map((name) => join(folder, name))));
     if (left.size === 0) return;
@@ -258,13 +278,13 @@ export class StagedFiles {
       if (!(Number(stats.mode) & 0o200)) chmodSync(path!, PRIVATE_FILE);
       truncateSync(path!, version.info.files[index].length);
       renameSync(path!, this.pathOf(index));
-      this.#sources[index] = 'staged';
+      this.#sources.set(index, 'staged');
       this.#inherited.add(index);
     };
     const names = new Set(left.values().map((path) => basename(path)));
-    for (const index of version.indexes) if (names.has(this.nameOf(index))) take(index, this.pathOf(index));
+    for (const index of delta.indexes) if (names.has(this.nameOf(index))) take(index, this.pathOf(index));
     const alike = Map.groupBy(left, (path) => `${look(path)?.size} ${dirname(path)}`);
-    for (const index of version.indexes.filter((each) => left.size > 0 && !this.#sources[each])) {
+    for (const index of delta.indexes.filter((each) => left.size > 0 && !this.#sources.get(each))) {
       take(index, alike.get(`${version.info.files[index].length} ${dirname(this.pathOf(index))}`)?.pop());
     }
     for (const path of left) removeFile(path);
@@ -294,12 +314,13 @@ export class StagedFiles {
     const { live, version } = this.#options;
     for (const piece of piecesOf(version.info, index)) if (this.have.remove(piece)) this.#lost.add(piece);
     live.lookAgain(this.originOf(index));
-    this.#sources[index] = this.#borrow(index);
+    this.#sources.set(index, this.#borrow(index));
   }
 
   #readFile(index: number, offset: number, into: Uint8Array, mustBeAsSeen = true): boolean {
     const { live } = this.#options;
-    const source = this.#sources[index];
+    this.include(index);
+    const source = this.#sources.get(index);
     if (source === undefined) return false;
     const isRead =
       source === 'staged'

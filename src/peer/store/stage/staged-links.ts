@@ -13,8 +13,9 @@ import {
   unlessUnsupported,
   whileUnlocked,
 } from '../../disk/work-folders/entries.ts';
-import { parentOf } from '../../disk/work-folders/paths.ts';
+import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
 import type { WorkDisks } from '../../disk/work-folders/work-disks.ts';
+import type { Delta } from './delta.ts';
 import type { LiveFiles } from './live-files.ts';
 import type { LiveVersion } from './live-version.ts';
 import type { LocalVersion } from './local-version.ts';
@@ -25,28 +26,37 @@ export interface StagedTree {
   /** Its links, each with its staged name unless it is there already. */
   readonly links: ReadonlyMap<string, string | undefined>;
   readonly notCopied: NotCopied[];
+  /** See `Delta.keptFolders`. */
+  readonly keptFolders: ReadonlySet<string>;
+  /** Returns whether the live folder has a folder there. It looks only if the update has anything to do in it. */
+  readonly isFolder: (path: string) => boolean;
 }
 
 /** Decides which folders and links of a manifest the live folder gets, by the rules of a first download, and stages the new links. */
 export function stageTree(
   old: LiveVersion,
   next: LocalVersion,
+  delta: Delta,
   live: LiveFiles,
   disks: WorkDisks,
   top: string,
 ): StagedTree {
   const allowsHidden = old.folderOwner !== 'user';
   const wanted = next.tree;
+  const paths = delta.indexes.map((index) => next.pathOf(index));
+  const keptFolders = delta.keptFolders();
+  const settled = keptFolders.difference(withParents([...paths, ...wanted.links.keys()].map(parentOf)));
+  const isFolder = (path: string) => settled.has(path) || live.seen(path)?.kind === 'folder';
   const [folders, links] = [new Map<string, ManifestFolder>(), new Map<string, string | undefined>()];
   const notCopied: NotCopied[] = [];
   for (const [path, folder] of wanted.folders) {
-    const reason = live.seen(path)?.kind === 'folder' ? undefined : judgeNames(folder.path, allowsHidden);
+    const reason = isFolder(path) ? undefined : judgeNames(folder.path, allowsHidden);
     if (reason) notCopied.push({ path: folder.path.join('/'), what: 'folder', reason });
     else folders.set(path, folder);
   }
   // A link that is in the way of the new version leaves, whoever has made it.
-  const isLink = (path: string) => live.seen(path)?.kind === 'other';
-  const replaced = wanted.links.size === 0 ? [] : [...folders.keys(), ...next.paths].filter(isLink);
+  const isLink = (path: string) => !settled.has(path) && live.seen(path)?.kind === 'other';
+  const replaced = wanted.links.size === 0 ? [] : [...folders.keys(), ...paths].filter(isLink);
   const planned = [...replaced.map((path) => ({ path: path.split('/').slice(1) })), ...wanted.links.values()];
   const refused = atOnce(judgeLinks(wanted.links.values(), { top, allowsHidden, planned }));
   for (const [path, link] of wanted.links) {
@@ -62,7 +72,7 @@ export function stageTree(
   }
   const root = next.manifest && { top, tree: next.manifest, files: next.info.files, unwanted: next.unwanted };
   const withoutTargets = root ? atOnce(unchosenTargets(root, notCopied)) : [];
-  return { folders, links, notCopied: notCopied.concat(withoutTargets) };
+  return { folders, links, notCopied: notCopied.concat(withoutTargets), keptFolders, isFolder };
 }
 
 /** Judges the links again after the switch: only the disk knows which names it takes for the same, and the user may have added a link. */

@@ -2,7 +2,6 @@ import { realpathSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { piecesOf } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
-import type { Clock } from '../../../runtime/clock.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { wantedPieces } from '../../base/file-choice.ts';
 import { applyAttributes } from '../../disk/disk-attributes.ts';
@@ -10,6 +9,7 @@ import type { RenamedPaths } from '../../disk/disk-names.ts';
 import { storablePaths } from '../../disk/disk-names.ts';
 import { type AttributeName, FileError } from '../../disk/file-layer.ts';
 import type { IsHole, PunchHole } from '../../disk/holes.ts';
+import { bytesOf, textOf } from '../../disk/switch/bases.ts';
 import { changedPaths, NO_CHANGE, retiredBy } from '../../disk/switch/change.ts';
 import type { PreviousVersion } from '../../disk/switch/journal.ts';
 import { UpdateError } from '../../disk/switch/update-error.ts';
@@ -23,22 +23,19 @@ import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
 import { audienceOf } from '../reuse/earlier-messages.ts';
 import type { UserModified } from '../threads/storage-messages.ts';
-import { type FilePaths, filePathsOf } from './file-paths.ts';
+import { commonRuns, outsideRuns } from '../versions/file-runs.ts';
+import { Delta } from './delta.ts';
 import { findMoves } from './find-moves.ts';
-import { bytesOf, type HandOver, handOverOf, notKept, storedOf, textOf } from './hand-over.ts';
+import { type HandOver, handOverOf, notKept, storedOf } from './hand-over.ts';
 import { LiveFiles } from './live-files.ts';
 import { LiveVersion } from './live-version.ts';
 import { LocalVersion } from './local-version.ts';
 import { spansOf } from './piece-check.ts';
-import { ChangePlan, type FileLocation, isPublishers } from './plan-change.ts';
+import { ChangePlan, type FileLocation, isPublishers, type Locations } from './plan-change.ts';
+import { PublishedDatabases } from './published-databases.ts';
 import type { LiveRecord, VersionRecord } from './records.ts';
 import { StagedFiles } from './staged-files.ts';
 import { stageTree } from './staged-links.ts';
-
-/**
- * For this long, the first look at the live folder serves the switch too. That judges again each file that it touches.
- */
-const FRESH_LOOK_MS = 3_000;
 
 export interface UpdateCalls extends SwitchCalls {
   readonly punchHole?: PunchHole | undefined;
@@ -69,7 +66,6 @@ export interface StagedUpdateOptions {
   readonly place: Place;
   readonly work: WorkFolder;
   readonly calls: UpdateCalls;
-  readonly clock: Clock;
   /** Undefined for the first version of `--atomic`. */
   readonly old: LiveRecord | undefined;
   /**
@@ -80,13 +76,16 @@ export interface StagedUpdateOptions {
 
 /** One update of one place, from the first look at the live folder to the switch. All of it waits for the disk. */
 export class StagedUpdate {
+  readonly old: LiveVersion;
   readonly next: LocalVersion;
+  /** The folder that holds the present file or folder, without the link of `--atomic`. */
+  readonly liveFolder: string;
   readonly files: StagedFiles;
   readonly #options: StagedUpdateOptions;
   readonly #live: LiveFiles;
-  readonly #old: LiveVersion;
   readonly #isAtomic: boolean;
-  readonly #beganMs: number;
+  readonly #delta: Delta;
+  readonly #databases: PublishedDatabases;
   /** Indexes of the files whose edits stay, as `userModified` has found them last. */
   #left: ReadonlySet<number> = new Set();
 
@@ -96,21 +95,27 @@ export class StagedUpdate {
     const old = options.old ?? { ...next, ...NOTHING_THERE };
     const { shown } = work.versions;
     this.#options = options;
-    this.#beganMs = options.clock.now();
     this.#isAtomic = shown !== undefined || next.isAtomic === true;
-    this.#live = new LiveFiles(this.#isAtomic ? work.versions.folderOf(shown ?? 0) : place.folder, calls.isHole);
-    this.#old = new LiveVersion(place, old, this.#live, infoSavedAs(torrentOf(old), place.savedAs, old.renamed));
+    this.liveFolder = this.#isAtomic ? work.versions.folderOf(shown ?? 0) : place.folder;
+    this.#live = new LiveFiles(this.liveFolder, calls.isHole);
+    this.old = new LiveVersion(place, old, this.#live, infoSavedAs(torrentOf(old), place.savedAs, old.renamed));
     const torrent = torrentOf(next);
     const renamed = next.renamed ?? this.#storablePaths(torrent);
     this.next = new LocalVersion(place, { ...next, renamed }, infoSavedAs(torrent, place.savedAs, renamed));
     if (!next.unwanted) this.#carryChoiceOver();
+    // Without the old modes and times, nothing would show which files keep theirs.
+    const mayTrust = this.#leavesEdits && old.isApplied && old.manifest !== undefined;
+    this.#delta = new Delta(this.old, this.next, mayTrust ? options.old?.suspects : undefined);
+    this.#databases = new PublishedDatabases(this.old, this.next, this.#live, this.#delta);
     this.#requireUpdatable();
-    const isAdded = (path: string) => this.#old.isAdded(path);
+    const isAdded = (path: string) => this.old.isAdded(path);
     const mayBorrow = (index: number, origin: string) => this.#mayBorrow(index, origin);
     const { disks } = work;
     const { punchHole, isHole } = calls;
     this.files = new StagedFiles({
       version: this.next,
+      delta: this.#delta,
+      isAsRecorded: (index, seen) => this.old.isAsVerified(this.old.indexOf(this.next.pathOf(index))!, seen),
       live: this.#live,
       disks,
       mayBorrow,
@@ -122,12 +127,15 @@ export class StagedUpdate {
 
   /** Trusts the pieces that the old version has proven. @returns the other pieces that may be right already */
   survey(): Bitfield {
+    const { files } = this;
     this.#borrowParts();
-    this.#borrowMoved();
-    const doubtful = new Bitfield(this.next.info.pieceCount);
-    for (let piece = 0; piece < doubtful.size; piece++) {
-      if (this.#old.vouchesFor(this.next, this.files, piece)) this.files.have.add(piece);
-      else if (this.files.mayHave(piece)) doubtful.add(piece);
+    this.#compareManifests();
+    const unproven = this.#delta.pieces();
+    const doubtful = new Bitfield(unproven.size);
+    for (let piece = 0; piece < unproven.size; piece++) if (!unproven.has(piece)) files.have.add(piece);
+    for (const piece of unproven) {
+      if (this.old.vouchesFor(this.next, files, piece)) files.have.add(piece);
+      else if (files.mayHave(piece)) doubtful.add(piece);
     }
     return doubtful;
   }
@@ -135,7 +143,12 @@ export class StagedUpdate {
   /** @throws {ManifestError} */
   setManifest(bytes: Uint8Array): void {
     this.next.setManifest(bytes);
-    this.#borrowMoved();
+    this.#compareManifests();
+  }
+
+  choose(unwanted: Bitfield): void {
+    for (const index of unwanted) this.files.include(index);
+    this.next.unwanted = unwanted;
   }
 
   /**
@@ -145,15 +158,14 @@ export class StagedUpdate {
    */
   userModified(): UserModified {
     const { next, files } = this;
-    const canTell = next.manifestBytes !== undefined || next.sha1 === this.#old.sha1;
-    const left =
-      this.#leavesEdits && canTell ? [...next.indexes].filter((index) => this.#old.hasOnlyOwnEdit(next, index)) : [];
+    const canTell = next.manifestBytes !== undefined || next.sha1 === this.old.sha1;
+    const left = this.#leavesEdits && canTell ? this.#delta.indexes.filter((index) => this.#hasOnlyOwnEdit(index)) : [];
     this.#left = new Set(left);
     const isIgnored = (index: number) =>
       this.#left.has(index) || next.unwanted.has(index) || next.info.files[index].kind !== 'file';
     const isSpared = (piece: number) =>
       spansOf(next.info, piece).every(({ file }) => isIgnored(file)) ||
-      this.#old.vouchesFor(next, files, piece, isIgnored);
+      this.old.vouchesFor(next, files, piece, isIgnored);
     return {
       files: left.map((index) => ({ index, isMissing: false, isNew: false })),
       pieces: [...new Set(left.flatMap((index) => piecesOf(next.info, index)))].filter(isSpared),
@@ -170,19 +182,18 @@ export class StagedUpdate {
     const { files } = this;
     this.#requireUpdatable();
     const plan = this.#plan();
-    const locations = () => info.files.map((_, index) => this.#locationOf(index));
-    for (const [index, where] of locations().entries()) {
+    for (const [index, where] of this.#locations()) {
       if (where && (where !== 'live' || plan.needsCopy(index))) files.stage(index);
     }
-    const isLookFresh = this.#options.clock.now() - this.#beganMs < FRESH_LOOK_MS;
-    const lost = new Set(files.takeLost(this.#leavesEdits && isLookFresh));
+    for (const index of this.#delta.indexes) if (this.#changesWithDatabase(index)) files.stage(index);
+    const lost = new Set(files.takeLost());
     const spared = new Set(this.userModified().pieces);
     for (const piece of wantedPieces(info, unwanted)) if (!files.have.has(piece) && !spared.has(piece)) lost.add(piece);
     if (lost.size > 0) return { lost: [...lost] };
     // An empty file has no piece that could be lost.
-    const all = locations();
-    for (const [index, where] of all.entries()) if (where === 'staged') files.stage(index);
-    return await this.#switch(plan, all, version, true);
+    const locations = this.#locations();
+    for (const [index, where] of locations) if (where === 'staged') files.stage(index);
+    return await this.#switch(plan, locations, version, true);
   }
 
   /**
@@ -190,61 +201,71 @@ export class StagedUpdate {
    * @returns also the paths of the files that are neither here nor there
    */
   async revert(previous: PreviousVersion): Promise<HandOver & { readonly lacking: string[] }> {
-    const { info, paths, unwanted } = this.next;
+    const { info, unwanted } = this.next;
     const retired = new Map(previous.retired);
     const wasLacking = new Set(previous.lacking);
     const plan = this.#plan();
     const moved = new Map(previous.moved);
     for (const [path, now] of moved) this.files.borrowFrom(this.next.indexOf(path)!, now);
     const stageRetired = (index: number, path: string) => this.#stageRetired(index, previous, path, retired.get(path)!);
-    const locations = info.files.map(({ kind, length }, index): FileLocation => {
-      const path = paths[index];
-      const part = kind === 'file' && unwanted.has(index) ? this.next.partPath(index) : '';
-      if (kind !== 'file' || wasLacking.has(path)) return undefined;
+    const locationOf = (index: number): FileLocation => {
+      const { length } = info.files[index];
+      const path = this.next.pathOf(index);
+      const part = unwanted.has(index) ? this.next.partPath(index) : '';
+      if (wasLacking.has(path)) return undefined;
       if (retired.has(part)) return stageRetired(index, part) ? 'partial' : undefined;
       if (retired.has(path)) return stageRetired(index, path) ? 'staged' : undefined;
       const origin = this.files.originOf(index);
       if (moved.has(path) && origin === path) return undefined;
       const seen = this.#live.seen(origin);
-      const oldIndex = this.#old.indexOf(origin);
+      const oldIndex = this.old.indexOf(origin);
       if (seen?.kind !== 'file' || seen.bytes !== length) return undefined;
-      if (oldIndex !== undefined && this.#old.ownerOf(oldIndex, seen) === 'edited') return undefined;
+      if (oldIndex !== undefined && this.old.ownerOf(oldIndex, seen) === 'edited') return undefined;
       if (!plan.needsCopy(index)) return 'live';
       this.files.adopt(index, (to) => copyEntry(this.#live.at(origin), look(this.#live.at(origin))!, to));
       return 'staged';
-    });
-    const missing = [...this.next.indexes].filter((index) => locations[index] === undefined);
+    };
+    const locations = new Map(this.#delta.indexes.map((index) => [index, locationOf(index)]));
+    for (const index of locations.keys().filter((each) => this.#changesWithDatabase(each, locations))) {
+      const from = this.#live.at(this.files.originOf(index));
+      this.files.adopt(index, (to) => copyEntry(from, look(from)!, to));
+      locations.set(index, 'staged');
+    }
+    const missing = [...locations.keys()].filter((index) => locations.get(index) === undefined);
     this.files.have.addAll();
     for (const index of missing) for (const piece of piecesOf(info, index)) this.files.have.remove(piece);
-    const lacking = missing.filter((index) => !unwanted.has(index)).map((index) => paths[index]);
+    const lacking = missing.filter((index) => !unwanted.has(index)).map((index) => this.next.pathOf(index));
     if (this.#isAtomic && lacking.length > 0) {
       const message = `the previous version of ${pathOfPlace(this.#options.place)} is not whole, because ${lacking[0]} was edited or deleted`;
       throw new UpdateError('NO_PREVIOUS', message);
     }
-    return { ...(await this.#switch(plan, locations, bytesOf(previous.version), false)), lacking };
+    const version = previous.version === undefined ? undefined : bytesOf(previous.version);
+    return { ...(await this.#switch(plan, locations, version, false)), lacking };
   }
 
   /** What an unfinished download has fetched of a file counts for the next version. */
   #borrowParts(): void {
-    const old = this.#old;
+    const old = this.old;
     const next = this.next;
-    for (const index of old.isComplete ? [] : next.indexes) {
-      const oldIndex = old.indexOf(next.paths[index]);
+    for (const index of old.isComplete ? [] : this.#delta.indexes) {
+      const oldIndex = old.indexOf(next.pathOf(index));
       const part = oldIndex === undefined || this.files.borrowed(index) ? undefined : old.partPath(oldIndex);
       if (part !== undefined && this.#live.seen(part)) this.files.borrowFrom(index, part);
     }
   }
 
-  #borrowMoved(): void {
+  /** Finds the files that only get another mode or time, and those that are renamed. */
+  #compareManifests(): void {
+    for (const index of this.#delta.withOtherAttributes()) this.files.include(index);
     // The peers of the next version learn which of its bytes we have.
-    if (![audienceOf(this.next.info), 'public'].includes(audienceOf(this.#old.info))) return;
-    for (const [index, origin] of findMoves(this.#old, this.next)) this.files.borrowFrom(index, origin);
+    if (![audienceOf(this.next.info), 'public'].includes(audienceOf(this.old.info))) return;
+    for (const [index, origin] of findMoves(this.old, this.next, this.#delta)) this.files.borrowFrom(index, origin);
   }
 
   #mayBorrow(index: number, origin: string): boolean {
-    const old = this.#old;
+    const old = this.old;
     const live = this.#live;
-    const path = this.next.paths[index];
+    const path = this.next.pathOf(index);
     const oldIndex = old.indexOf(origin);
     const isWanted = !this.next.unwanted.has(index);
     if (origin === path) return isWanted || (oldIndex !== undefined && old.hasMade(oldIndex));
@@ -253,6 +274,9 @@ export class StagedUpdate {
     const seen = live.seen(origin);
     const { disks } = this.#options.work;
     if (!seen || (live.seen(path)?.kind === 'file' && old.isAdded(path))) return false;
+    // A database that is in use stays with its companions.
+    if (live.hasCompanions(origin) || this.#databases.membersOf(origin) || this.#databases.membersOf(path))
+      return false;
     return disks.folderFor(origin) === disks.folderFor(path) && isPublishers(old.ownerOf(oldIndex, seen));
   }
 
@@ -263,50 +287,51 @@ export class StagedUpdate {
   #plan(): ChangePlan {
     const { next, files } = this;
     return new ChangePlan({
+      delta: this.#delta,
       live: this.#live,
-      old: this.#old,
+      old: this.old,
       next,
       files,
       isAtomic: this.#isAtomic,
-      leavesEdits: this.#leavesEdits,
     });
   }
 
   async #switch(
     plan: ChangePlan,
-    locations: FileLocation[],
+    locations: Locations,
     version: Uint8Array | undefined,
     isProven: boolean,
   ): Promise<HandOver> {
     const { place, work, calls } = this.#options;
     const { next, files } = this;
     const live = this.#live;
-    const old = this.#old;
+    const old = this.old;
     const { disks, versions } = work;
     const { folderOwner } = old;
     const top = join(realpathSync.native(place.folder), relative(place.folder, live.at(place.savedAs)));
-    const tree = stageTree(old, next, live, disks, top);
+    const tree = stageTree(old, next, this.#delta, live, disks, top);
     const planned = plan.change(locations, tree, this.#left);
     const indexesThat = (test: (where: FileLocation) => boolean) =>
-      [...next.indexes].filter((at) => test(locations[at]));
+      [...locations.keys()].filter((at) => test(locations.get(at)));
     const staged = indexesThat((where) => where === 'staged' || where === 'partial');
     const refused: Record<AttributeName, string[]> = { mode: [], time: [] };
     for (const at of staged) {
       const { mode, mtimeUs } = plan.attributesOf(at);
       const wanted =
-        locations[at] === 'partial' ? { mode: mode | 0o200 } : { mode, ...(mtimeUs !== undefined && { mtimeUs }) };
+        locations.get(at) === 'partial' ? { mode: mode | 0o200 } : { mode, ...(mtimeUs !== undefined && { mtimeUs }) };
       // A retired file returns as it was.
       const missing = withOpen(files.pathOf(at), (fd, stats) =>
         stats().nlink > 1 ? [] : applyAttributes(fd, files.pathOf(at), wanted),
       );
-      if (next.manifest) for (const what of missing) refused[what].push(next.paths[at]);
+      if (next.manifest) for (const what of missing) refused[what].push(next.pathOf(at));
     }
     const arriving = planned.arriving.map(({ path, staged: name }) => disks.stagedPath(path, name));
     syncEntries([...arriving, ...new Set(arriving.map((path) => dirname(path)))], calls);
-    const marks = locations.map((where, at) => {
+    const markAt = (at: number, where: FileLocation) => {
       if (where === 'live') return live.seen(files.originOf(at))!.mark;
       return where ? markOf(files.pathOf(at), look(files.pathOf(at))!) : null;
-    });
+    };
+    const looked = Array.from(locations, ([at, where]) => [at, markAt(at, where)] as const);
     const hasSameManifest = Buffer.compare(next.manifestBytes ?? NOTHING, old.manifestBytes ?? NOTHING) === 0;
     const isRepair = !this.#options.old || (next.sha1 === old.sha1 && hasSameManifest);
     const former = versions.shown;
@@ -326,8 +351,9 @@ export class StagedUpdate {
       keptIn,
       shown: isNewFolder ? versions.build(whole(), calls) : undefined,
       next: {
-        ...storedOf(next, version, folderOwner),
-        marks,
+        ...storedOf(next, version, folderOwner, work.bases),
+        runs: this.#delta.runs,
+        looked,
         foreign,
         added: foreign.filter((index) => old.isBrought(files.originOf(index))),
         partial: indexesThat((where) => where === 'partial'),
@@ -337,11 +363,11 @@ export class StagedUpdate {
     const lacking = [...planned.leaving, ...planned.arriving].filter(({ mark }) => mark === undefined);
     const moved = new Map(
       indexesThat((where) => where === 'live')
-        .map((at) => [files.originOf(at), next.paths[at]] as const)
+        .map((at) => [files.originOf(at), next.pathOf(at)] as const)
         .filter(([from, to]) => from !== to),
     );
     const switched = await work.switchTo(journal, {
-      ...storedOf(old, old.record.version, folderOwner),
+      ...storedOf(old, old.record.version, folderOwner, work.bases),
       retired,
       moved: this.#isAtomic ? [] : [...moved],
       at: former === undefined ? keptIn : versions.targetOf(former),
@@ -354,9 +380,31 @@ export class StagedUpdate {
     return { ...handOver, notCopied: condensed([...tree.notCopied, ...unkept, ...handOver.notCopied]) };
   }
 
+  #hasOnlyOwnEdit(index: number): boolean {
+    const path = this.next.pathOf(index);
+    const members = this.#databases.membersOf(path);
+    if (!members) return this.old.hasOnlyOwnEdit(this.next, index);
+    return this.#databases.hasOnlyOwnEdit(members) && this.#databases.isModified(path);
+  }
+
+  /** Returns whether a file that could stay must be replaced, because another file of its database is. */
+  #changesWithDatabase(index: number, locations?: Locations): boolean {
+    const locationOf = (at: number) => (locations ? locations.get(at) : this.#locationOf(at));
+    const members = this.#isAtomic ? undefined : this.#databases.membersOf(this.next.pathOf(index));
+    const changes = (path: string) => {
+      const at = this.next.indexOf(path);
+      return at === undefined ? this.old.indexOf(path) !== undefined : locationOf(at) === 'staged';
+    };
+    return members !== undefined && locationOf(index) === 'live' && members.some(changes);
+  }
+
+  #locations(): Locations {
+    return new Map(this.#delta.indexes.map((index) => [index, this.#locationOf(index)]));
+  }
+
   #locationOf(index: number): FileLocation {
     const { info, unwanted } = this.next;
-    if (info.files[index].kind !== 'file' || this.#left.has(index)) return undefined;
+    if (this.#left.has(index)) return undefined;
     const isBorrowed = this.files.borrowed(index) !== undefined;
     if (!unwanted.has(index)) return isBorrowed ? 'live' : 'staged';
     const verified = piecesOf(info, index).map((piece) => this.files.have.has(piece));
@@ -377,29 +425,31 @@ export class StagedUpdate {
   }
 
   #storablePaths(torrent: TorrentInfo): RenamedPaths {
-    const old = this.#old;
-    // Most versions bring no new name, and trying all names on the disk takes time.
-    const areKnown = ({ paths }: FilePaths) =>
-      paths === old.paths || paths.every((path) => path === '' || old.indexOf(path) !== undefined);
+    const old = this.old;
     const isPlain = this.#options.old && old.renamed.size === 0 && torrent.name === old.savedAs;
+    // Most versions bring no new name, and trying all names on the disk takes time.
+    const bringsNames = () => {
+      const unknown = outsideRuns(commonRuns(old.info.files, torrent.files), torrent.files.length);
+      return unknown.some((index) => torrent.files[index].kind === 'file');
+    };
     // Release 0.3.0 has stored such names as they are.
     const posesAsOurs = () => torrent.files.some(({ path }) => path.some(isLikeWorkFolder));
-    if (isPlain && areKnown(filePathsOf(torrent.files)) && !posesAsOurs()) return new Map();
+    if (isPlain && !bringsNames() && !posesAsOurs()) return new Map();
     return storablePaths({ info: torrent, ...this.#options.place, former: new Map() });
   }
 
   /** A new file is wanted, unless the nearest folder that the old version has holds only unwanted files. */
   #carryChoiceOver(): void {
-    const old = this.#old;
+    const old = this.old;
     if (old.unwanted.count === 0) return;
     const hasWanted = new Map<string, boolean>();
     for (const index of old.indexes) {
-      for (let path = old.paths[index]; path !== ''; path = parentOf(path)) {
+      for (let path = old.pathOf(index); path !== ''; path = parentOf(path)) {
         hasWanted.set(path, hasWanted.get(path) || !old.unwanted.has(index));
       }
     }
     for (const index of this.next.indexes) {
-      let path = this.next.paths[index];
+      let path = this.next.pathOf(index);
       while (path !== '' && !hasWanted.has(path)) path = parentOf(path);
       if (hasWanted.get(path) === false) this.next.unwanted.add(index);
     }
@@ -409,10 +459,11 @@ export class StagedUpdate {
     const path = pathOfPlace(this.#options.place);
     if (this.#isAtomic && this.next.unwanted.count > 0)
       throw new FileError('UNWRITABLE', path, `${path} has only whole versions, so its files cannot be chosen`);
-    if (this.#old.folderOwner !== 'user') return;
-    const hidden = this.next.paths.find(
-      (each, at) => each.includes('/.') && !this.next.unwanted.has(at) && this.#old.indexOf(each) === undefined,
-    );
+    if (this.old.folderOwner !== 'user') return;
+    const hidden = this.#delta.indexes
+      .filter((index) => !this.next.unwanted.has(index))
+      .map((index) => this.next.pathOf(index))
+      .find((each) => each.includes('/.') && this.old.indexOf(each) === undefined);
     if (hidden === undefined) return;
     const message = `hidden files such as ${hidden} are only written to a folder that was new or empty, and ${path} is yours; move it away`;
     throw new FileError('FOLDER_EXISTS', path, message);
@@ -420,6 +471,7 @@ export class StagedUpdate {
 }
 
 const NOTHING = new Uint8Array(0);
+const NO_ENTRIES = { bytes: NOTHING, rows: [], slots: undefined };
 /** A download that has not begun. */
 const NOTHING_THERE = {
   manifest: undefined,
@@ -428,9 +480,7 @@ const NOTHING_THERE = {
   renamed: new Map(),
   isApplied: false,
   chunks: [],
-  stamps: [],
-  made: [],
-  madeFolder: undefined,
+  lists: { stamps: NO_ENTRIES, made: NO_ENTRIES },
 };
 
 /** The torrent that was parsed last. The next update usually replaces that one. */

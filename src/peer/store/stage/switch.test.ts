@@ -212,7 +212,7 @@ test('a second process, a damaged journal and one of a later release are refused
   assert.throws(() => new LockedPlace(place, {}), { code: 'IN_USE' });
   for (const [text, message] of [
     ['{"format":1', /is damaged/],
-    ['{"format":3}', /later release/],
+    ['{"format":4}', /later release/],
   ] as const) {
     fs.writeFileSync(join(workFoldersOf(place).beside, 'journal-begun.json'), text);
     await assert.rejects(locked.recover(), { code: 'BAD_WORK_FOLDER', message });

@@ -6,13 +6,16 @@ import { atOnce } from '../../../runtime/steps.ts';
 import { DiskFiles, type FileCalls } from '../../disk/disk-files.ts';
 import { awayDisk, diskGuard, mountsOf, unmountedError } from '../../disk/mount-points.ts';
 import { isWorthRetrying } from '../../disk/tree/not-copied.ts';
+import type { Place } from '../../disk/work-folders/place.ts';
 import { AppliedManifest } from '../applied-manifest.ts';
 import { ChunkStore } from '../chunk-store.ts';
 import { noteFormerFiles } from '../compat/former-files.ts';
 import type { PeerDatabase } from '../database.ts';
 import { earlierVersions, storedVersion } from '../earlier-version.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
+import type { StateList } from '../ownership/state-list.ts';
 import { placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
+import { installRecord, type LiveRecord, liveRecord, type NewRecord } from '../stage/records.ts';
 import { type ContentToOpen, notOpen, type OpenedContent } from './storage-messages.ts';
 import { saveManifest, WritableContent, type Writer } from './writable-content.ts';
 
@@ -22,8 +25,10 @@ export class OpenContents {
   readonly #calls: FileCalls;
   /** By sha1. */
   readonly #open = new Map<string, WritableContent>();
-  /** The stores of the open contents in each place, the oldest first. */
-  readonly #places = new Map<string, readonly ChunkStore[]>();
+  /** The number of open contents in each place. */
+  readonly #places = new Map<string, number>();
+  /** See `expectInstall`. */
+  readonly #replaced = new Map<string, ChunkStore>();
 
   constructor(scope: Scope, database: PeerDatabase, native: FileCalls | undefined) {
     this.#writer = { scope, database };
@@ -47,9 +52,36 @@ export class OpenContents {
     return content;
   }
 
-  open(wanted: ContentToOpen): OpenedContent {
+  /** @param userModified defined if the records of an open content can be trusted; see `NextVersion` */
+  liveRecord(sha1: string, userModified: readonly number[] | undefined): LiveRecord {
+    const content = this.find(sha1);
+    content?.endGroup();
+    const record = liveRecord(this.#writer.database, sha1);
+    const edited = content?.parts.store.edited;
+    if (!edited || !userModified) return record;
+    const { store, info } = content.parts;
+    // The database doubts the last group until the content is closed.
+    const chunks = Array.from(store.have, (piece) => piece * info.pieceLength);
+    return { ...record, chunks, suspects: [...edited, ...userModified] };
+  }
+
+  /** Keeps what an open content knows of its files beyond its `close`, until `install`. */
+  expectInstall(sha1: string): void {
+    const content = this.find(sha1);
+    if (content) this.#replaced.set(sha1, content.parts.store);
+  }
+
+  /** @returns `ChunkStoreOptions.carried` */
+  install(place: Place, from: string, record: NewRecord): StateList {
+    const proven = this.#replaced.get(from)?.provenStates();
+    this.#replaced.delete(from);
+    return installRecord(this.#writer.database, place, from, record, proven);
+  }
+
+  /** @param installed what `install` has just returned for it */
+  open(wanted: ContentToOpen, installed?: StateList): OpenedContent {
     const { database, scope } = this.#writer;
-    const { sha1, folder, metainfo, saveAs, hashed, isRequested = false, isSequential, manifest } = wanted;
+    const { sha1, folder, metainfo, saveAs, hashed, isRequested = false, isSequential, manifest, version } = wanted;
     const isShared = hashed !== undefined;
     const torrent = knownInfo({ sha1, metainfo });
     const saved = database.saved(sha1);
@@ -77,8 +109,12 @@ export class OpenContents {
       !isOfUser && former?.isShared === false && former.follows !== undefined && (!isRequested || isLink());
     const follows = isShared ? wanted.follows : isOfUser || isAtomic ? former?.follows : undefined;
     const files = follows || wanted.copies ? new DiskFiles({ ...disk, follows, copies: wanted.copies }) : plain;
-    const save = () =>
-      database.saveContent({ sha1, folder, metainfo, renamed }, { name, isShared: isOfUser, follows }, wanted.version);
+    const fullPath = fullPathOf(folder, name);
+    const earlierShare = isShared && !former ? this.find(wanted.replaces ?? '')?.parts : undefined;
+    const replaced = earlierShare?.fullPath === fullPath ? earlierShare : undefined;
+    const replaces = replaced?.sha1;
+    const how = { name, isShared: isOfUser, follows };
+    const save = () => database.saveContent({ sha1, folder, metainfo, renamed }, how, { version, replaces });
     // Opening the store of a new content syncs the database.
     if (former) save();
     else database.withoutSyncs(save);
@@ -89,11 +125,11 @@ export class OpenContents {
     }
     const requireDisks = diskGuard(mounts ?? [], join(folder, name));
     if (manifest)
-      database.withoutSyncs(() => atOnce(saveManifest(database, { sha1, info, applied: undefined }, manifest)));
+      database.withoutSyncs(() =>
+        atOnce(saveManifest(database, { sha1, info, applied: undefined }, manifest, replaces)),
+      );
     const purpose = isShared ? 'share' : isRequested ? 'get' : 'resume';
-    const fullPath = fullPathOf(folder, name);
-    const others = this.#places.get(fullPath) ?? [];
-    const carried = hashed && !former ? others.at(-1)?.carry(sha1, hashed.states) : wanted.carried;
+    const carried = replaced ? database.withoutSyncs(() => replaced.store.carry(info, hashed!.states)) : installed;
     const store = ChunkStore.open({ database, files, info, purpose, isSequential, carried, hashed: hashed?.states });
     try {
       if (hashed) store.adopt(hashed.states, hashed.areCopies);
@@ -107,7 +143,7 @@ export class OpenContents {
     const earlier = store.have.isFull
       ? []
       : earlierVersions({ info: torrent, sha1, savedAs: name, wanted: firstChoice, folder, database });
-    this.#places.set(fullPath, [...others, store]);
+    this.#places.set(fullPath, (this.#places.get(fullPath) ?? 0) + 1);
     const parts = { sha1, store, info, files, applied, isAtomic, mounts, requireDisks, fullPath };
     this.#open.set(sha1, new WritableContent(this.#writer, parts));
     if (renamed.size > 0) scope.logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
@@ -171,10 +207,10 @@ export class OpenContents {
   }
 
   #forget(content: WritableContent): void {
-    const { sha1, store, fullPath } = content.parts;
+    const { sha1, fullPath } = content.parts;
     this.#open.delete(sha1);
-    const others = this.#places.get(fullPath)!.filter((other) => other !== store);
-    if (others.length > 0) this.#places.set(fullPath, others);
+    const others = this.#places.get(fullPath)! - 1;
+    if (others > 0) this.#places.set(fullPath, others);
     else this.#places.delete(fullPath);
     content.release();
   }

@@ -27,7 +27,7 @@ export interface WritingThreadOptions extends StoreThreadOptions {
   readonly dataFolder: string;
 }
 
-/** The writing thread, the only one that uses the database. */
+/** The writing thread. Apart from `moveDownload`, only it writes to the database. */
 export interface WritingCalls extends JobCalls {
   contents(): Content[];
   open(wanted: ContentToOpen): OpenedContent;
@@ -63,11 +63,13 @@ export interface WritingCalls extends JobCalls {
   /** Returns the indexes of the files that `remove` would delete. */
   deletable(sha1: string): number[];
   remove(sha1: string, deletesFiles: boolean): void;
-  /** These four are for updates; see their functions in `../stage/records.ts`. */
+  /** These are for updates; see `OpenContents` and `../stage/records.ts`. */
   recordAt(place: Place): PlacedRecord | undefined;
   isUnfinished(sha1: string): boolean;
-  liveRecord(sha1: string): LiveRecord;
-  install(place: Place, record: NewRecord): void;
+  liveRecord(sha1: string, userModified?: readonly number[]): LiveRecord;
+  expectInstall(sha1: string): void;
+  install(place: Place, from: string, record: NewRecord): void;
+  installAndOpen(wanted: ContentToOpen, place: Place, from: string, record: NewRecord): OpenedContent;
   /** Closes all contents and the database. */
   stop(): void;
 }
@@ -127,8 +129,8 @@ export interface ContentToOpen extends Omit<Content, 'savedAs' | 'renamed'> {
   /** A trusted `ContentVersion.stored`. A new row has it from the start, or a crash could keep its publisher from updating it. */
   readonly version?: Uint8Array | undefined;
   readonly copies?: FileCopies | undefined;
-  /** For a version whose rows were just installed. See `ChunkStoreOptions`. */
-  readonly carried?: StateList | undefined;
+  /** With `hashed`: the open version of the same path that it replaces, and whose rows it takes over. */
+  readonly replaces?: string | undefined;
   /** True if the user has asked for it now. Only then are files created for a content that was shared before. */
   readonly isRequested?: boolean | undefined;
   /** See `ChunkStoreOptions`. */

@@ -247,16 +247,17 @@ export class WritableContent {
   }
 }
 
-/** Checks a manifest against the torrent, and stores it. @returns its hash */
+/** Checks a manifest against the torrent, and stores it. @param replaces see `NewContent` @returns its hash */
 export function* saveManifest(
   database: PeerDatabase,
   { sha1, info, applied }: Pick<ContentParts, 'sha1' | 'info' | 'applied'>,
   bytes: Uint8Array,
+  replaces?: string,
 ): Steps<string> {
   const hash = manifestHash(bytes);
   if (hash === database.manifestHash(sha1)) return hash;
   const manifest = yield* readManifest(bytes, info);
-  const save = () => database.saveManifest(sha1, hash, bytes);
+  const save = () => database.saveManifest(sha1, hash, bytes, replaces);
   if (applied) yield* applied.replace(hash, manifest, save);
   else save();
   return hash;

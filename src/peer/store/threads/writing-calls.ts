@@ -6,7 +6,7 @@ import { type Answers, moving } from '../../../runtime/threads/thread-messages.t
 import { PEER_FILE, PeerDatabase } from '../database.ts';
 import { earlierBlob } from '../earlier-blob.ts';
 import { storedVersion } from '../earlier-version.ts';
-import { installRecord, isUnfinished, liveRecord, recordAt } from '../stage/records.ts';
+import { bytesIn, isUnfinished, recordAt } from '../stage/records.ts';
 import { inOrderOfContent } from './content-order.ts';
 import { OpenContents } from './open-contents.ts';
 import type { WritingCalls } from './storage-messages.ts';
@@ -62,11 +62,16 @@ export async function writingCalls(scope: Scope, dataFolder: string): Promise<An
     remove: (sha1, deletesFiles) => contents.remove(sha1, deletesFiles),
     recordAt: (place) => recordAt(database, place),
     isUnfinished: (sha1) => isUnfinished(database, sha1),
-    liveRecord(sha1) {
-      contents.find(sha1)?.endGroup();
-      return liveRecord(database, sha1);
+    liveRecord(sha1, userModified) {
+      const record = contents.liveRecord(sha1, userModified);
+      return moving(record, ...bytesIn(record));
     },
-    install: (place, record) => installRecord(database, place, record),
+    expectInstall: (sha1) => contents.expectInstall(sha1),
+    install: (place, from, record) => void contents.install(place, from, record),
+    installAndOpen(wanted, place, from, record) {
+      const carried = contents.install(place, from, record);
+      return database.rememberingRows(() => contents.open(wanted, carried));
+    },
     stop() {
       // A sync for each of thousands of contents would take minutes on some disks.
       const failures = database.withoutSyncs(() => contents.closeAll());

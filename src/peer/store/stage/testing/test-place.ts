@@ -5,9 +5,13 @@ import { Bitfield } from '../../../base/bitfield.ts';
 import { type TestEntry, type TestTree, testManifest } from '../../../base/manifest/testing/test-manifest.ts';
 import type { KeptFile } from '../../../disk/work-folders/kept-files.ts';
 import type { Place } from '../../../disk/work-folders/place.ts';
+import { FILES_PER_ROW } from '../../database-format.ts';
+import { readMetainfo } from '../../local-metainfo.ts';
+import { markIn } from '../../ownership/file-stamp.ts';
+import type { PackedEntries } from '../../versions/file-entries.ts';
 import type { HandOver } from '../hand-over.ts';
 import { LockedPlace } from '../locked-place.ts';
-import type { LiveRecord } from '../records.ts';
+import type { LiveRecord, NewRecord } from '../records.ts';
 import type { UpdateCalls, UpdateStyle } from '../staged-update.ts';
 import { type Entries, FOLDER } from './random-trees.ts';
 
@@ -19,6 +23,13 @@ export function versionOf(entries: Entries): TestTree {
   const given = Object.fromEntries([...entries].map(([path, text]) => [path, entryOf(text)]));
   return testManifest(given, { name: 'lesson', pieceLength: PIECE_LENGTH });
 }
+
+/** With the entries of its files by index, as releases up to 0.4.0 take them. */
+type TestRecord = Omit<LiveRecord, 'lists'> & {
+  readonly stamps: readonly (string | undefined)[];
+  readonly made: readonly (string | undefined)[];
+  readonly madeFolder: string | undefined;
+};
 
 /** Does with a real folder what a peer does, without its network, threads and database. */
 export class TestPlace {
@@ -33,7 +44,9 @@ export class TestPlace {
   unwanted: LiveRecord['unwanted'];
   beforeSwitch = () => {};
   /** What the database would have. */
-  record: LiveRecord;
+  record: TestRecord;
+  /** If defined, updates trust the record of all files but those at these paths. */
+  suspects: string[] | undefined;
   /** That of an earlier release may take its place. */
   Locked = LockedPlace;
   readonly #calls: () => UpdateCalls;
@@ -58,7 +71,7 @@ export class TestPlace {
   update({ info, metainfo, data, ...tree }: TestTree, manifest: Uint8Array | null = tree.manifest.bytes) {
     return this.#locked(async (locked) => {
       const next = { sha1: formatInfoHash(info.infoHash), metainfo, manifest: undefined, unwanted: this.unwanted };
-      const opened = await locked.open(this.record, { ...next, ...this.style });
+      const opened = await locked.open(this.#liveRecord(), { ...next, ...this.style });
       if (manifest) locked.saveManifest(manifest);
       const have = Bitfield.fromWire(opened.have, info.pieceCount);
       const doubtful = Bitfield.fromWire(opened.doubtful, info.pieceCount);
@@ -86,7 +99,7 @@ export class TestPlace {
     look = (_: LockedPlace) => {},
   ): Promise<void> {
     return this.#locked(async (locked) => {
-      await locked.open(this.record, {
+      await locked.open(this.#liveRecord(), {
         sha1: formatInfoHash(info.infoHash),
         metainfo,
         manifest: undefined,
@@ -101,7 +114,7 @@ export class TestPlace {
   revert() {
     return this.#locked(async (locked) => {
       await locked.previous();
-      return this.#take(locked, await locked.revert(this.record));
+      return this.#take(locked, await locked.revert(this.#liveRecord()));
     });
   }
 
@@ -124,11 +137,50 @@ export class TestPlace {
     }
   }
 
+  #liveRecord(): LiveRecord {
+    const { stamps, made, madeFolder, metainfo } = this.record;
+    const lists = {
+      stamps: packed(stamps.map((changed) => changed && `0 ${changed}`)),
+      made: packed(made, madeFolder),
+    };
+    const paths = readMetainfo(metainfo).info.files.map(({ path }) => path.slice(1).join('/'));
+    const isSuspect = (index: number) => this.suspects!.includes(paths[index]) || markIn(stamps[index]) !== undefined;
+    return { ...this.record, lists, suspects: this.suspects && [...paths.keys()].filter(isSuspect) };
+  }
+
+  #entriesOf({ sha1, runs, files }: NewRecord): Partial<TestRecord> & Pick<TestRecord, 'stamps' | 'made'> {
+    // An earlier release has returned the lists themselves.
+    if (!files) return {} as TestRecord;
+    const next = (earlier: readonly (string | undefined)[], changed: readonly (string | undefined)[]) => {
+      const entries = sha1 === this.record.sha1 ? [...earlier] : [];
+      for (const { from, to, count } of sha1 === this.record.sha1 ? [] : runs) {
+        for (let at = 0; at < count; at++) entries[to + at] = earlier[from + at];
+      }
+      for (const [at, index] of files.indexes.entries()) entries[index] = changed[at];
+      return entries;
+    };
+    return { stamps: next(this.record.stamps, files.stamps), made: next(this.record.made, files.made) };
+  }
+
   #take<Result extends HandOver>(locked: LockedPlace, handOver: Result): Result {
     const { record, kept } = handOver;
-    this.record = record.isProven ? record : { ...record, chunks: [] };
+    this.record = {
+      ...record,
+      ...this.#entriesOf(record),
+      isApplied: true,
+      chunks: record.isProven ? record.chunks : [],
+    };
     this.kept.push(...kept);
     locked.handedOver();
     return handOver;
   }
+}
+
+function packed(entries: readonly (string | undefined)[], folder?: string): PackedEntries {
+  const rows = new Map([[-FILES_PER_ROW, JSON.stringify(new Array(FILES_PER_ROW).fill(folder, -1))]]);
+  for (let first = 0; first < entries.length; first += FILES_PER_ROW) {
+    rows.set(first, JSON.stringify(entries.slice(first, first + FILES_PER_ROW)));
+  }
+  const bytes = Buffer.from([...rows.values()].join(''));
+  return { bytes, rows: Array.from(rows, ([first, text]) => [first, Buffer.byteLength(text)]), slots: undefined };
 }

@@ -1,0 +1,70 @@
+import type { DatabaseSync, StatementSync } from 'node:sqlite';
+import { storageError } from '../../runtime/files/sqlite-file.ts';
+import { PEER_FORMAT } from './database-format.ts';
+
+type SqlValue = string | number | Uint8Array | null;
+
+/** Runs SQL in `peer.db`, and prepares each statement once. Methods throw `StorageError`. */
+export class Statements {
+  readonly #path: string;
+  readonly #db: DatabaseSync;
+  readonly #onWrite: () => void;
+  readonly #prepared = new Map<string, StatementSync>();
+
+  /** @param onWrite is called before each `run` */
+  constructor(path: string, db: DatabaseSync, onWrite: () => void) {
+    this.#path = path;
+    this.#db = db;
+    this.#onWrite = onWrite;
+  }
+
+  /** Within another transaction, it becomes a part of that one. */
+  transaction(act: () => void): void {
+    this.guard(() => {
+      if (this.#db.isTransaction) return act();
+      this.#db.exec('BEGIN IMMEDIATE');
+      try {
+        act();
+        this.#db.exec('COMMIT');
+      } catch (error) {
+        if (this.#db.isTransaction) this.#db.exec('ROLLBACK');
+        throw error;
+      }
+    });
+  }
+
+  all<Row = Record<string, unknown>>(sql: string, ...values: SqlValue[]): Row[] {
+    return this.guard(() => this.#prepare(sql).all(...values) as Row[]);
+  }
+
+  /** Returns the first column of the first row; undefined if there is no row, or for NULL. */
+  value<Value>(sql: string, ...values: SqlValue[]): Value | undefined {
+    return (Object.values(this.all(sql, ...values)[0] ?? {})[0] ?? undefined) as Value | undefined;
+  }
+
+  parsed<Value>(json: string | null | undefined): Value | undefined {
+    return typeof json === 'string' ? this.guard(() => JSON.parse(json)) : undefined;
+  }
+
+  run(sql: string, ...values: SqlValue[]): void {
+    this.#onWrite();
+    this.guard(() => this.#prepare(sql).run(...values));
+  }
+
+  guard<Result>(act: () => Result): Result {
+    try {
+      return act();
+    } catch (error) {
+      throw storageError(this.#path, PEER_FORMAT.what, error);
+    }
+  }
+
+  #prepare(sql: string): StatementSync {
+    let statement = this.#prepared.get(sql);
+    if (!statement) {
+      statement = this.#db.prepare(sql);
+      this.#prepared.set(sql, statement);
+    }
+    return statement;
+  }
+}

@@ -8,6 +8,8 @@ import { testScope } from '../../../runtime/testing/test-scope.ts';
 import { BlobChannel, MAX_QUEUED_QUESTIONS } from './blob-channel.ts';
 import { BlobSearch, OVERDUE_MS, REFERRED_WAITING_MS } from './blob-search.ts';
 import { CACHE_BYTES, type HeldBlob } from './blob-server.ts';
+import { TOP_BYTES } from './block-tree.ts';
+import { SMALL_DIFFERENCE_BYTES } from './fetch-blob.ts';
 import { RecentTrees } from './recent-trees.ts';
 import { held, newServer } from './testing/test-transfer.ts';
 
@@ -19,21 +21,22 @@ const NOTHING: BlobStatus = {
   isOrigin: false,
   isVisit: false,
 };
-const BLOB = held(randomBytes(5_000));
+const BYTES = randomBytes(2 * SMALL_DIFFERENCE_BYTES);
+const BLOB = held(BYTES);
 
 /** A search on a stopped clock, with peers that the test adds. */
-function scene(t: TestContext) {
+function scene(t: TestContext, base = randomBytes(5_000)) {
   const { scope, clock } = testScope(t);
   const channels: BlobChannel[] = [];
   const state = { found: '', asked: [] as string[], referred: [] as readonly PeerEndpoint[] };
   const search = new BlobSearch({
-    maxBytes: 10_000,
+    maxBytes: BYTES.length,
     trees: new RecentTrees(scope),
     channels: () => channels,
     offerOf: ({ status }) => status?.manifest,
     isSeeking: ({ status }) => status?.seeksManifest ?? false,
     isMeeting: () => false,
-    base: async () => randomBytes(5_000),
+    base: async () => base,
     port: () => 6881,
     referred: (peers) => {
       state.referred = peers;
@@ -103,9 +106,18 @@ describe('The search for a blob', () => {
     enter('10.0.0.2', { seeksManifest: true });
     search.review();
     await waitFor('the referral', () => state.referred.length > 0);
-    assert.deepEqual([state.referred, search.receivedBytes], [[{ host: '10.0.0.2', port: 7 }], 0]);
+    assert.deepEqual(state.referred, [{ host: '10.0.0.2', port: 7 }]);
+    assert.ok(search.receivedBytes <= TOP_BYTES);
     clock.tick(REFERRED_WAITING_MS);
     assert.equal(await waitFor('the blob', () => state.found), `${BLOB.hash} from 10.0.0.1`);
+  });
+
+  it('takes a small difference from the publisher, without a referral', async (t) => {
+    const { search, state, enterBusyPublisher } = scene(t, Buffer.from(BYTES).fill(0, 100, 200));
+    enterBusyPublisher();
+    search.review();
+    assert.equal(await waitFor('the blob', () => state.found), `${BLOB.hash} from 10.0.0.1`);
+    assert.deepEqual(state.referred, []);
   });
 
   it('returns to the publisher without waiting if the other peer is gone', async (t) => {

@@ -14,6 +14,8 @@ import { BlobError, copyKnown, type KnownBlocks, longestList } from './block-tre
 
 const REQUESTS_IN_FLIGHT = 16;
 const HASHED_PER_STEP = 1024 * 1024;
+/** Up to this size, a level's difference arrives sooner than a connection to another peer would open. */
+export const SMALL_DIFFERENCE_BYTES = PART_BYTES;
 
 export interface WantedBlob {
   readonly clock: Clock;
@@ -33,7 +35,8 @@ export interface WantedBlob {
  */
 export async function fetchBlob(wanted: WantedBlob): Promise<Uint8Array | readonly PeerEndpoint[]> {
   const { hash, known, port, ask, clock } = wanted;
-  const first = await ask({ type: 'open', hash, wantsTree: known !== undefined, port });
+  // With an earlier version, a referral is accepted only once the difference has proved large.
+  const first = await ask({ type: 'open', hash, wantsTree: known !== undefined, port: known ? undefined : port });
   if (first.type === 'reject' && first.peers.length > 0 && port !== undefined) return first.peers;
   if (first.type === 'reject') throw refused();
   const { sizes } = first;
@@ -46,10 +49,17 @@ export async function fetchBlob(wanted: WantedBlob): Promise<Uint8Array | readon
   const head = unpack(first, Math.min(PART_BYTES, bytes.length));
   bytes.set(head);
   await fetchRanges(wanted, level, [{ offset: head.length, length: bytes.length - head.length }], bytes);
+  let mayBeReferred = port !== undefined;
   while (known && level > 0) {
     const list = bytes;
     bytes = new Uint8Array(sizes[--level]);
-    await fetchRanges(wanted, level, await copyKnown(list, (await known).at(level), bytes, clock), bytes);
+    const missing = await copyKnown(list, (await known).at(level), bytes, clock);
+    if (mayBeReferred && bytesOf(missing) > SMALL_DIFFERENCE_BYTES) {
+      mayBeReferred = false;
+      const answer = await ask({ type: 'open', hash, wantsTree: true, port });
+      if (answer.type === 'reject' && answer.peers.length > 0) return answer.peers;
+    }
+    await fetchRanges(wanted, level, missing, bytes);
   }
   if (await hasHash(bytes, hash, clock)) return bytes;
   if (sizes.length === 1) throw new BlobError('the peer sent other bytes than it had promised');
@@ -63,10 +73,7 @@ async function fetchRanges({ hash, ask }: WantedBlob, level: number, missing: re
   const fetchParts = async () => {
     for (const ranges of parts) {
       const answer = await ask({ type: 'request', hash, level, ranges });
-      const data = unpack(
-        answer,
-        ranges.reduce((sum, { length }) => sum + length, 0),
-      );
+      const data = unpack(answer, bytesOf(ranges));
       let at = 0;
       for (const { offset, length } of ranges) {
         into.set(data.subarray(at, at + length), offset);
@@ -75,6 +82,10 @@ async function fetchRanges({ hash, ask }: WantedBlob, level: number, missing: re
     }
   };
   await Promise.all(Array.from({ length: REQUESTS_IN_FLIGHT }, fetchParts));
+}
+
+function bytesOf(ranges: readonly ByteRange[]): number {
+  return ranges.reduce((sum, { length }) => sum + length, 0);
 }
 
 /** Divides the ranges among requests. */

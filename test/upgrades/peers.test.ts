@@ -15,12 +15,19 @@ function start(stage: Stage, program: string, data: string, command: string, ...
 }
 
 const entriesOf = (table: string, columns: string) =>
-  `(SELECT sha1, first + key AS place, ${columns} FROM ${table}, json_each(entries) WHERE value NOT NULL ORDER BY 1, 2)`;
+  `(SELECT sha1, first + key AS place, ${columns} FROM CONTENT JOIN ${table} USING (owner), json_each(entries)
+    WHERE value NOT NULL ORDER BY 1, 2)`;
 /** Where today's database has the columns of these tables of 0.3.0. */
 const MOVED = {
   CONTENT: 'CONTENT JOIN TORRENT USING (sha1) ORDER BY sha1',
   FILE: entriesOf('FILE', "CAST(value AS INTEGER) AS bytes, substr(value, instr(value, ' ') + 1) AS changed"),
   MADE: entriesOf('MADE', 'value AS identity'),
+};
+
+/** The same for 0.4.0. */
+const OWNED = {
+  FILE: '(SELECT sha1, first, entries FROM FILE JOIN CONTENT USING (owner) ORDER BY FILE.rowid)',
+  MADE: '(SELECT sha1, first, entries FROM MADE JOIN CONTENT USING (owner) ORDER BY MADE.rowid)',
 };
 
 /** Returns a function that reads all rows of a database, from the tables and columns that it has now. */
@@ -99,7 +106,7 @@ for (const release of RELEASES) {
     const before = read();
     assert.equal(before.CONTENT.length, 2);
     PeerDatabase.open(file).close();
-    assert.deepEqual(read('TORRENT' in before ? {} : MOVED), before);
+    assert.deepEqual(read('TORRENT' in before ? OWNED : MOVED), before);
 
     await using resumed = start(stage, SWARMKEEPER, 'getter', 'get', ...args);
     const { fetched } = doneOf(await resumed.ended());

@@ -21,17 +21,29 @@ import { programOf, RELEASES } from './releases.ts';
 
 if (existsSync('/dev/shm')) process.env.TMPDIR = '/dev/shm';
 
-const program = await programOf(RELEASES.find(({ version }) => version === '0.3.0')!);
-const { LockedPlace: Released } = await import(join(program, '../../src/peer/folders/update/locked-place.ts'));
+async function lockedPlaceOf(release: string, folder: string): Promise<typeof LockedPlace> {
+  const program = await programOf(RELEASES.find(({ version }) => version === release)!);
+  return (await import(join(program, '../../src/peer', folder, 'locked-place.ts'))).LockedPlace;
+}
 
-for (const kind of ['exchange', 'links'] as const) {
-  test(`disk with ${kind}: a switch that 0.3.0 left at any step is finished, and keeps the work done since`, async (t) => {
+const EARLIER = {
+  '0.3.0': await lockedPlaceOf('0.3.0', 'folders/update'),
+  '0.4.0': await lockedPlaceOf('0.4.0', 'store/stage'),
+};
+
+for (const [release, kind] of [
+  ['0.3.0', 'exchange'],
+  ['0.3.0', 'links'],
+  ['0.4.0', 'exchange'],
+  ['0.4.0', 'links'],
+] as const) {
+  test(`disk with ${kind}: a switch that ${release} left at any step is finished, and keeps the work done since`, async (t) => {
     const disk = new DiskSteps(t);
     disk.kind = kind;
     let finished = 0;
     for (let [step, isHit] = [0, true]; isHit; step++) {
       const place = new TestPlace(() => disk.calls);
-      place.Locked = Released;
+      place.Locked = EARLIER[release];
       await place.update(VERSIONS[0]);
       const user = userWithConflicts(place, step);
       isHit = await disk.withMishap(step, 'kill', () => place.update(VERSIONS[1]));
@@ -65,7 +77,7 @@ for (const folder of ['', 'sub']) {
     deleteTree(workFoldersOf(place.place).beside);
     execFileSync('mount', ['--bind', mountPoint, mountPoint]);
     try {
-      place.Locked = Released;
+      place.Locked = EARLIER['0.3.0'];
       await assert.rejects(place.update(VERSIONS[1]), { code: 'EXDEV' });
       place.Locked = LockedPlace;
       await place.recover();

@@ -33,7 +33,7 @@ export class PublishedDatabases {
     const isRepublished = (path: string) => {
       const own = old.indexOf(path);
       const index = this.#next.indexOf(path);
-      return own === undefined || index === undefined ? own !== index : old.isRepublished(own, this.#next, index);
+      return own === undefined || index === undefined ? own === index : old.isRepublished(own, this.#next, index);
     };
     return members.every(isRepublished) && members.some((path) => this.#live.seen(path) && this.isModified(path));
   }

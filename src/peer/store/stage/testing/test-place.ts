@@ -71,7 +71,7 @@ export class TestPlace {
   update({ info, metainfo, data, ...tree }: TestTree, manifest: Uint8Array | null = tree.manifest.bytes) {
     return this.#locked(async (locked) => {
       const next = { sha1: formatInfoHash(info.infoHash), metainfo, manifest: undefined, unwanted: this.unwanted };
-      const opened = await locked.open(this.#liveRecord(), { ...next, ...this.style });
+      const opened = await locked.open(this.liveRecord(), { ...next, ...this.style });
       if (manifest) locked.saveManifest(manifest);
       const have = Bitfield.fromWire(opened.have, info.pieceCount);
       const doubtful = Bitfield.fromWire(opened.doubtful, info.pieceCount);
@@ -99,7 +99,7 @@ export class TestPlace {
     look = (_: LockedPlace) => {},
   ): Promise<void> {
     return this.#locked(async (locked) => {
-      await locked.open(this.#liveRecord(), {
+      await locked.open(this.liveRecord(), {
         sha1: formatInfoHash(info.infoHash),
         metainfo,
         manifest: undefined,
@@ -114,7 +114,7 @@ export class TestPlace {
   revert() {
     return this.#locked(async (locked) => {
       await locked.previous();
-      return this.#take(locked, await locked.revert(this.#liveRecord()));
+      return this.#take(locked, await locked.revert(this.liveRecord()));
     });
   }
 
@@ -137,7 +137,7 @@ export class TestPlace {
     }
   }
 
-  #liveRecord(): LiveRecord {
+  liveRecord(): LiveRecord {
     const { stamps, made, madeFolder, metainfo } = this.record;
     const lists = {
       stamps: packed(stamps.map((changed) => changed && `0 ${changed}`)),

@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { missingPrograms } from '../../harness/programs.ts';
+import type { RunningProcess } from '../../harness/running-process.ts';
+import { change } from './trees.ts';
+import { eventsOf, printed, UserStage, userStageMissing } from './user-stage.ts';
+
+const skip = userStageMissing || missingPrograms('sqlite3');
+const sqlite = (path: string, ...statements: string[]) =>
+  execFileSync('sqlite3', [path, ...statements], { encoding: 'utf8' });
+const rows = (table: string, count: number) =>
+  `insert into ${table} select hex(randomblob(100)) from generate_series(1, ${count});`;
+
+test('a student writes to a published database in WAL mode all the time, and no version loses a row', {
+  skip,
+}, async (t) => {
+  const stage = await UserStage.open(t);
+  const original = join(stage.source, 'shop.db');
+  await stage.publish(() => {
+    change(stage.source, { task: 'one' });
+    sqlite(original, 'pragma journal_mode = wal; create table tasks (x); create table answers (x);');
+  });
+  const follower = stage.get(['--follow']);
+  await printed(follower, 'updated');
+  const students: RunningProcess[] = [];
+  const answer = async (student: RunningProcess) => {
+    const before = student.stdout;
+    student.tell(`${rows('answers', 20)} select count(*) from answers;`);
+    await student.until('it has committed', () => student.stdout !== before);
+  };
+  for (let round = 1; round <= 3; round++) {
+    students.push(stage.start(['sqlite3', '-bail', join(stage.copy, 'shop.db')]));
+    for (const student of students) await answer(student);
+    await printed(follower, 'updated', { version: await stage.publish(() => sqlite(original, rows('tasks', 100))) });
+  }
+  for (const student of students) {
+    student.tell('.quit');
+    assert.equal((await student.ended()).stderr, '');
+  }
+  const counts = 'select (select count(*) from tasks), (select count(*) from answers)';
+  const names = readdirSync(stage.copy).filter((name) => name.endsWith('.db'));
+  const found = names.map((name) => [name, sqlite(join(stage.copy, name), 'pragma integrity_check', counts)]);
+  assert.deepEqual(Object.fromEntries(found), {
+    'shop.db': 'ok\n300|0\n',
+    'shop (edited).db': 'ok\n0|60\n',
+    'shop (edited 2).db': 'ok\n100|40\n',
+    'shop (edited 3).db': 'ok\n200|20\n',
+  });
+  assert.equal(eventsOf(follower, 'kept').length, 9);
+});

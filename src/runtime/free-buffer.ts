@@ -6,3 +6,12 @@
 export function freeBuffer({ buffer, byteLength }: Uint8Array): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength && byteLength > 0) buffer.transfer(0);
 }
+
+/** Calls `use` with bytes that are freed afterwards. */
+export function withBytes<Result>(bytes: Uint8Array, use: (bytes: Uint8Array) => Result): Result {
+  try {
+    return use(bytes);
+  } finally {
+    freeBuffer(bytes);
+  }
+}

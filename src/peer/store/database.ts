@@ -1,7 +1,7 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { closeQuietly, openSqliteFile } from '../../runtime/files/sqlite-file.ts';
-import { withBytes } from '../../runtime/free-bytes.ts';
+import { withBytes } from '../../runtime/free-buffer.ts';
 import type { RenamedPaths } from '../disk/disk-names.ts';
 import type { FollowedLinks } from '../disk/file-layer.ts';
 import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
-import { withBytes } from '../../../runtime/free-bytes.ts';
+import { withBytes } from '../../../runtime/free-buffer.ts';
 import { applyPatch, LEAST_PATCHED_BYTES, patchOf } from '../../../runtime/patch.ts';
 import { look } from '../work-folders/entries.ts';
 import type { StoredVersion } from './journal.ts';

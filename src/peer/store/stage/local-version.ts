@@ -7,7 +7,7 @@ import { wantedTree } from '../../disk/tree/wanted-tree.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
 import { knownInfo } from '../known-info.ts';
 import { PartNames } from '../part-names.ts';
-import { FileIndex } from '../versions/file-runs.ts';
+import { FileFinder } from '../versions/file-runs.ts';
 import type { VersionRecord } from './records.ts';
 
 /** A version of a content with the paths that its files have in one place. */
@@ -19,7 +19,7 @@ export class LocalVersion {
   readonly info: TorrentInfo;
   /** Indexes of the files that the user does not want. */
   unwanted: Bitfield;
-  readonly #index: FileIndex;
+  readonly #index: FileFinder;
   /** By file index, as far as they were needed. */
   readonly #paths = new Map<number, string>();
   readonly #parts: PartNames;
@@ -35,7 +35,7 @@ export class LocalVersion {
     this.renamed = renamed;
     this.info = info ?? knownInfo({ sha1, metainfo, savedAs, renamed });
     const { files } = this.info;
-    this.#index = new FileIndex(files);
+    this.#index = new FileFinder(files);
     this.unwanted = unwanted ? Bitfield.fromWire(unwanted, files.length) : new Bitfield(files.length);
     this.#parts = new PartNames(files, sha1);
     this.#manifestBytes = record.manifest;

@@ -1,4 +1,4 @@
-import { freeBytes } from '../../../runtime/free-bytes.ts';
+import { freeBuffer } from '../../../runtime/free-buffer.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
@@ -179,7 +179,7 @@ export class LockedPlace {
   handedOver(): void {
     this.#work.close();
     const lists = this.#update?.old.record.lists;
-    freeBytes(lists?.stamps.bytes, lists?.made.bytes);
+    for (const { bytes } of lists ? [lists.stamps, lists.made] : []) freeBuffer(bytes);
     this.#update = undefined;
     this.#replaced = undefined;
     this.#isSwitching = false;

@@ -12,7 +12,7 @@ export interface FileRun {
 const SEARCHES = 16;
 
 /** Finds the stored files of a version by their paths. A few paths need no map of all. */
-export class FileIndex {
+export class FileFinder {
   readonly #files: readonly ContentFile[];
   /** Undefined marks a path that no file has. */
   readonly #byPath = new Map<string, number | undefined>();
@@ -57,7 +57,7 @@ export class FileIndex {
 
 /** Returns the stored files that have the same paths in both versions. */
 export function commonRuns(earlier: readonly ContentFile[], later: readonly ContentFile[]): FileRun[] {
-  const index = new FileIndex(earlier);
+  const index = new FileFinder(earlier);
   const runs: FileRun[] = [];
   let expected = 0;
   const isExpected = (to: number) =>

@@ -1,4 +1,4 @@
-import { withBytes } from '../../../runtime/free-bytes.ts';
+import { withBytes } from '../../../runtime/free-buffer.ts';
 import { applyPatch, LEAST_PATCHED_BYTES, patchOf } from '../../../runtime/patch.ts';
 import { NEW_KEY } from '../database-format.ts';
 import type { Statements } from '../statements.ts';

@@ -8,7 +8,7 @@ import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { PEER_FILE, PeerDatabase } from '../database.ts';
 import { moveDownload } from '../move-download.ts';
 import { entryReader } from './file-entries.ts';
-import { commonRuns, earlierIndex, FileIndex } from './file-runs.ts';
+import { commonRuns, earlierIndex, FileFinder } from './file-runs.ts';
 
 /** A name that begins with a dot is a pad file. */
 const filesOf = (names: readonly string[]): ContentFile[] =>
@@ -133,9 +133,9 @@ test('a later version moves to another database with its entries and its bases',
   assert.equal(other.rows('MADE').size, path.rows('MADE').size);
 });
 
-test('the index of files gives the same answers before and after it has built its map', () => {
+test('the finder of files gives the same answers before and after it has built its map', () => {
   const names = [...numbered(50), '.pad'];
-  const index = new FileIndex(filesOf(names));
+  const index = new FileFinder(filesOf(names));
   for (let round = 0; round < 40; round++) {
     assert.equal(index.indexOf(`top/none-${round}`), undefined);
     assert.equal(index.indexOf(`top/file-${(round * 7) % 50}`), (round * 7) % 50);

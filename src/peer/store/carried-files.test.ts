@@ -33,13 +33,22 @@ async function secondVersion(t: TestContext, meanwhile: string) {
   for (const name of ['a', 'b', 'c']) save(name);
   const first = await share();
   save('a');
-  return { storage, ...(await share(first.content.sha1, () => save(meanwhile))) };
+  return { storage, first, share, save, ...(await share(first.content.sha1, () => save(meanwhile))) };
 }
 
 describe('The next version of a shared folder', () => {
   it('looks at the files that were hashed for it', async (t) => {
     const { have, doubtful } = await secondVersion(t, 'a');
     assert.deepEqual([[...have], [...doubtful]], [[1, 2], [0]]);
+  });
+
+  it('needs no hashing after a restart, even if a version before it has failed', async (t) => {
+    const { storage, first, share, save, content: failed } = await secondVersion(t, 'a');
+    await storage.remove(failed.sha1, false);
+    save('a');
+    const { content } = await share(first.content.sha1);
+    await storage.closeContent(content.sha1);
+    assert.ok((await storage.open(content, 3)).have.isFull);
   });
 
   it('does not look at the others, and still sends no edit of them, not even after a restart', async (t) => {

@@ -90,6 +90,8 @@ export class ChunkStore {
   #restored: readonly number[] = [];
   /** Indexes of the files that the user does not want. */
   #unwanted: Bitfield;
+  /** True once `carry` has given its entries in FILE to another version. */
+  #hasCarried = false;
   #closed = false;
 
   /**
@@ -327,9 +329,11 @@ export class ChunkStore {
   /**
    * Passes on to the next version of a shared path the files that this one has verified in the same states. Their
    * entries move along, so this one would be hashed again if it were ever opened again.
-   * @returns its `ChunkStoreOptions.carried`
+   * @returns its `ChunkStoreOptions.carried`; undefined if a version that has failed since has taken the entries
    */
-  carry(next: TorrentInfo, hashed: StateList): StateList {
+  carry(next: TorrentInfo, hashed: StateList): StateList | undefined {
+    if (this.#hasCarried) return undefined;
+    this.#hasCarried = true;
     const sha1 = formatInfoHash(next.infoHash);
     const proven = this.provenStates();
     const runs = sameStates(proven, hashed, commonRuns(this.#parts.info.files, next.files));

@@ -7,6 +7,7 @@ import { ReceivedOffers, type ReceivedOffersOptions, type UndecidedOffer } from 
 import type { Peer } from '../peer.ts';
 import { PeerError } from '../peer-error.ts';
 import { AllowedFolders, requireAbsolute } from './allowed-folders.ts';
+import { freeBytes } from './folder-contents.ts';
 import { type Reach, reachOf, type Surroundings } from './reach.ts';
 import { ShareFolder } from './share-folder.ts';
 import { type Hash, Shares } from './shares.ts';

@@ -19,7 +19,13 @@ import type { LiveFiles, Seen } from './live-files.ts';
 import { LocalVersion } from './local-version.ts';
 import { type HasHole, inSteps, isPieceRight, spansOf } from './piece-check.ts';
 import type { LiveRecord } from './records.ts';
-import type { StagedFiles } from './staged-files.ts';
+
+/** See `StagedFiles`. */
+interface NextFiles {
+  originOf(index: number): string;
+  borrowed(index: number): Seen | undefined;
+  isKept(index: number): boolean;
+}
 
 /** The version that the live folder has, and what the user has done to it. */
 export class LiveVersion extends LocalVersion {
@@ -134,7 +140,7 @@ export class LiveVersion extends LocalVersion {
    * Returns whether a piece of the next version is a verified one of this version, in the same untouched files.
    * @param isIgnored returns whether a file of the next version need not be untouched
    */
-  vouchesFor(next: LocalVersion, staged: StagedFiles, piece: number, isIgnored?: (index: number) => boolean): boolean {
+  vouchesFor(next: LocalVersion, staged: NextFiles, piece: number, isIgnored?: (index: number) => boolean): boolean {
     const spans = spansOf(next.info, piece);
     const { file: anchor } = spans.find(({ file }) => next.info.files[file].kind === 'file') ?? spans[0];
     const first = this.indexOf(staged.originOf(anchor));

@@ -25,6 +25,13 @@ test('a path knows its shared version, and the next one names it', async (t) => 
   assert.deepEqual(replaced, [first.content.sha1, undefined]);
 });
 
+test('the stored version keeps no other bytes alive on the thread that it is sent to', async () => {
+  await using watching = await WatchingPeer.open();
+  const { first } = await sharedNotes(watching);
+  const stored = first.content.versions.known.stored!;
+  assert.equal(stored.buffer.byteLength, stored.length);
+});
+
 test('a version waits for the other tasks of its path, and can be cancelled meanwhile', async (t) => {
   await using watching = await WatchingPeer.open();
   const { paths, contents } = watching.peer;

@@ -69,7 +69,8 @@ export class ContentVersion {
   get stored(): Uint8Array | undefined {
     const rival = this.#rival;
     const rest = rival && 'signature' in rival ? encodeVersion(rival) : Buffer.from(rival?.key ?? '', 'hex');
-    return this.current && Buffer.concat([encodeVersion(this.current), rest]);
+    // A short `Buffer` is a view of a pool of 64 KiB, all of which would be copied to the writing thread.
+    return this.current && new Uint8Array(Buffer.concat([encodeVersion(this.current), rest]));
   }
 
   /** The current version and its rival, as far as they are known. */

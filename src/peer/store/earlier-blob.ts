@@ -1,4 +1,5 @@
 import { SENT_KEY } from '../../bittorrent/metainfo.ts';
+import { freeBuffer } from '../../runtime/free-buffer.ts';
 import type { PeerDatabase } from './database.ts';
 import { numberedName, visibleName } from './ownership/saved-name.ts';
 
@@ -29,7 +30,9 @@ export function earlierBlob(
   const sha1 = query.replaces ?? latestNamesake(database, query);
   const torrent = sha1 && database.metainfo(sha1);
   if (!torrent || (mayBePrivate(torrent) && !(query.replaces && query.isPrivate))) return undefined;
-  return part === 'torrent' ? torrent : database.manifest(sha1);
+  if (part === 'torrent') return torrent;
+  freeBuffer(torrent);
+  return database.manifest(sha1);
 }
 
 function latestNamesake(database: PeerDatabase, { sha1, folder, name }: EarlierQuery): string | undefined {

@@ -36,6 +36,9 @@ test('a student writes to a published database in WAL mode all the time, and no 
     for (const student of students) await answer(student);
     await printed(follower, 'updated', { version: await stage.publish(() => sqlite(original, rows('tasks', 100))) });
   }
+  // The others must not delete its log when they close, although they know theirs by the same name.
+  const last = stage.start(['sqlite3', '-bail', join(stage.copy, 'shop.db')]);
+  await answer(last);
   for (const student of students) {
     student.tell('.quit');
     assert.equal((await student.ended()).stderr, '');
@@ -44,7 +47,7 @@ test('a student writes to a published database in WAL mode all the time, and no 
   const names = readdirSync(stage.copy).filter((name) => name.endsWith('.db'));
   const found = names.map((name) => [name, sqlite(join(stage.copy, name), 'pragma integrity_check', counts)]);
   assert.deepEqual(Object.fromEntries(found), {
-    'shop.db': 'ok\n300|0\n',
+    'shop.db': 'ok\n300|20\n',
     'shop (edited).db': 'ok\n0|60\n',
     'shop (edited 2).db': 'ok\n100|40\n',
     'shop (edited 3).db': 'ok\n200|20\n',

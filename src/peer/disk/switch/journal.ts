@@ -30,8 +30,19 @@ export async function readPrevious(path: string): Promise<PreviousVersion> {
   return parseRecord(path, readFileSync(path, 'utf8'), (await import('./journal-schemas.ts')).PREVIOUS_VERSION);
 }
 
+/**
+ * Reads only the marks of a previous version. Each update needs them, and loading the schemas would cost more than a
+ * small update. They are only compared, so any text is harmless.
+ * @throws {UpdateError} BAD_WORK_FOLDER
+ */
+export function readRetired(path: string): PreviousVersion['retired'] {
+  const parse = (record: unknown) =>
+    (record as PreviousVersion).retired.map(([at, mark]) => [`${at}`, `${mark}`] as const);
+  return parseRecord(path, readFileSync(path, 'utf8'), { parse });
+}
+
 /** @throws {UpdateError} BAD_WORK_FOLDER */
-export function parseRecord<Record>(path: string, text: string, schema: z.ZodType<Record>): Record {
+export function parseRecord<Record>(path: string, text: string, schema: { parse(value: unknown): Record }): Record {
   let isNewer = false;
   try {
     const parsed = JSON.parse(text);

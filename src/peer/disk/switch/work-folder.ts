@@ -23,7 +23,7 @@ import { WorkDisks } from '../work-folders/work-disks.ts';
 import { applyAttributes, TreeChange } from './apply-change.ts';
 import { Bases } from './bases.ts';
 import { type Change, changedPaths, retiredBy } from './change.ts';
-import { type Journal, type PreviousVersion, readJournal, readPrevious, writeRecord } from './journal.ts';
+import { type Journal, type PreviousVersion, readJournal, readPrevious, readRetired, writeRecord } from './journal.ts';
 
 /** The journal has the name of the last step that is complete and durable. */
 const PHASES = ['begun', 'removed', 'added'] as const;
@@ -87,8 +87,8 @@ export class WorkFolder {
   }
 
   /** Returns undefined if there is none. @throws {UpdateError} BAD_WORK_FOLDER */
-  async previous(name = 'version.json'): Promise<PreviousVersion | undefined> {
-    const path = join(this.path, 'previous', name);
+  async previous(): Promise<PreviousVersion | undefined> {
+    const path = this.#previousRecord;
     return look(path) && (await readPrevious(path));
   }
 
@@ -97,12 +97,12 @@ export class WorkFolder {
    */
   async makeRoom(): Promise<void> {
     const previous = await this.previous();
-    const marks = await this.#previousMarks();
+    const marks = this.#previousMarks();
     const isAtomic = this.versions.shown !== undefined;
     // The version folder that a journal names is not shown yet.
     const mustStay = isAtomic ? this.hasJournal : previous?.at !== undefined;
     if (mustStay || marks.length === 0) return;
-    const record = join(this.path, 'previous', 'version.json');
+    const record = this.#previousRecord;
     if (look(record)) renameSync(record, join(dirname(record), GIVEN_UP));
     if (isAtomic) this.versions.dropOthers(this.#kept, () => false);
     else for (const work of this.disks.all) this.#dissolveFiles(join(work, 'previous'), marks);
@@ -159,14 +159,16 @@ export class WorkFolder {
 
   /** Ends a switch that was reported. */
   close(): void {
-    const previous = join(this.path, 'previous', 'version.json');
-    const journals = PHASES.map((phase) => this.#journal(phase)).filter((path) => look(path));
-    // The next update needs the bases of the present version too.
-    const records = look(previous) ? [previous, ...journals] : journals;
-    this.bases.keepOnly(records);
+    const phase = this.#phase();
+    // The next update needs the bases of the present version too, which only the journal names.
+    if (phase && look(this.#previousRecord)) this.bases.keepOnly([this.#previousRecord, this.#journal(phase)]);
     this.#deleteJournal();
-    if (!records.includes(previous)) this.bases.keepOnly([]);
     this.#kept.clear();
+  }
+
+  /** Deletes all bases unless a previous version needs some. There must be no journal. */
+  dropUnusedBases(): void {
+    if (!look(this.#previousRecord)) this.bases.keepOnly([]);
   }
 
   /** Deletes what was prepared for a switch that has no journal. */
@@ -183,8 +185,8 @@ export class WorkFolder {
   }
 
   /** Deletes the previous version, and all versions of `--atomic`. What the user has written there returns. */
-  async dropVersions(): Promise<void> {
-    const marks = await this.#previousMarks();
+  dropVersions(): void {
+    const marks = this.#previousMarks();
     for (const work of this.disks.all) this.#dissolve(join(work, 'previous'), marks);
     this.versions.remove(this.#kept);
     this.close();
@@ -219,7 +221,7 @@ export class WorkFolder {
   async #finish(journal: Journal): Promise<Switched> {
     const { change, isRepair, keptIn, shown } = journal;
     if (shown !== undefined) this.versions.show(shown, this.#kept);
-    const marks = isRepair ? retiredBy(change) : await this.#previousMarks();
+    const marks = isRepair ? retiredBy(change) : this.#previousMarks();
     // The main one comes last, because it has the marks of all.
     for (const work of this.disks.all.filter((each) => look(join(each, 'retired')))) {
       if (keptIn !== undefined) this.#reveal(join(work, 'retired', 'files', this.#place.savedAs), keptIn);
@@ -248,8 +250,9 @@ export class WorkFolder {
     syncEntries([live.at(path), live.at(parentOf(path))], this.#calls);
   }
 
-  async #previousMarks(): Promise<Marks> {
-    return (await this.previous(this.hasGivenUpPrevious ? GIVEN_UP : undefined))?.retired ?? [];
+  #previousMarks(): Marks {
+    const path = join(this.path, 'previous', this.hasGivenUpPrevious ? GIVEN_UP : 'version.json');
+    return look(path) ? readRetired(path) : [];
   }
 
   #dissolve(folder: string, marks: Marks): void {
@@ -280,6 +283,10 @@ export class WorkFolder {
 
   #journal(phase: Phase): string {
     return join(this.path, `journal-${phase}.json`);
+  }
+
+  get #previousRecord(): string {
+    return join(this.path, 'previous', 'version.json');
   }
 
   #live(): RealTree {

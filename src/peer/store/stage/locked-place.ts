@@ -190,8 +190,9 @@ export class LockedPlace {
     try {
       if (work.hasJournal) return true;
       if (drops !== 'nothing') work.dropStaged();
-      if (drops === 'all') await work.dropVersions();
+      if (drops === 'all') work.dropVersions();
       work.clear();
+      work.dropUnusedBases();
     } finally {
       this.abandon();
     }

@@ -1,8 +1,8 @@
 import { companionsOf, databaseOf } from '../../disk/work-folders/database-files.ts';
-import type { Delta } from './delta.ts';
 import type { LiveFiles } from './live-files.ts';
 import type { LiveVersion } from './live-version.ts';
 import type { LocalVersion } from './local-version.ts';
+import type { Locations } from './plan-change.ts';
 
 /**
  * The databases that are published with a companion, because a program of the publisher has them open. A version
@@ -14,34 +14,57 @@ export class PublishedDatabases {
   readonly #live: LiveFiles;
   readonly #databases: ReadonlySet<string>;
 
-  constructor(old: LiveVersion, next: LocalVersion, live: LiveFiles, { companions }: Delta) {
+  /** @param companions see `Delta` */
+  constructor(old: LiveVersion, next: LocalVersion, live: LiveFiles, companions: readonly string[]) {
     this.#old = old;
     this.#next = next;
     this.#live = live;
     this.#databases = new Set(companions.filter((path) => live.isCompanion(path)).map((path) => databaseOf(path)!));
   }
 
-  /** Returns the paths of all files that belong together with this one; undefined if it is part of no such database. */
-  membersOf(path: string): string[] | undefined {
-    const database = databaseOf(path) ?? path;
-    return this.#databases.has(database) ? [database, ...companionsOf(database)] : undefined;
+  /** Returns whether a file is part of one. */
+  has(path: string): boolean {
+    return this.#databases.has(databaseOf(path) ?? path);
   }
 
-  /** Returns whether the user has changed a database, and the publisher has not. All its files then stay as they are. */
-  hasOnlyOwnEdit(members: readonly string[]): boolean {
+  /**
+   * Returns whether a file of the next version stays as the user has made it, even deleted, because the user has
+   * changed its database and the publisher has not. Returns undefined if the file is part of none.
+   */
+  hasOnlyOwnEdit(index: number): boolean | undefined {
     const old = this.#old;
-    const isRepublished = (path: string) => {
-      const own = old.indexOf(path);
-      const index = this.#next.indexOf(path);
-      return own === undefined || index === undefined ? own === index : old.isRepublished(own, this.#next, index);
+    const path = this.#next.pathOf(index);
+    if (!this.has(path)) return undefined;
+    const isRepublished = (member: string) => {
+      const own = old.indexOf(member);
+      const theirs = this.#next.indexOf(member);
+      return own === undefined || theirs === undefined ? own === theirs : old.isRepublished(own, this.#next, theirs);
     };
-    return members.every(isRepublished) && members.some((path) => this.#live.seen(path) && this.isModified(path));
+    const isEdited = (member: string) => this.#live.seen(member) !== undefined && this.#isModified(member);
+    return membersOf(path).every(isRepublished) && membersOf(path).some(isEdited) && this.#isModified(path);
+  }
+
+  /** Returns the files that could stay, but must be replaced because another file of their database is. */
+  replacedWithOthers(locations: Locations): number[] {
+    const changes = (path: string) => {
+      const index = this.#next.indexOf(path);
+      return index === undefined ? this.#old.indexOf(path) !== undefined : locations.get(index) === 'staged';
+    };
+    const changing = [...this.#databases].map(membersOf).filter((members) => members.some(changes));
+    const indexes = changing.flat().flatMap((path) => this.#next.indexOf(path) ?? []);
+    return indexes.filter((index) => locations.get(index) === 'live');
   }
 
   /** Returns whether a file is not the old version's: the user has added, edited or deleted it. */
-  isModified(path: string): boolean {
+  #isModified(path: string): boolean {
     const own = this.#old.indexOf(path);
     const seen = this.#live.seen(path);
     return own === undefined || !seen || this.#old.ownerOf(own, seen) === 'edited';
   }
+}
+
+/** Returns the paths of a database and of all its companions. @param path of any of them */
+function membersOf(path: string): string[] {
+  const database = databaseOf(path) ?? path;
+  return [database, ...companionsOf(database)];
 }

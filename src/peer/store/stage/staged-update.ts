@@ -1,12 +1,9 @@
 import { realpathSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { piecesOf } from '../../../bittorrent/content-layout.ts';
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { wantedPieces } from '../../base/file-choice.ts';
 import { applyAttributes } from '../../disk/disk-attributes.ts';
-import type { RenamedPaths } from '../../disk/disk-names.ts';
-import { storablePaths } from '../../disk/disk-names.ts';
 import { type AttributeName, FileError } from '../../disk/file-layer.ts';
 import type { IsHole, PunchHole } from '../../disk/holes.ts';
 import { bytesOf, textOf } from '../../disk/switch/bases.ts';
@@ -15,25 +12,22 @@ import type { PreviousVersion } from '../../disk/switch/journal.ts';
 import { UpdateError } from '../../disk/switch/update-error.ts';
 import type { WorkFolder } from '../../disk/switch/work-folder.ts';
 import { condensed } from '../../disk/tree/not-copied.ts';
-import { isLikeWorkFolder } from '../../disk/tree/own-names.ts';
 import { look, markOf, type SwitchCalls, syncEntries, tryLink, withOpen } from '../../disk/work-folders/entries.ts';
 import { copyEntry } from '../../disk/work-folders/move-entry.ts';
-import { parentOf } from '../../disk/work-folders/paths.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
-import { infoSavedAs, knownInfo } from '../known-info.ts';
 import { audienceOf } from '../reuse/earlier-messages.ts';
 import type { UserModified } from '../threads/storage-messages.ts';
-import { commonRuns, outsideRuns } from '../versions/file-runs.ts';
+import { bothVersions, type NextRecord } from './both-versions.ts';
 import { Delta } from './delta.ts';
 import { findMoves } from './find-moves.ts';
 import { type HandOver, handOverOf, notKept, storedOf } from './hand-over.ts';
 import { LiveFiles } from './live-files.ts';
-import { LiveVersion } from './live-version.ts';
-import { LocalVersion } from './local-version.ts';
+import type { LiveVersion } from './live-version.ts';
+import type { LocalVersion } from './local-version.ts';
 import { spansOf } from './piece-check.ts';
 import { ChangePlan, type FileLocation, isPublishers, type Locations } from './plan-change.ts';
 import { PublishedDatabases } from './published-databases.ts';
-import type { LiveRecord, VersionRecord } from './records.ts';
+import type { LiveRecord } from './records.ts';
 import { StagedFiles } from './staged-files.ts';
 import { stageTree } from './staged-links.ts';
 
@@ -68,10 +62,7 @@ export interface StagedUpdateOptions {
   readonly calls: UpdateCalls;
   /** Undefined for the first version of `--atomic`. */
   readonly old: LiveRecord | undefined;
-  /**
-   * Without `renamed`, the paths are chosen for this disk. Without `unwanted`, the user's choice of files carries over.
-   */
-  readonly next: Omit<VersionRecord, 'renamed'> & UpdateStyle & { readonly renamed?: RenamedPaths | undefined };
+  readonly next: NextRecord & UpdateStyle;
 }
 
 /** One update of one place, from the first look at the live folder to the switch. All of it waits for the disk. */
@@ -92,21 +83,18 @@ export class StagedUpdate {
   /** @throws {FileError} */
   constructor(options: StagedUpdateOptions) {
     const { place, work, calls, next } = options;
-    const old = options.old ?? { ...next, ...NOTHING_THERE };
     const { shown } = work.versions;
     this.#options = options;
     this.#isAtomic = shown !== undefined || next.isAtomic === true;
     this.liveFolder = this.#isAtomic ? work.versions.folderOf(shown ?? 0) : place.folder;
     this.#live = new LiveFiles(this.liveFolder, calls.isHole);
-    this.old = new LiveVersion(place, old, this.#live, infoSavedAs(torrentOf(old), place.savedAs, old.renamed));
-    const torrent = torrentOf(next);
-    const renamed = next.renamed ?? this.#storablePaths(torrent);
-    this.next = new LocalVersion(place, { ...next, renamed }, infoSavedAs(torrent, place.savedAs, renamed));
-    if (!next.unwanted) this.#carryChoiceOver();
+    ({ old: this.old, next: this.next } = bothVersions(place, options.old, next, this.#live));
     // Without the old modes and times, nothing would show which files keep theirs.
-    const mayTrust = this.#leavesEdits && old.isApplied && old.manifest !== undefined;
+    const mayTrust = this.#leavesEdits && this.old.record.isApplied && this.old.manifestBytes !== undefined;
     this.#delta = new Delta(this.old, this.next, mayTrust ? options.old?.suspects : undefined);
-    this.#databases = new PublishedDatabases(this.old, this.next, this.#live, this.#delta);
+    // A version of `--atomic` has a folder of its own, where no file of another one is.
+    const companions = this.#isAtomic ? [] : this.#delta.companions;
+    this.#databases = new PublishedDatabases(this.old, this.next, this.#live, companions);
     this.#requireUpdatable();
     const isAdded = (path: string) => this.old.isAdded(path);
     const mayBorrow = (index: number, origin: string) => this.#mayBorrow(index, origin);
@@ -159,7 +147,12 @@ export class StagedUpdate {
   userModified(): UserModified {
     const { next, files } = this;
     const canTell = next.manifestBytes !== undefined || next.sha1 === this.old.sha1;
-    const left = this.#leavesEdits && canTell ? this.#delta.indexes.filter((index) => this.#hasOnlyOwnEdit(index)) : [];
+    const left =
+      this.#leavesEdits && canTell
+        ? this.#delta.indexes.filter(
+            (index) => this.#databases.hasOnlyOwnEdit(index) ?? this.old.hasOnlyOwnEdit(next, index),
+          )
+        : [];
     this.#left = new Set(left);
     const isIgnored = (index: number) =>
       this.#left.has(index) || next.unwanted.has(index) || next.info.files[index].kind !== 'file';
@@ -185,7 +178,7 @@ export class StagedUpdate {
     for (const [index, where] of this.#locations()) {
       if (where && (where !== 'live' || plan.needsCopy(index))) files.stage(index);
     }
-    for (const index of this.#delta.indexes) if (this.#changesWithDatabase(index)) files.stage(index);
+    for (const index of this.#databases.replacedWithOthers(this.#locations())) files.stage(index);
     const lost = new Set(files.takeLost());
     const spared = new Set(this.userModified().pieces);
     for (const piece of wantedPieces(info, unwanted)) if (!files.have.has(piece) && !spared.has(piece)) lost.add(piece);
@@ -226,7 +219,7 @@ export class StagedUpdate {
       return 'staged';
     };
     const locations = new Map(this.#delta.indexes.map((index) => [index, locationOf(index)]));
-    for (const index of locations.keys().filter((each) => this.#changesWithDatabase(each, locations))) {
+    for (const index of this.#databases.replacedWithOthers(locations)) {
       const from = this.#live.at(this.files.originOf(index));
       this.files.adopt(index, (to) => copyEntry(from, look(from)!, to));
       locations.set(index, 'staged');
@@ -275,8 +268,7 @@ export class StagedUpdate {
     const { disks } = this.#options.work;
     if (!seen || (live.seen(path)?.kind === 'file' && old.isAdded(path))) return false;
     // A database that is in use stays with its companions.
-    if (live.hasCompanions(origin) || this.#databases.membersOf(origin) || this.#databases.membersOf(path))
-      return false;
+    if (live.hasCompanions(origin) || this.#databases.has(origin) || this.#databases.has(path)) return false;
     return disks.folderFor(origin) === disks.folderFor(path) && isPublishers(old.ownerOf(oldIndex, seen));
   }
 
@@ -380,24 +372,6 @@ export class StagedUpdate {
     return { ...handOver, notCopied: condensed([...tree.notCopied, ...unkept, ...handOver.notCopied]) };
   }
 
-  #hasOnlyOwnEdit(index: number): boolean {
-    const path = this.next.pathOf(index);
-    const members = this.#databases.membersOf(path);
-    if (!members) return this.old.hasOnlyOwnEdit(this.next, index);
-    return this.#databases.hasOnlyOwnEdit(members) && this.#databases.isModified(path);
-  }
-
-  /** Returns whether a file that could stay must be replaced, because another file of its database is. */
-  #changesWithDatabase(index: number, locations?: Locations): boolean {
-    const locationOf = (at: number) => (locations ? locations.get(at) : this.#locationOf(at));
-    const members = this.#isAtomic ? undefined : this.#databases.membersOf(this.next.pathOf(index));
-    const changes = (path: string) => {
-      const at = this.next.indexOf(path);
-      return at === undefined ? this.old.indexOf(path) !== undefined : locationOf(at) === 'staged';
-    };
-    return members !== undefined && locationOf(index) === 'live' && members.some(changes);
-  }
-
   #locations(): Locations {
     return new Map(this.#delta.indexes.map((index) => [index, this.#locationOf(index)]));
   }
@@ -424,37 +398,6 @@ export class StagedUpdate {
     return true;
   }
 
-  #storablePaths(torrent: TorrentInfo): RenamedPaths {
-    const old = this.old;
-    const isPlain = this.#options.old && old.renamed.size === 0 && torrent.name === old.savedAs;
-    // Most versions bring no new name, and trying all names on the disk takes time.
-    const bringsNames = () => {
-      const unknown = outsideRuns(commonRuns(old.info.files, torrent.files), torrent.files.length);
-      return unknown.some((index) => torrent.files[index].kind === 'file');
-    };
-    // Release 0.3.0 has stored such names as they are.
-    const posesAsOurs = () => torrent.files.some(({ path }) => path.some(isLikeWorkFolder));
-    if (isPlain && !bringsNames() && !posesAsOurs()) return new Map();
-    return storablePaths({ info: torrent, ...this.#options.place, former: new Map() });
-  }
-
-  /** A new file is wanted, unless the nearest folder that the old version has holds only unwanted files. */
-  #carryChoiceOver(): void {
-    const old = this.old;
-    if (old.unwanted.count === 0) return;
-    const hasWanted = new Map<string, boolean>();
-    for (const index of old.indexes) {
-      for (let path = old.pathOf(index); path !== ''; path = parentOf(path)) {
-        hasWanted.set(path, hasWanted.get(path) || !old.unwanted.has(index));
-      }
-    }
-    for (const index of this.next.indexes) {
-      let path = this.next.pathOf(index);
-      while (path !== '' && !hasWanted.has(path)) path = parentOf(path);
-      if (hasWanted.get(path) === false) this.next.unwanted.add(index);
-    }
-  }
-
   #requireUpdatable(): void {
     const path = pathOfPlace(this.#options.place);
     if (this.#isAtomic && this.next.unwanted.count > 0)
@@ -471,22 +414,3 @@ export class StagedUpdate {
 }
 
 const NOTHING = new Uint8Array(0);
-const NO_ENTRIES = { bytes: NOTHING, rows: [], slots: undefined };
-/** A download that has not begun. */
-const NOTHING_THERE = {
-  manifest: undefined,
-  manifestHash: undefined,
-  version: undefined,
-  renamed: new Map(),
-  isApplied: false,
-  chunks: [],
-  lists: { stamps: NO_ENTRIES, made: NO_ENTRIES },
-};
-
-/** The torrent that was parsed last. The next update usually replaces that one. */
-let last: { readonly sha1: string; readonly torrent: TorrentInfo } | undefined;
-
-function torrentOf({ sha1, metainfo }: Pick<VersionRecord, 'sha1' | 'metainfo'>): TorrentInfo {
-  if (last?.sha1 !== sha1) last = { sha1, torrent: knownInfo({ sha1, metainfo }) };
-  return last.torrent;
-}

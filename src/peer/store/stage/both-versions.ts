@@ -1,0 +1,82 @@
+import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { type RenamedPaths, storablePaths } from '../../disk/disk-names.ts';
+import { isLikeWorkFolder } from '../../disk/tree/own-names.ts';
+import { parentOf } from '../../disk/work-folders/paths.ts';
+import type { Place } from '../../disk/work-folders/place.ts';
+import { infoSavedAs, knownInfo } from '../known-info.ts';
+import { commonRuns, outsideRuns } from '../versions/file-runs.ts';
+import type { LiveFiles } from './live-files.ts';
+import { LiveVersion } from './live-version.ts';
+import { LocalVersion } from './local-version.ts';
+import type { LiveRecord, VersionRecord } from './records.ts';
+
+/** Without `renamed`, the paths are chosen for this disk. Without `unwanted`, the user's choice of files carries over. */
+export type NextRecord = Omit<VersionRecord, 'renamed'> & { readonly renamed?: RenamedPaths | undefined };
+
+const NO_ENTRIES = { bytes: new Uint8Array(0), rows: [], slots: undefined };
+/** A download that has not begun. */
+const NOTHING_THERE = {
+  manifest: undefined,
+  manifestHash: undefined,
+  version: undefined,
+  renamed: new Map(),
+  isApplied: false,
+  chunks: [],
+  lists: { stamps: NO_ENTRIES, made: NO_ENTRIES },
+};
+
+/**
+ * Returns the two versions of an update, with the paths that their files have in its place.
+ * @param stored undefined for the first version of `--atomic`
+ */
+export function bothVersions(
+  place: Place,
+  stored: LiveRecord | undefined,
+  wanted: NextRecord,
+  live: LiveFiles,
+): { readonly old: LiveVersion; readonly next: LocalVersion } {
+  const record = stored ?? { ...wanted, ...NOTHING_THERE };
+  const old = new LiveVersion(place, record, live, infoSavedAs(torrentOf(record), place.savedAs, record.renamed));
+  const torrent = torrentOf(wanted);
+  const choosePaths = () =>
+    stored && hasOnlyKnownNames(torrent, old)
+      ? new Map()
+      : storablePaths({ info: torrent, ...place, former: new Map() });
+  const renamed = wanted.renamed ?? choosePaths();
+  const next = new LocalVersion(place, { ...wanted, renamed }, infoSavedAs(torrent, place.savedAs, renamed));
+  if (!wanted.unwanted) carryChoiceOver(old, next);
+  return { old, next };
+}
+
+/** Most versions bring no new name, and trying all names on the disk takes time. */
+function hasOnlyKnownNames({ name, files }: TorrentInfo, old: LiveVersion): boolean {
+  if (old.renamed.size > 0 || name !== old.savedAs) return false;
+  const unknown = outsideRuns(commonRuns(old.info.files, files), files.length);
+  if (unknown.some((index) => files[index].kind === 'file')) return false;
+  // Release 0.3.0 has stored such names as they are.
+  return !files.some(({ path }) => path.some(isLikeWorkFolder));
+}
+
+/** A new file is wanted, unless the nearest folder that the old version has holds only unwanted files. */
+function carryChoiceOver(old: LiveVersion, next: LocalVersion): void {
+  if (old.unwanted.count === 0) return;
+  const hasWanted = new Map<string, boolean>();
+  for (const index of old.indexes) {
+    for (let path = old.pathOf(index); path !== ''; path = parentOf(path)) {
+      hasWanted.set(path, hasWanted.get(path) || !old.unwanted.has(index));
+    }
+  }
+  for (const index of next.indexes) {
+    let path = next.pathOf(index);
+    while (path !== '' && !hasWanted.has(path)) path = parentOf(path);
+    if (hasWanted.get(path) === false) next.unwanted.add(index);
+  }
+}
+
+/** The torrent that was parsed last. The next update usually replaces that one. */
+let last: { readonly sha1: string; readonly torrent: TorrentInfo } | undefined;
+
+function torrentOf({ sha1, metainfo }: Pick<VersionRecord, 'sha1' | 'metainfo'>): TorrentInfo {
+  if (last?.sha1 !== sha1) last = { sha1, torrent: knownInfo({ sha1, metainfo }) };
+  return last.torrent;
+}

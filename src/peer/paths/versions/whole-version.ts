@@ -22,8 +22,11 @@ export function wholeVersions(seeded: readonly SeededContent[], newest: Version,
   const listed = above === 0 ? others.filter(({ listedKey }) => listedKey === newest.key) : [];
   // The cluster lists only the newest version that has seeders, also in other networks.
   const elsewhere = listed.filter(({ sha1 }) => !signed.some((each) => each.sha1 === sha1));
+  // The cluster records no key if a follower has announced a version before its publisher did.
+  const unsigned = above === 0 ? others.filter(({ listedKey, versions }) => !listedKey && versions.length === 0) : [];
   return [
     ...elsewhere.map(({ sha1 }) => ({ sha1, version: undefined })),
     ...signed.map((version) => ({ sha1: version.sha1, version })),
+    ...unsigned.map(({ sha1 }) => ({ sha1, version: undefined })),
   ];
 }

@@ -45,7 +45,7 @@ export const FAULTS = {
       'swarm/piece-filler.ts': [{ right: 'signal.throwIfAborted();', wrong: '' }],
       'store/reuse/earlier-versions.ts': [
         { right: 'import type { Scope }', wrong: 'import { Scope }' },
-        { right: 'if (scope.isClosed) return;', wrong: '' },
+        { right: 'if (!stored || scope.isClosed)', wrong: 'if (!stored)' },
         {
           right: '??= newReader(scope)',
           wrong: '??= newReader(scope.isClosed ? Scope.root(scope.environment) : scope)',

@@ -36,7 +36,8 @@ test('libtorrent downloads a later version of a folder with links, holes, empty 
       const versions = process.jsonLines.filter(({ event }) => event === 'published');
       return versions.find(({ size }) => size === Number(versions[0].size) + 2 * 'more'.length) as Shared | undefined;
     });
-    assert.equal(readFileSync(published.torrent, 'latin1').match(/4:\.pad3:100/g)?.length, 2);
+    const pads = readFileSync(published.torrent, 'latin1').match(/(?<=4:\.pad\d:)100[\d-]*/g);
+    assert.deepEqual(pads, ['100', '100-2']);
     const { sha1, magnet } = published;
     const shared = [published];
     const client = await libtorrent.start(await place.seat(t, 'b'), TRACKERS_ONLY);

@@ -1,4 +1,4 @@
-// Tells which paths of a watched or followed tree may have changed. What has changed is always read from the disk.
+// Tells which paths of a watched or followed tree may have changed. The changes themselves are read from the disk.
 
 import { type FSWatcher, type WatchEventType, watch } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';

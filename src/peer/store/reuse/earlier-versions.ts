@@ -28,7 +28,7 @@ export interface EarlierVersionsOptions {
   readonly isSuccessor: boolean;
   /** Returns a new copy; undefined if the content was removed meanwhile. */
   readonly load: (sha1: string) => Promise<StoredVersion | undefined>;
-  /** If the download is staged, `sha1s` has the version that it replaces. What has arrived for overtaken ones counts too. */
+  /** If the download is staged, `sha1s` has the version that it replaces. Bytes fetched for overtaken ones count too. */
   readonly staged?: Stage | undefined;
 }
 

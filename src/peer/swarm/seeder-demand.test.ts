@@ -101,6 +101,21 @@ describe('After the first copy, a receiver takes further pieces from the seeder'
     assert.equal(clock.pendingTimers, 0);
   });
 
+  it('not if busy neighbours pause for half a second, but if they stay silent', () => {
+    const { clock, picker, demand, meet, afterFirstCopy } = receiver();
+    meet('leecher');
+    picker.arrivedCount = 5;
+    const seeder = afterFirstCopy();
+    clock.tick(4 * PERIOD_MS);
+    picker.arrivedCount = 0;
+    demand.intakeChanged();
+    const isAsked = Array.from({ length: 3 }, () => {
+      clock.tick(PERIOD_MS);
+      return demand.askable(seeder).isFull;
+    });
+    assert.deepEqual(isAsked, [false, false, true]);
+  });
+
   it('once it waits for its neighbours, and continues although the seeder then keeps it busy', () => {
     const { clock, picker, demand, meet, afterFirstCopy } = receiver();
     const neighbour = meet('leecher');

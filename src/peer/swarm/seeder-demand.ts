@@ -13,6 +13,11 @@ import type { PeerSession } from './session/peer-session.ts';
 export const PERIOD_MS = 250;
 /** Below this `IntakeLoad`, pieces spend nearly all their time in the network, so another source would help. */
 const BUSY_LOAD = 0.08;
+/**
+ * The load falls at most by this factor in a period. In a busy crowd, neighbours often pause for a moment, for example
+ * to switch an update in. A seeder that is needed once supplies most of the rest, so one quiet period must not decide.
+ */
+const LOAD_DECAY = 0.5;
 
 /** What `SeederDemand` needs from the connections of its download. */
 export interface DemandOwner {
@@ -32,7 +37,7 @@ interface Seeder {
   offered: Bitfield | undefined;
   /** Defined from the moment at which we first spare it. */
   watch: { readonly load: IntakeLoad; readonly timer: Timer } | undefined;
-  /** True if the other sources did not keep us busy in the last period. */
+  /** True if the other sources have not kept us busy lately. */
   isNeeded: boolean;
 }
 
@@ -128,12 +133,14 @@ export class SeederDemand {
     load.record(download.now(), download.picker.arrivedCount, download.picker.activeCount);
     let allBefore = downMeter.total;
     let seederBefore = session.downMeter.total;
+    let recentLoad = 0;
     const timer = download.scope.every(PERIOD_MS, () => {
       const seederShare = (session.downMeter.total - seederBefore) / Math.max(1, downMeter.total - allBefore);
       allBefore = downMeter.total;
       seederBefore = session.downMeter.total;
       const loadByOthers = load.take(download.now(), PERIOD_MS) * Math.max(0, 1 - seederShare);
-      const isNeeded = loadByOthers < BUSY_LOAD;
+      recentLoad = Math.max(loadByOthers, recentLoad * LOAD_DECAY);
+      const isNeeded = recentLoad < BUSY_LOAD;
       if (isNeeded !== seeder.isNeeded) {
         download.scope.logger.debug(`${download.info.name}: the seeder is ${isNeeded ? 'needed' : 'spared'}`);
       }

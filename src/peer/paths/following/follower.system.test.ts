@@ -1,9 +1,15 @@
 import assert from 'node:assert/strict';
-import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
 import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { hasBatchedCalls } from '../../../net/platform.ts';
 import { Room } from '../../control/testing/room.ts';
 import { HurriedClock } from '../../discovery/testing/hurried-clock.ts';
+import { CachedFiles } from '../../store/cached-files.ts';
+import { PlacedContents } from '../../store/placed-contents.ts';
+import { Reading } from '../../store/threads/reading.ts';
+import { Download } from '../../swarm/download.ts';
 import { VersionedPath } from '../versioned-path.ts';
 import { FileIndex } from './file-index.ts';
 import { FollowedFiles } from './followed-files.ts';
@@ -71,6 +77,32 @@ test('lets updates trust its records, takes no switch for an edit, and hears the
   assert.deepEqual([trusted(), problems], [[true, true, true], new Set([undefined])]);
   writeFileSync(at('new/sheet'), 'own');
   assert.equal((await modified(1)).following?.problem?.code, 'EDITED');
+});
+
+test('answers a read that meets the switch without the reading thread', { skip: !hasBatchedCalls }, async (t) => {
+  const { room, pupil, at } = await following(t);
+  await CachedFiles.makeReady();
+  const states = t.mock.method(Download.prototype, 'followState');
+  const slowRead = t.mock.method(Reading.prototype, 'read');
+  const into = new Uint8Array(new SharedArrayBuffer(8));
+  let reading: Promise<void> | undefined;
+  const { takeOver } = PlacedContents.prototype;
+  t.mock.method(
+    PlacedContents.prototype,
+    'takeOver',
+    function (this: PlacedContents, ...what: Parameters<typeof takeOver>) {
+      const downloads = states.mock.calls.map((call) => call.this as Download);
+      const download = downloads.find(({ sha1, isShared }) => sha1 === what[0].sha1 && !isShared)!;
+      const { offset } = download.info.files.find(({ path }) => path.at(-1) === 'task')!;
+      reading = download.read(offset, into);
+      return takeOver.apply(this, what);
+    },
+  );
+  await room.write('lesson/task', randomBytes(into.length));
+  await room.has(pupil, 2);
+  await reading;
+  assert.deepEqual(Buffer.from(into), readFileSync(at('task')));
+  assert.ok(!slowRead.mock.calls.some((call) => call.arguments[2] === into));
 });
 
 test('reports an edit that is made during an update', async (t) => {

@@ -8,6 +8,8 @@ import { waitFor } from '../../../../test/harness/wait-for.ts';
 import type { PeerControl } from '../../control/peer-control.ts';
 import { Room, type RoomOptions } from '../../control/testing/room.ts';
 import { HurriedClock } from '../../discovery/testing/hurried-clock.ts';
+import { DownloadFiles } from '../../swarm/download-files.ts';
+import { VersionedPath } from '../versioned-path.ts';
 
 /** At this rate, the film takes minutes. */
 const UPLOAD_RATE = 30_000;
@@ -158,4 +160,43 @@ describe('If the publisher leaves before anybody has its newest version', { conc
     assert.ok(!seen.has(keeper.contents[0].sha1));
     assert.equal(await room.read('late/lesson/task'), 'two');
   });
+});
+
+describe('If the newest version overtakes a first download that has all its pieces, and then starves', () => {
+  for (const finishes of [true, false]) {
+    it(`the follower has the first version: ${finishes ? 'it finishes meanwhile' : 'the update stops it'}`, async (t) => {
+      const { room, teacher, early, open, addFilm, completes } = await lesson(t);
+      const { sha1 } = await room.has(early, 1);
+      const late = await open('late');
+      const first = () => late.contents.find((content) => content.sha1 === sha1);
+      const mayFinish = Promise.withResolvers<void>();
+      const { finish } = DownloadFiles.prototype;
+      const finishing = t.mock.method(DownloadFiles.prototype, 'finish');
+      finishing.mock.mockImplementationOnce(async function (this: DownloadFiles) {
+        if (finishes) return await mayFinish.promise.then(() => finish.call(this));
+        await waitFor('the stop', () => first()?.reasonCode === 'UPDATING');
+        return [];
+      });
+      const { update } = VersionedPath.prototype;
+      t.mock.method(
+        VersionedPath.prototype,
+        'update',
+        async function (this: VersionedPath, ...what: Parameters<typeof update>) {
+          if (finishes && this.path === room.path('late/lesson')) {
+            mayFinish.resolve();
+            await waitFor('the first version', () => first()?.state === 'seeding');
+          }
+          return await update.apply(this, what);
+        },
+      );
+      await late.get(sha1, { follow: true });
+      await waitFor('all pieces', () => finishing.mock.callCount() > 0);
+      await addFilm(2);
+      await fetches(late, 2);
+      await teacher.close();
+      await waitsWith(late, 1);
+      assert.equal(await room.read('late/lesson/task'), 'one');
+      await completes(late, 'late', 2);
+    });
+  }
 });

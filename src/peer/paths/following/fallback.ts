@@ -24,6 +24,7 @@ export class Fallback {
   readonly #parts: FallbackParts;
   /** The sha1s that were chosen since the last `reset`, in their order. */
   #tried: string[] = [];
+  readonly #overtaken = new WeakSet<PeerContent>();
   /** On the monotonic clock. */
   #searchAtMs = 0;
   readonly #searchDelay = new Backoff(SEARCH);
@@ -40,6 +41,11 @@ export class Fallback {
     return sha1 === this.#tried.at(-1);
   }
 
+  /** Call this when the follower leaves a download for another version. */
+  overtake(content: PeerContent): void {
+    this.#overtaken.add(content);
+  }
+
   /** Call this when a version has arrived, or a newer one is known. */
   reset(): void {
     this.#tried = [];
@@ -48,7 +54,8 @@ export class Fallback {
   }
 
   /**
-   * Asks the network for a whole version that is newer than the one in the folder.
+   * Asks the network for a whole version that is newer than the one in the folder. That one is the last choice if it has
+   * never arrived.
    * @param had the last version that the follower has seen arrive
    * @throws the signal's reason; {@link StoreError}
    */
@@ -59,12 +66,24 @@ export class Fallback {
   ): Promise<WholeVersion | undefined> {
     const { versions, scope } = this.#parts;
     const above = Math.max(had?.number ?? 0, await this.#numberAt(path, newest.key));
-    const found = above + 1 < newest.number ? await versions.whole(name, newest, above, signal) : [];
+    const newer = above + 1 < newest.number ? await versions.whole(name, newest, above, signal) : [];
+    const found = had ? newer : [...newer, ...this.#overtakenAt(path, newest.key)];
     this.#searchAtMs = scope.clock.now() + this.#searchDelay.next();
     // A peer that claims a version and does not send it must not hide the others.
     const chosen = found.find(({ sha1 }) => !this.#tried.includes(sha1));
     this.#tried = chosen ? [...this.#tried, chosen.sha1] : [];
     return chosen;
+  }
+
+  /**
+   * Returns the first download if it got all its pieces as it was overtaken. Nobody has reported it then, and its files
+   * may still have temporary names.
+   */
+  #overtakenAt(path: VersionedPath | undefined, key: string): WholeVersion[] {
+    const content = this.#parts.contents.get(path?.present ?? '');
+    if (!content?.download?.picker.isDone || !this.#overtaken.has(content)) return [];
+    const { sha1, version } = content;
+    return version?.key === key ? [{ sha1, version }] : [];
   }
 
   /** Returns the number that the folder has, perhaps from before the following; 0 if it has no whole one of this key. */

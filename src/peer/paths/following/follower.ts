@@ -365,6 +365,7 @@ export class Follower implements Policy {
     if (isUpdate) {
       path.requireForeign(key);
       await path.update(wanted, { ...options, trustsRecords });
+      if (overtaken) this.#fallback.overtake(overtaken);
       // Its switch may have ended meanwhile. It will never count as arrived, but the user must hear what it has
       // renamed.
       if (overtaken?.update?.kept.length && !this.#hasArrived(overtaken)) {

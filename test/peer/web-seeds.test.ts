@@ -15,7 +15,7 @@ import { freePorts } from '../harness/free-ports.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { waitFor } from '../harness/wait-for.ts';
-import { doneOf, Stage } from './stage.ts';
+import { doneOf, SLOWLY, Stage } from './stage.ts';
 
 const MIB = 1024 * KIB;
 const pieceLength = 32 * KIB;
@@ -183,5 +183,24 @@ describe('with nginx as the only source', { skip: missingPrograms('nginx') }, ()
     assertFiles(stage.path('got'), single);
     assert.match(ended.stderr, /content: the web seed http:\S+\/old\/ cannot send content: .* 404/);
     assert.match(ended.stdout, /"event":"web-seed".*"files":\["content"\]/);
+  });
+});
+
+describe('with nginx and a neighbour', { skip: missingPrograms('nginx') }, () => {
+  test('`get` spares the web seed while the neighbour fills its rate, and returns to it when the neighbour dies', async (t) => {
+    const content = testContent([{ path: [], length: 12 * MIB }], { pieceLength });
+    const { url, root } = await nginx(t, content);
+    const stage = await Stage.open(t);
+    const torrent = stage.path('x.torrent');
+    writeFileSync(torrent, withWebSeeds(content, url).metainfo);
+    const neighbour = stage.run('get', torrent, '-o', root);
+    await neighbour.until('it is complete', () => neighbour.jsonLines.find(({ event }) => event === 'done'));
+    const get = stage.run('get', torrent, '-o', stage.path('got'), '--no-seed', ...SLOWLY);
+    await get.until('only the neighbour sends', () =>
+      get.jsonLines.find(({ event, peers, bytes, webSeeds }) => event === 'progress' && peers && bytes && !webSeeds),
+    );
+    await neighbour[Symbol.asyncDispose]();
+    doneOf(await get.ended());
+    assertFiles(stage.path('got'), content);
   });
 });

@@ -1,3 +1,4 @@
+import type { PieceSet } from '../base/bitfield.ts';
 import type { SpeedMeter } from './exchange/speed-meter.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import type { PieceRun } from './picking/piece-run.ts';
@@ -16,6 +17,8 @@ export interface BlockSource {
   readonly number: PeerNumber;
   readonly requests: BlockRequests;
   readonly pieces: RemotePieces;
+  /** Set while it may be asked for only these of its pieces. */
+  readonly askable?: PieceSet | undefined;
   readonly downMeter: SpeedMeter;
   /** How far we trust it; undefined until it has introduced itself. */
   readonly judged: JudgedPeer | undefined;

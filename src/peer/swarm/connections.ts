@@ -323,6 +323,7 @@ export class Connections implements SessionOwner, LinkOwner {
 
   blockArrived(source: BlockSource, block: Block, others: readonly PeerNumber[]): void {
     this.exchange.blockArrived(source, block, others);
+    this.webSeeds?.blockArrived(source, block.length);
   }
 
   peersTold(peers: readonly PeerEndpoint[]): void {

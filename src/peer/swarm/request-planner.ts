@@ -140,7 +140,7 @@ export class RequestPlanner {
     if (bytes <= 0) return;
     const wanted = {
       peer: source.number,
-      has: source.pieces.withPartial(this.#demand.askable(source)),
+      has: source.askable ?? source.pieces.withPartial(this.#demand.askable(source)),
       bytes,
       maxRequestBytes: requestBytes,
       isExact: source.isExact,

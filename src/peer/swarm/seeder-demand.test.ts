@@ -4,6 +4,7 @@ import { Scope } from '../../runtime/scope.ts';
 import { TestClock } from '../../runtime/testing/test-clock.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
+import { PieceRun } from './picking/piece-run.ts';
 import { type DemandOwner, PERIOD_MS, SeederDemand } from './seeder-demand.ts';
 import { type Demand, parseDemand } from './session/exchange-messages.ts';
 import type { PeerSession } from './session/peer-session.ts';
@@ -67,6 +68,16 @@ describe('A receiver asks a seeder that hides its pieces', () => {
     assert.deepEqual(told, []);
     clock.tick(PERIOD_MS);
     assert.deepEqual(told, ['offers']);
+  });
+
+  it('for everything once a web seed sends, which would be ahead of each offer', () => {
+    const { demand, told, meet } = receiver();
+    const webSeed = Object.assign(meet('seeder'), { hidesPieces: false, run: new PieceRun() });
+    const seeder = meet('hiding seeder');
+    assert.deepEqual(told, ['offers']);
+    webSeed.downMeter.add(0, 1);
+    demand.update(seeder);
+    assert.deepEqual(told, ['offers', 'everything']);
   });
 
   it('for everything if it wants only some files', () => {

@@ -121,6 +121,8 @@ export class SeederDemand {
       if (source === session) continue;
       // Two seeders would offer the same pieces.
       if (source.hidesPieces && !source.pieces.bits.isFull) return 'everything';
+      // Offers go in order, as a web seed does. We would have requested each offered piece from the web seed already.
+      if (source.run && source.downMeter.total > 0) return 'everything';
       hasOtherSeeder ||= source.pieces.bits.isFull && !source.run;
     }
     return hasOtherSeeder && !isNeeded ? 'nothing' : 'offers';

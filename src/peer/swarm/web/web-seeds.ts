@@ -1,9 +1,12 @@
 import { webPaths, webSeedUrl } from '../../../bittorrent/bep19.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
+import type { PieceSet } from '../../base/bitfield.ts';
+import type { BlockSource } from '../block-source.ts';
 import type { Judge } from '../judge.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import type { Random } from '../picking/availability.ts';
 import type { JudgedPeer } from '../picking/trust.ts';
+import { Sparing } from './sparing.ts';
 import { shownUrl } from './web-error.ts';
 import { WebSeed, type WebSeedProblem } from './web-seed.ts';
 import { WebSession, type WebSessionOwner } from './web-session.ts';
@@ -63,6 +66,9 @@ export class WebSeeds {
   readonly #first: number;
   /** The path of each file at a web seed, while the download runs. */
   #paths: readonly string[] | undefined;
+  /** Defined while the download runs. */
+  #sparing: Sparing | undefined;
+  #neighbourBytes = 0;
   #inUse = 0;
 
   constructor(owner: WebSessionOwner, options: WebSeedsOptions) {
@@ -106,7 +112,15 @@ export class WebSeeds {
       entry.isExhausted = false;
       entry.session?.pieces.set(entry.seed.pieces());
     }
+    this.#sparing?.update(nowMs);
     this.#review(nowMs);
+  }
+
+  /** Call this for each wanted block from any source. In a fast network, the next tick would come many megabytes late. */
+  blockArrived(source: BlockSource, bytes: number): void {
+    if (source.isNearby) this.#neighbourBytes += bytes;
+    const now = this.#owner.download.now();
+    if (this.#sparing?.update(now)) this.#review(now);
   }
 
   /** Records that we have a new piece. */
@@ -132,6 +146,7 @@ export class WebSeeds {
   disconnectAll(): void {
     for (const { session } of this.#entries.values()) session?.close('the content is not downloading');
     this.#paths = undefined;
+    this.#sparing = undefined;
   }
 
   /** Closes the sessions that have nothing for us, and fills their slots. */
@@ -141,19 +156,66 @@ export class WebSeeds {
       this.disconnectAll();
       return;
     }
-    for (const entry of this.#entries.values()) this.#update(entry);
+    this.#sparing ??= this.#startSparing(nowMs);
+    const covered = this.#sparing.isSpared ? this.#piecesOfNeighbours() : undefined;
+    for (const entry of this.#entries.values()) this.#update(entry, covered);
+    if (covered && this.#needsOnly(covered)) {
+      this.#leaveToNeighbours();
+      return;
+    }
     const { urls } = this.#options;
     for (let i = 0; i < urls.length && this.#inUse < MAX_IN_USE && inProcess < MAX_IN_PROCESS; i++) {
       const entry = this.#entryOf(urls[(this.#first + i) % urls.length]);
       if (entry.session || entry.isExhausted || nowMs < entry.seed.restsUntilMs) continue;
       this.#open(entry);
-      this.#update(entry);
+      this.#update(entry, covered);
     }
   }
 
-  #update(entry: Entry): void {
+  #startSparing(nowMs: number): Sparing {
+    const { download, brake } = this.#owner;
+    return new Sparing(nowMs, {
+      webBytes: () => this.#entries.values().reduce((sum, { seed }) => sum + seed.receivedBytes, 0),
+      neighbourBytes: () => this.#neighbourBytes,
+      bytesLeft: () => download.picker.bytesLeft,
+      isRateLimited: () => brake.isHolding,
+    });
+  }
+
+  /** Returns the pieces of the neighbours that serve us now. The set includes those that they announce later. */
+  #piecesOfNeighbours(): PieceSet {
+    const { download, sources } = this.#owner;
+    const serves = (source: BlockSource) =>
+      !source.requests.isChoking && !source.requests.isSnubbing && !this.#options.judge.isBanned(source);
+    const neighbours = [...sources.values()].filter((source) => source.isNearby && serves(source));
+    return {
+      size: download.info.pieceCount,
+      has: (piece) => neighbours.some(({ pieces }) => pieces.bits.has(piece)),
+    };
+  }
+
+  #needsOnly(pieces: PieceSet): boolean {
+    const { picker } = this.#owner.download;
+    for (let piece = 0; piece < pieces.size; piece++) if (picker.needs(piece) && !pieces.has(piece)) return false;
+    return true;
+  }
+
+  /** Closes the sessions, because the servers would otherwise still send all that they owe us. */
+  #leaveToNeighbours(): void {
+    const inUse = this.#inUse;
+    for (const { seed, session } of this.#entries.values()) {
+      // Without ranges, a new connection would transfer the file from its beginning.
+      if (seed.hasRanges !== false) session?.close('neighbours send its pieces');
+    }
+    if (this.#inUse < inUse) this.#owner.planner.fillAll();
+  }
+
+  /** @param covered the pieces that are left to neighbours */
+  #update(entry: Entry, covered: PieceSet | undefined): void {
     const { session } = entry;
     if (!session) return;
+    const { bits } = session.pieces;
+    session.askable = covered && { size: bits.size, has: (piece) => bits.has(piece) && !covered.has(piece) };
     entry.isExhausted = !session.pieces.isInteresting;
     if (entry.isExhausted) session.close('it has no piece that we need');
     else this.#owner.planner.update(session);

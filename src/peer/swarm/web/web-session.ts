@@ -1,6 +1,7 @@
 import { fileAt, fileSpans } from '../../../bittorrent/content-layout.ts';
 import type { Block } from '../../../bittorrent/peer-wire.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import type { PieceSet } from '../../base/bitfield.ts';
 import type { BlockSource } from '../block-source.ts';
 import type { DownloadStatus } from '../download-status.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
@@ -83,6 +84,7 @@ export class WebSession implements BlockSource, ReaderOwner {
   readonly isExact = false;
   readonly hidesPieces = false;
   readonly isNearby = false;
+  askable: PieceSet | undefined;
   readonly #scope: Scope;
   readonly #owner: WebSessionOwner;
   readonly #download: DownloadStatus;

@@ -2,12 +2,13 @@
  * Compiles the C programs of the benchmarks into bench/build/ when they are needed. The load generator, the echo and the copy
  * are in C because they must never be slower than what they measure.
  */
+
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { BUILD } from './runner/folders.ts';
 
 const HERE = import.meta.dirname;
-const BUILD = join(HERE, 'build');
 const FLAGS = ['-O2', '-D_GNU_SOURCE', '-Wall', '-Wextra'];
 
 /** @returns the path of the load generator. */

@@ -1,29 +1,13 @@
-/**
- * Measures what many contents cost a peer: to share them, to start with them, to hold them while idle, and to download them.
- * `npm run bench:contents -- --help` explains the options, METHOD.md the figures.
- */
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { parseArgs } from 'node:util';
+import { rmSync } from 'node:fs';
 import { getByName, shareAgain } from './contents/repeats.ts';
 import { libtorrent, swarmkeeper } from './contents/systems.ts';
 import { type Getting, get, type Holding, hold } from './contents/trials.ts';
-import { describeMachine, machineLine } from './machine.ts';
-import { count, names, positive, runBenchmark } from './options.ts';
-import { aligned, format } from './table.ts';
-import { verdictLines, verdictOf } from './target.ts';
-
-const HELP = `usage: npm run bench:contents -- [options]
-
-  --systems LIST     swarmkeeper, libtorrent (default both)
-  --contents LIST    numbers of small files that a peer shares, and restarts with (default 1000,10000; 0 for none)
-  --idle-seconds N   how long to watch the peer with the most contents (default 30)
-  --gets LIST        numbers of contents of 100 kB that one command downloads (default 100,1000; 0 for none)
-  --listed N         contents at the tracker when one is downloaded by its name (default 2000000; 0 for none)
-  --again-mib N      size of a file that is shared twice (default 2048; 0 for none)
-  --launcher FILE    the bin/swarmkeeper of another checkout, to measure its peer
-  --data DIR         where all files are (default bench/build)
-  --json             one JSON object instead of the table`;
+import { DATA_OPTION, JSON_OPTION, runBenchmark } from './runner/benchmark.ts';
+import { scratchFolder } from './runner/folders.ts';
+import { checkoutOr } from './runner/install.ts';
+import { COUNT, listOf, option, optional, PATH, POSITIVE, selection, type Values } from './runner/options.ts';
+import type { Report } from './runner/report.ts';
+import { format } from './table.ts';
 
 /** Upper bounds, by the name of the figure. */
 const TARGETS: Readonly<Record<string, number>> = {
@@ -37,33 +21,24 @@ const TARGETS: Readonly<Record<string, number>> = {
   'get NAME among 2,000,000, s more than among 10': 0.2,
 };
 
-function parse() {
-  const { values } = parseArgs({
-    options: {
-      systems: { type: 'string', default: 'swarmkeeper,libtorrent' },
-      contents: { type: 'string', default: '1000,10000' },
-      'idle-seconds': { type: 'string', default: '30' },
-      gets: { type: 'string', default: '100,1000' },
-      listed: { type: 'string', default: '2000000' },
-      'again-mib': { type: 'string', default: '2048' },
-      launcher: { type: 'string', default: join(import.meta.dirname, '..', 'bin', 'swarmkeeper') },
-      data: { type: 'string', default: join(import.meta.dirname, 'build') },
-      json: { type: 'boolean', default: false },
-      help: { type: 'boolean', default: false },
-    },
-  });
-  const counts = (flag: string, list: string) =>
-    [...new Set(list.split(',').map((each) => count(flag, each)))].filter((each) => each > 0).sort((a, b) => a - b);
-  return {
-    ...values,
-    systems: names('--systems', values.systems, ['swarmkeeper', 'libtorrent']),
-    contents: counts('--contents', values.contents),
-    idleS: positive('--idle-seconds', values['idle-seconds']),
-    gets: counts('--gets', values.gets),
-    listed: count('--listed', values.listed),
-    againMib: count('--again-mib', values['again-mib']),
-  };
-}
+const OPTIONS = {
+  systems: selection(['swarmkeeper', 'libtorrent'], 'what to compare'),
+  contents: option(listOf(COUNT), '1000,10000', 'small files that a peer shares, and restarts with; 0 for none'),
+  idleSeconds: option(POSITIVE, 30, 'how long to watch the peer with the most contents'),
+  gets: option(listOf(COUNT), '100,1000', 'contents of 100 kB that one command downloads; 0 for none'),
+  listed: option(COUNT, 2_000_000, 'contents at the tracker when one is downloaded by its name; 0 for none'),
+  againMib: option(COUNT, 2_048, 'size of a file that is shared twice; 0 for none'),
+  launcher: optional(PATH, 'another bin/swarmkeeper, to measure its peer'),
+  data: DATA_OPTION,
+  json: JSON_OPTION,
+};
+
+await runBenchmark({
+  description: 'Measures what many contents cost a peer: to share them, start with them, hold them, and download them.',
+  options: OPTIONS,
+  subject: ({ launcher }) => checkoutOr(launcher),
+  run,
+});
 
 /** Returns the figures of one system by their names, in the order of the table. */
 function figuresOf(holdings: readonly Holding[], gettings: readonly Getting[]): Record<string, number> {
@@ -91,46 +66,34 @@ function figuresOf(holdings: readonly Holding[], gettings: readonly Getting[]): 
   return figures;
 }
 
-async function main(): Promise<number> {
-  const options = parse();
-  if (options.help) {
-    console.log(HELP);
-    return 0;
-  }
-  mkdirSync(options.data, { recursive: true });
+async function run(options: Values<typeof OPTIONS>, report: Report, launcher: string): Promise<void> {
+  const { idleSeconds, listed, againMib } = options;
+  const gets = ascending(options.gets);
   const results: Record<string, Record<string, number>> = {};
   for (const name of options.systems) {
-    const system = name === 'libtorrent' ? libtorrent : swarmkeeper(resolve(options.launcher));
-    const folder = mkdtempSync(resolve(options.data, 'contents-'));
-    try {
-      const holdings = await hold(system, folder, options.contents, options.idleS);
-      results[name] = figuresOf(holdings, options.gets.length > 0 ? await get(system, folder, options.gets) : []);
-      // libtorrent has no names, and hashes every torrent that it creates.
-      if (name === 'libtorrent') continue;
-      const { launcher, listed, againMib } = options;
-      if (listed > 0) Object.assign(results[name], await getByName(resolve(launcher), folder, listed));
-      if (againMib > 0) Object.assign(results[name], await shareAgain(resolve(launcher), folder, againMib));
-    } finally {
-      rmSync(folder, { recursive: true, force: true });
-    }
-  }
-  const machine = describeMachine();
-  if (options.json) {
-    console.log(JSON.stringify({ machine, results }));
-    return 0;
+    const system = name === 'libtorrent' ? libtorrent : swarmkeeper(launcher);
+    const folder = scratchFolder(options.data);
+    const holdings = await hold(system, folder, ascending(options.contents), idleSeconds);
+    results[name] = figuresOf(holdings, gets.length > 0 ? await get(system, folder, gets) : []);
+    // libtorrent has no names, and hashes every torrent that it creates.
+    if (name === 'libtorrent') continue;
+    if (listed > 0) Object.assign(results[name], await getByName(launcher, folder, listed));
+    if (againMib > 0) Object.assign(results[name], await shareAgain(launcher, folder, againMib));
+    // Otherwise the system would write the large files during the next trial.
+    rmSync(folder, { recursive: true });
   }
   const columns = Object.values(results);
   const rows = [...new Set(columns.flatMap(Object.keys))].map((text) => [
     text,
-    ...columns.map((figures) => (text in figures ? format(figures[text], 1) : '')),
+    ...columns.map((figures) => (text in figures ? format(figures[text], 2) : '')),
   ]);
-  const verdicts = Object.entries(results.swarmkeeper ?? {})
-    .filter(([text]) => text in TARGETS)
-    .map(([text, value]) => verdictOf({ text, bound: TARGETS[text], atLeast: false }, value));
-  const table = aligned([['', ...Object.keys(results)], ...rows], 1);
-  const head = [machineLine(machine), 's: processor seconds of all threads', ''];
-  console.log([...head, ...table, '', ...verdictLines(verdicts)].join('\n'));
-  return 0;
+  report.results({ results });
+  report.lines('s: processor seconds of all threads');
+  report.table([['', ...Object.keys(results)], ...rows]);
+  for (const [text, bound] of Object.entries(TARGETS)) report.atMost(text, bound, results.swarmkeeper?.[text]);
 }
 
-await runBenchmark(main);
+/** Leaves out zeros and repetitions. */
+function ascending(counts: readonly number[]): number[] {
+  return [...new Set(counts)].filter((count) => count > 0).sort((a, b) => a - b);
+}

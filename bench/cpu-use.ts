@@ -6,9 +6,6 @@ import { runningPids } from './program.ts';
 /** The kernel's unit of processor time (USER_HZ). */
 const TICKS_PER_SECOND = 100;
 
-/** Reports warn when other programs used more than this share of one core. */
-export const NOISY_SHARE = 0.05;
-
 /** Starts counting. The returned function gives the share of one core that other programs have used since. */
 export function watchOthers(): () => number {
   const began = performance.now();
@@ -98,10 +95,4 @@ function ticksOf(pid: number | string): number[] {
   // Fields 14 to 17 are utime, stime, cutime and cstime. The name before them may contain spaces.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return fields.slice(11, 15).map(Number);
-}
-
-export function noiseLines(othersShare: number): string[] {
-  if (othersShare < NOISY_SHARE) return [];
-  const percent = Math.round(othersShare * 100);
-  return [`NOISY: others took ${percent} % of a core on average; repeat on a quiet machine`];
 }

@@ -1,19 +1,12 @@
-/**
- * Measures what it costs to give a file to a room full of machines on a fast network. `npm run bench:crowd -- --help`
- * explains the options, METHOD.md the figures.
- */
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { parseArgs } from 'node:util';
 import { Room } from '../test/network/crowd/room.ts';
 import { LAST_RELEASE } from '../test/upgrades/releases.ts';
-import { noiseLines, watchOthers } from './cpu-use.ts';
-import { type Job, jobLines, type Round } from './crowd/report.ts';
+import { type Job, type Round, reportJob } from './crowd/report.ts';
 import { SYSTEM_NAMES, type System, type SystemName, startSystems } from './crowd/systems.ts';
 import { runTrial } from './crowd/trial.ts';
-import { describeMachine, machineLine } from './machine.ts';
-import { names, positive, positiveCount, runBenchmark, UsageError } from './options.ts';
-import { installCheckout, installRelease } from './release/install.ts';
+import { DATA_OPTION, JSON_OPTION, runBenchmark } from './runner/benchmark.ts';
+import { scratchFolder } from './runner/folders.ts';
+import { installCheckout, installRelease } from './runner/install.ts';
+import { flag, listOf, option, POSITIVE, POSITIVE_COUNT, SIZE, selection, type Values } from './runner/options.ts';
 import { format } from './table.ts';
 
 /** A first file of at most this size starts the threads of the peers and fills the caches of compiled code. */
@@ -21,53 +14,35 @@ const WARM_UP_KIB = 16 * 1024;
 /** The processor time of a single receiver comes in steps of 10 ms, which is too coarse for smaller files. */
 const ALONE_FROM_KIB = 1024;
 
-const HELP = `usage: npm run bench:crowd -- [options]
+const OPTIONS = {
+  machines: option(listOf(POSITIVE_COUNT), 16, 'numbers of receivers; each gets a room of its own'),
+  sizes: option(listOf(SIZE), '16M', 'sizes of the file, such as 100K,256M'),
+  systems: selection(SYSTEM_NAMES, 'what to compare'),
+  rounds: option(POSITIVE_COUNT, 3, 'files of each size for each system'),
+  mbits: option(POSITIVE, 1_000, 'bandwidth of each link, in each direction'),
+  release: flag(`measure ${LAST_RELEASE.version} instead of this checkout`),
+  data: DATA_OPTION,
+  json: JSON_OPTION,
+};
 
-  --machines LIST  numbers of receivers; each gets a room of its own (default 16)
-  --sizes LIST     sizes of the file in KiB or MiB, such as 100K,256M (default 16M)
-  --systems LIST   (default ${SYSTEM_NAMES.join(',')})
-  --rounds N       files of each size for each system (default 3)
-  --mbits N        bandwidth of each link, in each direction (default 1000)
-  --release        measure ${LAST_RELEASE.version} instead of this checkout
-  --data DIR       where all files are (default bench/build)
-  --json           one JSON object instead of the tables
+await runBenchmark({
+  description: 'Measures what it costs to give a file to a room full of machines on a fast network. Needs root.',
+  options: OPTIONS,
+  examples: ['--machines 1,4,16,48 --sizes 100K --systems share,send', '--sizes 256M --rounds 1'],
+  subject: ({ release }) => (release ? installRelease(LAST_RELEASE) : installCheckout()),
+  async run(options, report, program) {
+    const jobs: Job[] = [];
+    report.results({ version: options.release ? LAST_RELEASE.version : 'this checkout', jobs });
+    for await (const job of runJobs(options, scratchFolder(options.data), program)) {
+      jobs.push(job);
+      reportJob(report, job);
+    }
+  },
+});
 
-examples:
-  npm run bench:crowd -- --machines 1,4,16,48 --sizes 100K --systems share,send
-  npm run bench:crowd -- --sizes 256M --rounds 1`;
-
-function parse() {
-  const { values } = parseArgs({
-    options: {
-      machines: { type: 'string', default: '16' },
-      sizes: { type: 'string', default: '16M' },
-      systems: { type: 'string', default: SYSTEM_NAMES.join(',') },
-      rounds: { type: 'string', default: '3' },
-      mbits: { type: 'string', default: '1000' },
-      release: { type: 'boolean', default: false },
-      data: { type: 'string', default: join(import.meta.dirname, 'build') },
-      json: { type: 'boolean', default: false },
-      help: { type: 'boolean', default: false },
-    },
-  });
-  return {
-    ...values,
-    machines: values.machines.split(',').map((each) => positiveCount('--machines', each)),
-    sizes: values.sizes.split(',').map(parseKib),
-    systems: names('--systems', values.systems, SYSTEM_NAMES),
-    rounds: positiveCount('--rounds', values.rounds),
-    mbits: positive('--mbits', values.mbits),
-  };
-}
-
-function parseKib(text: string): number {
-  const match = /^([1-9]\d*)([KM])$/.exec(text.toUpperCase());
-  if (!match) throw new UsageError(`--sizes: '${text}' is not a size such as 100K or 16M`);
-  return Number(match[1]) * (match[2] === 'M' ? 1024 : 1);
-}
-
-async function* runJobs(options: ReturnType<typeof parse>, folder: string, program: string): AsyncGenerator<Job> {
-  const { mbits, sizes } = options;
+async function* runJobs(options: Values<typeof OPTIONS>, folder: string, program: string): AsyncGenerator<Job> {
+  const { mbits } = options;
+  const sizes = options.sizes.map((bytes) => bytes / 1024);
   for (const machines of options.machines) {
     await using room = new Room({ receivers: machines, mbits, parent: folder });
     const systems = await startSystems(options.systems, room, program);
@@ -101,29 +76,3 @@ async function runRound(room: Room, systems: Map<SystemName, System>, kib: numbe
   }
   return round;
 }
-
-await runBenchmark(async () => {
-  const options = parse();
-  if (options.help) {
-    console.log(HELP);
-    return 0;
-  }
-  mkdirSync(options.data, { recursive: true });
-  const folder = mkdtempSync(resolve(options.data, 'crowd-'));
-  process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
-  process.env.NODE_COMPILE_CACHE = join(folder, 'cache');
-  const installed = join(folder, 'package');
-  const program = await (options.release ? installRelease(LAST_RELEASE, installed) : installCheckout(installed));
-  const version = options.release ? LAST_RELEASE.version : 'this checkout';
-  const machine = describeMachine();
-  const others = watchOthers();
-  const jobs = runJobs(options, folder, program);
-  if (options.json) {
-    console.log(JSON.stringify({ machine, version, jobs: await Array.fromAsync(jobs), others: others() }));
-    return 0;
-  }
-  console.log(`${machineLine(machine)}; ${version}`);
-  for await (const job of jobs) console.log(['', ...jobLines(job), ''].join('\n'));
-  for (const line of noiseLines(others())) console.log(line);
-  return 0;
-});

@@ -1,82 +1,61 @@
-/**
- * Measures what it costs to keep copies of a folder up to date. `npm run bench:folders -- --help` explains the options, METHOD.md
- * the figures.
- */
-import { mkdirSync, rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { parseArgs } from 'node:util';
+import { join } from 'node:path';
 import { type Machine, ShapedLan } from '../test/network/shaped-lan.ts';
-import { watchOthers } from './cpu-use.ts';
-import { asText, type Results } from './folders/report.ts';
+import { reportFigures } from './folders/report.ts';
 import { rsync } from './folders/rsync.ts';
 import { Stage } from './folders/stage.ts';
 import { type Figures, firstShare, type OnStage, STEPS } from './folders/steps.ts';
-import { LAUNCHER, swarmkeeper } from './folders/swarmkeeper.ts';
+import { swarmkeeper } from './folders/swarmkeeper.ts';
 import { syncthing } from './folders/syncthing.ts';
 import type { FolderSystem } from './folders/system.ts';
-import { describeMachine } from './machine.ts';
-import { count, names, positive, positiveCount, runBenchmark, UsageError } from './options.ts';
+import { DATA_OPTION, JSON_OPTION, runBenchmark } from './runner/benchmark.ts';
+import { scratchFolder } from './runner/folders.ts';
+import { LAUNCHER } from './runner/install.ts';
+import {
+  namesOf,
+  option,
+  optional,
+  PATH,
+  POSITIVE,
+  POSITIVE_COUNT,
+  selection,
+  UsageError,
+  type Values,
+} from './runner/options.ts';
+import type { Report } from './runner/report.ts';
 
 const SYSTEMS = { swarmkeeper, rsync, syncthing };
-const ALL_SYSTEMS = Object.keys(SYSTEMS) as (keyof typeof SYSTEMS)[];
-const ALL_STEPS = [...Object.keys(STEPS), 'share'] as (keyof typeof STEPS | 'share')[];
 
-const HELP = `usage: npm run bench:folders -- [options]
+const OPTIONS = {
+  steps: selection([...namesOf(STEPS), 'share'], 'what to measure'),
+  systems: selection(namesOf(SYSTEMS), 'what to compare'),
+  files: option(POSITIVE_COUNT, 100_000, 'files of the step many, a multiple of 100'),
+  beside: option(
+    POSITIVE_COUNT,
+    20_000,
+    'files beside the note in the steps note and idle; the targets hold for the default',
+  ),
+  idle: optional(POSITIVE, 'seconds of the step idle (default: the time between two full scans)'),
+  followers: option(POSITIVE_COUNT, 10, 'machines that follow in the step saving'),
+  crowd: option(POSITIVE_COUNT, 30, 'machines that follow in the step crowd'),
+  versions: option(POSITIVE_COUNT, 500, 'versions in each half of the step memory'),
+  earlier: optional(PATH, 'another bin/swarmkeeper, to compare with in the step share'),
+  data: DATA_OPTION,
+  json: JSON_OPTION,
+};
 
-  --steps NAMES    comma-separated: ${ALL_STEPS.join(', ')} (default all)
-  --systems NAMES  comma-separated: ${ALL_SYSTEMS.join(', ')} (default all)
-  --files N        files of the step many, a multiple of 100 (default 100000)
-  --beside N       files beside the note in the steps note and idle (default 20000, for which the targets hold)
-  --idle SECONDS   length of the step idle (default: see METHOD.md)
-  --followers N    machines that follow in the step saving (default 10)
-  --crowd N        machines that follow in the step crowd (default 30)
-  --versions N     versions in each half of the step memory (default 500)
-  --earlier PATH   bin/swarmkeeper of another checkout, to compare with in the step share
-  --data DIR       where all files are (default bench/build)
-  --json           one JSON object instead of the table
+await runBenchmark({
+  description: 'Measures what it costs to keep copies of a folder up to date. Needs root.',
+  options: OPTIONS,
+  examples: ['--steps changes,many --files 10000'],
+  check({ files }) {
+    if (files % 100 !== 0) throw new UsageError('--files: must be a multiple of 100');
+  },
+  run,
+});
 
-example: npm run bench:folders -- --steps changes,many --files 10000`;
-
-function parse() {
-  const { values } = parseArgs({
-    options: {
-      steps: { type: 'string', default: ALL_STEPS.join(',') },
-      systems: { type: 'string', default: ALL_SYSTEMS.join(',') },
-      files: { type: 'string', default: '100000' },
-      beside: { type: 'string', default: '20000' },
-      idle: { type: 'string' },
-      followers: { type: 'string', default: '10' },
-      crowd: { type: 'string', default: '30' },
-      versions: { type: 'string', default: '500' },
-      earlier: { type: 'string' },
-      data: { type: 'string', default: join(import.meta.dirname, 'build') },
-      json: { type: 'boolean', default: false },
-      help: { type: 'boolean', default: false },
-    },
-  });
-  const sizes = {
-    files: count('--files', values.files),
-    beside: positiveCount('--beside', values.beside),
-    idle: values.idle === undefined ? undefined : positive('--idle', values.idle),
-    followers: count('--followers', values.followers),
-    crowd: count('--crowd', values.crowd),
-    versions: count('--versions', values.versions),
-  };
-  if (Object.values(sizes).includes(0))
-    throw new UsageError('--files, --followers, --crowd and --versions must be above 0');
-  if (sizes.files % 100 !== 0) throw new UsageError('--files: must be a multiple of 100');
-  return {
-    ...values,
-    sizes,
-    steps: names('--steps', values.steps, ALL_STEPS),
-    systems: names('--systems', values.systems, ALL_SYSTEMS),
-    data: resolve(values.data),
-  };
-}
-
-async function run({ steps, systems, sizes, earlier, data }: ReturnType<typeof parse>): Promise<Results> {
-  const directory = join(data, `folders-${process.pid}`);
-  mkdirSync(directory, { recursive: true });
+async function run(options: Values<typeof OPTIONS>, report: Report): Promise<void> {
+  const { steps, systems, earlier, data, json: _, ...sizes } = options;
+  const directory = scratchFolder(data);
   const lan = new ShapedLan();
   const machines: Machine[] = [];
   const stagesOf =
@@ -86,29 +65,17 @@ async function run({ steps, systems, sizes, earlier, data }: ReturnType<typeof p
       const stage = new Stage(system, lan, machines.slice(0, 1 + followers), join(directory, 'stage'));
       return await use(stage).finally(() => stage.close());
     };
-  try {
-    const others = watchOthers();
-    const figures: Record<string, Figures> = {};
-    for (const step of steps.filter((each) => each !== 'share')) {
-      for (const name of systems) {
+  const figures: Record<string, Figures> = {};
+  for (const step of steps.filter((each) => each !== 'share')) {
+    for (const name of systems) {
+      await report.attempt(`${step}, ${name}`, async () => {
         const measured = await STEPS[step](stagesOf(SYSTEMS[name]), sizes);
-        console.error(`${step}, ${name}: ${JSON.stringify(measured)}`);
+        console.error(`  ${JSON.stringify(measured)}`);
         figures[name] = { ...figures[name], ...measured };
-      }
+      });
     }
-    const launchers = earlier === undefined ? [LAUNCHER] : [LAUNCHER, resolve(earlier)];
-    const shareSeconds = steps.includes('share') ? await firstShare(launchers, directory) : [];
-    return { machine: describeMachine(), ...sizes, figures, shareSeconds, others: others() };
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
   }
+  const launchers = earlier === undefined ? [LAUNCHER] : [LAUNCHER, earlier];
+  const shareSeconds = steps.includes('share') ? await firstShare(launchers, directory) : [];
+  reportFigures(report, { ...sizes, figures, shareSeconds });
 }
-
-async function main(): Promise<number> {
-  const options = parse();
-  if (options.help) console.log(HELP);
-  else console.log(options.json ? JSON.stringify(await run(options)) : asText(await run(options)));
-  return 0;
-}
-
-await runBenchmark(main);

@@ -1,10 +1,9 @@
 /** Starts instances of Swarmkeeper as a user would, one process each. Together they form a separate cluster. */
+
 import { randomBytes, randomInt } from 'node:crypto';
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { announcedPort, type Program, startProgram } from './program.ts';
-
-const LAUNCHER = join(import.meta.dirname, '..', 'bin', 'swarmkeeper');
+import { LAUNCHER } from './runner/install.ts';
 
 const LOOPBACK = '127.0.0.1';
 const POLL_MS = 20;

@@ -128,6 +128,14 @@ export async function runLoad<P extends keyof PhaseResults>(
   });
 }
 
+/**
+ * Answers for each second in which the server's core was busy. The load generator has one core too, and a request costs it about as
+ * much as it costs the server. So the plain rate of a fast server would measure the generator.
+ */
+export function perBusySecond({ perSecond, serverBusy }: Throughput): number {
+  return serverBusy > 0 ? perSecond / serverBusy : perSecond;
+}
+
 /** The info-hashes of a population in hex, for trackers that need a list of allowed ones. */
 export function populationHashes(population: Population): string[] {
   const lines = execFileSync(compileLoad(), ['hashes', ...populationFlags(population).map(String)], {

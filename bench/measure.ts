@@ -1,9 +1,11 @@
 /** Measures one server in one round: starts it with an empty folder, fills it, measures it and stops it. */
+
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Census, type Latency, type Population, runLoad, type Throughput } from './load.ts';
-import { type RunningServer, residentBytes, type ServerUnderTest } from './server.ts';
+import { emptyBytes, memoryBytes } from './memory-use.ts';
+import type { RunningServer, ServerUnderTest } from './server.ts';
 
 /** The measurements to choose from. Arrivals and memory are always measured, because all others need the peers. */
 export const PARTS = ['arrivals', 'steady', 'http', 'latency', 'restart'] as const;
@@ -31,7 +33,7 @@ export interface Measurement {
   http?: Throughput;
   /** At half of the steady rate of the same round. */
   latency?: Latency;
-  /** Resident memory, bytes. */
+  /** Private memory, bytes. */
   memory?: { empty: number; full: number };
   /** All swarms, counted at the end. */
   census?: Census;
@@ -71,10 +73,10 @@ export async function measure(server: ServerUnderTest, plan: Plan): Promise<Meas
 }
 
 async function fill(server: RunningServer, result: Measurement): Promise<void> {
-  const empty = residentBytes(server.pid);
+  const empty = await emptyBytes(server.pid);
   result.arrivals = await runLoad('arrivals', server, result.population);
   await delay(SETTLE_MS);
-  result.memory = { empty, full: residentBytes(server.pid) };
+  result.memory = { empty, full: memoryBytes(server.pid, 'private') };
 }
 
 async function announceAgain(server: RunningServer, plan: Plan, result: Measurement): Promise<void> {

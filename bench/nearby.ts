@@ -1,37 +1,23 @@
-/**
- * Measures `share` on one machine and `get` on another, without a tracker and through firewalls, against the same with a tracker and
- * none. `npm run bench:nearby -- --help` explains the options, METHOD.md the figures.
- */
-import type { ChildProcess } from 'node:child_process';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { createInterface } from 'node:readline';
-import { parseArgs } from 'node:util';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { formatMemberKey, generateMemberKey } from '../src/cluster/transport/member-key.ts';
 import { makeRandomFile } from '../test/harness/random-file.ts';
 import { DESKTOP, setFirewall } from '../test/network/firewall.ts';
 import { type Machine, ShapedLan } from '../test/network/shaped-lan.ts';
-import { noiseLines, watchOthers } from './cpu-use.ts';
-import { describeMachine, machineLine } from './machine.ts';
 import { median } from './median.ts';
-import { count, positive, runBenchmark } from './options.ts';
+import { MIB } from './memory-use.ts';
 import { type Program, startProgram } from './program.ts';
-import { aligned, format } from './table.ts';
-import { verdictLines, verdictOf } from './target.ts';
+import { DATA_OPTION, runBenchmark } from './runner/benchmark.ts';
+import { scratchFolder } from './runner/folders.ts';
+import { LAUNCHER } from './runner/install.ts';
+import { COUNT, option, POSITIVE } from './runner/options.ts';
+import { format } from './table.ts';
+import { announced } from './transfer/events.ts';
 
-const SWARMKEEPER = join(import.meta.dirname, '../bin/swarmkeeper');
-const MIB = 2 ** 20;
 /** One block, so that the download is done as soon as its first byte has arrived. */
 const SMALL_BYTES = 16 * 1_024;
 const MOST_EXTRA_S = 0.5;
 const LEAST_OF_TCP = 0.6;
-
-const HELP = `usage: npm run bench:nearby -- [options]
-
-  --rounds N       downloads of the small file in each setting (default 7)
-  --large-rounds N downloads of the large file in each setting (default 3)
-  --mib N          size of the large file in MiB (default 1024)
-  --data DIR       where all files are (default bench/build)`;
 
 interface Setting {
   readonly text: string;
@@ -90,17 +76,8 @@ class Pair {
       ? ['--tracker', ShapedLan.host, '--no-local-discovery']
       : ['--group', `239.255.97.${this.#sharer.host.split('.')[3]}:7000`];
     const all = [...args, ...place, '--data', join(this.#directory, machine.host), '--json'];
-    return machine.run(() => startProgram([SWARMKEEPER, ...all], (child) => lineOf(child, event)));
+    return machine.run(() => startProgram([LAUNCHER, ...all], (child) => announced(child, event)));
   }
-}
-
-function lineOf(child: ChildProcess, event: string): Promise<Line> {
-  return new Promise((resolve) => {
-    createInterface({ input: child.stdout! }).on('line', (text) => {
-      const line = JSON.parse(text);
-      if (line.event === event) resolve(line);
-    });
-  });
 }
 
 /** Lets the settings take turns, after one download each that does not count if `warmsUp`. Returns their seconds. */
@@ -124,32 +101,23 @@ async function measure(
   return new Map(trials.map(({ setting, seconds }) => [setting, seconds]));
 }
 
-async function main(): Promise<number> {
-  const { values } = parseArgs({
-    options: {
-      rounds: { type: 'string', default: '7' },
-      'large-rounds': { type: 'string', default: '3' },
-      mib: { type: 'string', default: '1024' },
-      data: { type: 'string', default: join(import.meta.dirname, 'build') },
-      help: { type: 'boolean', default: false },
-    },
-  });
-  if (values.help) {
-    console.log(HELP);
-    return 0;
-  }
-  const [rounds, largeRounds] = [count('--rounds', values.rounds), count('--large-rounds', values['large-rounds'])];
-  const mib = positive('--mib', values.mib);
-  const directory = join(resolve(values.data), `nearby-${process.pid}`);
-  const others = watchOthers();
-  const lan = new ShapedLan();
-  mkdirSync(directory, { recursive: true });
-  try {
+await runBenchmark({
+  description: `Measures \`share\` on one machine and \`get\` on another, without a tracker and through firewalls.
+Needs root and nftables.`,
+  options: {
+    rounds: option(COUNT, 7, 'downloads of the small file in each setting'),
+    largeRounds: option(COUNT, 3, 'downloads of the large file in each setting'),
+    mib: option(POSITIVE, 1_024, 'size of the large file'),
+    data: DATA_OPTION,
+  },
+  async run({ rounds, largeRounds, mib, data }, report) {
+    const directory = scratchFolder(data);
+    const lan = new ShapedLan();
     const pairs = new Map(SETTINGS.map((setting) => [setting, new Pair(lan, directory, setting)]));
     const key = join(directory, 'key');
     writeFileSync(key, formatMemberKey(generateMemberKey()), { mode: 0o600 });
     const options = ['--host', ShapedLan.host, '--key-file', key, '--data', join(directory, 'tracker'), '--json'];
-    const tracker = await startProgram([SWARMKEEPER, 'tracker', ...options], (child) => lineOf(child, 'listening'));
+    const tracker = await startProgram([LAUNCHER, 'tracker', ...options], (child) => announced(child, 'listening'));
     const fileOf = (bytes: number) => (i: number) => {
       // Each pair has another content, or the pairs would find each other by BEP 14.
       const file = join(directory, `${bytes}-${i}.iso`);
@@ -164,29 +132,19 @@ async function main(): Promise<number> {
       largeRounds,
       false,
     );
-    const table = (title: string, times: typeof small) =>
-      aligned(
-        [
-          [title, 'median', 'best', 'worst'],
-          ...[...times].map(([{ text }, all]) => [
-            text,
-            ...[median(all), Math.min(...all), Math.max(...all)].map((s) => format(s, 2)),
-          ]),
-        ],
-        1,
-      );
+    report.table(rowsOf('seconds to the first byte', small));
+    report.table(rowsOf(`seconds for ${mib} MiB`, large));
     const extra = Math.max(...[...small.values()].slice(1).map(median)) - median(small.get(TRACKER)!);
     const ofTcp = median(large.get(OPEN)!) / median(large.get(CLOSED)!);
-    const verdicts = verdictLines([
-      verdictOf({ text: 'first byte, s more than with --tracker', bound: MOST_EXTRA_S, atLeast: false }, extra),
-      verdictOf({ text: 'speed between two firewalls, relative to TCP', bound: LEAST_OF_TCP, atLeast: true }, ofTcp),
-    ]);
-    const tables = [...table('seconds to the first byte', small), '', ...table(`seconds for ${mib} MiB`, large)];
-    console.log([machineLine(describeMachine()), '', ...tables, '', ...verdicts, ...noiseLines(others())].join('\n'));
-    return 0;
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
-}
+    report.atMost('first byte, s more than with --tracker', MOST_EXTRA_S, extra);
+    report.atLeast('speed between two firewalls, relative to TCP', LEAST_OF_TCP, ofTcp);
+  },
+});
 
-await runBenchmark(main);
+function rowsOf(title: string, times: ReadonlyMap<Setting, readonly number[]>): string[][] {
+  const rows = [...times].map(([{ text }, all]) => [
+    text,
+    ...[median(all), Math.min(...all), Math.max(...all)].map((seconds) => format(seconds, 2)),
+  ]);
+  return [[title, 'median', 'best', 'worst'], ...rows];
+}

@@ -1,27 +1,15 @@
-/**
- * Measures how smoothly a peer's pages are drawn with many downloads: frames a second in a real Chromium, with ten updates a
- * second. `npm run bench:pages -- --help` explains the options, METHOD.md the figures.
- */
-import { parseArgs } from 'node:util';
 import { browserMissing, type Page, TestBrowser } from '../test/browser/browser.ts';
-import { describeMachine, machineLine } from './machine.ts';
-import { positive, runBenchmark, UsageError } from './options.ts';
 import { madeUpPeer } from './pages/made-up-peer.ts';
-import { aligned, format } from './table.ts';
+import { JSON_OPTION, runBenchmark } from './runner/benchmark.ts';
+import { builtPages } from './runner/install.ts';
+import { option, POSITIVE, POSITIVE_COUNT, UsageError } from './runner/options.ts';
+import type { Report } from './runner/report.ts';
+import { format } from './table.ts';
 
 /** The project's target. */
 const LEAST_FRAMES_PER_SECOND = 50;
 /** Leaves out loading, and compiling code for the first events. */
 const SETTLE_MS = 2_500;
-
-const HELP = `usage: npm run bench:pages -- [options]
-
-  --downloads N   downloads that all move on ten times a second (default 200)
-  --pieces N      pieces of the one whose map is shown (default 50000)
-  --seconds N     for how long frames are counted on each page (default 10)
-  --json          one JSON object instead of the table
-
-It needs Chromium (apt-get install chromium) and the built pages (npm run build:web).`;
 
 interface Frames {
   readonly page: string;
@@ -31,42 +19,36 @@ interface Frames {
   readonly longestMs: number;
 }
 
-await runBenchmark(async () => {
-  const { values } = parseArgs({
-    options: {
-      downloads: { type: 'string', default: '200' },
-      pieces: { type: 'string', default: '50000' },
-      seconds: { type: 'string', default: '10' },
-      json: { type: 'boolean', default: false },
-      help: { type: 'boolean', default: false },
-    },
-  });
-  if (values.help) {
-    console.log(HELP);
-    return 0;
-  }
-  if (browserMissing) throw new UsageError(browserMissing);
-  const downloads = positive('--downloads', values.downloads);
-  const pieces = positive('--pieces', values.pieces);
-  const seconds = positive('--seconds', values.seconds);
-
-  await using peer = await madeUpPeer({ downloads, pieces });
-  await using browser = await TestBrowser.start();
-  const scenes = [
-    [`${downloads} downloads`, '/'],
-    [`a map of ${pieces} pieces`, `/downloads/${peer.sha1}`],
-  ] as const;
-  const results: Frames[] = [];
-  for (const [page, path] of scenes) {
-    await browser.visit(peer.url + path, { still: false }, async (tab) => {
-      await tab.getByText('A film that somebody made').first().waitFor();
-      await tab.waitForTimeout(SETTLE_MS);
-      results.push({ page, ...(await countFrames(tab, seconds)) });
-    });
-  }
-  if (values.json) console.log(JSON.stringify({ machine: describeMachine(), downloads, pieces, seconds, results }));
-  else console.log(asText(results).join('\n'));
-  return 0;
+await runBenchmark({
+  description: "Measures how smoothly Chromium draws a peer's pages with many downloads.",
+  options: {
+    downloads: option(POSITIVE_COUNT, 200, 'downloads that all advance ten times a second'),
+    pieces: option(POSITIVE_COUNT, 50_000, 'pieces of the one whose map is shown'),
+    seconds: option(POSITIVE, 10, 'for how long frames are counted on each page'),
+    json: JSON_OPTION,
+  },
+  check() {
+    if (browserMissing) throw new UsageError(browserMissing);
+  },
+  subject: builtPages,
+  async run({ downloads, pieces, seconds }, report) {
+    await using peer = await madeUpPeer({ downloads, pieces });
+    await using browser = await TestBrowser.start();
+    const scenes = [
+      [`${downloads} downloads`, '/'],
+      [`a map of ${pieces} pieces`, `/downloads/${peer.sha1}`],
+    ] as const;
+    const results: Frames[] = [];
+    for (const [page, path] of scenes) {
+      await browser.visit(peer.url + path, { still: false }, async (tab) => {
+        await tab.getByText('A film that somebody made').first().waitFor();
+        await tab.waitForTimeout(SETTLE_MS);
+        results.push({ page, ...(await countFrames(tab, seconds)) });
+      });
+    }
+    report.results({ downloads, pieces, seconds, results });
+    reportFrames(report, results);
+  },
 });
 
 /** Frame times, as the browser reports them to the page. */
@@ -91,14 +73,14 @@ async function countFrames(tab: Page, seconds: number): Promise<Omit<Frames, 'pa
   };
 }
 
-function asText(results: readonly Frames[]): string[] {
+function reportFrames(report: Report, results: readonly Frames[]): void {
   const rows = results.map(({ page, framesPerSecond, p99Ms, longestMs }) => [
     page,
-    framesPerSecond >= LEAST_FRAMES_PER_SECOND ? 'met' : 'MISSED',
     format(framesPerSecond, 1),
     `${format(p99Ms, 0)} ms`,
     `${format(longestMs, 0)} ms`,
   ]);
-  const heads = ['page', `at least ${LEAST_FRAMES_PER_SECOND}`, 'frames/s', '99 % within', 'longest'];
-  return [machineLine(describeMachine()), '', ...aligned([heads, ...rows], 2)];
+  report.table([['page', 'frames/s', '99 % within', 'longest'], ...rows]);
+  for (const { page, framesPerSecond } of results)
+    report.atLeast(`${page}, frames/s`, LEAST_FRAMES_PER_SECOND, framesPerSecond);
 }

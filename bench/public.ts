@@ -1,33 +1,41 @@
-/** npm run bench:public: the load of a public tracker, against Swarmkeeper, its fastest rivals and a bare echo. See METHOD.md. */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { enterPrivateNetwork } from '../test/clients/private-network.ts';
 import { findProgram } from '../test/harness/programs.ts';
 import { processSeconds, restingSeconds, threadSeconds } from './cpu-use.ts';
-import { BOTH_CPUS, SERVER_CPU } from './cpus.ts';
-import { describeMachine, machineLine } from './machine.ts';
+import { BOTH_CPUS, confine, SERVER_CPU } from './cpus.ts';
 import { median } from './median.ts';
-import { names, positive, runBenchmark, UsageError } from './options.ts';
 import { type Clients, startClients, type Tally } from './public/clients.ts';
 import { SERVERS, type ServerName } from './public/servers.ts';
+import { runBenchmark } from './runner/benchmark.ts';
+import { scratchFolder } from './runner/folders.ts';
+import {
+  listOf,
+  namesOf,
+  oneOf,
+  option,
+  optional,
+  POSITIVE,
+  POSITIVE_COUNT,
+  selection,
+  UsageError,
+  type Values,
+} from './runner/options.ts';
+import type { Report } from './runner/report.ts';
 import type { RunningServer } from './server.ts';
-import { aligned, format } from './table.ts';
-import { type Verdict, verdictLines, verdictOf } from './target.ts';
+import { format } from './table.ts';
 
-const ALL = Object.keys(SERVERS) as ServerName[];
+const ALL = namesOf(SERVERS);
 const LOADS = { again: 're-announces', mix: 'the public mix', queued: 'full queues' } as const;
 type Load = keyof typeof LOADS;
 
-const USAGE = `usage: npm run bench:public -- [options]     (as root, for its network namespace)
-  --servers LIST   among ${ALL.join(', ')} (default: all that are installed)
-  --loads LIST     among again (re-announces), mix and queued (re-announces from full queues) (default: all)
-  --threads LIST   each server runs once with each of these numbers of threads (default: 1,2)
-  --peers N        in a quarter as many contents (default: 1000000)
-  --seconds N      of each load in each round (default: 5)
-  --rounds N       (default: 5)`;
+const OPTIONS = {
+  servers: optional(listOf(oneOf(ALL)), 'what to compare; by default all that are installed'),
+  loads: selection(namesOf(LOADS), 're-announces, the public mix, and re-announces from full queues'),
+  threads: option(listOf(POSITIVE_COUNT), '1,2', 'each server runs once with each of these numbers of threads'),
+  peers: option(POSITIVE_COUNT, 1_000_000, 'in a quarter as many contents'),
+  seconds: option(POSITIVE, 5, 'of each load in each round'),
+  rounds: option(POSITIVE_COUNT, 5, 'interleaved rounds'),
+};
 
 /** The addresses of the clients, which are reserved for benchmarks and documentation. */
 const ROUTES = ['route add local 198.18.0.0/15 dev lo', 'route add local 2001:db8::/32 dev lo'];
@@ -56,53 +64,39 @@ interface Round extends Tally {
   readonly shares: ReadonlyMap<string, number>;
 }
 
-async function main(): Promise<number> {
-  const { values } = parseArgs({
-    options: {
-      servers: { type: 'string' },
-      loads: { type: 'string', default: 'again,mix,queued' },
-      threads: { type: 'string', default: '1,2' },
-      peers: { type: 'string', default: '1000000' },
-      seconds: { type: 'string', default: '5' },
-      rounds: { type: 'string', default: '5' },
-      help: { type: 'boolean' },
-    },
-  });
-  if (values.help) {
-    console.log(USAGE);
-    return 0;
-  }
-  const chosen = values.servers === undefined ? ALL : names('--servers', values.servers, ALL);
-  const loads = names('--loads', values.loads, ['again', 'mix', 'queued']);
-  const threadCounts = values.threads.split(',').map((count) => positive('--threads', count));
-  const [peers, seconds, rounds] = (['peers', 'seconds', 'rounds'] as const).map((name) =>
-    positive(`--${name}`, values[name]),
-  );
+await runBenchmark({
+  description: 'Sends the load of a public tracker to Swarmkeeper, its fastest rivals and a bare echo. Needs root.',
+  options: OPTIONS,
+  check({ servers = [] }) {
+    const missing = servers.map((name) => SERVERS[name].missing()).find(Boolean);
+    if (missing) throw new UsageError(missing);
+  },
+  run,
+});
+
+async function run(options: Values<typeof OPTIONS>, report: Report): Promise<void> {
+  const { servers = ALL, loads, threads: threadCounts, peers, seconds, rounds } = options;
   const population = { peers, contents: Math.ceil(peers / PEERS_PER_CONTENT) };
-  const installed = chosen.filter((name) => {
+  const installed = servers.filter((name) => {
     const missing = SERVERS[name].missing();
-    if (missing && values.servers !== undefined) throw new UsageError(missing);
-    if (missing) console.log(`LEFT OUT, ${missing}`);
+    if (missing) report.lines(`LEFT OUT, ${missing}`);
     return !missing;
   });
   const obstacle = enterPrivateNetwork();
   if (obstacle) throw new UsageError(obstacle);
   execFileSync(findProgram('ip')!, ['-batch', '-'], { input: ROUTES.join('\n') });
-  console.log(`${machineLine(describeMachine())}; ${format(peers, 0)} peers`);
+  report.lines(`${format(peers, 0)} peers`);
 
   await using cleanup = new AsyncDisposableStack();
   const entrants: Entrant[] = [];
-  const faults: string[] = [];
   const check = (entrant: Entrant, phase: string, tally: Tally) => {
     for (const kind of ['unanswered', 'errors', 'miscounted'] as const) {
-      if (tally[kind] > 0) faults.push(`WRONG: ${labelOf(entrant)}, ${phase}: ${tally[kind]} ${kind}`);
+      if (tally[kind] > 0) report.wrong(`${labelOf(entrant)}, ${phase}: ${tally[kind]} ${kind}`);
     }
   };
   const wanted = threadCounts.flatMap((threads) => installed.map((name) => ({ name, threads })));
   for (const { name, threads } of wanted.filter((each) => each.name !== 'echo' || each.threads === 1)) {
-    const directory = mkdtempSync(join(tmpdir(), 'swarmkeeper-bench-'));
-    cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
-    const server = await SERVERS[name].start(directory, population, threads);
+    const server = await SERVERS[name].start(scratchFolder(), population, threads);
     const clients = startClients(server.port, population, SERVERS[name].mode);
     cleanup.defer(() => server.stop('SIGKILL'));
     cleanup.defer(() => clients.stop());
@@ -123,15 +117,15 @@ async function main(): Promise<number> {
       const rates = takingPart(entrants, load).map(
         (each) => `${labelOf(each)} ${format(each.rounds[load].at(-1)!.rate, 0)}`,
       );
-      console.log(`round ${round}, ${LOADS[load]}: ${rates.join(', ')}`);
+      report.lines(`round ${round}, ${LOADS[load]}: ${rates.join(', ')}`);
     }
   }
   for (const entrant of entrants) {
     if (entrant.name !== 'echo') check(entrant, 'census', await entrant.clients.ask('census'));
   }
-  for (const load of loads) console.log(['', ...tableOf(takingPart(entrants, load), load)].join('\n'));
-  console.log(['', ...entrants.flatMap(sharesOf), '', ...verdictLines(verdictsOf(entrants)), ...faults].join('\n'));
-  return faults.length === 0 ? 0 : 1;
+  for (const load of loads) report.table(rowsOf(takingPart(entrants, load), load));
+  report.paragraph(entrants.flatMap(sharesOf));
+  for (const entrant of entrants) if (entrant.name === 'swarmkeeper') judge(report, entrant, entrants);
 }
 
 function takingPart(entrants: readonly Entrant[], load: Load): Entrant[] {
@@ -142,7 +136,7 @@ async function measure(entrant: Entrant, load: Load, seconds: number): Promise<R
   const { name, server, clients, threads } = entrant;
   if (load === 'queued') {
     await clients.ask('again 0.1');
-    allowCpus(server, BOTH_CPUS);
+    confine(server.pid, BOTH_CPUS);
   }
   const [before, threadsBefore] = [processSeconds(server.pid), threadSeconds(server.pid)];
   const queued = QUEUED_REQUESTS * Math.min(SERVERS[name].queues(threads), BOTH_CPUS.length);
@@ -150,15 +144,11 @@ async function measure(entrant: Entrant, load: Load, seconds: number): Promise<R
     load === 'queued' ? `queued ${seconds} ${server.pid} ${queued}` : `${load} ${seconds}`,
   );
   const used = (await finishedSeconds(entrant, tally.changes > 0)) - before;
-  allowCpus(server, [SERVER_CPU]);
+  confine(server.pid, [SERVER_CPU]);
   const shares = threadSeconds(server.pid)
     .entries()
     .map(([thread, now]) => [thread, (now - (threadsBefore.get(thread) ?? 0)) / used] as const);
   return { ...tally, rate: answersOf(tally) / used, shares: new Map(shares) };
-}
-
-function allowCpus({ pid }: RunningServer, cpus: readonly number[]): void {
-  execFileSync('taskset', ['--all-tasks', '--pid', '--cpu-list', cpus.join(','), String(pid)]);
 }
 
 function labelOf({ name, threads }: Entrant): string {
@@ -206,7 +196,7 @@ function busiestShareOf({ shares }: Round): number {
   return Math.max(...shares.values());
 }
 
-function tableOf(entrants: readonly Entrant[], load: Load): string[] {
+function rowsOf(entrants: readonly Entrant[], load: Load): string[][] {
   const head = [
     'answers/CPU s',
     'ours / this',
@@ -231,7 +221,7 @@ function tableOf(entrants: readonly Entrant[], load: Load): string[] {
       `${middle(({ idle }) => 100 * idle, 0)} %`,
     ];
   });
-  return aligned([[LOADS[load], ...head], ...rows], 1);
+  return [[LOADS[load], ...head], ...rows];
 }
 
 /** Shows where the time went in the last round of the mix. */
@@ -243,35 +233,19 @@ function sharesOf(entrant: Entrant): string[] {
     : [`${labelOf(entrant)} in the mix: ${parts.join(', ')}`];
 }
 
-function verdictsOf(entrants: readonly Entrant[]): Verdict[] {
+function judge(report: Report, ours: Entrant, entrants: readonly Entrant[]): void {
+  const { threads, rounds } = ours;
   const single = withThreads(entrants, 1, 'swarmkeeper');
-  const verdicts = entrants
-    .filter(({ name }) => name === 'swarmkeeper')
-    .flatMap((ours) => {
-      const { threads, rounds } = ours;
-      const atLeast = (text: string, bound: number, value: number) =>
-        verdictOf({ text: `x${threads}, ${text}`, bound, atLeast: true }, value);
-      const atMost = (text: string, bound: number, value: number) =>
-        verdictOf({ text: `x${threads}, ${text}`, bound, atLeast: false }, value);
-      const against = (load: Load, ...names: ServerName[]) =>
-        ratioOf(ours, withThreads(entrants, threads, ...names), load);
-      const costs = (threads > 1 ? (Object.keys(LOADS) as Load[]) : []).map((load) =>
-        atMost(`${LOADS[load]}, processor time / one thread`, 1.15, 1 / ratioOf(ours, single, load)),
-      );
-      return [
-        atLeast('re-announces / the fastest rival', 1.25, against('again', 'opentracker', 'aquatic_udp')),
-        atLeast('the public mix / opentracker', 0.9, against('mix', 'opentracker')),
-        atLeast('the public mix / aquatic', 0.9, against('mix', 'aquatic_udp')),
-        ...costs,
-        ...(threads === 2
-          ? [atLeast('full queues, speed / one thread', 1.7, ratioOf(ours, single, 'queued', speedOf))]
-          : []),
-        ...(threads === 8
-          ? [atMost('the public mix, share of the busiest thread', 0.16, median(rounds.mix.map(busiestShareOf)))]
-          : []),
-      ];
-    });
-  return verdicts.filter(({ value }) => !Number.isNaN(value));
+  const against = (load: Load, ...names: ServerName[]) => ratioOf(ours, withThreads(entrants, threads, ...names), load);
+  report.atLeast(`x${threads}, re-announces / the fastest rival`, 1.25, against('again', 'opentracker', 'aquatic_udp'));
+  report.atLeast(`x${threads}, the public mix / opentracker`, 0.9, against('mix', 'opentracker'));
+  report.atLeast(`x${threads}, the public mix / aquatic`, 0.9, against('mix', 'aquatic_udp'));
+  for (const load of threads > 1 ? namesOf(LOADS) : []) {
+    report.atMost(`x${threads}, ${LOADS[load]}, processor time / one thread`, 1.15, 1 / ratioOf(ours, single, load));
+  }
+  if (threads === 2)
+    report.atLeast('x2, full queues, speed / one thread', 1.7, ratioOf(ours, single, 'queued', speedOf));
+  if (threads === 8) {
+    report.atMost('x8, the public mix, share of the busiest thread', 0.16, median(rounds.mix.map(busiestShareOf)));
+  }
 }
-
-await runBenchmark(main);

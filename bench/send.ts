@@ -1,21 +1,14 @@
-/**
- * Measures how soon many machines receive a file after one line was typed: `swarmkeeper share FILE --to all`.
- * `npm run bench:send -- --help` explains the options, METHOD.md the figures.
- */
-import { mkdirSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { parseArgs } from 'node:util';
-import { useBuiltProgram } from '../test/harness/build-program.ts';
 import { Crowd } from '../test/network/crowd/crowd.ts';
 import { Room, type RoomMachine, verifyCopies } from '../test/network/crowd/room.ts';
-import { noiseLines, programsRest, watchOthers } from './cpu-use.ts';
-import { describeMachine, machineLine } from './machine.ts';
+import { programsRest } from './cpu-use.ts';
 import { median } from './median.ts';
-import { count, positive, runBenchmark } from './options.ts';
-import { aligned, format } from './table.ts';
-import { verdictLines, verdictOf } from './target.ts';
+import { MIB } from './memory-use.ts';
+import { DATA_OPTION, JSON_OPTION, runBenchmark } from './runner/benchmark.ts';
+import { scratchFolder } from './runner/folders.ts';
+import { option, POSITIVE, POSITIVE_COUNT } from './runner/options.ts';
+import type { Report } from './runner/report.ts';
+import { format } from './table.ts';
 
-const MIB = 2 ** 20;
 const DEADLINE_MS = 300_000;
 /** A machine that has received this much has a part of the file, because the messages before that are shorter. */
 const FIRST_BYTES = 128 * 1024;
@@ -24,15 +17,6 @@ const POLL_MS = 5;
 const FIRST_S = 1;
 /** Copies that may leave the sending machine, with all headers. */
 const COPIES = 1.5;
-
-const HELP = `usage: npm run bench:send -- [options]
-
-  --machines N     machines on which a peer runs (default 30)
-  --mib N          size of each file in MiB (default 60)
-  --mbits N        bandwidth of each link, in each direction (default 1000)
-  --rounds N       files to send, one after another (default 5)
-  --data DIR       where all files are (default bench/build)
-  --json           one JSON object instead of the table`;
 
 interface Sent {
   /** For each machine: seconds from the start of the command until FIRST_BYTES have arrived. */
@@ -43,43 +27,33 @@ interface Sent {
   readonly senderCopies: number;
 }
 
-function parse() {
-  const { values } = parseArgs({
-    options: {
-      machines: { type: 'string', default: '30' },
-      mib: { type: 'string', default: '60' },
-      mbits: { type: 'string', default: '1000' },
-      rounds: { type: 'string', default: '5' },
-      data: { type: 'string', default: join(import.meta.dirname, 'build') },
-      json: { type: 'boolean', default: false },
-      help: { type: 'boolean', default: false },
-    },
-  });
-  return {
-    ...values,
-    machines: count('--machines', values.machines),
-    mib: positive('--mib', values.mib),
-    mbits: positive('--mbits', values.mbits),
-    rounds: count('--rounds', values.rounds),
-    data: resolve(values.data),
-  };
-}
-
-async function measure({ machines, mib, mbits, rounds, data }: ReturnType<typeof parse>): Promise<Sent[]> {
-  mkdirSync(data, { recursive: true });
-  await using room = new Room({ receivers: machines, mbits, parent: data });
-  const crowd = new Crowd(room, { deadlineMs: DEADLINE_MS });
-  await crowd.start();
-  const sent: Sent[] = [];
-  for (let round = 1; round <= rounds; round++) {
-    const times = await sendFile(room, crowd, mib * MIB);
-    const firstS = format(Math.max(...times.firstS), 2);
-    const wholeS = format(Math.max(...times.wholeS), 2);
-    console.error(`round ${round} of ${rounds}: first data after ${firstS} s, whole file after ${wholeS} s`);
-    sent.push(times);
-  }
-  return sent;
-}
+await runBenchmark({
+  description:
+    'Measures how soon many machines receive a file after `swarmkeeper share FILE --to all` was typed. Needs root.',
+  options: {
+    machines: option(POSITIVE_COUNT, 30, 'machines on which a peer runs'),
+    mib: option(POSITIVE, 60, 'size of each file'),
+    mbits: option(POSITIVE, 1_000, 'bandwidth of each link, in each direction'),
+    rounds: option(POSITIVE_COUNT, 5, 'files to send, one after another'),
+    data: DATA_OPTION,
+    json: JSON_OPTION,
+  },
+  async run({ machines, mib, mbits, rounds, data }, report, program) {
+    report.lines(`${machines} machines, ${mib} MiB, ${mbits} Mbit/s; rounds: ${rounds}`);
+    await using room = new Room({ receivers: machines, mbits, parent: scratchFolder(data) });
+    const crowd = new Crowd(room, { program, deadlineMs: DEADLINE_MS });
+    await crowd.start();
+    const sent: Sent[] = [];
+    for (let round = 1; round <= rounds; round++) {
+      const times = await sendFile(room, crowd, mib * MIB);
+      const firstS = format(Math.max(...times.firstS), 2);
+      const wholeS = format(Math.max(...times.wholeS), 2);
+      console.error(`round ${round} of ${rounds}: first data after ${firstS} s, whole file after ${wholeS} s`);
+      sent.push(times);
+    }
+    reportRounds(report, sent);
+  },
+});
 
 async function sendFile(room: Room, crowd: Crowd, bytes: number): Promise<Sent> {
   const { lan, sender, receivers } = room;
@@ -106,55 +80,25 @@ async function sendFile(room: Room, crowd: Crowd, bytes: number): Promise<Sent> 
   };
 }
 
-async function main(): Promise<number> {
-  const options = parse();
-  if (options.help) {
-    console.log(HELP);
-    return 0;
-  }
-  await useBuiltProgram();
-  const others = watchOthers();
-  const rounds = await measure(options);
+function reportRounds(report: Report, rounds: readonly Sent[]): void {
+  const earliestS = rounds.map(({ firstS }) => Math.min(...firstS));
   const lastS = rounds.map(({ firstS }) => Math.max(...firstS));
-  if (options.json) {
-    console.log(JSON.stringify({ machine: describeMachine(), rounds, others: others() }));
-  } else {
-    const { machines, mib, mbits } = options;
-    const copies = rounds.map(({ senderCopies }) => senderCopies);
-    const row = (text: string, times: readonly number[]) => [
-      text,
-      ...[median(times), Math.max(...times)].map((seconds) => format(seconds, 2)),
-    ];
-    const lines = [
-      machineLine(describeMachine()),
-      `${machines} machines, ${mib} MiB, ${mbits} Mbit/s, ${rounds.length} ${rounds.length === 1 ? 'round' : 'rounds'}; seconds since the command was typed`,
-      '',
-      ...aligned(
-        [
-          ['', 'median', 'worst'],
-          row(
-            'first data at the first machine',
-            rounds.map(({ firstS }) => Math.min(...firstS)),
-          ),
-          row('first data at the last machine', lastS),
-          row(
-            'whole file at the last machine',
-            rounds.map(({ wholeS }) => Math.max(...wholeS)),
-          ),
-          row('copies that the sender sent', copies),
-        ],
-        1,
-      ),
-      '',
-      ...verdictLines([
-        verdictOf({ text: 'first data at the last machine, s', bound: FIRST_S, atLeast: false }, median(lastS)),
-        verdictOf({ text: 'copies that the sender sent', bound: COPIES, atLeast: false }, median(copies)),
-      ]),
-      ...noiseLines(others()),
-    ];
-    console.log(lines.join('\n'));
-  }
-  return lastS.every(Number.isFinite) ? 0 : 1;
+  const wholeS = rounds.map((round) => Math.max(...round.wholeS));
+  const copies = rounds.map(({ senderCopies }) => senderCopies);
+  const row = (text: string, values: readonly number[]) => [
+    text,
+    format(median(values), 2),
+    format(Math.max(...values), 2),
+  ];
+  report.results({ rounds });
+  report.table([
+    ['seconds since the command was typed', 'median', 'worst'],
+    row('first data at the first machine', earliestS),
+    row('first data at the last machine', lastS),
+    row('whole file at the last machine', wholeS),
+    row('copies that the sender sent', copies),
+  ]);
+  report.atMost('first data at the last machine, s', FIRST_S, median(lastS));
+  report.atMost('copies that the sender sent', COPIES, median(copies));
+  if (!lastS.every(Number.isFinite)) report.wrong('a machine was not seen to receive its first data');
 }
-
-await runBenchmark(main);

@@ -4,7 +4,6 @@
  * Core 0 belongs to the server, core 1 to the load.
  */
 import type { ChildProcess } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { SERVER_CPU } from './cpus.ts';
 import type { Population } from './load.ts';
 import { startProgram } from './program.ts';
@@ -48,10 +47,4 @@ export async function startPinned(
 ): Promise<RunningServer> {
   const program = await startProgram(command, ready, { cpus: [SERVER_CPU], ...(cwd !== undefined && { cwd }) });
   return { port: program.ready, pid: program.pid, stop: program.stop };
-}
-
-/** Resident memory in bytes. */
-export function residentBytes(pid: number): number {
-  const line = /^VmRSS:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
-  return Number(line?.[1]) * 1024;
 }

@@ -1,9 +1,8 @@
 /** A single instance of Swarmkeeper, started as a user would. */
-import { join } from 'node:path';
-import { announcedPort } from './program.ts';
-import { type ServerUnderTest, startPinned } from './server.ts';
 
-const LAUNCHER = join(import.meta.dirname, '..', 'bin', 'swarmkeeper');
+import { announcedPort } from './program.ts';
+import { LAUNCHER } from './runner/install.ts';
+import { type ServerUnderTest, startPinned } from './server.ts';
 
 /** A unique name, so that it joins no other cluster on this machine. */
 const CLUSTER = `bench-${process.pid}`;

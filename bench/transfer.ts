@@ -1,21 +1,26 @@
-/**
- * Measures how fast Swarmkeeper's peers and other clients copy a GiB, in one run. `npm run bench:transfer -- --help` explains the
- * options, METHOD.md the figures.
- */
-import { mkdirSync, rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { parseArgs } from 'node:util';
-import { watchOthers } from './cpu-use.ts';
-import { probeDisk } from './disk.ts';
-import { describeMachine } from './machine.ts';
-import { names, positive, runBenchmark } from './options.ts';
+import { join } from 'node:path';
+import { MIB } from './memory-use.ts';
+import { DATA_OPTION, JSON_OPTION, runBenchmark } from './runner/benchmark.ts';
+import { scratchFolder } from './runner/folders.ts';
+import {
+  listOf,
+  namesOf,
+  oneOf,
+  option,
+  optional,
+  POSITIVE,
+  POSITIVE_COUNT,
+  selection,
+  type Values,
+} from './runner/options.ts';
+import type { Report } from './runner/report.ts';
 import { aria2 } from './transfer/aria2.ts';
 import { type BenchContent, makeFile, makeSmall } from './transfer/content.ts';
 import { copy } from './transfer/copy.ts';
 import { libtorrent, libtorrentUtp } from './transfer/libtorrent.ts';
 import { enterPrivateNetwork } from './transfer/network.ts';
 import { recheck } from './transfer/recheck.ts';
-import { asText, judge, PARTS, type Part, type Results, type Round, type TransferPart } from './transfer/report.ts';
+import { PARTS, type Part, type Round, reportRounds, type TransferPart } from './transfer/report.ts';
 import { swarmkeeper, swarmkeeperRc4, swarmkeeperUtp } from './transfer/swarmkeeper.ts';
 import { BenchTracker } from './transfer/tracker.ts';
 import { transmission } from './transfer/transmission.ts';
@@ -34,53 +39,36 @@ const SYSTEMS = {
   'libtorrent-utp': libtorrentUtp,
 };
 type SystemName = keyof typeof SYSTEMS;
-const ALL_SYSTEMS = Object.keys(SYSTEMS) as SystemName[];
+const ALL_SYSTEMS = namesOf(SYSTEMS);
 /** What to measure for each transport. For uTP, our own TCP is the standard. */
-const SYSTEMS_OF: Readonly<Record<string, readonly SystemName[]>> = {
+const SYSTEMS_OF: Readonly<Record<'tcp' | 'utp', readonly SystemName[]>> = {
   tcp: ALL_SYSTEMS.filter((name) => !name.endsWith('-utp')),
   utp: ['swarmkeeper', 'swarmkeeper-utp', 'libtorrent-utp'],
 };
 const LEECHERS = 3;
-const MIB = 2 ** 20;
 
-const HELP = `usage: npm run bench:transfer -- [options]
+const OPTIONS = {
+  only: selection(PARTS, 'what to measure'),
+  transport: option(oneOf(namesOf(SYSTEMS_OF)), 'tcp', 'chooses the default systems'),
+  systems: optional(listOf(oneOf(ALL_SYSTEMS)), 'what to compare; by default all of the transport'),
+  mib: option(POSITIVE, 1_024, 'size of the content'),
+  rounds: option(POSITIVE_COUNT, 3, 'interleaved rounds; medians are printed'),
+  data: DATA_OPTION,
+  json: JSON_OPTION,
+};
 
-  --only PARTS      comma-separated: ${PARTS.join(', ')} (default: all)
-  --transport NAME  tcp or utp (default tcp)
-  --systems NAMES   comma-separated: ${ALL_SYSTEMS.join(', ')} (default: all of the transport)
-  --mib N           size of the content in MiB (default 1024)
-  --rounds N        interleaved rounds; medians are printed (default 3)
-  --data DIR        where all files are; must be a disk (default bench/build)
-  --json            one JSON object instead of the table
+await runBenchmark({
+  description: 'Measures how fast our peers and other clients copy a large content. Needs root.',
+  options: OPTIONS,
+  examples: ['--only own,recheck --systems swarmkeeper,libtorrent --rounds 1'],
+  run,
+});
 
-example: npm run bench:transfer -- --only own,recheck --systems swarmkeeper,libtorrent --rounds 1`;
-
-function parse() {
-  const { values } = parseArgs({
-    options: {
-      only: { type: 'string', default: PARTS.join(',') },
-      transport: { type: 'string', default: 'tcp' },
-      systems: { type: 'string' },
-      mib: { type: 'string', default: '1024' },
-      rounds: { type: 'string', default: '3' },
-      data: { type: 'string', default: join(import.meta.dirname, 'build') },
-      json: { type: 'boolean', default: false },
-      help: { type: 'boolean', default: false },
-    },
-  });
-  const [transport] = names('--transport', values.transport, Object.keys(SYSTEMS_OF));
-  return {
-    parts: new Set(names<Part>('--only', values.only, PARTS)),
-    systems: names<SystemName>('--systems', values.systems ?? SYSTEMS_OF[transport].join(','), ALL_SYSTEMS),
-    bytes: positive('--mib', values.mib) * MIB,
-    rounds: positive('--rounds', values.rounds),
-    data: resolve(values.data),
-    json: values.json,
-    help: values.help,
-  };
+interface Plan {
+  readonly parts: ReadonlySet<Part>;
+  readonly systems: readonly SystemName[];
+  readonly bytes: number;
 }
-
-type Options = ReturnType<typeof parse>;
 
 interface Contents {
   readonly big: BenchContent;
@@ -89,7 +77,7 @@ interface Contents {
   readonly small: BenchContent | undefined;
 }
 
-async function makeContents({ parts, systems, bytes }: Options, folder: string, trackerUrl: string): Promise<Contents> {
+async function makeContents({ parts, systems, bytes }: Plan, folder: string, trackerUrl: string): Promise<Contents> {
   const big = await makeFile(folder, bytes, trackerUrl);
   const lesser = new Map<SystemName, BenchContent>();
   for (const name of systems) {
@@ -106,7 +94,7 @@ interface PlannedTrial {
 }
 
 /** The transfers of one round. All systems run one part before the next part starts. */
-function trials({ parts, systems }: Options, { big, lesser, small }: Contents): PlannedTrial[] {
+function trials({ parts, systems }: Plan, { big, lesser, small }: Contents): PlannedTrial[] {
   const oursFor = (name: SystemName) => (name.endsWith('-utp') ? swarmkeeperUtp : swarmkeeper);
   const plan = (part: TransferPart, trialOf: (name: SystemName) => Trial | undefined) =>
     systems.flatMap((name) => {
@@ -127,56 +115,35 @@ function trials({ parts, systems }: Options, { big, lesser, small }: Contents): 
   ];
 }
 
-async function run(options: Options): Promise<Results> {
-  const { parts, bytes, rounds: count, data } = options;
-  const directory = join(data, `data-${process.pid}`);
-  mkdirSync(directory, { recursive: true });
+async function run(options: Values<typeof OPTIONS>, report: Report): Promise<void> {
+  const { systems = SYSTEMS_OF[options.transport] } = options;
+  const plan: Plan = { parts: new Set(options.only), systems, bytes: options.mib * MIB };
+  if (systems.includes('webtorrent')) installWebtorrent();
+  enterPrivateNetwork();
+  const directory = scratchFolder(options.data);
+  report.disk(directory);
   const tracker = await BenchTracker.open();
   try {
-    const disk = probeDisk(directory);
-    const contents = await makeContents(options, join(directory, 'content'), tracker.url);
+    const contents = await makeContents(plan, join(directory, 'content'), tracker.url);
     const stage = new Stage(directory, tracker);
     const rounds: Round[] = [];
-    const problems: string[] = [];
-    const attempt = async (what: string, act: () => Promise<void>) => {
-      console.error(what);
-      await act().catch((error) => problems.push(`${what}: ${error instanceof Error ? error.message : error}`));
-    };
-    const others = watchOthers();
-    for (let number = 1; number <= count; number++) {
+    for (let number = 1; number <= options.rounds; number++) {
       const round: Round = { transfers: {} };
       rounds.push(round);
-      for (const { part, name, trial } of trials(options, contents)) {
-        await attempt(`round ${number} of ${count}: ${part}, ${name}`, async () => {
+      for (const { part, name, trial } of trials(plan, contents)) {
+        await report.attempt(`round ${number} of ${options.rounds}, ${part}, ${name}`, async () => {
           const transfer = await stage.run(trial);
           round.transfers[part] = { ...round.transfers[part], [name]: transfer };
         });
       }
-      if (parts.has('recheck')) {
-        await attempt(`round ${number} of ${count}: recheck`, async () => {
+      if (plan.parts.has('recheck')) {
+        await report.attempt(`round ${number} of ${options.rounds}, recheck`, async () => {
           round.recheck = await recheck(directory, contents.big);
         });
       }
     }
-    const verdicts = judge(rounds, bytes);
-    return { machine: describeMachine(), disk, rounds, verdicts, problems, others: others() };
+    reportRounds(report, rounds, plan.bytes);
   } finally {
     await tracker.close();
-    rmSync(directory, { recursive: true, force: true });
   }
 }
-
-async function main(): Promise<number> {
-  const options = parse();
-  if (options.help) {
-    console.log(HELP);
-    return 0;
-  }
-  if (options.systems.includes('webtorrent')) installWebtorrent();
-  enterPrivateNetwork();
-  const results = await run(options);
-  console.log(options.json ? JSON.stringify(results) : asText(results));
-  return results.problems.length === 0 ? 0 : 1;
-}
-
-await runBenchmark(main);

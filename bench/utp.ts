@@ -1,16 +1,17 @@
-/** Compares our uTP with the kernel's TCP on bad networks, in one run. METHOD.md explains the figures. */
 import { join } from 'node:path';
 import { Lan } from '../test/network/lan.ts';
 import type { Path } from '../test/network/switch.ts';
-import { runBenchmark } from './options.ts';
-import { aligned, format } from './table.ts';
-import { verdictLines, verdictOf } from './target.ts';
+import { runBenchmark } from './runner/benchmark.ts';
+import { sources } from './runner/install.ts';
+import type { Report } from './runner/report.ts';
+import { format } from './table.ts';
 
 const FLOW = join(import.meta.dirname, 'utp/flow.ts');
 const SECONDS = 6;
 /** Two flows need some time to find their shares. */
 const LONG_SECONDS = 12;
 const MBIT_BYTES = 125_000;
+const LEAST_OF_TCP = 0.8;
 
 interface Case {
   readonly name: string;
@@ -43,7 +44,14 @@ async function flow(lan: Lan, from: string, to: string, transport: 'tcp' | 'utp'
   return Number(bytes) / seconds / MBIT_BYTES;
 }
 
-await runBenchmark(async () => {
+await runBenchmark({
+  description: "Compares our uTP with the kernel's TCP on bad networks. Needs root.",
+  options: {},
+  subject: sources,
+  run: (_, report) => compare(report),
+});
+
+async function compare(report: Report): Promise<void> {
   await using lan = await Lan.open(CASES.flatMap((_, i) => [`from${i}`, `to${i}`]));
   for (const [i, { path, mtu = 1_500 }] of CASES.entries()) {
     await lan.among([`from${i}`, `to${i}`], path);
@@ -60,12 +68,7 @@ await runBenchmark(async () => {
 
   const row = (name: string, rates: readonly number[]) => [name, ...rates.map((rate) => format(rate, 1))];
   const rows = CASES.map(({ name }, i) => row(name, [tcp[i], utp[i]]));
-  const verdict = (text: string, ratio: number) => verdictOf({ text, bound: 0.8, atLeast: true }, ratio);
-  const verdicts = [
-    ...CASES.map(({ name }, i) => verdict(`${name}: uTP / TCP`, utp[i] / tcp[i])),
-    verdict('TCP beside uTP / TCP alone', together[0] / tcp[plain]),
-  ];
-  const table = aligned([['Mbit/s', 'TCP', 'uTP'], ...rows, row('both on one link', together)], 1);
-  console.log([...table, '', ...verdictLines(verdicts)].join('\n'));
-  return 0;
-});
+  report.table([['Mbit/s', 'TCP', 'uTP'], ...rows, row('both on one link', together)]);
+  for (const [i, { name }] of CASES.entries()) report.atLeast(`${name}: uTP / TCP`, LEAST_OF_TCP, utp[i] / tcp[i]);
+  report.atLeast('TCP beside uTP / TCP alone', LEAST_OF_TCP, together[0] / tcp[plain]);
+}

@@ -1,26 +1,10 @@
-/**
- * Counts how often `get NAME`, `contents`, `machines` and `--to all` are right behind an access point, and times them there and on cables.
- * `npm run bench:wifi -- --help` explains the options.
- */
-import { resolve } from 'node:path';
-import { parseArgs } from 'node:util';
 import { ACCESS_POINT } from '../test/network/switch.ts';
 import { MACHINES, WifiRoom } from '../test/network/wifi-room.ts';
-import { describeMachine, machineLine } from './machine.ts';
 import { median } from './median.ts';
-import { count, runBenchmark } from './options.ts';
-import { aligned, format } from './table.ts';
-
-const HELP = `usage: npm run bench:wifi -- [options]
-
-Needs root, nftables and a C compiler. All machines have firewalls. The access point holds multicast and broadcast for 300 ms in each
-direction, and loses a tenth.
-
-  --wireless WHO   all, none, or others: only the machines with the newest version (default others)
-  --runs N         runs of each command (default 100)
-  --at-once N      machines that ask at the same time, at most 12 (default 3)
-  --only ROW       get, contents, machines, send, share, or copies: get without the publisher; may be repeated
-  --program FILE   another bin/swarmkeeper, to compare with`;
+import { runBenchmark } from './runner/benchmark.ts';
+import { checkoutOr } from './runner/install.ts';
+import { COUNT, oneOf, option, optional, PATH, selection } from './runner/options.ts';
+import { format } from './table.ts';
 
 const ROWS = [
   { name: 'get', title: 'get NAME', question: 'get' },
@@ -49,38 +33,35 @@ async function measure(room: WifiRoom, question: Question, askers: readonly stri
   return { cells: [`${right} of ${runs}`, ...times], isRight: right === runs };
 }
 
-async function main(): Promise<number> {
-  const { values } = parseArgs({
-    options: {
-      wireless: { type: 'string', default: 'others' },
-      runs: { type: 'string', default: '100' },
-      'at-once': { type: 'string', default: '3' },
-      only: { type: 'string', multiple: true },
-      program: { type: 'string' },
-      help: { type: 'boolean', default: false },
-    },
-  });
-  const runs = count('--runs', values.runs);
-  const askers = Array.from({ length: count('--at-once', values['at-once']) }, (_, i) => `asker-${i}`);
-  const wireless = { all: [...MACHINES, ...askers], none: [], others: ['publisher', 'new'] }[values.wireless];
-  if (values.help || !wireless) {
-    console.log(HELP);
-    return values.help ? 0 : 2;
-  }
-  await using room = await WifiRoom.open(askers, values.program && resolve(values.program));
-  await room.connect(wireless, ACCESS_POINT);
-  await room.start();
-  const rows = [['whole command, in seconds', 'right', 'median', 'best', 'worst']];
-  let code = 0;
-  for (const { name, title, question } of ROWS) {
-    if (values.only && !values.only.includes(name)) continue;
-    if (name === 'copies') await room.switchPublisherOff();
-    const { cells, isRight } = await measure(room, question, askers, runs);
-    rows.push([title, ...cells]);
-    if (!isRight) code = 1;
-  }
-  console.log([machineLine(describeMachine()), '', ...aligned(rows, 1)].join('\n'));
-  return code;
-}
-
-await runBenchmark(main);
+await runBenchmark({
+  description: `Counts how often commands are right behind an access point, and times them. Needs root, nftables and a C compiler.
+All machines have firewalls. The access point holds multicast and broadcast for 300 ms in each direction, and loses a tenth.`,
+  options: {
+    wireless: option(oneOf(['all', 'none', 'others']), 'others', 'others are the machines with the newest version'),
+    runs: option(COUNT, 100, 'runs of each command'),
+    atOnce: option(COUNT, 3, 'machines that ask at the same time, at most 12'),
+    only: selection(
+      ROWS.map(({ name }) => name),
+      'copies is get without the publisher',
+    ),
+    program: optional(PATH, 'another bin/swarmkeeper, to compare with'),
+  },
+  subject: ({ program }) => checkoutOr(program),
+  async run({ wireless, runs, atOnce, only }, report, launcher) {
+    const askers = Array.from({ length: atOnce }, (_, i) => `asker-${i}`);
+    await using room = await WifiRoom.open(askers, launcher);
+    await room.connect(
+      { all: [...MACHINES, ...askers], none: [], others: ['publisher', 'new'] }[wireless],
+      ACCESS_POINT,
+    );
+    await room.start();
+    const rows = [['whole command, in seconds', 'right', 'median', 'best', 'worst']];
+    for (const { name, title, question } of ROWS.filter((row) => only.includes(row.name))) {
+      if (name === 'copies') await room.switchPublisherOff();
+      const { cells, isRight } = await measure(room, question, askers, runs);
+      rows.push([title, ...cells]);
+      if (!isRight) report.wrong(`${title}: not every run was right`);
+    }
+    report.table(rows);
+  },
+});

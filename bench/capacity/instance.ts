@@ -1,4 +1,5 @@
 /** Fills one instance through its client port and restarts it. Measures with `/proc`, so other programs may run meanwhile. */
+
 import { type ChildProcess, execFile } from 'node:child_process';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,8 +8,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { compileArrivals } from '../compile.ts';
 import { processSeconds } from '../cpu-use.ts';
+import { emptyBytes, memoryBytes } from '../memory-use.ts';
 import { addUsers } from '../private-site.ts';
 import { announcedPort, type Program, startProgram } from '../program.ts';
+import { LAUNCHER } from '../runner/install.ts';
 
 export interface Arrivals {
   readonly peers: number;
@@ -26,7 +29,7 @@ export interface Usage {
   readonly stateHash: string;
   readonly processorSeconds: number;
   readonly peakBytes: number;
-  readonly residentBytes: number;
+  readonly privateBytes: number;
   readonly writtenBytes: number;
 }
 
@@ -37,8 +40,8 @@ export interface Filling extends Usage {
   readonly lagSeconds: number;
   readonly repeated: number;
   readonly longestWaitMs: number;
-  /** Before the first user and peer. */
-  readonly residentBefore: number;
+  /** Private memory before the first user and peer. */
+  readonly emptyBytes: number;
   /** After the instance has stopped. */
   readonly folderBytes: number;
 }
@@ -48,7 +51,6 @@ export interface Restart extends Usage {
   readonly seconds: number;
 }
 
-const LAUNCHER = join(import.meta.dirname, '..', '..', 'bin', 'swarmkeeper');
 const POLL_MS = 250;
 /** The instance has made its last checkpoint if it writes nothing for this long. */
 const QUIET_MS = 2_000;
@@ -59,18 +61,18 @@ const INTERVAL_SECONDS = 7_200;
 /** @param folder an empty data folder */
 export async function fill(folder: string, { peers, contents, inFlight, named, users }: Arrivals): Promise<Filling> {
   const program = await start(folder, announcedPort);
-  const residentBefore = procNumber(program.pid, 'status', 'VmRSS') * 1024;
+  const empty = await emptyBytes(program.pid);
   if (users > 0) await addUsers(program.ready, users);
   const args = [program.ready, peers, contents, inFlight, Number(named), users].map(String);
   const { seconds, repeated, longestWaitMs } = JSON.parse((await promisify(execFile)(compileArrivals(), args)).stdout);
   const answeredAt = performance.now();
   while ((await metrics(program))('tables_lag_entries') > 0) await delay(POLL_MS);
   const lagSeconds = (performance.now() - answeredAt) / 1000;
-  const written = () => procNumber(program.pid, 'io', 'write_bytes');
+  const written = () => writtenBytes(program.pid);
   for (let before = -1; before !== written(); await delay(QUIET_MS)) before = written();
   const usage = await usageOf(program);
   await program.stop();
-  return { ...usage, seconds, lagSeconds, repeated, longestWaitMs, residentBefore, folderBytes: sizeOf(folder) };
+  return { ...usage, seconds, lagSeconds, repeated, longestWaitMs, emptyBytes: empty, folderBytes: sizeOf(folder) };
 }
 
 /** Starts an instance on a filled folder. Counts its work until it has also checked its tables, which it does while it serves. */
@@ -104,9 +106,9 @@ async function usageOf(program: Program<number>): Promise<Usage> {
     contents: metric('swarms'),
     stateHash: (cluster as { members: { stateHash: string }[] }).members[0]!.stateHash,
     processorSeconds,
-    peakBytes: procNumber(pid, 'status', 'VmHWM') * 1024,
-    residentBytes: procNumber(pid, 'status', 'VmRSS') * 1024,
-    writtenBytes: procNumber(pid, 'io', 'write_bytes'),
+    peakBytes: memoryBytes(pid, 'peak'),
+    privateBytes: memoryBytes(pid, 'private'),
+    writtenBytes: writtenBytes(pid),
   };
 }
 
@@ -115,8 +117,8 @@ async function metrics({ ready: port }: Program<number>): Promise<(name: string)
   return (name) => Number(new RegExp(`^swarmkeeper_${name}(?:\\{.*\\})? (\\S+)$`, 'm').exec(text)?.[1]);
 }
 
-function procNumber(pid: number, file: string, key: string): number {
-  return Number(new RegExp(`^${key}:\\s+(\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/${file}`, 'utf8'))?.[1]);
+function writtenBytes(pid: number): number {
+  return Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))![1]);
 }
 
 function sizeOf(folder: string): number {

@@ -1,7 +1,5 @@
-/** Measures a cluster of three: fills it, loads it, kills and restarts all of it, and adds a new instance. */
-import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { BOTH_CPUS, LOAD_CPU, SERVER_CPU } from '../cpus.ts';
+import { BOTH_CPUS, confine, LOAD_CPU, SERVER_CPU } from '../cpus.ts';
 import { openSetup, type Setup } from '../engines.ts';
 import { Instance, newClusterNames, settled } from '../instances.ts';
 import { type Census, type Population, runLoad, type Throughput } from '../load.ts';
@@ -73,7 +71,7 @@ export async function measureCluster({
     const result: Partial<ClusterMeasurement> = {};
     result.arrivals = await phase('arrivals', (master) => runLoad('arrivals', master, population, { sleep: true }));
     if (parts.has('steady')) {
-      confine(members, [SERVER_CPU]);
+      for (const { pid } of members) confine(pid, [SERVER_CPU]);
       result.steady = await phase('steady', (master) => runLoad('steady', master, population, { seconds }));
       result.throughSlave = await phase('through a slave', (master) => {
         const slave = members.find((member) => member !== master)!;
@@ -82,7 +80,7 @@ export async function measureCluster({
     }
     if (parts.has('restart')) result.restart = await restartAll(cluster);
     if (parts.has('join')) {
-      confine(members, [SERVER_CPU]);
+      for (const { pid } of members) confine(pid, [SERVER_CPU]);
       result.join = await phase('join', (master) => joinNewcomer(cluster, master));
     }
     const master = await settled(members);
@@ -93,9 +91,4 @@ export async function measureCluster({
   } finally {
     await Promise.all(members.map((member) => member.stop('SIGKILL')));
   }
-}
-
-/** Pins all threads of the instances to the given processors. */
-function confine(members: readonly Instance[], cpus: readonly number[]): void {
-  for (const { pid } of members) execFileSync('taskset', ['-apc', cpus.join(','), `${pid}`], { stdio: 'ignore' });
 }

@@ -1,52 +1,46 @@
 /** Prints the results as text and compares them with the project's targets. */
-import { noiseLines } from '../cpu-use.ts';
-import { type Disk, diskLine } from '../disk.ts';
-import type { Population, Throughput } from '../load.ts';
-import { type Machine, machineLine } from '../machine.ts';
+
+import { type Population, perBusySecond, type Throughput } from '../load.ts';
 import type { Measurement } from '../measure.ts';
-import { aligned, format } from '../table.ts';
-import { type Verdict, verdictLines, verdictOf } from '../target.ts';
-import { perBusySecond } from '../verdict.ts';
+import type { Report } from '../runner/report.ts';
+import { format } from '../table.ts';
 import type { ClusterMeasurement } from './measure.ts';
 
-export interface Results {
-  machine: Machine;
-  disk: Disk;
+export interface Measured {
   population: Population;
   /** Missing if the measurement failed. */
   cluster?: ClusterMeasurement;
   opentracker?: Measurement;
-  verdicts: Verdict[];
-  problems: string[];
-  /** CPU time of other programs, as a share of one core. */
-  others: number;
 }
-
-export type Measured = Pick<Results, 'population' | 'cluster' | 'opentracker'>;
 
 /** The targets for catching up and restarting apply to a million peers; fewer would prove nothing. */
 const PROMISED_PEERS = 1_000_000;
 
-const atLeast = (text: string, bound: number) => ({ text, bound, atLeast: true });
-const atMost = (text: string, bound: number) => ({ text, bound, atLeast: false });
+export function reportCluster(report: Report, measured: Measured): void {
+  const { peers, hashes } = measured.population;
+  report.results(measured);
+  report.lines(`three instances, ${format(peers, 0)} peers in ${format(hashes, 0)} swarms`);
+  report.table(rowsOf(measured));
+  judge(report, measured);
+  for (const problem of problemsOf(measured)) report.wrong(problem);
+}
 
-/** One line for each target that was measured. */
-export function judge({ population, cluster, opentracker }: Measured): Verdict[] {
-  const { arrivals, steady, restart, join, census } = cluster ?? {};
-  const promised = population.peers >= PROMISED_PEERS;
+function judge(report: Report, { population, cluster, opentracker }: Measured): void {
+  if (!cluster) return;
+  const { arrivals, steady, restart, join, census } = cluster;
   const lone = opentracker?.steady;
-  return [
-    steady && lone && verdictOf(atLeast('steady / opentracker', 1), perBusySecond(steady) / perBusySecond(lone)),
-    arrivals && verdictOf(atLeast('arrivals durable on a quorum, /s', 25_000), arrivals.perSecond),
-    join && promised && verdictOf(atMost('new instance caught up, s', 5), join.seconds),
-    join && verdictOf(atLeast("master's rate meanwhile / before", 0.8), join.rateDuring / join.rateBefore),
-    restart && promised && verdictOf(atMost('all killed, answering again, s', 3), restart.seconds),
-    census && verdictOf(atMost('acknowledged peers lost', 0), census.missing + (restart?.census.missing ?? 0)),
-  ].filter((verdict) => typeof verdict === 'object');
+  report.atLeast('steady / opentracker', 1, steady && lone && perBusySecond(steady) / perBusySecond(lone));
+  report.atLeast('arrivals durable on a quorum, /s', 25_000, arrivals.perSecond);
+  report.atLeast("master's rate meanwhile / before", 0.8, join && join.rateDuring / join.rateBefore);
+  if (population.peers >= PROMISED_PEERS) {
+    report.atMost('new instance caught up, s', 5, join?.seconds);
+    report.atMost('all killed, answering again, s', 3, restart?.seconds);
+  }
+  report.atMost('acknowledged peers lost', 0, census.missing + (restart?.census.missing ?? 0));
 }
 
 /** Wrong answers and differing replicas. A run with any of these is worthless. */
-export function problemsOf({ cluster, opentracker }: Measured): string[] {
+function problemsOf({ cluster, opentracker }: Measured): string[] {
   const { arrivals, steady, throughSlave, join, census, restart, stateHashes = [], unsettled = [] } = cluster ?? {};
   const parts = { arrivals, steady, 'through a slave': throughSlave, join: join?.load, verify: census };
   const wrong = Object.entries({ ...parts, 'verify after restart': restart?.census, opentracker: opentracker?.steady })
@@ -56,8 +50,7 @@ export function problemsOf({ cluster, opentracker }: Measured): string[] {
   return [...wrong, ...unsettled.map((phase) => `${phase}: the master changed although no instance was killed`)];
 }
 
-export function asText(results: Results): string {
-  const { machine, disk, population, cluster, opentracker, verdicts, problems, others } = results;
+function rowsOf({ cluster, opentracker }: Measured): string[][] {
   const busyRate = (load: Throughput | undefined) => load && perBusySecond(load);
   const rows: [string, number | undefined, number][] = [
     ['opentracker alone: steady/s', busyRate(opentracker?.steady), 0],
@@ -73,16 +66,5 @@ export function asText(results: Results): string {
     ['all killed: first answer after s', cluster?.restart?.seconds, 2],
     ['all killed: answers everywhere after s', cluster?.restart?.everywhereSeconds, 2],
   ];
-  const table = rows.flatMap(([text, value, digits]) => (value === undefined ? [] : [[text, format(value, digits)]]));
-  return [
-    machineLine(machine),
-    diskLine(disk),
-    `three instances, ${format(population.peers, 0)} peers in ${format(population.hashes, 0)} swarms`,
-    '',
-    ...aligned(table, 1),
-    '',
-    ...verdictLines(verdicts),
-    ...noiseLines(others),
-    ...problems.map((problem) => `WRONG: ${problem}`),
-  ].join('\n');
+  return rows.flatMap(([text, value, digits]) => (value === undefined ? [] : [[text, format(value, digits)]]));
 }

@@ -1,20 +1,21 @@
 /** The steps of the benchmark. Each has a new tracker, whose number of seeders shows when a peer has announced everything. */
+
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { processSeconds } from '../cpu-use.ts';
+import { memoryMib } from '../memory-use.ts';
 import { announcedPort, type Program, startProgram } from '../program.ts';
+import { LAUNCHER } from '../runner/install.ts';
 import type { ContentsSystem, PeerSettings, RunningPeer } from './systems.ts';
 
-const LAUNCHER = join(import.meta.dirname, '..', '..', 'bin', 'swarmkeeper');
 const SMALL_BYTES = 1_000;
 const DOWNLOAD_BYTES = 100_000;
 const POLL_MS = 200;
 /** Lets a peer finish what its start has set off. */
 const SETTLE_MS = 3_000;
 const PATIENCE_MS = 300_000;
-const KIB_PER_MIB = 1_024;
 
 /** Figures of a peer with one number of contents. Times are processor seconds. */
 export interface Holding {
@@ -135,7 +136,7 @@ async function watchIdle(pid: number, seconds: number): Promise<Holding['idle']>
   await delay(seconds * 1_000);
   return {
     percent: (100 * (processSeconds(pid) - began)) / seconds,
-    mib: Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / KIB_PER_MIB,
+    mib: memoryMib(pid, 'resident'),
     descriptors: readdirSync(`/proc/${pid}/fd`).length,
   };
 }

@@ -1,6 +1,6 @@
 import { median } from '../median.ts';
-import { aligned, format } from '../table.ts';
-import { type Verdict, verdictLines, verdictOf } from '../target.ts';
+import type { Report } from '../runner/report.ts';
+import { format } from '../table.ts';
 import { isOurs, type SystemName } from './systems.ts';
 import type { Figures } from './trial.ts';
 
@@ -46,8 +46,8 @@ const TARGETS: readonly { machines: number; kib: number; column: Column; share: 
   { machines: 16, kib: 256 * 1024, column: 'x libtorrent', share: 0.9, send: 1.2 },
 ];
 
-/** Returns a table with the medians of the rounds, and a line for each target of this job. */
-export function jobLines(job: Job): string[] {
+/** Prints a table with the medians of the rounds. */
+export function reportJob(report: Report, job: Job): void {
   const { machines, kib, mbits, rounds } = job;
   const columns = Object.keys(COLUMNS) as Column[];
   const cell = (system: SystemName, column: Column) => {
@@ -56,23 +56,15 @@ export function jobLines(job: Job): string[] {
   };
   const rows = systemsOf(job).map((system) => [system, ...columns.map((column) => cell(system, column))]);
   const size = kib % 1024 === 0 ? `${kib / 1024} MiB` : `${kib} KiB`;
-  return [
-    `${size} to ${machines} ${machines === 1 ? 'machine' : 'machines'} at ${mbits} Mbit/s; rounds: ${rounds.length}`,
-    ...aligned([['', ...columns], ...rows], 1),
-    ...verdictLines(judge(job)),
-  ];
-}
-
-function judge(job: Job): Verdict[] {
-  if (job.mbits !== TARGET_MBITS) return [];
-  const verbs = systemsOf(job).filter(isOurs);
-  const targets = TARGETS.filter(({ machines, kib }) => machines === job.machines && kib === job.kib);
-  const verdicts = targets.flatMap(({ column, ...bounds }) =>
-    verbs.map((verb) =>
-      verdictOf({ text: `${verb}: ${column}`, bound: bounds[verb], atLeast: false }, figure(job, verb, column)),
-    ),
-  );
-  return verdicts.filter(({ value }) => !Number.isNaN(value));
+  const title = `${size} to ${machines} ${machines === 1 ? 'machine' : 'machines'}`;
+  report.paragraph([`${title} at ${mbits} Mbit/s; rounds: ${rounds.length}`]);
+  report.table([['', ...columns], ...rows]);
+  if (mbits !== TARGET_MBITS) return;
+  for (const target of TARGETS.filter((each) => each.machines === machines && each.kib === kib)) {
+    for (const verb of systemsOf(job).filter(isOurs)) {
+      report.atMost(`${title}, ${verb}: ${target.column}`, target[verb], figure(job, verb, target.column));
+    }
+  }
 }
 
 function figure({ rounds }: Job, system: SystemName, column: Column): number {

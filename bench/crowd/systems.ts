@@ -1,10 +1,10 @@
 /** The ways to give a file to a room. All their programs but the sender's command and `curl` run beforehand. */
-import { existsSync, writeFileSync } from 'node:fs';
+
 import { join } from 'node:path';
-import { findProgram } from '../../test/harness/programs.ts';
 import { Crowd, type Verb } from '../../test/network/crowd/crowd.ts';
 import { LibtorrentPeer } from '../../test/network/crowd/libtorrent-peer.ts';
 import type { Arrival, Room, RoomFile, RoomMachine } from '../../test/network/crowd/room.ts';
+import { startNginx } from './nginx.ts';
 
 export const SYSTEM_NAMES = ['share', 'send', 'libtorrent', 'curl'] as const;
 export type SystemName = (typeof SYSTEM_NAMES)[number];
@@ -75,17 +75,4 @@ async function curl(room: Room): Promise<System> {
     return { path: join(machine.home, name), atMs: performance.now() };
   };
   return { handOut: (file, to) => Promise.all(to.map((machine) => download(file, machine))) };
-}
-
-async function startNginx(room: Room): Promise<void> {
-  const { host, home } = room.sender;
-  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${kind};`);
-  writeFileSync(
-    join(home, 'nginx.conf'),
-    `daemon off; master_process off; pid nginx.pid; events {}
-    http { access_log off; sendfile on; tcp_nopush on; ${temporary.join(' ')} server { listen ${host}:80; root .; } }`,
-  );
-  const command = [findProgram('nginx') ?? 'nginx', '-p', home, '-c', 'nginx.conf', '-e', 'stderr'];
-  // It writes this file after it has opened its port.
-  await room.start(room.sender, command).until('nginx listens', () => existsSync(join(home, 'nginx.pid')));
 }

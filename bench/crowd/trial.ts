@@ -45,7 +45,7 @@ export async function runTrial(
   const beganMs = performance.now();
   const arrivals = await system.handOut(file, to);
   const endedMs = performance.now();
-  const memory = ofPeers((pid) => memoryMib(pid, 'RssAnon'));
+  const memory = ofPeers((pid) => memoryMib(pid, 'private'));
   await programsRest(AFTERMATH_MS);
   const after = readCounters();
 

@@ -1,9 +1,6 @@
 /** Prints the results as text and compares them with the project's targets. */
-import { noiseLines } from '../cpu-use.ts';
-import { type Disk, diskLine } from '../disk.ts';
-import { type Machine, machineLine } from '../machine.ts';
-import { aligned, format } from '../table.ts';
-import { type Target, type Verdict, verdictLines, verdictOf } from '../target.ts';
+import type { Report } from '../runner/report.ts';
+import { format } from '../table.ts';
 import { type Distribution, distributionOf } from './distribution.ts';
 import { FAULTS } from './faults.ts';
 import { stepsLine } from './steps.ts';
@@ -13,29 +10,17 @@ import type { Trial } from './trial.ts';
 /** If a client sent a request later than this, the gap that it measured is too long. */
 const NOISY_LATE_MS = 20;
 
-export interface Results {
-  machine: Machine;
-  disk: Disk;
-  trials: readonly TrialOf[];
-  /** One row for each system, fault and view. */
-  rows: Row[];
-  verdicts: Verdict[];
-  problems: string[];
-  /** CPU time of other programs, as a share of one core. */
-  others: number;
-}
-
 export interface TrialOf extends Trial {
   system: string;
 }
 
-export interface Row extends Distribution {
+interface Row extends Distribution {
   system: string;
   fault: string;
   view: string;
 }
 
-export function rowsOf(trials: readonly TrialOf[]): Row[] {
+function rowsOf(trials: readonly TrialOf[]): Row[] {
   const groups = new Map<string, { key: Pick<Row, 'system' | 'fault' | 'view'>; values: number[] }>();
   for (const { system, fault, gaps } of trials) {
     for (const { view, gapMs } of gaps) {
@@ -51,67 +36,46 @@ export function rowsOf(trials: readonly TrialOf[]): Row[] {
     .sort((a, b) => order.indexOf(a.fault) - order.indexOf(b.fault));
 }
 
-interface FaultTarget extends Target {
-  system: string;
-  fault: string;
-  value: 'median' | 'p99';
+/** The longest gap in milliseconds. The worse of our two views counts. */
+const TARGETS = [
+  { system: swarmkeeper, fault: FAULTS.kill, figure: 'median', bound: 150 },
+  { system: swarmkeeper, fault: FAULTS.kill, figure: 'p99', bound: 500 },
+  { system: unicast, fault: FAULTS.kill, figure: 'median', bound: 100 },
+  { system: sites, fault: FAULTS.kill, figure: 'median', bound: 300 },
+  { system: swarmkeeper, fault: FAULTS.stop, figure: 'median', bound: 500 },
+  { system: swarmkeeper, fault: FAULTS.stop, figure: 'p99', bound: 1000 },
+  { system: swarmkeeper, fault: FAULTS.terminate, figure: 'median', bound: 30 },
+  { system: swarmkeeper, fault: FAULTS['step-down'], figure: 'median', bound: 30 },
+] as const;
+
+export function reportTrials(report: Report, trials: readonly TrialOf[]): void {
+  const rows = rowsOf(trials);
+  const cells = rows.map((row) => [
+    row.fault,
+    row.system,
+    row.view,
+    `${row.count}`,
+    ...[row.median, row.p90, row.p99, row.max].map((value) => format(value, 0)),
+    compared(row, rows),
+  ]);
+  report.results({ trials, rows });
+  report.table([['fault', 'system', 'asked', 'faults', 'median ms', 'p90', 'p99', 'max', 'x ours'], ...cells], 3);
+  report.paragraph(stepsLines(trials));
+  judge(report, rows);
+  reportLateClients(report, trials);
+  for (const { system, fault, gaps } of trials) {
+    for (const { view, repeated } of gaps) {
+      if (repeated > 0) report.wrong(`${system}, ${fault}, ${view}: ${repeated} requests were answered more than once`);
+    }
+  }
 }
 
-function target(fault: string, value: 'median' | 'p99', bound: number, { name: system } = swarmkeeper): FaultTarget {
-  const where = system === swarmkeeper.name ? '' : `${system}: `;
-  return { text: `${where}${fault}, ${value}, ms`, bound, atLeast: false, system, fault, value };
-}
-
-const TARGETS: FaultTarget[] = [
-  target(FAULTS.kill.name, 'median', 150),
-  target(FAULTS.kill.name, 'p99', 500),
-  target(FAULTS.kill.name, 'median', 100, unicast),
-  target(FAULTS.kill.name, 'median', 300, sites),
-  target(FAULTS.stop.name, 'median', 500),
-  target(FAULTS.stop.name, 'p99', 1000),
-  target(FAULTS.terminate.name, 'median', 30),
-  target(FAULTS['step-down'].name, 'median', 30),
-];
-
-/** The worse of our two views counts. */
-export function judge(rows: readonly Row[]): Verdict[] {
-  return TARGETS.flatMap((one) => {
-    const own = rows.filter(({ system, fault }) => system === one.system && fault === one.fault);
-    return own.length === 0 ? [] : [verdictOf(one, Math.max(...own.map((row) => row[one.value])))];
-  });
-}
-
-export function problemsOf({ system, fault, gaps }: TrialOf): string[] {
-  return gaps
-    .filter(({ repeated }) => repeated > 0)
-    .map(({ view, repeated }) => `${system}, ${fault}, ${view}: ${repeated} requests were answered more than once`);
-}
-
-export function asText({ machine, disk, trials, rows, verdicts, problems, others }: Results): string {
-  const table = [
-    ['fault', 'system', 'asked', 'faults', 'median ms', 'p90', 'p99', 'max', 'x ours'],
-    ...rows.map((row) => [
-      row.fault,
-      row.system,
-      row.view,
-      `${row.count}`,
-      ...[row.median, row.p90, row.p99, row.max].map((value) => format(value, 0)),
-      compared(row, rows),
-    ]),
-  ];
-  return [
-    machineLine(machine),
-    diskLine(disk),
-    '',
-    ...aligned(table, 3),
-    '',
-    ...stepsLines(trials),
-    '',
-    ...verdictLines(verdicts),
-    ...noiseLines(others),
-    ...lateLines(trials),
-    ...problems.map((problem) => `WRONG: ${problem}`),
-  ].join('\n');
+function judge(report: Report, rows: readonly Row[]): void {
+  for (const { system, fault, figure, bound } of TARGETS) {
+    const gaps = rows.filter((row) => row.system === system.name && row.fault === fault.name).map((row) => row[figure]);
+    const where = system === swarmkeeper ? '' : `${system.name}: `;
+    if (gaps.length > 0) report.atMost(`${where}${fault.name}, ${figure}, ms`, bound, Math.max(...gaps));
+  }
 }
 
 /** Returns one line for each fault, with the steps of the new master's election. */
@@ -123,13 +87,11 @@ function stepsLines(trials: readonly TrialOf[]): string[] {
 }
 
 /** A gap includes any time for which the clients themselves were held up. */
-function lateLines(trials: readonly TrialOf[]): string[] {
+function reportLateClients(report: Report, trials: readonly TrialOf[]): void {
   const late = trials.filter(({ clientLateMs }) => clientLateMs > NOISY_LATE_MS);
-  if (late.length === 0) return [];
+  if (late.length === 0) return;
   const worstMs = format(Math.max(...late.map(({ clientLateMs }) => clientLateMs)), 0);
-  return [
-    `NOISY: in ${late.length} of ${trials.length} faults the clients were late themselves, by up to ${worstMs} ms`,
-  ];
+  report.noisy(`in ${late.length} of ${trials.length} faults the clients were late themselves, by up to ${worstMs} ms`);
 }
 
 /** The rival's median, divided by the greatest median of ours. */

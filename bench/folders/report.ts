@@ -1,17 +1,12 @@
-import { noiseLines } from '../cpu-use.ts';
-import { type Machine, machineLine } from '../machine.ts';
-import { aligned, format } from '../table.ts';
-import { type Verdict, verdictLines, verdictOf } from '../target.ts';
+import { isMeasured, type Report } from '../runner/report.ts';
+import { format } from '../table.ts';
 import { FIGURES, type Figures, type Sizes } from './steps.ts';
 
 export interface Results extends Sizes {
-  readonly machine: Machine;
   /** By the name of the system. */
   readonly figures: Readonly<Record<string, Figures>>;
   /** Seconds until 1 GiB is shared: by this program, and by the one of `--earlier`. */
   readonly shareSeconds: readonly number[];
-  /** Share of a core that other programs used. */
-  readonly others: number;
 }
 
 type Figure = keyof Figures;
@@ -42,10 +37,10 @@ const MOST_TIMES: Readonly<Record<string, Figures>> = {
 };
 const MOST_TIMES_EARLIER = 1.5;
 
-export function asText(results: Results): string {
-  const { machine, files, beside, followers, crowd, versions, figures, shareSeconds, others } = results;
+export function reportFigures(report: Report, results: Results): void {
+  const { files, beside, followers, crowd, versions, figures, shareSeconds } = results;
   const { swarmkeeper: ours = {}, ...rivals } = figures;
-  const cell = (value: number | undefined) => (value === undefined || Number.isNaN(value) ? '' : format(value, 2));
+  const cell = (value: number | undefined) => (isMeasured(value) ? format(value, 2) : '');
   const head = ['', ...Object.keys(figures), ...Object.keys(rivals).map((name) => `ours / ${name}`)];
   const rows = (Object.keys(FIGURES) as Figure[])
     .filter((figure) => Object.values(figures).some((each) => figure in each))
@@ -54,32 +49,28 @@ export function asText(results: Results): string {
       ...Object.values(figures).map((each) => cell(each[figure])),
       ...Object.values(rivals).map((each) => cell(ours[figure]! / each[figure]!)),
     ]);
-  return [
-    machineLine(machine),
+  report.results(results);
+  report.lines(
     `many files: ${format(files, 0)} of 4 KiB; other files beside the note: ${format(beside, 0)}`,
     `followers: ${followers}; a crowd: ${crowd}; many versions: ${format(2 * versions, 0)}`,
-    '',
-    ...(rows.length > 0 ? aligned([head, ...rows], 1) : []),
-    ...shareSeconds.map(
+  );
+  if (rows.length > 0) report.table([head, ...rows]);
+  report.paragraph(
+    shareSeconds.map(
       (seconds, i) => `first share of 1 GiB${i > 0 ? ', earlier program' : ''}: ${format(seconds, 2)} s`,
     ),
-    '',
-    ...verdictLines(judge(results)),
-    ...noiseLines(others),
-  ].join('\n');
+  );
+  judge(report, results);
 }
 
-function judge({ figures: { swarmkeeper: ours = {}, ...rivals }, shareSeconds: [now, earlier] }: Results): Verdict[] {
-  const atMost = (text: string, bound: number, value: number | undefined) =>
-    value === undefined || Number.isNaN(value) ? [] : [verdictOf({ text, bound, atLeast: false }, value)];
-  const bounds = (figures: Figures) => Object.entries(figures) as [Figure, number][];
-  return [
-    ...bounds(MOST).flatMap(([figure, bound]) => atMost(FIGURES[figure], bound, ours[figure])),
-    ...Object.entries(MOST_TIMES).flatMap(([name, most]) =>
-      bounds(most).flatMap(([figure, bound]) =>
-        atMost(`${FIGURES[figure]}: ours / ${name}`, bound, ours[figure]! / Number(rivals[name]?.[figure])),
-      ),
-    ),
-    ...atMost('first share: ours / the earlier program', MOST_TIMES_EARLIER, now / earlier),
-  ];
+function judge(report: Report, { figures, shareSeconds: [now, earlier] }: Results): void {
+  const { swarmkeeper: ours = {}, ...rivals } = figures;
+  const bounds = (most: Figures) => Object.entries(most) as [Figure, number][];
+  for (const [figure, bound] of bounds(MOST)) report.atMost(FIGURES[figure], bound, ours[figure]);
+  for (const [name, most] of Object.entries(MOST_TIMES)) {
+    for (const [figure, bound] of bounds(most)) {
+      report.atMost(`${FIGURES[figure]}: ours / ${name}`, bound, ours[figure]! / Number(rivals[name]?.[figure]));
+    }
+  }
+  report.atMost('first share: ours / the earlier program', MOST_TIMES_EARLIER, now / earlier);
 }

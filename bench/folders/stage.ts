@@ -1,9 +1,10 @@
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Machine, ShapedLan } from '../../test/network/shaped-lan.ts';
 import { endedProgramSeconds, processSeconds, programSeconds } from '../cpu-use.ts';
+import { type MemoryKind, memoryBytes } from '../memory-use.ts';
 import { countStatCalls, writtenBytes } from './process-counters.ts';
 import { FOLDER, type FolderSystem, type RunningSystem, type Seat } from './system.ts';
 
@@ -138,12 +139,10 @@ export class Stage {
     return statSync(join(folderOf(this.#followers[0]), path)).blocks * 512;
   }
 
-  /** Returns the resident memory of a process, in bytes; NaN if it has ended. */
-  memoryBytes(role: Role, when: 'now' | 'peak'): number {
+  /** Returns the memory of a process, in bytes; NaN if it has ended. */
+  memoryBytes(role: Role, kind: MemoryKind): number {
     const pid = this.#pidOf(role);
-    if (pid === undefined) return Number.NaN;
-    const field = when === 'now' ? /VmRSS:\s+(\d+)/ : /VmHWM:\s+(\d+)/;
-    return Number(field.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) * 1024;
+    return pid === undefined ? Number.NaN : memoryBytes(pid, kind);
   }
 
   /** Returns the memory that the publisher uses after a garbage collection; NaN if the system cannot tell. */

@@ -133,7 +133,7 @@ export const STEPS = {
       const used = await stage.usedBytes();
       const resident: number[] = [];
       await stage.repeat(longerNote, 2 * versions - warming, () => {
-        resident.push(stage.memoryBytes('publisher', 'now'));
+        resident.push(stage.memoryBytes('publisher', 'resident'));
       });
       const levelAtEnd = (samples: number[]) => median(samples.slice(-Math.ceil(LEVEL_SHARE * versions)));
       return {

@@ -4,10 +4,10 @@ import { createInterface } from 'node:readline';
 import { SCAN_MS_PER_FILE } from '../../src/peer/paths/following/followed-files.ts';
 import { WITH_MEMORY_PROBE } from '../../test/harness/used-memory.ts';
 import { type Program, startProgram } from '../program.ts';
+import { LAUNCHER } from '../runner/install.ts';
 import { announced, polled } from '../transfer/events.ts';
 import { FOLDER, type FolderSystem, type Seat } from './system.ts';
 
-export const LAUNCHER = join(import.meta.dirname, '..', '..', 'bin', 'swarmkeeper');
 const START_MS = 900_000;
 const LEAST_IDLE_SECONDS = 60;
 

@@ -1,4 +1,5 @@
 /** The ways to hand one file to one other machine. All programs run on loopback, in the network namespace of the benchmark. */
+
 import { type ChildProcess, execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -10,9 +11,9 @@ import { createInterface } from 'node:readline';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { folderOfSender } from '../../src/peer/sending/sender-folder.ts';
 import { type Program, startProgram } from '../program.ts';
+import { LAUNCHER } from '../runner/install.ts';
 import { announced, polled } from '../transfer/events.ts';
 
-const LAUNCHER = join(import.meta.dirname, '..', '..', 'bin', 'swarmkeeper');
 const HOST = '127.0.0.1';
 const SSHD = '/usr/sbin/sshd';
 const SSH_PORT = 2_222;

@@ -1,10 +1,11 @@
 /** The servers that `bench:public` compares. */
-import { join } from 'node:path';
+
 import { missingPrograms } from '../../test/harness/programs.ts';
 import { compileEcho, compileLargeBuffers } from '../compile.ts';
 import { announcedPort } from '../program.ts';
 import { missingAquatic, startAquatic } from '../rivals/aquatic.ts';
 import { startOpentracker } from '../rivals/opentracker.ts';
+import { LAUNCHER } from '../runner/install.ts';
 import { type RunningServer, startPinned } from '../server.ts';
 import { hashesOf, type Mode, type Population } from './clients.ts';
 
@@ -17,8 +18,6 @@ export interface PublicServer {
   /** @param directory an empty folder @param threads that answer clients */
   start(directory: string, population: Population, threads: number): Promise<RunningServer>;
 }
-
-const LAUNCHER = join(import.meta.dirname, '../../bin/swarmkeeper');
 
 const withLargeBuffers = () => ['env', `LD_PRELOAD=${compileLargeBuffers()}`] as const;
 

@@ -14,7 +14,7 @@ test('a figure has grown if most rounds show more than a tenth', () => {
     ratios: [now[0].value / 100, now[1].value / 50],
     nodeMs: 20,
   }));
-  const { table, grown } = compare(rounds, '0.3.0');
-  assert.deepEqual(grown, ['GROWN: idle: 20 % more memory']);
-  assert.match(table[1], /^start +ms +100\.0 +109\.0 +1\.09 +1\.00 to 3\.00 +5\.0 +5\.5$/);
+  const { rows, grown } = compare(rounds, '0.3.0');
+  assert.deepEqual(grown, ['idle: 20 % more memory']);
+  assert.deepEqual(rows[1], ['start', 'ms', '100.0', '109.0', '1.09', '1.00 to 3.00', '5.0', '5.5']);
 });

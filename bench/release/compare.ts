@@ -1,5 +1,5 @@
 import { median } from '../median.ts';
-import { aligned, format } from '../table.ts';
+import { format } from '../table.ts';
 import type { Paired } from './alternate.ts';
 
 /** The same figures of both versions, and the processor time of `node -e 0` in that round. */
@@ -10,7 +10,7 @@ export interface Round extends Paired {
 const ALLOWED_RATIO = 1.1;
 
 /** Returns a table of the medians, and a line for each figure that has grown by more than a tenth. */
-export function compare(rounds: readonly Round[], release: string): { table: string[]; grown: string[] } {
+export function compare(rounds: readonly Round[], release: string): { rows: string[][]; grown: string[] } {
   const rows = [['', '', release, 'now', 'ratio', 'of the rounds', `${release} / Node`, 'now / Node']];
   const grown: string[] = [];
   for (const [index, { name, unit, isStart }] of rounds[0].now.entries()) {
@@ -24,7 +24,7 @@ export function compare(rounds: readonly Round[], release: string): { table: str
     const ofNode = isStart ? bothSides(({ nodeMs }) => nodeMs) : ['', ''];
     rows.push([name, unit, ...bothSides(() => 1), format(ratio, 2), range, ...ofNode]);
     const what = unit === 'MiB' ? 'memory' : 'processor time';
-    if (ratio > ALLOWED_RATIO) grown.push(`GROWN: ${name}: ${format((ratio - 1) * 100, 0)} % more ${what}`);
+    if (ratio > ALLOWED_RATIO) grown.push(`${name}: ${format((ratio - 1) * 100, 0)} % more ${what}`);
   }
-  return { table: aligned(rows, 2).map((line) => line.trimEnd()), grown };
+  return { rows, grown };
 }

@@ -2,14 +2,13 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { makeRandomFile } from '../../test/harness/random-file.ts';
 import { processSeconds, restingSeconds } from '../cpu-use.ts';
 import { SERVER_CPU } from '../cpus.ts';
 import { smallFiles } from '../folders/changes.ts';
 import { runLoad } from '../load.ts';
 import { SWARM_SIZE } from '../measure.ts';
-import { memoryMib } from '../memory-use.ts';
+import { emptyBytes, MIB, memoryMib } from '../memory-use.ts';
 import { type ProgramOptions, startProgram } from '../program.ts';
 import { announced } from '../transfer/events.ts';
 
@@ -41,7 +40,7 @@ export const JOBS = {
   commands,
   idle,
   small: smallGet,
-  large: ({ mib, ...setting }) => transfer(setting, `${mib} MiB`, (path) => makeRandomFile(path, mib * 2 ** 20)),
+  large: ({ mib, ...setting }) => transfer(setting, `${mib} MiB`, (path) => makeRandomFile(path, mib * MIB)),
   files: ({ files, ...setting }) => transfer(setting, `${files} files`, smallFiles(files, files)),
   announces,
 } satisfies Record<string, (setting: Setting) => Promise<Figure[]>>;
@@ -69,8 +68,11 @@ async function idle(setting: Setting): Promise<Figure[]> {
     figures.push(startFigure(`start of a ${command}`, (await restingSeconds(pid)) * 1000));
     pids.set(command, pid);
   }
-  await delay(setting.idleSeconds * 1000);
-  return [...figures, ...[...pids].map(([command, pid]) => memory(`idle ${command}, private`, pid, 'RssAnon'))];
+  const sizes = [...pids].map(async ([command, pid]): Promise<Figure> => {
+    const bytes = await emptyBytes(pid, setting.idleSeconds);
+    return { name: `empty ${command}, private`, unit: 'MiB', value: bytes / MIB };
+  });
+  return [...figures, ...(await Promise.all(sizes))];
 }
 
 async function smallGet(setting: Setting): Promise<Figure[]> {
@@ -93,7 +95,7 @@ async function transfer(place: Place, name: string, make: (path: string) => unkn
   await using getting = await start(place, ['get', name, '-o', copies], 'done');
   const figures = Object.entries({ share: sharing, get: getting }).flatMap(([command, { pid }]): Figure[] => [
     { name: `${command} of ${name}`, unit: 'ms', value: processSeconds(pid) * 1000 },
-    memory(`${command} of ${name}, peak`, pid, 'VmHWM'),
+    peakFigure(`${command} of ${name}`, pid),
   ]);
   execFileSync('diff', ['--recursive', '--brief', path, join(copies, name)]);
   return figures;
@@ -118,7 +120,7 @@ async function announces(setting: Setting): Promise<Figure[]> {
     if (!ok) throw new Error(`${setting.launcher}: wrong or missing answers in the phase ${phase}`);
     figures.push({ name, unit: 'µs', value: (((await restingSeconds(server.pid)) - before) * 1e6) / acknowledged });
   }
-  return [...figures, memory(`tracker with ${peers} peers, peak`, server.pid, 'VmHWM')];
+  return [...figures, peakFigure(`tracker with ${peers} peers`, server.pid)];
 }
 
 /** Starts a command as a new user, and waits for an event. */
@@ -133,6 +135,6 @@ function startFigure(name: string, value: number): Figure {
   return { name, unit: 'ms', value, isStart: true };
 }
 
-function memory(name: string, pid: number, field: 'RssAnon' | 'VmHWM'): Figure {
-  return { name, unit: 'MiB', value: memoryMib(pid, field) };
+function peakFigure(name: string, pid: number): Figure {
+  return { name: `${name}, peak`, unit: 'MiB', value: memoryMib(pid, 'peak') };
 }

@@ -1,6 +1,7 @@
 import { Crowd, type Verb } from '../../test/network/crowd/crowd.ts';
 import { Room, verifyCopies } from '../../test/network/crowd/room.ts';
 import { programsRest } from '../cpu-use.ts';
+import { LAUNCHER } from '../runner/install.ts';
 import { trace } from './trace.ts';
 import { MOST_TIMES_THE_BOUND, type Outcome } from './trial.ts';
 
@@ -29,7 +30,10 @@ export async function runOfferTrial(directory: string, trial: OfferTrial): Promi
   await using room = new Room({ receivers: fast + slow, mbits, parent: directory });
   const { lan, sender, receivers } = room;
   for (const machine of receivers.slice(fast)) lan.limit(machine, trial.slowMbits);
-  const crowd = new Crowd(room, { deadlineMs: Math.ceil(MOST_TIMES_THE_BOUND * boundS + START_S) * 1000 });
+  const crowd = new Crowd(room, {
+    program: LAUNCHER,
+    deadlineMs: Math.ceil(MOST_TIMES_THE_BOUND * boundS + START_S) * 1000,
+  });
   await crowd.start();
   const file = room.newFile(bytes);
   await programsRest();

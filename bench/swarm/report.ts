@@ -1,8 +1,6 @@
-import { noiseLines } from '../cpu-use.ts';
-import { type Machine, machineLine } from '../machine.ts';
 import { median } from '../median.ts';
-import { aligned, format } from '../table.ts';
-import { type Verdict, verdictLines, verdictOf } from '../target.ts';
+import type { Report } from '../runner/report.ts';
+import { format } from '../table.ts';
 import { swarmkeeper } from '../transfer/swarmkeeper.ts';
 
 export interface SystemOutcome {
@@ -14,7 +12,6 @@ export interface SystemOutcome {
 }
 
 export interface Results {
-  readonly machine: Machine;
   /** Machines that fetched the file, and how many of them had a slow link. */
   readonly fetching: number;
   readonly slow: number;
@@ -23,8 +20,6 @@ export interface Results {
   readonly spread: number;
   readonly boundS: number;
   readonly outcomes: readonly SystemOutcome[];
-  /** Share of a core that other programs used. */
-  readonly others: number;
 }
 
 /** Times relative to the bound that the last machine may need: if all start together, and if they do not. */
@@ -34,49 +29,32 @@ const COPIES = 1.15;
 /** The limits of the last machine with `share --to` and `send`. */
 const OFFERED: Record<string, number> = { 'swarmkeeper-share': TOGETHER, 'swarmkeeper-send': 1.2 };
 
-export function asText(results: Results): string {
-  const { machine, fetching, slow, mib, mbits, spread, boundS, outcomes, others } = results;
+export function reportOutcomes(report: Report, results: Results): void {
+  const { fetching, slow, mib, mbits, spread, boundS, outcomes } = results;
   const rows = outcomes.map(({ system, times, seederCopies }) => [
     system,
     ...[median(times), Math.max(...times), seederCopies].map((value) => format(value, 2)),
   ]);
   const slowOnes = slow > 0 ? `, ${slow} of them with a tenth of it` : '';
-  return [
-    machineLine(machine),
+  report.results(results);
+  report.lines(
     `${fetching} machines, ${mib} MiB, ${mbits} Mbit/s${slowOnes}; nobody can have the file before ${format(boundS, 1)} s`,
-    '',
-    ...aligned([['', 'median / bound', 'last / bound', 'copies sent'], ...rows], 1),
-    '',
-    ...verdictLines(judge(outcomes, spread)),
-    ...noiseLines(others),
-  ].join('\n');
+  );
+  report.table([['', 'median / bound', 'last / bound', 'copies sent'], ...rows]);
+  judge(report, outcomes, spread);
 }
 
-function judge(outcomes: readonly SystemOutcome[], spread: number): Verdict[] {
+function judge(report: Report, outcomes: readonly SystemOutcome[], spread: number): void {
   const lastOf = ({ times }: SystemOutcome) => Math.max(...times);
-  const sent = outcomes
-    .filter(({ system }) => system in OFFERED)
-    .map((each) =>
-      verdictOf(
-        { text: `${each.system}: last machine / bound`, bound: OFFERED[each.system], atLeast: false },
-        lastOf(each),
-      ),
-    );
+  for (const each of outcomes.filter(({ system }) => system in OFFERED)) {
+    report.atMost(`${each.system}: last machine / bound`, OFFERED[each.system], lastOf(each));
+  }
   const ours = outcomes.find(({ system }) => system === swarmkeeper.name);
-  if (!ours) return sent;
-  const rivals = outcomes.filter(({ system }) => !system.startsWith(swarmkeeper.name));
-  return [
-    verdictOf({ text: 'last machine / bound', bound: spread > 0 ? SPREAD : TOGETHER, atLeast: false }, lastOf(ours)),
-    ...sent,
-    // Machines that start later need data for longer.
-    ...(spread > 0
-      ? []
-      : [verdictOf({ text: 'copies that the seeder sent', bound: COPIES, atLeast: false }, ours.seederCopies)]),
-    ...rivals.map((rival) =>
-      verdictOf(
-        { text: `last machine: ours / ${rival.system}`, bound: 1, atLeast: false },
-        lastOf(ours) / lastOf(rival),
-      ),
-    ),
-  ];
+  if (!ours) return;
+  report.atMost('last machine / bound', spread > 0 ? SPREAD : TOGETHER, lastOf(ours));
+  // Machines that start later need data for longer.
+  if (spread === 0) report.atMost('copies that the seeder sent', COPIES, ours.seederCopies);
+  for (const rival of outcomes.filter(({ system }) => !system.startsWith(swarmkeeper.name))) {
+    report.atMost(`last machine: ours / ${rival.system}`, 1, lastOf(ours) / lastOf(rival));
+  }
 }

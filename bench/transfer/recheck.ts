@@ -2,12 +2,13 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { memoryBytes } from '../memory-use.ts';
 import { startProgram } from '../program.ts';
+import { LAUNCHER } from '../runner/install.ts';
 import type { BenchContent } from './content.ts';
 import { announced } from './events.ts';
-import { peakBytes, TrialFailedError } from './trial.ts';
+import { TrialFailedError } from './trial.ts';
 
-const LAUNCHER = join(import.meta.dirname, '..', '..', 'bin', 'swarmkeeper');
 const POLL_MS = 5;
 const DEADLINE_MS = 120_000;
 
@@ -35,7 +36,7 @@ export async function recheck(directory: string, content: BenchContent): Promise
     await untilState(url, 'checking');
     await untilState(url, 'seeding');
     const seconds = (performance.now() - began) / 1000;
-    return { seconds, mibPerSecond: content.bytes / 2 ** 20 / seconds, peakBytes: peakBytes(daemon.pid) };
+    return { seconds, mibPerSecond: content.bytes / 2 ** 20 / seconds, peakBytes: memoryBytes(daemon.pid, 'peak') };
   } finally {
     await daemon.stop();
     rmSync(home, { recursive: true, force: true });

@@ -1,9 +1,7 @@
-import { noiseLines } from '../cpu-use.ts';
-import { type Disk, diskLine } from '../disk.ts';
-import { type Machine, machineLine } from '../machine.ts';
 import { median } from '../median.ts';
-import { aligned, format } from '../table.ts';
-import { type Target, type Verdict, verdictLines, verdictOf } from '../target.ts';
+import { MIB } from '../memory-use.ts';
+import type { Report } from '../runner/report.ts';
+import { format } from '../table.ts';
 import { aria2 } from './aria2.ts';
 import { copy } from './copy.ts';
 import { libtorrent, libtorrentUtp } from './libtorrent.ts';
@@ -13,7 +11,7 @@ import { transmission } from './transmission.ts';
 import type { Transfer } from './trial.ts';
 import { webtorrent } from './webtorrent.ts';
 
-/** The parts to choose from. README.md explains them. */
+/** The parts to choose from. METHOD.md explains them. */
 export const PARTS = ['own', 'theirs', 'three', 'small', 'recheck'] as const;
 export type Part = (typeof PARTS)[number];
 export type TransferPart = Exclude<Part, 'recheck'>;
@@ -24,55 +22,14 @@ export interface Round {
   recheck?: Recheck;
 }
 
-export interface Results {
-  readonly machine: Machine;
-  readonly disk: Disk;
-  readonly rounds: readonly Round[];
-  readonly verdicts: readonly Verdict[];
-  readonly problems: readonly string[];
-  /** Share of a core that other programs used. */
-  readonly others: number;
-}
-
 const MB = 1e6;
 /** The target for memory applies to a download of this size. */
 const PROMISED_BYTES = 2 ** 30;
-
-interface RoundTarget extends Target {
-  value(round: Round): number | undefined;
-}
 
 const speed = (round: Round, part: TransferPart, system: string) => round.transfers[part]?.[system]?.mibPerSecond;
 
 function quotient(above: number | undefined, below: number | undefined): number | undefined {
   return above !== undefined && below !== undefined ? above / below : undefined;
-}
-
-function faster(part: 'own' | 'three', title: string, rival: string, bound: number): RoundTarget {
-  return {
-    text: `${title}: ours / ${rival}`,
-    bound,
-    atLeast: true,
-    value: (round) => quotient(speed(round, part, swarmkeeper.name), speed(round, part, rival)),
-  };
-}
-
-function overUtp(text: string, rival: string, bound: number): RoundTarget {
-  return {
-    text: `over uTP: ours / ${text}`,
-    bound,
-    atLeast: true,
-    value: (round) => quotient(speed(round, 'own', swarmkeeperUtp.name), speed(round, 'own', rival)),
-  };
-}
-
-function noSlower(rival: string): RoundTarget {
-  return {
-    text: `from ${rival}: to us / to ${rival}`,
-    bound: 1,
-    atLeast: true,
-    value: (round) => quotient(speed(round, 'theirs', rival), speed(round, 'own', rival)),
-  };
 }
 
 /** The targets: how many times as fast as each rival our peers must be. */
@@ -83,45 +40,29 @@ const FASTER_THAN: readonly [string, number][] = [
   [transmission.name, 1],
 ];
 
-function targets(bytes: number): RoundTarget[] {
-  return [
-    ...FASTER_THAN.map(([rival, bound]) => faster('own', 'one to one', rival, bound)),
-    ...FASTER_THAN.map(([rival, bound]) => faster('three', 'one to three', rival, bound)),
-    ...FASTER_THAN.map(([rival]) => noSlower(rival)),
-    overUtp('ours over TCP', swarmkeeper.name, 0.7),
-    overUtp('libtorrent over uTP', libtorrentUtp.name, 30),
-    noSlower(libtorrentUtp.name),
-    {
-      text: 'one to one with RC4, MiB/s',
-      bound: 150,
-      atLeast: true,
-      value: (round) => speed(round, 'own', swarmkeeperRc4.name),
-    },
-    { text: 're-check, MiB/s', bound: 1_000, atLeast: true, value: ({ recheck }) => recheck?.mibPerSecond },
-    {
-      text: 'memory of a download of 1 GiB, MB',
-      bound: 200,
-      atLeast: false,
-      value: ({ transfers }) => {
-        const used = transfers.own?.[swarmkeeper.name]?.leecherBytes;
-        return used === undefined || bytes < PROMISED_BYTES ? undefined : used / MB;
-      },
-    },
-    {
-      text: '10,000 small files, times as long as one big',
-      bound: 1.5,
-      atLeast: false,
-      value: (round) => quotient(speed(round, 'own', swarmkeeper.name), speed(round, 'small', swarmkeeper.name)),
-    },
-  ];
-}
-
-/** @param bytes size of the content */
-export function judge(rounds: readonly Round[], bytes: number): Verdict[] {
-  return targets(bytes).flatMap((target) => {
-    const values = rounds.map(target.value).filter((one) => one !== undefined);
-    return values.length === 0 ? [] : [verdictOf(target, median(values))];
-  });
+function judge(report: Report, rounds: readonly Round[], bytes: number): void {
+  const ours = swarmkeeper.name;
+  const middle = (value: (round: Round) => number | undefined) => median(rounds.flatMap((round) => value(round) ?? []));
+  const ratio = (above: [TransferPart, string], below: [TransferPart, string]) =>
+    middle((round) => quotient(speed(round, ...above), speed(round, ...below)));
+  for (const part of ['own', 'three'] as const) {
+    for (const [rival, bound] of FASTER_THAN) {
+      report.atLeast(`${TITLES[part]}: ours / ${rival}`, bound, ratio([part, ours], [part, rival]));
+    }
+  }
+  for (const rival of [...FASTER_THAN.map(([name]) => name), libtorrentUtp.name]) {
+    report.atLeast(`from ${rival}: to us / to ${rival}`, 1, ratio(['theirs', rival], ['own', rival]));
+  }
+  const overUtp = (rival: string) => ratio(['own', swarmkeeperUtp.name], ['own', rival]);
+  const withRc4 = middle((round) => speed(round, 'own', swarmkeeperRc4.name));
+  const rechecked = middle(({ recheck }) => recheck?.mibPerSecond);
+  const usedBytes = middle(({ transfers }) => transfers.own?.[ours]?.leecherBytes);
+  report.atLeast('over uTP: ours / ours over TCP', 0.7, overUtp(ours));
+  report.atLeast('over uTP: ours / libtorrent over uTP', 30, overUtp(libtorrentUtp.name));
+  report.atLeast('one to one with RC4, MiB/s', 150, withRc4);
+  report.atLeast('re-check, MiB/s', 1_000, rechecked);
+  if (bytes >= PROMISED_BYTES) report.atMost('memory of a download of 1 GiB, MB', 200, usedBytes / MB);
+  report.atMost('10,000 small files, times as long as one big', 1.5, ratio(['own', ours], ['small', ours]));
 }
 
 const TITLES: Readonly<Record<TransferPart, string>> = {
@@ -131,27 +72,20 @@ const TITLES: Readonly<Record<TransferPart, string>> = {
   small: '10,000 files',
 };
 
-/** A table with the medians of all rounds, then the targets. */
-export function asText({ machine, disk, rounds, verdicts, problems, others }: Results): string {
-  const head = ['', 'sender', 'MiB/s', 'seconds', 'on disk after', 'leecher MB', 'seeder MB'];
+/** @param bytes size of the content */
+export function reportRounds(report: Report, rounds: readonly Round[], bytes: number): void {
+  const head = ['', 'sender', 'MiB/s', 'seconds', 'on disk after', 'leecher MiB', 'seeder MiB'];
   const lines = (Object.keys(TITLES) as TransferPart[]).flatMap((part) => {
     const senders = new Set(rounds.flatMap(({ transfers }) => Object.keys(transfers[part] ?? {})));
     return [...senders].map((sender) => lineOf(part, sender, rounds));
   });
   const rechecks = rounds.flatMap(({ recheck }) => recheck ?? []);
-  return [
-    machineLine(machine),
-    diskLine(disk),
-    `medians of ${rounds.length} interleaved rounds`,
-    '',
-    ...aligned([head, ...lines], 2),
-    ...limitLines(rounds),
-    ...(rechecks.length === 0 ? [] : ['', recheckLine(rechecks)]),
-    '',
-    ...verdictLines(verdicts),
-    ...noiseLines(others),
-    ...problems.map((problem) => `WRONG: ${problem}`),
-  ].join('\n');
+  report.results({ rounds });
+  report.lines(`medians of ${rounds.length} interleaved rounds`);
+  report.table([head, ...lines], 2);
+  report.paragraph(limitLines(rounds));
+  if (rechecks.length > 0) report.paragraph([recheckLine(rechecks)]);
+  judge(report, rounds, bytes);
 }
 
 function lineOf(part: TransferPart, sender: string, rounds: readonly Round[]): string[] {
@@ -163,23 +97,22 @@ function lineOf(part: TransferPart, sender: string, rounds: readonly Round[]): s
     cell(({ mibPerSecond }) => mibPerSecond, 0),
     cell(({ seconds }) => seconds, 2),
     cell(({ durableSeconds }) => durableSeconds, 2),
-    cell(({ leecherBytes }) => leecherBytes / MB, 0),
-    cell(({ seederBytes }) => seederBytes / MB, 0),
+    cell(({ leecherBytes }) => leecherBytes / MIB, 0),
+    cell(({ seederBytes }) => seederBytes / MIB, 0),
   ];
 }
 
 /** Compares our speed with that of a plain file copy, which is the limit of the machine. */
 function limitLines(rounds: readonly Round[]): string[] {
-  const lines = (['own', 'three'] as const).flatMap((part) => {
+  return (['own', 'three'] as const).flatMap((part) => {
     const values = rounds
       .map((round) => quotient(speed(round, part, swarmkeeper.name), speed(round, part, copy.name)))
       .filter((one) => one !== undefined);
     return values.length === 0 ? [] : [`${TITLES[part]}: ours / a bare copy ${format(median(values), 2)}`];
   });
-  return lines.length === 0 ? [] : ['', ...lines];
 }
 
 function recheckLine(all: readonly Recheck[]): string {
   const [speed, peak] = [median(all.map((one) => one.mibPerSecond)), median(all.map((one) => one.peakBytes))];
-  return `re-check: ${format(speed, 0)} MiB/s, ${format(peak / MB, 0)} MB`;
+  return `re-check: ${format(speed, 0)} MiB/s, ${format(peak / MIB, 0)} MiB`;
 }

@@ -1,10 +1,10 @@
 /** Swarmkeeper, started as a user would: `share` on one side, `get` on the other. */
+
 import { join } from 'node:path';
 import { startProgram } from '../program.ts';
+import { LAUNCHER } from '../runner/install.ts';
 import { announced } from './events.ts';
 import type { PeerTask, TransferSystem } from './system.ts';
-
-const LAUNCHER = join(import.meta.dirname, '..', '..', 'bin', 'swarmkeeper');
 
 export const swarmkeeper = over('tcp', 'swarmkeeper');
 export const swarmkeeperUtp = over('utp', 'swarmkeeper-utp');

@@ -1,7 +1,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, rmSync, truncateSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { memoryBytes } from '../memory-use.ts';
 import type { BenchContent } from './content.ts';
 import { PEER_HOSTS } from './network.ts';
 import type { PeerTask, RunningPeer, TransferSystem } from './system.ts';
@@ -74,8 +75,8 @@ export class Stage {
       const seconds = (performance.now() - began) / 1000;
       execFileSync('sync', ['-f', this.directory]);
       const durableSeconds = (performance.now() - began) / 1000;
-      const leecherBytes = Math.max(...getters.map(({ program }) => peakBytes(program.pid)));
-      const seederBytes = peakBytes(sender.program.pid);
+      const leecherBytes = Math.max(...getters.map(({ program }) => memoryBytes(program.pid, 'peak')));
+      const seederBytes = memoryBytes(sender.program.pid, 'peak');
       await stopAll(running);
       for (const task of leechTasks) compare(task);
       return { seconds, mibPerSecond: content.bytes / 2 ** 20 / seconds, durableSeconds, leecherBytes, seederBytes };
@@ -128,10 +129,4 @@ function compare({ content, folder }: PeerTask): void {
     encoding: 'utf8',
   });
   if (status !== 0) throw new TrialFailedError(`what arrived is not what was sent: ${stdout}${stderr}`);
-}
-
-/** The highest resident memory so far, bytes. */
-export function peakBytes(pid: number): number {
-  const line = /^VmHWM:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
-  return Number(line?.[1]) * 1024;
 }

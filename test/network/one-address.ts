@@ -4,7 +4,12 @@ import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/
 import { ClusterLoad } from '../faults/cluster-load.ts';
 import { findProgram } from '../harness/programs.ts';
 import type { RunningProcess } from '../harness/running-process.ts';
-import { type SwarmkeeperInstance, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
+import {
+  SWARMKEEPER,
+  type SwarmkeeperInstance,
+  startSwarmkeeper,
+  temporaryFolder,
+} from '../harness/start-swarmkeeper.ts';
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { waitFor } from '../harness/wait-for.ts';
@@ -19,15 +24,16 @@ const SHARED = '10.69.0.100';
 export class OneAddress implements AsyncDisposable {
   readonly load: ClusterLoad;
   readonly #lan: Lan;
+  readonly #program: string;
   readonly #folder: Awaited<ReturnType<typeof temporaryFolder>>;
   readonly #network = testNetwork();
   readonly #instances = new Map<string, SwarmkeeperInstance>();
   readonly #keepalived: RunningProcess[] = [];
 
-  /** @param changesPerSecond how many announces the clients send */
-  static async start(changesPerSecond: number): Promise<OneAddress> {
+  /** @param changesPerSecond how many announces the clients send @param program the launcher of the instances */
+  static async start(changesPerSecond: number, program = SWARMKEEPER): Promise<OneAddress> {
     const folder = await temporaryFolder();
-    const cluster = new OneAddress(await Lan.open(NAMES), folder, changesPerSecond);
+    const cluster = new OneAddress(await Lan.open(NAMES), folder, changesPerSecond, program);
     try {
       writeFileSync(join(folder.path, 'key'), formatMemberKey(generateMemberKey()));
       await Promise.all(NAMES.map((name) => cluster.startInstance(name)));
@@ -41,8 +47,14 @@ export class OneAddress implements AsyncDisposable {
     }
   }
 
-  private constructor(lan: Lan, folder: Awaited<ReturnType<typeof temporaryFolder>>, changesPerSecond: number) {
+  private constructor(
+    lan: Lan,
+    folder: Awaited<ReturnType<typeof temporaryFolder>>,
+    changesPerSecond: number,
+    program: string,
+  ) {
     this.#lan = lan;
+    this.#program = program;
     this.#folder = folder;
     const shared = { host: SHARED, port: PORT };
     const client = lan.host(CLIENT).address;
@@ -93,7 +105,8 @@ export class OneAddress implements AsyncDisposable {
     const instance = await namespace.within(() => {
       // Lets an instance listen on the shared address before its machine has it.
       writeFileSync('/proc/sys/net/ipv4/ip_nonlocal_bind', '1');
-      return startSwarmkeeper({ network: this.#network, dataDir: join(this.#folder.path, name), args: options });
+      const dataDir = join(this.#folder.path, name);
+      return startSwarmkeeper({ program: this.#program, network: this.#network, dataDir, args: options });
     });
     this.#instances.set(name, instance);
   }

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { closeSync, fdatasyncSync, openSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { median } from './median.ts';
+import { median } from '../median.ts';
 
 const PROBES = 64;
 const PROBE_BYTES = 4096;

@@ -1,0 +1,54 @@
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { join } from 'node:path';
+import { newCertificate, writeCertificate } from '../../test/harness/certificate.ts';
+import { makeRandomFile } from '../../test/harness/random-file.ts';
+import type { Room, RoomMachine } from '../../test/network/crowd/room.ts';
+import { startNginx } from '../crowd/nginx.ts';
+import { FRAME_SHARE } from '../frames.ts';
+
+export const FILE_NAME = 'model.bin';
+
+/** A server with one new file. It runs on the room's sender, whose link stands for the uplink. */
+export interface Site {
+  readonly room: Room;
+  readonly url: string;
+  readonly sha256: string;
+  readonly certFile: string;
+  /** Bytes that have left the server, relative to the file with the headers of its frames. */
+  copies(): number;
+  /** @throws Error if the machine's copy is missing, or has another digest */
+  verify(machine: RoomMachine): Promise<void>;
+}
+
+/** @param uplinkMbits Infinity leaves the link as it is */
+export async function openSite(room: Room, bytes: number, uplinkMbits: number): Promise<Site> {
+  const { lan, sender: server } = room;
+  if (Number.isFinite(uplinkMbits)) {
+    // A slow link carries single frames, and each counts with its headers.
+    server.run(() => execFileSync('ip', ['link', 'set', 'eth0', 'gso_max_segs', '1']));
+    lan.limit(server, uplinkMbits);
+  }
+  makeRandomFile(join(server.home, FILE_NAME), bytes);
+  const sha256 = await digestOn(server);
+  const tls = writeCertificate(room.folder, newCertificate({ hosts: [server.host] }));
+  await startNginx(room, tls);
+  return {
+    room,
+    url: `https://${server.host}/${FILE_NAME}`,
+    sha256,
+    certFile: tls.certFile,
+    copies: () => (lan.sentBytes().get(server)! * FRAME_SHARE) / bytes,
+    async verify(machine) {
+      const found = await digestOn(machine);
+      if (found !== sha256) throw new Error(`the file on ${machine.name} has the digest ${found}, not ${sha256}`);
+    },
+  };
+}
+
+async function digestOn({ home }: RoomMachine): Promise<string> {
+  const hash = createHash('sha256');
+  for await (const chunk of createReadStream(join(home, FILE_NAME), { highWaterMark: 2 ** 20 })) hash.update(chunk);
+  return hash.digest('hex');
+}

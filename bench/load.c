@@ -108,6 +108,18 @@ static int print_hashes(const struct population *population) {
   return 0;
 }
 
+/* population_pick would search for ever at a source without peers. */
+static bool every_source_has_a_peer(const struct population *population) {
+  uint64_t positions = population_positions(population);
+  for (uint32_t source = 0; source < population->sources; source++) {
+    struct peer peer;
+    uint64_t position = 0;
+    while (position < positions && !population_at(population, source, position, &peer)) position++;
+    if (position == positions) return false;
+  }
+  return true;
+}
+
 int main(int argc, char **argv) {
   struct options options = {.server = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)},
                             .peers = 1000000,
@@ -127,9 +139,10 @@ int main(int argc, char **argv) {
   if (strcmp(options.phase, "hashes") == 0) return print_hashes(&population);
   if (options.server.sin_port == 0) usage("--port is missing");
   if (strcmp(options.phase, "arrivals") == 0) return run_arrivals(&options, &population);
-  if (strcmp(options.phase, "steady") == 0) return run_steady(&options, &population);
   if (strcmp(options.phase, "ready") == 0) return run_ready(&options, &population);
   if (strcmp(options.phase, "verify") == 0) return run_verify(&options, &population);
+  if (!every_source_has_a_peer(&population)) usage("too few peers for this many sources; raise --peers");
+  if (strcmp(options.phase, "steady") == 0) return run_steady(&options, &population);
   if (strcmp(options.phase, "http") == 0) return run_http(&options, &population);
   if (strcmp(options.phase, "rate") != 0) usage("unknown phase");
   if (options.rate == 0) usage("--rate is missing");

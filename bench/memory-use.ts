@@ -3,8 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 export const MIB = 2 ** 20;
 
-/** V8 returns the garbage of a start to the system after eight seconds without work. */
-export const IDLE_SECONDS = 10;
+/** A new tracker has loaded its code by then. */
+const SETTLE_MS = 2_000;
 
 const FIELDS = {
   /** What the process has to itself. The code of Node and other mapped files are shared, and do not count. */
@@ -25,8 +25,11 @@ export function memoryMib(pid: number, kind: MemoryKind): number {
   return memoryBytes(pid, kind) / MIB;
 }
 
-/** The size of a program that has just started and holds nothing: its private memory after it has been idle. */
-export async function emptyBytes(pid: number, idleSeconds = IDLE_SECONDS): Promise<number> {
-  await delay(idleSeconds * 1000);
+/**
+ * The size of an empty tracker, for all benchmarks: its private memory shortly after it listens.
+ * No client may have asked it yet, because the first requests load more code.
+ */
+export async function emptyBytes(pid: number): Promise<number> {
+  await delay(SETTLE_MS);
   return memoryBytes(pid, 'private');
 }

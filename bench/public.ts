@@ -32,7 +32,7 @@ const OPTIONS = {
   servers: optional(listOf(oneOf(ALL)), 'what to compare; by default all that are installed'),
   loads: selection(namesOf(LOADS), 're-announces, the public mix, and re-announces from full queues'),
   threads: option(listOf(POSITIVE_COUNT), '1,2', 'each server runs once with each of these numbers of threads'),
-  peers: option(POSITIVE_COUNT, 1_000_000, 'in a quarter as many contents'),
+  peers: option(POSITIVE_COUNT, 1_000_000, 'in a quarter as many contents; at least 25,000'),
   seconds: option(POSITIVE, 5, 'of each load in each round'),
   rounds: option(POSITIVE_COUNT, 5, 'interleaved rounds'),
 };

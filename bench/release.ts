@@ -1,6 +1,5 @@
 import { LAST_RELEASE } from '../test/upgrades/releases.ts';
 import { median } from './median.ts';
-import { IDLE_SECONDS } from './memory-use.ts';
 import { alternate, type Paired, type Side } from './release/alternate.ts';
 import { compare, type Round } from './release/compare.ts';
 import { commandMs, JOBS, type Sizes } from './release/jobs.ts';
@@ -12,7 +11,7 @@ import { enterPrivateNetwork } from './transfer/network.ts';
 
 const FULL: Sizes = {
   runs: { commands: 30, small: 10 },
-  idleSeconds: IDLE_SECONDS,
+  idleSeconds: 10,
   mib: 1024,
   files: 5_000,
   peers: 100_000,

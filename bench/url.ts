@@ -50,7 +50,7 @@ await runBenchmark({
     const fetchers = { swarmkeeper: swarmkeeper(launcher), curl };
     const setting = { machines, bytes, gapSeconds, folder: scratchFolder(data) };
     report.lines(
-      `${bytes / MIB} MiB behind ${UPLINK_MBITS} Mbit/s; ${machines} machines at ${LAN_MBITS} Mbit/s; ` +
+      `${format(bytes / MIB, 1)} MiB behind ${UPLINK_MBITS} Mbit/s; ${machines} machines at ${LAN_MBITS} Mbit/s; ` +
         `one is ${gapSeconds} s earlier; rounds: ${count}`,
     );
     const rounds: Round[] = [];
@@ -83,7 +83,7 @@ function reportRounds(report: Report, systems: readonly SystemName[], rounds: re
     return values.some(isMeasured) ? [[FIGURES[figure], ...cells]] : [];
   });
   const growth = middle(({ swarmkeeper: ours }) => ours.largerPeak! / ours.peak!);
-  report.table([['', ...systems], ...rows]);
+  if (rows.length > 0) report.table([['', ...systems], ...rows]);
   report.atMost(FIGURES.togetherCopies, MOST_COPIES, figureOf('swarmkeeper', 'togetherCopies'));
   report.atMost(FIGURES.apartCopies, MOST_COPIES, figureOf('swarmkeeper', 'apartCopies'));
   report.atLeast('all together, time of the last: curl / ours', 6, 1 / ofCurl('togetherEnded'));

@@ -6,7 +6,7 @@ import { SERVER_CPU } from './cpus.ts';
 import { type Dialogue, startDialogue } from './dialogue.ts';
 import { Instance, newClusterNames, settled } from './instances.ts';
 import { median } from './median.ts';
-import { emptyBytes, MIB, memoryBytes } from './memory-use.ts';
+import { memoryMib } from './memory-use.ts';
 import { missingAquatic, startAquatic } from './rivals/aquatic.ts';
 import { startWebtorrentTracker } from './rivals/bittorrent-tracker.ts';
 import { runBenchmark } from './runner/benchmark.ts';
@@ -41,7 +41,7 @@ const ALL = namesOf(SERVERS);
 
 const OPTIONS = {
   servers: optional(listOf(oneOf(ALL)), 'what to compare; by default all that are installed'),
-  browsers: option(POSITIVE_COUNT, 2_000, 'for the offers'),
+  browsers: option(POSITIVE_COUNT, 2_000, 'for the offers; at least 256'),
   seconds: option(POSITIVE, 5, 'of each round'),
   rounds: option(COUNT, 5, '0 measures only the memory'),
   sockets: option(COUNT, 20_000, 'for the memory; 0 leaves it out'),
@@ -127,17 +127,16 @@ async function measureMemory(report: Report, sockets: number): Promise<void> {
   const instances = await Promise.all(Array.from({ length }, (_, at) => startOurs(directory, `${at}`, names, length)));
   for (const instance of instances) cleanup.defer(() => instance.stop('SIGKILL'));
   await settled(instances);
-  const totalMib = (sizes: readonly number[]) => sizes.reduce((sum, bytes) => sum + bytes, 0) / MIB;
-  const empty = totalMib(await Promise.all(instances.map(({ pid }) => emptyBytes(pid))));
+  const mib = () => instances.reduce((sum, { pid }) => sum + memoryMib(pid, 'private'), 0);
+  const before = mib();
   const each = Math.ceil(sockets / length);
   const loads = await Promise.all(instances.map(({ port }, at) => connect(cleanup, port, at * each, each)));
   await Promise.all(loads.map((load) => load.ask('2')));
-  const full = totalMib(instances.map(({ pid }) => memoryBytes(pid, 'private')));
+  const full = mib();
   report.table([
     [`${format(sockets, 0)} sockets at ${length} instance(s)`, 'private memory'],
-    ['all instances when empty, MiB', format(empty, 0)],
-    ['just after a rush of offers, MiB', format(full, 0)],
-    ['for each socket, KiB', format(((full - empty) * 1024) / sockets, 1)],
+    ['all instances, just after a rush of offers, MiB', format(full, 0)],
+    ['for each socket, KiB', format(((full - before) * 1024) / sockets, 1)],
   ]);
   if (sockets === 20_000) report.atMost('MiB for 20,000 sockets', 1024, full);
 }

@@ -1,7 +1,9 @@
 /** The main jobs of peer and tracker. Each runs once with one version, and returns its costs. Less is better. */
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { makeRandomFile } from '../../test/harness/random-file.ts';
 import { processSeconds, restingSeconds } from '../cpu-use.ts';
 import { SERVER_CPU } from '../cpus.ts';
@@ -60,19 +62,18 @@ async function commands({ launcher }: Setting): Promise<Figure[]> {
 }
 
 async function idle(setting: Setting): Promise<Figure[]> {
-  await using running = new AsyncDisposableStack();
-  const figures: Figure[] = [];
-  const pids = new Map<string, number>();
-  for (const command of ['peer', 'tracker']) {
-    const { pid } = running.use(await start(setting, [command], 'listening'));
-    figures.push(startFigure(`start of a ${command}`, (await restingSeconds(pid)) * 1000));
-    pids.set(command, pid);
-  }
-  const sizes = [...pids].map(async ([command, pid]): Promise<Figure> => {
-    const bytes = await emptyBytes(pid, setting.idleSeconds);
-    return { name: `empty ${command}, private`, unit: 'MiB', value: bytes / MIB };
-  });
-  return [...figures, ...(await Promise.all(sizes))];
+  await using tracker = await start(setting, ['tracker'], 'listening');
+  // The peer starts only afterwards, because it would find the tracker and ask it.
+  const [trackerSeconds, trackerBytes] = await Promise.all([restingSeconds(tracker.pid), emptyBytes(tracker.pid)]);
+  await using peer = await start(setting, ['peer'], 'listening');
+  const peerSeconds = await restingSeconds(peer.pid);
+  await delay(setting.idleSeconds * 1000);
+  return [
+    startFigure('start of a peer', peerSeconds * 1000),
+    startFigure('start of a tracker', trackerSeconds * 1000),
+    { name: 'idle peer, private', unit: 'MiB', value: memoryMib(peer.pid, 'private') },
+    { name: 'empty tracker, private', unit: 'MiB', value: trackerBytes / MIB },
+  ];
 }
 
 async function smallGet(setting: Setting): Promise<Figure[]> {

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict';
 import { testVersion } from '../../src/peer/base/versions/testing/test-versions.ts';
 import { encodeVersion, parseVersion, uncheckedVersion } from '../../src/peer/base/versions/version.ts';
+import { MAX_INTRODUCED, MAX_NAME_BYTES } from '../../src/peer/discovery/members/member-messages.ts';
 import {
   encodeSwarmMessage,
   MAX_HOPS,
-  MAX_INTRODUCED,
-  MAX_NAME_BYTES,
   MAX_PROBLEM_BYTES,
   MAX_REPORTS_IN_MESSAGE,
   parseSwarmMessage,
@@ -19,7 +18,11 @@ const GENUINE = [testVersion(1), testVersion(2 ** 32 - 1), testVersion(2, { isPr
 /** Signed versions, alone and as `peer.db` stores them, and the messages that carry them through the swarm of a key. */
 export const versions: Target = {
   name: 'versions',
-  covers: ['peer/base/versions/version.ts', 'peer/paths/versions/swarm-messages.ts'],
+  covers: [
+    'peer/base/versions/version.ts',
+    'peer/discovery/members/member-messages.ts',
+    'peer/paths/versions/swarm-messages.ts',
+  ],
   refusals: [],
   tokens: ['i-1e', 'i25e', 'i4294967296e', '1:ml', '1:sd', '1:a16:', 'le', 'de'],
   sample: (random) => {

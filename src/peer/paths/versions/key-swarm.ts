@@ -14,16 +14,24 @@ import {
   uncheckedVersion,
   type Version,
 } from '../../base/versions/version.ts';
-import type { MemberLink } from './member-link.ts';
-import { ENOUGH_NEIGHBOURS, Members, type MembersEvents, type SwarmHost, WANTED_NEIGHBOURS } from './members.ts';
+import { Allowance } from '../../discovery/local/allowance.ts';
+import type { MemberLink } from '../../discovery/members/member-link.ts';
+import { ID_BYTES } from '../../discovery/members/member-messages.ts';
 import {
-  ID_BYTES,
+  ENOUGH_NEIGHBOURS,
+  Members,
+  type MembersEvents,
+  type SwarmHost,
+  WANTED_NEIGHBOURS,
+} from '../../discovery/members/members.ts';
+import {
   MAX_BELOW,
   MAX_HOPS,
   MAX_REPORTS_IN_MESSAGE,
   type MachineReport,
   type Route,
   type SwarmMessage,
+  VERSIONS_FORMAT,
 } from './swarm-messages.ts';
 
 /** The publisher keeps this many neighbours. */
@@ -40,6 +48,10 @@ export const LONGEST_SEARCH_MS = 60_000;
 /** When a member beside a crowded publisher searches too. The introduced members may be gone, or behind firewalls. */
 const CROWDED_SEARCH_AT_TICKS = [6, 20, 60, 180];
 const MAX_WAITING_REPORTS = 1_000;
+/** Further reports of a neighbour are dropped. This is enough for each listed machine to report once a minute. */
+const REPORTS = { burst: 2_000, perSecond: 40 };
+
+type Member = MemberLink<SwarmMessage>;
 
 export interface KeySwarmEvents {
   /** `newest` or `rival` has changed, or a neighbour has told its state. */
@@ -51,7 +63,7 @@ export interface KeySwarmEvents {
 }
 
 export class KeySwarm {
-  readonly members: Members;
+  readonly members: Members<SwarmMessage>;
   /** Genuine. Its number never falls. */
   newest: Version;
   /** Another genuine version with the same number. */
@@ -63,11 +75,12 @@ export class KeySwarm {
   #publisherId: string | undefined;
   #route: Route | undefined;
   /** The neighbour at which the route begins. */
-  #parent: MemberLink | undefined;
+  #parent: Member | undefined;
   #ownReport: MachineReport | undefined;
   #reportedMs = 0;
   /** The reports to pass on, by their `run`. */
   readonly #waiting = new Map<string, MachineReport>();
+  readonly #allowances = new WeakMap<Member, Allowance>();
   #gathering: Timer | undefined;
   readonly #searchDelay = new Backoff({ firstMs: FIRST_SEARCH_MS, longestMs: LONGEST_SEARCH_MS });
   #searchAtMs = 0;
@@ -81,12 +94,12 @@ export class KeySwarm {
     this.newest = known;
     this.#host = host;
     this.#events = events;
-    const listeners: MembersEvents = {
+    const listeners: MembersEvents<SwarmMessage> = {
       opened: (member) => this.#tell(member),
       heard: (member, message) => this.#hear(member, message),
       closed: () => this.#reroute(),
     };
-    this.members = new Members(infoHash, host, listeners, this.#scope);
+    this.members = new Members(infoHash, VERSIONS_FORMAT, host, listeners, this.#scope);
     this.#beginSearch();
   }
 
@@ -183,14 +196,18 @@ export class KeySwarm {
     return verdict === 'newer' || (verdict === 'conflict' && !this.rival);
   }
 
-  #hear(member: MemberLink, { state, reports = [] }: SwarmMessage): void {
+  #hear(member: Member, { state, reports = [] }: SwarmMessage): void {
     for (const bytes of [state?.version, state?.rival]) {
       if (!bytes || this.#take(bytes)) continue;
       member.close('it sent a forged version');
       return;
     }
     const [host] = member.link.remote.host.split('%');
-    for (const report of reports) this.#pass({ ...report, host: report.hops === 0 ? host : report.host });
+    const allowance = this.#allowances.get(member) ?? new Allowance(REPORTS, this.#scope.clock);
+    this.#allowances.set(member, allowance);
+    for (const report of reports) {
+      if (allowance.take()) this.#pass({ ...report, host: report.hops === 0 ? host : report.host });
+    }
     if (!state) return;
     this.#reroute();
     this.#events.changed();
@@ -270,7 +287,7 @@ export class KeySwarm {
     }
   }
 
-  #tell(member: MemberLink): void {
+  #tell(member: Member): void {
     const { isPublisher } = this;
     const isCrowded = isPublisher && ![...this.members.all.values().take(PUBLISHER_NEIGHBOURS)].includes(member);
     member.tell({
@@ -287,10 +304,10 @@ export class KeySwarm {
 }
 
 /** MAX_HOPS if the member has no route. */
-function hopsOf({ state }: MemberLink): number {
+function hopsOf({ state }: Member): number {
   return state?.route?.hops ?? MAX_HOPS;
 }
 
-function isCrowdedPublisher(member: MemberLink): boolean {
+function isCrowdedPublisher(member: Member): boolean {
   return member.state?.isPublisher === true && hopsOf(member) === CROWDED_HOPS;
 }

@@ -2,7 +2,7 @@ import type { Clock } from '../../../runtime/clock.ts';
 import { compareNames } from '../../../runtime/text/name-order.ts';
 import { visibleText } from '../../../runtime/text/visible-text.ts';
 import { MachineIds } from '../../discovery/machine-ids.ts';
-import { SILENCE_MS } from './member-link.ts';
+import { SILENCE_MS } from '../../discovery/members/member-link.ts';
 import type { MachineReport, MachineState } from './swarm-messages.ts';
 
 /** If there are more, the one that was silent for longest leaves the list. */

@@ -1,33 +1,33 @@
-// What the members of a key's swarm tell each other. After the BitTorrent handshake, each message is a length of 4
-// bytes and a bencoded dictionary; a length of 0 only keeps the link alive. Unknown keys are ignored. The README of
-// this folder says who sends what.
+// What the members of a key's swarm tell each other. The README of this folder says who sends what.
 
-import {
-  BencodeDictionary,
-  BencodeError,
-  type BencodeValue,
-  decodeDictionary,
-  encode,
-} from '../../../bittorrent/bencode.ts';
+import { BencodeDictionary, type BencodeValue, encode } from '../../../bittorrent/bencode.ts';
 import { within } from '../../../bittorrent/extension-protocol.ts';
-import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import { formatIp, parseIp, withoutZone } from '../../../net/address.ts';
+import { formatIp, parseIp } from '../../../net/address.ts';
 import { MAX_VERSION_NUMBER, VERSION_BYTES } from '../../base/versions/version.ts';
 import { shortened } from '../../discovery/local/neighbour-messages.ts';
+import {
+  bytesOf,
+  encodeMembers,
+  fieldsOf,
+  ID_BYTES,
+  idOf,
+  type LinkState,
+  MAX_NAME_BYTES,
+  type MemberMessage,
+  membersOf,
+  rowsOf,
+  type SwarmFormat,
+  textOf,
+} from '../../discovery/members/member-messages.ts';
 
 /** Changes only if older members would misread a message. They close the link then. */
 const FORMAT = 1;
-export const MAX_MESSAGE_BYTES = 32 * 1024;
 export const MAX_REPORTS_IN_MESSAGE = 64;
-export const MAX_NAME_BYTES = 63;
 export const MAX_PROBLEM_BYTES = 300;
 /** A longer way to the publisher counts as none. That ends the loops which remain when it leaves. */
 export const MAX_HOPS = 24;
-export const ID_BYTES = 8;
 /** Of `MemberState.below`. They take half of a message. */
 export const MAX_BELOW = 2_000;
-/** Of `SwarmMessage.members`: the neighbours that a newcomer wants, and one to spare. */
-export const MAX_INTRODUCED = 4;
 
 const STATES = ['current', 'updating', 'paused', 'failed', 'left'] as const;
 export type MachineState = (typeof STATES)[number];
@@ -39,10 +39,7 @@ export interface Route {
   readonly hops: number;
 }
 
-/** All that a member says about itself. It replaces what the member said before. */
-export interface MemberState {
-  /** Where it accepts connections. */
-  readonly port: number;
+export interface MemberState extends LinkState {
   /** The newest version that it knows, encoded. Its signature is not checked yet. */
   readonly version: Uint8Array;
   /** Another version with the same number, if it has seen one. */
@@ -50,10 +47,6 @@ export interface MemberState {
   readonly route?: Route | undefined;
   /** True if it says that it is the publisher. */
   readonly isPublisher: boolean;
-  /** It has no neighbour yet. In its first state, this asks for `members`. Releases up to 0.4.0 never do. */
-  readonly isAlone?: boolean | undefined;
-  /** Promises a message every few seconds to neighbours that promise the same. Release 0.3.0 never does. */
-  readonly beats?: boolean | undefined;
   /**
    * Only for the neighbour at which its route begins: the `run` of each follower that reports through it, and its own.
    */
@@ -85,12 +78,15 @@ export interface MachineReport {
   readonly isTracked?: boolean | undefined;
 }
 
-export interface SwarmMessage {
-  readonly state?: MemberState | undefined;
+export interface SwarmMessage extends MemberMessage<MemberState> {
   readonly reports?: readonly MachineReport[] | undefined;
-  /** Other members, which the sender introduces. */
-  readonly members?: readonly PeerEndpoint[] | undefined;
 }
+
+export const VERSIONS_FORMAT: SwarmFormat<SwarmMessage> = {
+  name: 'versions',
+  encode: encodeSwarmMessage,
+  parse: parseSwarmMessage,
+};
 
 /** Shortens names and problems to their limits. */
 export function encodeSwarmMessage({ state, reports, members }: SwarmMessage): Uint8Array {
@@ -107,7 +103,7 @@ export function encodeSwarmMessage({ state, reports, members }: SwarmMessage): U
       k: state.beats ? 1 : undefined,
       b: state.below && Buffer.from(state.below.join(''), 'hex'),
     },
-    n: members?.map(({ host, port }) => ({ a: parseIp(withoutZone(host)), p: port })),
+    n: encodeMembers(members),
     m: reports?.map(({ machine, run, serial, name, host, number, state, problem, hops, isTracked }) => ({
       m: Buffer.from(machine, 'hex'),
       r: Buffer.from(run, 'hex'),
@@ -128,31 +124,13 @@ export function encodeSwarmMessage({ state, reports, members }: SwarmMessage): U
  * out.
  */
 export function parseSwarmMessage(bytes: Uint8Array): SwarmMessage | undefined {
-  let fields: BencodeDictionary;
-  try {
-    fields = decodeDictionary(bytes, { maxBytes: MAX_MESSAGE_BYTES, maxDepth: 6 });
-  } catch (error) {
-    if (error instanceof BencodeError) return undefined;
-    throw error;
-  }
-  if (fields.get('f') !== FORMAT) return undefined;
+  const fields = fieldsOf(bytes, FORMAT);
+  if (!fields) return undefined;
   return {
     state: stateOf(fields.get('s')),
     reports: rowsOf(fields.get('m'), MAX_REPORTS_IN_MESSAGE)?.flatMap((row) => reportOf(row) ?? []),
-    members: rowsOf(fields.get('n'), MAX_INTRODUCED)?.flatMap((row) => endpointOf(row) ?? []),
+    members: membersOf(fields.get('n')),
   };
-}
-
-function rowsOf(value: BencodeValue | undefined, most: number): BencodeValue[] | undefined {
-  return Array.isArray(value) ? value.slice(0, most) : undefined;
-}
-
-function endpointOf(fields: BencodeValue): PeerEndpoint | undefined {
-  if (!(fields instanceof BencodeDictionary)) return undefined;
-  const address = fields.get('a');
-  const host = address instanceof Uint8Array ? formatIp(address) : undefined;
-  const port = within(fields.get('p'), 1, 65_535);
-  return host === undefined || port === undefined ? undefined : { host, port };
 }
 
 function stateOf(fields: BencodeValue | undefined): MemberState | undefined {
@@ -190,22 +168,7 @@ function reportOf(fields: BencodeValue): MachineReport | undefined {
   return { machine, run, serial, name, host, number, state, problem, hops, isTracked: fields.get('t') === 1 };
 }
 
-/** Returns a copy, because the link reuses its memory. */
-function bytesOf(value: BencodeValue | undefined, length: number): Buffer | undefined {
-  return value instanceof Uint8Array && value.length === length ? Buffer.from(value) : undefined;
-}
-
-function idOf(value: BencodeValue | undefined): string | undefined {
-  return bytesOf(value, ID_BYTES)?.toString('hex');
-}
-
 function idsOf(value: BencodeValue | undefined): string[] | undefined {
   if (!(value instanceof Uint8Array) || value.length > MAX_BELOW * ID_BYTES) return undefined;
   return Buffer.from(value).toString('hex').match(/.{16}/g) ?? undefined;
-}
-
-function textOf(value: BencodeValue | undefined, maxBytes: number): string | undefined {
-  if (!(value instanceof Uint8Array) || value.length > maxBytes) return undefined;
-  // Replacement characters could make it longer than its limit.
-  return shortened(Buffer.from(value).toString(), maxBytes);
 }

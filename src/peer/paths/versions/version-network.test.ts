@@ -4,11 +4,11 @@ import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { versionSwarmOf } from '../../../bittorrent/version-swarm.ts';
 import { testContent, testVersion } from '../../base/versions/testing/test-versions.ts';
 import { encodeVersion, type Version } from '../../base/versions/version.ts';
+import { ADDRESSES } from '../../discovery/members/member-introductions.ts';
+import { MemberLink, SILENCE_MS } from '../../discovery/members/member-link.ts';
 import { LONGEST_SEARCH_MS, PUBLISHER_NEIGHBOURS } from './key-swarm.ts';
 import { MAX_LISTED_MACHINES } from './machine-list.ts';
-import { ADDRESSES } from './member-introductions.ts';
-import { MemberLink, SILENCE_MS } from './member-link.ts';
-import { MAX_REPORTS_IN_MESSAGE } from './swarm-messages.ts';
+import { VERSIONS_FORMAT as format, MAX_REPORTS_IN_MESSAGE } from './swarm-messages.ts';
 import { type TestMember, TestSwarm } from './testing/test-swarm.ts';
 import { NEWEST_WITHIN_MS, SETTLE_MS } from './version-network.ts';
 
@@ -43,7 +43,7 @@ async function stranger(swarm: TestSwarm, to: TestMember, swarmOf: Version = FIR
   const link = await swarm.network.transport('10.0.9.9').connect(to.endpoint);
   const infoHash = parseInfoHash(versionSwarmOf(swarmOf.key));
   const { clock, random } = swarm.scope;
-  const member = new MemberLink(link, { infoHash, clock, peerId: random.bytes(20), heard() {}, closed() {} });
+  const member = new MemberLink(link, { format, infoHash, clock, peerId: random.bytes(20), heard() {}, closed() {} });
   link.start(member);
   const say = async (version: Uint8Array) => {
     member.tell({ port: 1, version, isPublisher: false });

@@ -4,7 +4,6 @@ import { formatInfoHash, parseInfoHash } from '../../../bittorrent/info-hash.ts'
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { versionSwarmOf } from '../../../bittorrent/version-swarm.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
-import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
 import type { Timer } from '../../../runtime/clock.ts';
 import { Emitter } from '../../../runtime/emitter.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
@@ -13,14 +12,14 @@ import { untilAborted } from '../../../runtime/until-aborted.ts';
 import type { PeerLink, PeerLinkEvents } from '../../base/transport/peer-transport.ts';
 import { succession, type Version } from '../../base/versions/version.ts';
 import type { Directory } from '../../discovery/directory.ts';
+import { ID_BYTES } from '../../discovery/members/member-messages.ts';
+import { MemberSearch, type MemberSources } from '../../discovery/members/member-search.ts';
+import { type SwarmHost, swarmHost } from '../../discovery/members/members.ts';
 import type { KnownPeer } from '../../swarm/connecting/candidates.ts';
 import { KeySwarm, type KeySwarmEvents } from './key-swarm.ts';
 import { MachineList, type MachineVersion } from './machine-list.ts';
-import type { MemberLink } from './member-link.ts';
-import { MemberSearch, type MemberSources } from './member-search.ts';
-import type { SwarmHost } from './members.ts';
 import { hiddenOf, type Published, PublishedVersions } from './published-versions.ts';
-import { ID_BYTES, type MachineState } from './swarm-messages.ts';
+import type { MachineState } from './swarm-messages.ts';
 import { type WholeVersion, wholeVersions } from './whole-version.ts';
 
 export type { MachineVersion };
@@ -122,9 +121,7 @@ export class VersionNetwork {
     this.#options = options;
     this.#scope = options.scope.child();
     this.#run = this.#scope.random.bytes(ID_BYTES).toString('hex');
-    const limits = { total: MAX_INCOMING, perSource: Math.ceil(MAX_INCOMING / 2) };
-    const incoming = new SilentConnections<MemberLink>(limits, (member) => member.close('too many are connected'));
-    this.#host = { ...options, incoming, admit: (endpoint) => options.neighbours?.admit(endpoint) };
+    this.#host = swarmHost({ ...options, admit: (endpoint) => options.neighbours?.admit(endpoint) }, MAX_INCOMING);
     options.neighbours?.onUnknown((id) => void this.#joinAsPublisher(id));
     if (options.cluster) options.cluster.observed = () => this.#observed();
   }
@@ -299,7 +296,7 @@ export class VersionNetwork {
     const joined = this.#joinAsPublisher(id) ?? this.#join(id, have, true);
     const { swarm, search, followers } = joined;
     swarm.learn(have);
-    search.becomeFollower();
+    search.setLeecher(true);
     search.joinCluster();
     swarm.members.add(peers);
     const subscription = this.#scope.child();

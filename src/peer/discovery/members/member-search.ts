@@ -1,8 +1,8 @@
-import type { AnnouncedContent, AnnounceEvents, Announcing } from '../../discovery/announcement.ts';
-import type { Neighbourhood } from '../../discovery/local/neighbourhood.ts';
-import type { PeerInfoRequester } from '../../discovery/peer-info-requester.ts';
-import type { KeySwarm } from './key-swarm.ts';
-import { type SwarmHost, WANTED_NEIGHBOURS } from './members.ts';
+import type { AnnouncedContent, AnnounceEvents, Announcing } from '../announcement.ts';
+import type { Neighbourhood } from '../local/neighbourhood.ts';
+import type { PeerInfoRequester } from '../peer-info-requester.ts';
+import type { MemberMessage } from './member-messages.ts';
+import { type Members, type SwarmHost, WANTED_NEIGHBOURS } from './members.ts';
 
 /** Where members find each other. Any may be missing. */
 export interface MemberSources {
@@ -10,27 +10,35 @@ export interface MemberSources {
   readonly neighbours?: Pick<Neighbourhood, 'meet' | 'onUnknown' | 'admit'> | undefined;
 }
 
-/** Finds the other members of a key's swarm, in the same ways as the peers of a content. Followers are its leechers. */
+/** One member's part in a swarm. */
+export interface Searcher {
+  readonly members: Pick<Members<MemberMessage>, 'infoHash' | 'count' | 'add'>;
+  /** Whether the others look for this member. It then answers them first. */
+  readonly isPublisher: boolean;
+  /** Whether it is such a member, or is in touch with one. */
+  readonly hasPublisher: boolean;
+}
+
+/** Finds the other members of a swarm, in the same ways as the peers of a content. */
 export class MemberSearch {
   readonly #announced: AnnouncedContent;
   readonly #events: AnnounceEvents;
   readonly #cluster: MemberSources['cluster'];
   readonly #nearby: Announcing | undefined;
   #inCluster: Announcing | undefined;
-  #isFollower: boolean;
+  #isLeecher: boolean;
 
   /** Begins with the local network. */
-  constructor(swarm: KeySwarm, { peerId, port }: SwarmHost, sources: MemberSources, isFollower: boolean) {
+  constructor(swarm: Searcher, { peerId, port }: SwarmHost, sources: MemberSources, isLeecher: boolean) {
     const { members } = swarm;
-    this.#isFollower = isFollower;
+    this.#isLeecher = isLeecher;
     this.#cluster = sources.cluster;
-    const progress = () => ({ uploaded: 0, downloaded: 0, left: Number(this.#isFollower) });
+    const progress = () => ({ uploaded: 0, downloaded: 0, left: Number(this.#isLeecher) });
     this.#announced = {
       infoHash: members.infoHash,
       peerId,
       port,
       progress,
-      // The publisher answers first.
       get sharedAt() {
         return swarm.isPublisher ? 0 : undefined;
       },
@@ -53,9 +61,10 @@ export class MemberSearch {
     this.#inCluster ??= this.#cluster?.announce(this.#announced, this.#events);
   }
 
-  becomeFollower(): void {
-    if (this.#isFollower) return;
-    this.#isFollower = true;
+  /** A leecher wants something from the swarm. Seeders do not meet each other. */
+  setLeecher(isLeecher: boolean): void {
+    if (this.#isLeecher === isLeecher) return;
+    this.#isLeecher = isLeecher;
     this.changed();
   }
 

@@ -1,13 +1,13 @@
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
-import type { SilentConnections } from '../../../net/tcp/silent-connections.ts';
+import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { PeerLink, PeerLinkEvents, PeerTransport } from '../../base/transport/peer-transport.ts';
 import { Candidates, type KnownPeer } from '../../swarm/connecting/candidates.ts';
 import { MemberIntroductions } from './member-introductions.ts';
 import { MemberLink, type MemberLinkOwner } from './member-link.ts';
-import type { SwarmMessage } from './swarm-messages.ts';
+import type { MemberMessage, SwarmFormat } from './member-messages.ts';
 
 /** A member connects to others until it has this many. Others may connect to it besides. */
 export const WANTED_NEIGHBOURS = 3;
@@ -21,7 +21,9 @@ const CONNECT_MS = 4_000;
  */
 const CUT_OFF = { everyMs: 3_000, forMs: 60 * 60 * 1_000 };
 
-/** What the swarms of all keys of a peer have in common. */
+type Closable = Pick<MemberLink<MemberMessage>, 'close'>;
+
+/** What several swarms of a peer have in common. */
 export interface SwarmHost {
   readonly peerId: Uint8Array;
   /** The port on which this peer listens. */
@@ -30,31 +32,38 @@ export interface SwarmHost {
   /** Opens the firewall of this machine. */
   readonly admit?: (endpoint: PeerEndpoint) => void;
   /** Limits the connections that others have opened. */
-  readonly incoming: SilentConnections<MemberLink>;
+  readonly incoming: SilentConnections<Closable>;
 }
 
-export interface MembersEvents {
+/** @param most connections that others may have open at a time, in all swarms of this host */
+export function swarmHost(peer: Omit<SwarmHost, 'incoming'>, most: number): SwarmHost {
+  const limits = { total: most, perSource: Math.ceil(most / 2) };
+  return { ...peer, incoming: new SilentConnections(limits, (member) => member.close('too many are connected')) };
+}
+
+export interface MembersEvents<Message extends MemberMessage> {
   /** A connection was opened, and needs our state. */
-  opened(member: MemberLink): void;
-  heard(member: MemberLink, message: SwarmMessage): void;
-  closed(member: MemberLink): void;
+  opened(member: MemberLink<Message>): void;
+  heard(member: MemberLink<Message>, message: Message): void;
+  closed(member: MemberLink<Message>): void;
 }
 
 /** The connections of one member to others of its swarm, and the addresses for more. */
-export class Members implements MemberLinkOwner {
+export class Members<Message extends MemberMessage> implements MemberLinkOwner<Message> {
+  readonly format: SwarmFormat<Message>;
   readonly clock: Clock;
   readonly infoHash: Uint8Array;
   readonly peerId: Uint8Array;
   /** Oldest first. */
-  readonly all = new Set<MemberLink>();
+  readonly all = new Set<MemberLink<Message>>();
   readonly #host: SwarmHost;
-  readonly #events: MembersEvents;
-  readonly #introductions: MemberIntroductions;
+  readonly #events: MembersEvents<Message>;
+  readonly #introductions: MemberIntroductions<Message>;
   readonly #candidates = new Candidates();
   /** The candidates that were not tried since they turned up. One of them may be the publisher. */
   readonly #untried = new Set<string>();
   /** The candidate of each connection that we opened. */
-  readonly #dialled = new Map<MemberLink, PeerEndpoint>();
+  readonly #dialled = new Map<MemberLink<Message>, PeerEndpoint>();
   readonly #scope: Scope;
   #connecting = 0;
   /** The last neighbours that fell silent. */
@@ -62,7 +71,14 @@ export class Members implements MemberLinkOwner {
   #retryAtMs = 0;
 
   /** @param scope the connections end with it */
-  constructor(infoHash: Uint8Array, host: SwarmHost, events: MembersEvents, scope: Scope) {
+  constructor(
+    infoHash: Uint8Array,
+    format: SwarmFormat<Message>,
+    host: SwarmHost,
+    events: MembersEvents<Message>,
+    scope: Scope,
+  ) {
+    this.format = format;
     this.#scope = scope;
     this.clock = scope.clock;
     this.infoHash = infoHash;
@@ -74,7 +90,7 @@ export class Members implements MemberLinkOwner {
   }
 
   /** Those that have told their state. */
-  get greeted(): MemberLink[] {
+  get greeted(): MemberLink<Message>[] {
     return [...this.all].filter(({ state }) => state);
   }
 
@@ -140,7 +156,7 @@ export class Members implements MemberLinkOwner {
     this.#candidates.retryAll();
   }
 
-  heard(member: MemberLink, message: SwarmMessage): void {
+  heard(member: MemberLink<Message>, message: Message): void {
     if (member.id === formatInfoHash(this.peerId)) {
       // Trackers return our own address too.
       const own = this.#dialled.get(member);
@@ -157,7 +173,7 @@ export class Members implements MemberLinkOwner {
     if (message.members) this.#addIntroduced(this.#introductions.accept(member, message.members));
   }
 
-  closed(member: MemberLink, reason: string): void {
+  closed(member: MemberLink<Message>, reason: string): void {
     this.#log(member.link.remote, `disconnected: ${reason}`);
     const endpoint = this.#dialled.get(member);
     if (endpoint && member.state) this.#candidates.ended(this.clock.now(), endpoint, true);
@@ -182,7 +198,7 @@ export class Members implements MemberLinkOwner {
    * If both members have connected, the one with the smaller ID closes its connection. A copied ID at another address
    * closes nothing.
    */
-  #closeTwin(member: MemberLink): void {
+  #closeTwin(member: MemberLink<Message>): void {
     const { id, link } = member;
     const twin = this.greeted.find(
       (other) =>
@@ -198,7 +214,7 @@ export class Members implements MemberLinkOwner {
 
   #log(endpoint: PeerEndpoint, text: string): void {
     this.#scope.logger.debug(
-      `versions ${formatInfoHash(this.infoHash).slice(0, 8)}: ${formatEndpoint(endpoint)} ${text}`,
+      `${this.format.name} ${formatInfoHash(this.infoHash).slice(0, 8)}: ${formatEndpoint(endpoint)} ${text}`,
     );
   }
 

@@ -3,14 +3,8 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { encodeHandshake, HANDSHAKE_BYTES, mayBeHandshake, readHandshake } from '../../../bittorrent/peer-wire.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import type { PeerLink, PeerLinkEvents } from '../../base/transport/peer-transport.ts';
-import { Allowance } from '../../discovery/local/allowance.ts';
-import {
-  encodeSwarmMessage,
-  MAX_MESSAGE_BYTES,
-  type MemberState,
-  parseSwarmMessage,
-  type SwarmMessage,
-} from './swarm-messages.ts';
+import { Allowance } from '../local/allowance.ts';
+import { MAX_MESSAGE_BYTES, type MemberMessage, type SwarmFormat } from './member-messages.ts';
 
 /** An idle link gets four bytes this often. */
 export const KEEP_ALIVE_MS = 60_000;
@@ -24,33 +18,31 @@ const GREETING_MS = 10_000;
 /** A member that sends more, or reads so little, is disconnected. Each message may cost two checks of a signature. */
 const MESSAGES = { burst: 200, perSecond: 50 };
 const MAX_UNSENT_BYTES = 256 * 1024;
-/** Further reports are dropped. This is enough for each listed machine to report once a minute. */
-const REPORTS = { burst: 2_000, perSecond: 40 };
 const LENGTH_BYTES = 4;
 
-export interface MemberLinkOwner {
+export interface MemberLinkOwner<Message extends MemberMessage> {
+  readonly format: SwarmFormat<Message>;
   readonly clock: Clock;
   readonly infoHash: Uint8Array;
   readonly peerId: Uint8Array;
   /** `member.state` is up to date already. */
-  heard(member: MemberLink, message: SwarmMessage): void;
-  closed(member: MemberLink, reason: string): void;
+  heard(member: MemberLink<Message>, message: Message): void;
+  closed(member: MemberLink<Message>, reason: string): void;
 }
 
-/** The connection to one other member of a key's swarm. */
-export class MemberLink implements PeerLinkEvents {
+/** The connection to one other member of a swarm. */
+export class MemberLink<Message extends MemberMessage> implements PeerLinkEvents {
   readonly link: PeerLink;
   /** The other member's peer ID in hex; undefined before its handshake. */
   id: string | undefined;
   /** What it said last; undefined before its first message. */
-  state: MemberState | undefined;
+  state: Message['state'] | undefined;
   /** True if the link was closed from the other side, or broke. */
   hasHungUp = false;
   /** True if we closed it because the member had stopped sending. */
   fellSilent = false;
-  readonly #owner: MemberLinkOwner;
+  readonly #owner: MemberLinkOwner<Message>;
   readonly #messages: Allowance;
-  readonly #reports: Allowance;
   /** Received bytes that are no whole message yet. */
   #held: Buffer = Buffer.alloc(0);
   /** The last state that was sent, encoded. */
@@ -62,11 +54,10 @@ export class MemberLink implements PeerLinkEvents {
   #isClosed = false;
 
   /** Sends our handshake. The caller passes the link's events to this. */
-  constructor(link: PeerLink, owner: MemberLinkOwner) {
+  constructor(link: PeerLink, owner: MemberLinkOwner<Message>) {
     this.link = link;
     this.#owner = owner;
     this.#messages = new Allowance(MESSAGES, owner.clock);
-    this.#reports = new Allowance(REPORTS, owner.clock);
     this.#sentMs = owner.clock.now();
     this.#heardMs = this.#sentMs;
     const features = { extended: false, fast: false, dht: false };
@@ -81,8 +72,8 @@ export class MemberLink implements PeerLinkEvents {
   }
 
   /** Sends our state, unless the member has it already. */
-  tell(state: MemberState): void {
-    const bytes = encodeSwarmMessage({ state });
+  tell(state: NonNullable<Message['state']>): void {
+    const bytes = this.#owner.format.encode({ state });
     if (this.#told && Buffer.compare(bytes, this.#told) === 0) return;
     this.#told = bytes;
     // The member owes beats only from now on.
@@ -91,8 +82,8 @@ export class MemberLink implements PeerLinkEvents {
     this.#send(bytes);
   }
 
-  send(message: SwarmMessage): void {
-    this.#send(encodeSwarmMessage(message));
+  send(message: Parameters<SwarmFormat<Message>['encode']>[0]): void {
+    this.#send(this.#owner.format.encode(message));
   }
 
   tick(nowMs: number): void {
@@ -144,14 +135,14 @@ export class MemberLink implements PeerLinkEvents {
   }
 
   #take(payload: Uint8Array): void {
-    const message = payload.length === 0 ? {} : parseSwarmMessage(payload);
+    const message = payload.length === 0 ? ({} as Message) : this.#owner.format.parse(payload);
     this.state = message?.state ?? this.state;
     if (!message || !this.state || !this.#messages.take()) {
       this.close(message && this.state ? 'it sent too many messages' : 'it sent an invalid message');
       return;
     }
     this.#heardMs = this.#owner.clock.now();
-    this.#owner.heard(this, { ...message, reports: message.reports?.filter(() => this.#reports.take()) });
+    this.#owner.heard(this, message);
   }
 
   #send(payload: Uint8Array): void {

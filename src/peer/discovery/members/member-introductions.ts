@@ -3,9 +3,9 @@ import { withZoneOf } from '../../../net/discovery/mdns-socket.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { mayTellOf } from '../../base/named-by-strangers.ts';
-import { Allowance } from '../../discovery/local/allowance.ts';
+import { Allowance } from '../local/allowance.ts';
 import type { MemberLink } from './member-link.ts';
-import { MAX_INTRODUCED } from './swarm-messages.ts';
+import { MAX_INTRODUCED, type MemberMessage } from './member-messages.ts';
 
 const MAX_REMEMBERED = 64;
 /** Strangers must not make a member send much to its neighbours, or to addresses of their choice. */
@@ -13,11 +13,11 @@ const NEWCOMERS = { burst: 100, perSecond: 10 };
 export const ADDRESSES = { burst: 32, perSecond: 0.2 };
 
 /** Lets a newcomer learn its neighbours from the first member that it reaches. */
-export class MemberIntroductions {
+export class MemberIntroductions<Message extends MemberMessage> {
   readonly #scope: Scope;
   readonly #newcomers: Allowance;
   readonly #addresses: Allowance;
-  readonly #greeted = new WeakSet<MemberLink>();
+  readonly #greeted = new WeakSet<MemberLink<Message>>();
   /** Includes former neighbours. The publisher keeps only a few, and every follower would end up with those. */
   readonly #known = new RecentMap<string, PeerEndpoint>(MAX_REMEMBERED);
 
@@ -28,7 +28,7 @@ export class MemberIntroductions {
   }
 
   /** Call this for each state of a member. @param neighbours all that are connected */
-  greet(member: MemberLink, neighbours: Iterable<MemberLink>): void {
+  greet(member: MemberLink<Message>, neighbours: Iterable<MemberLink<Message>>): void {
     const { endpoint, state } = member;
     if (!endpoint || this.#greeted.has(member)) return;
     this.#greeted.add(member);
@@ -44,7 +44,7 @@ export class MemberIntroductions {
   }
 
   /** Returns the addresses from a member that this one may contact. */
-  accept({ link: { remote } }: MemberLink, named: readonly PeerEndpoint[]): PeerEndpoint[] {
+  accept({ link: { remote } }: MemberLink<Message>, named: readonly PeerEndpoint[]): PeerEndpoint[] {
     return named
       .filter((each) => mayTellOf(each, remote.host) && this.#addresses.take())
       .map(({ host, port }) => ({ host: withZoneOf(host, remote.host), port }));

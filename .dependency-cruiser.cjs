@@ -26,7 +26,7 @@ const forbid = (from, to) => ({
 });
 
 /** The layers of src/peer/, from the bottom up. Each imports only those before it. */
-const PEER_LAYERS = ['base', 'disk', 'store', 'swarm', 'discovery', 'content', 'paths', 'sending', 'control'];
+const PEER_LAYERS = ['base', 'disk', 'store', 'swarm', 'discovery', 'content', 'urls', 'paths', 'sending', 'control'];
 const layersAbove = (name) => PEER_LAYERS.slice(PEER_LAYERS.indexOf(name) + 1).map((each) => layer(`peer/${each}`));
 const peerRules = [
   ...PEER_LAYERS.slice(0, -1).map((name) => ({

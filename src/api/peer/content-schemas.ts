@@ -65,6 +65,31 @@ const UpdateSchema = z
   })
   .meta({ id: 'Update', description: 'Only for a content that replaces an earlier download' });
 
+const WebSchema = z
+  .object({
+    id: Sha1Schema.meta({
+      description:
+        'Stands in `sha1` while the file is unfinished, or if it is not shared. It has no pieces, peers or torrent then. Routes take this ID afterwards too',
+    }),
+    url: z.string().meta({ description: 'Without password and query' }),
+    sha256: z.string().nullable().meta({ description: 'null until it is known' }),
+    digestFrom: z.enum(['user', 'server', 'download']).nullable().meta({
+      description: '`download`: nobody has named it, so it was computed from what the server sent',
+    }),
+    isShared: z.boolean().meta({ description: 'Whether neighbours may get it from this peer' }),
+    step: z.enum(['asking', 'checking', 'waiting', 'fetching', 'copying']).nullable().meta({
+      description:
+        '`waiting` is for another machine, `fetching` from the server, and `copying` from neighbours; null while it is paused or complete',
+    }),
+    fetcher: z
+      .object({ name: z.string(), bytes })
+      .nullable()
+      .meta({ description: 'The machine that it waits for, and how far that claims to be' }),
+    fromServer: bytes.meta({ description: 'The part of `downloaded` that has come from the server' }),
+    notes: z.array(z.string()).meta({ description: 'What the user should know. The list only grows' }),
+  })
+  .meta({ id: 'Web', description: 'Only for a file from a web server' });
+
 export const PeerContentSchema = z
   .object({
     sha1: Sha1Schema,
@@ -140,6 +165,7 @@ export const PeerContentSchema = z
       .meta({ description: 'HOST:PORT of the last peer that certainly sent wrong data; null if there is none' }),
     taken: TakenSchema.optional(),
     update: UpdateSchema.optional(),
+    web: WebSchema.optional(),
     webSeeds: z.array(WebSeedSchema).optional().meta({
       description:
         'The web seeds of its torrent that were tried; missing if there are none. They do not count as `peers`',
@@ -168,7 +194,8 @@ export const ResumeSchema = z
 
 export const AddContentSchema = z.strictObject({
   content: text.meta({
-    description: 'A sha1, a magnet link, the path or URL of a torrent file, or a name from the list of contents',
+    description:
+      'A sha1, a magnet link, the path or URL of a torrent file, the URL of any other file, or a name from the list of contents',
   }),
   name: z
     .string()
@@ -208,6 +235,15 @@ export const AddContentSchema = z.strictObject({
     .regex(/^[0-9a-f]{64}$/)
     .optional()
     .meta({ description: 'The key of the only publisher whose versions count' }),
+  sha256: text.optional().meta({
+    description: 'For the URL of a file: its SHA-256, or the absolute path or the URL of a list such as SHA256SUMS',
+  }),
+  headers: z.record(z.string().max(MAX_TEXT), z.string().max(MAX_TEXT)).optional().meta({
+    description: 'For a URL: request headers, such as Authorization. They do not follow a redirect to another origin',
+  }),
+  share: z.boolean().optional().meta({
+    description: 'Share a file with neighbours although its request has headers, a password or a query',
+  }),
   preview: z
     .boolean()
     .default(false)

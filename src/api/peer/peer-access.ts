@@ -45,7 +45,12 @@ export function peerAccess(
  * another machine or another user who has the token.
  */
 export async function isOwnProgram(request: FastifyRequest): Promise<boolean> {
-  if (isRemote(request) || isBrowser(request.headers)) return false;
+  return !isBrowser(request.headers) && (await isOwnUser(request));
+}
+
+/** Returns the same for a program or a browser of that user. */
+export async function isOwnUser(request: FastifyRequest): Promise<boolean> {
+  if (isRemote(request)) return false;
   // Where the system does not show who owns a connection, only the token has admitted it, and only that user can read the token.
   return systemShowsOwners ? await isFromOwnUser(request) : isFromThisMachine(request);
 }

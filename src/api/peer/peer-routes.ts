@@ -3,14 +3,15 @@ import type { FastifyRequest } from 'fastify';
 import type { FastifyPluginAsyncZod, ZodTypeProvider } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import { MAX_METAINFO_BYTES } from '../../bittorrent/metainfo.ts';
+import { pathOf } from '../../peer/control/completion.ts';
 import type { LocalContent } from '../../peer/control/local-content.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
-import { isTorrentPath } from '../../peer/control/torrent-path.ts';
+import { isDigestPath, isTorrentPath } from '../../peer/control/torrent-path.ts';
 import { ApiError } from '../api-errors.ts';
 import { ErrorSchema, Sha1ParamsSchema } from '../schemas.ts';
 import { RemoveQuerySchema } from './file-schemas.ts';
-import { isOwnProgram } from './peer-access.ts';
+import { isOwnProgram, isOwnUser } from './peer-access.ts';
 import { refuse } from './peer-errors.ts';
 import {
   AddContentSchema,
@@ -63,7 +64,12 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
           isTorrentPath(text) && !options.previous
             ? await folders.toReadTorrent(text, () => isOwnProgram(request))
             : text;
-        const { sha1, warnings } = await peer.get(what, { ...options, folder, isUnattended: true }).catch(refuse);
+        const sha256 =
+          options.sha256 !== undefined && isDigestPath(options.sha256)
+            ? await folders.toRead(options.sha256, 'sha256, unless it has 64 hexadecimal digits or is a URL,')
+            : options.sha256;
+        const how = { folder, sha256, isUnattended: true, isConfined: !(await isOwnUser(request)) };
+        const { sha1, warnings } = await peer.get(what, { ...options, ...how }).catch(refuse);
         const added = { ...(await peer.status(sha1)), ...(warnings.length > 0 && { warnings: [...warnings] }) };
         return reply.status(201).send(added);
       },
@@ -151,7 +157,7 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
       handler: async (request, reply) => {
         const { sha1 } = request.params;
         const { body } = request;
-        await readableContent(peer, service, (await peer.status(sha1)).sha1);
+        await folders.toRead(pathOf(await peer.status(sha1)));
         // The reply waits until changed files are hashed again, however long that takes.
         reply.raw.setTimeout(0);
         await peer.resume(sha1, { ...body, folder: await targetOf(body?.folder, request) }).catch(refuse);

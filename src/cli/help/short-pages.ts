@@ -38,7 +38,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
   get: {
     about: [
       'Download what somebody shares, then pass it on to others until Ctrl-C. Give a',
-      'name that `swarmkeeper contents` lists, a sha1, a link or a torrent file.',
+      'name that `swarmkeeper contents` lists, a sha1, a link, a torrent file or a URL.',
       'If the download is interrupted, run the same command again to resume.',
     ],
     examples: [
@@ -46,6 +46,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       ['get big.iso -o ~/isos --no-seed', 'into that folder, then exit'],
       ['get lesson --follow', 'also fetch each correction'],
       ["get photos --files '*.jpg'", 'only some files of a folder'],
+      ['get URL --sha256 DIGEST', 'one machine fetches it for all'],
     ],
     options: {
       '--output': 'Download folder (default: the current one)',
@@ -53,6 +54,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       '--follow': 'Keep it at the newest version; your edits are kept',
       '--update': 'Bring an earlier download to the newest version, once',
       '--files': 'Download only these files and folders of it',
+      '--sha256': 'Digest of the file at a URL, or a list such as SHA256SUMS',
       '--timeout': 'Fail after this long without progress, such as 5m',
       '--background': 'Let your peer get it, so you can close the terminal',
     },

@@ -1,8 +1,8 @@
 // Not built on `fetch`, which refuses some port numbers and sends more headers than some trackers accept.
 
 import type { LookupAddress } from 'node:dns';
-import type { Agent, IncomingMessage, OutgoingHttpHeaders, RequestOptions } from 'node:http';
-import type { TcpSocketConnectOpts } from 'node:net';
+import type { Agent, IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders, RequestOptions } from 'node:http';
+import { isIP, type TcpSocketConnectOpts } from 'node:net';
 import { CodedError, codeOf } from '../../runtime/coded-error.ts';
 import { clientTls } from '../client-tls.ts';
 import { HttpError } from './http-error.ts';
@@ -22,7 +22,7 @@ export interface HttpTarget {
 
 /** How to reach a server. */
 export interface Route {
-  /** The connection goes to one of these, and the host is not looked up again. */
+  /** The connection goes to one of these, and the host is not looked up again. Empty if the agent has a proxy. */
   readonly addresses: readonly LookupAddress[];
   /** Without one, the connection closes after the reply. */
   readonly agent?: Agent;
@@ -34,6 +34,8 @@ export interface HttpRequest {
   /** Default: GET. */
   readonly method?: string | undefined;
   readonly headers?: OutgoingHttpHeaders;
+  /** Further headers for the first server. No request gets them once a redirect has left its origin. */
+  readonly credentials?: OutgoingHttpHeaders | undefined;
   readonly body?: Uint8Array | undefined;
   /** By default, a redirect is returned like any reply. The next server gets the same method, headers and body. */
   readonly maxRedirects?: number;
@@ -54,6 +56,8 @@ export interface HttpReply {
   readonly response: IncomingMessage;
   /** Where the redirects led. */
   readonly target: HttpTarget;
+  /** The headers of these redirects, in order. */
+  readonly redirects: readonly IncomingHttpHeaders[];
 }
 
 /**
@@ -62,18 +66,25 @@ export interface HttpReply {
  */
 export async function httpRequest(first: HttpTarget, request: HttpRequest): Promise<HttpReply> {
   const { maxRedirects } = request;
+  const redirects: IncomingHttpHeaders[] = [];
+  let { credentials } = request;
   let target = first;
-  for (let redirects = 0; ; redirects++) {
-    const response = await sendGuarded(target, request);
+  for (;;) {
+    if (target.url.origin !== first.url.origin) credentials = undefined;
+    const headers = { ...request.headers, ...credentials };
+    const { response, address } = await sendGuarded(target, { ...request, headers });
     const status = response.statusCode ?? 0;
     const { location } = response.headers;
-    if (!maxRedirects || !REDIRECTS.has(status) || location === undefined) return { status, response, target };
+    if (!maxRedirects || !REDIRECTS.has(status) || location === undefined)
+      return { status, response, target, redirects };
     // Without an address, the next host is checked as if the internet had named it.
-    const redirectedBy = response.socket.remoteAddress ?? ANYWHERE;
+    const redirectedBy = address ?? ANYWHERE;
     // Reading a body that has arrived keeps the connection. Any other may be endless.
     if (response.complete) response.resume();
     else response.destroy();
-    if (redirects === maxRedirects) throw new HttpError('BAD_REDIRECT', `redirects more than ${maxRedirects} times`);
+    if (redirects.length === maxRedirects)
+      throw new HttpError('BAD_REDIRECT', `redirects more than ${maxRedirects} times`);
+    redirects.push(response.headers);
     target = { url: redirected(target.url, location, request), redirectedBy };
   }
 }
@@ -83,10 +94,25 @@ export function httpModule({ protocol }: URL): Pick<typeof import('node:http'), 
   return process.getBuiltinModule(protocol === 'https:' ? 'node:https' : 'node:http');
 }
 
-async function sendGuarded(target: HttpTarget, request: HttpRequest): Promise<IncomingMessage> {
+/** Returns the IP address that a URL names without a look-up. */
+export function literalAddressOf({ hostname }: URL): string | undefined {
+  if (/(?:^|\.)localhost\.?$/.test(hostname)) return '127.0.0.1';
+  const host = hostname.replace(/^\[|\]$/g, '');
+  return isIP(host) === 0 ? undefined : host;
+}
+
+interface Answer {
+  readonly response: IncomingMessage;
+  /** Of the server, if known. */
+  readonly address: string | undefined;
+}
+
+async function sendGuarded(target: HttpTarget, request: HttpRequest): Promise<Answer> {
   try {
     const route = await request.guard?.(target);
-    return await send(target.url, route, request);
+    const response = await send(target.url, route, request);
+    const hasProxy = route?.addresses.length === 0;
+    return { response, address: hasProxy ? literalAddressOf(target.url) : response.socket.remoteAddress };
   } catch (cause) {
     request.signal.throwIfAborted();
     if (cause instanceof CodedError) throw cause;
@@ -105,7 +131,7 @@ function send(url: URL, route: Route | undefined, request: HttpRequest): Promise
     // Node adds no length to a DELETE.
     headers: { 'user-agent': USER_AGENT, ...headers, ...(body && { 'content-length': body.length }) },
     agent: route?.agent ?? false,
-    ...(route && connectingTo(route)),
+    ...(route?.addresses.length && connectingTo(route)),
     ...(url.protocol === 'https:' && { secureContext: clientTls({ ca }) }),
   };
   return new Promise((resolve, reject) => {

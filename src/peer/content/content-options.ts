@@ -29,8 +29,12 @@ export interface AddOptions {
   readonly follows?: FollowedLinks | undefined;
   /** With `hashedStates`: the copies that were read in place of busy files. */
   readonly copies?: FileCopies | undefined;
-  /** True if this peer created these files, from an upload. They can then be deleted with the content. */
+  /** True if this peer created these files, from an upload or a URL. They can then be deleted with the content. */
   readonly areCopies?: boolean | undefined;
+  /** With `hashedStates` and `saveAs`: the files are a finished download under that name, and not the user's source. */
+  readonly isDownload?: boolean | undefined;
+  /** See `DownloadStatus.isOrigin`. Default: if the user shares it. */
+  readonly isOrigin?: boolean | undefined;
   /** The name for its file or folder. Default: its former name or, for a new content, the torrent's. */
   readonly saveAs?: string | undefined;
   /** The sha1 of an earlier version. Its file list and its manifest are the base for differences. */

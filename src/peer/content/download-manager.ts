@@ -102,6 +102,8 @@ export class DownloadManager implements ContentHost {
   readonly pskTls: PskTls;
   readonly sentKeys: SentKeys<PeerContent>;
   readonly storage: Storage;
+  /** For all that this peer receives. */
+  readonly downloadLimiter: RateLimiter;
   /** Opens connections with encryption where it is needed. */
   readonly transport: PeerTransport;
   readonly #options: DownloadManagerOptions;
@@ -115,11 +117,10 @@ export class DownloadManager implements ContentHost {
   readonly #incomingHandshakes: IncomingHandshakes;
   readonly #handshakes = new Handshakes();
   readonly #uploadLimiter: RateLimiter;
-  readonly #downloadLimiter: RateLimiter;
   readonly #dialer: Dialer;
   /** Owns the timer and the connections that have no content yet. It closes before the storage. */
   readonly #networkScope: Scope;
-  #otherSwarms: OtherSwarms | undefined;
+  readonly #otherSwarms: OtherSwarms[] = [];
   #listener: PeerListener | undefined;
   #closed: Promise<void> | undefined;
 
@@ -146,7 +147,7 @@ export class DownloadManager implements ContentHost {
         mode: options.encryption ?? 'allow',
         findInfoHash: (hidden) => {
           const content = this.contents.getHidden(hidden);
-          if (!content) return this.#otherSwarms?.findInfoHash(hidden);
+          if (!content) return this.#askOtherSwarms((each) => each.findInfoHash(hidden));
           const accepts = content.state !== 'paused' || content.linkOwner !== undefined;
           return accepts && !content.sent ? content.infoHash : undefined;
         },
@@ -161,7 +162,7 @@ export class DownloadManager implements ContentHost {
       manifestSaved: (sha1, hash) => this.download(sha1)?.manifest.replace(hash),
     });
     this.#uploadLimiter = new RateLimiter(options.uploadRate ?? Number.POSITIVE_INFINITY, this.scope.clock.now());
-    this.#downloadLimiter = new RateLimiter(options.downloadRate ?? Number.POSITIVE_INFINITY, this.scope.clock.now());
+    this.downloadLimiter = new RateLimiter(options.downloadRate ?? Number.POSITIVE_INFINITY, this.scope.clock.now());
     this.#blobServer = new BlobServer(this.#uploadLimiter, this.#networkScope);
     const accept = (infoHash: Uint8Array, link: PeerLink) => this.#accept(infoHash, link);
     this.#incomingHandshakes = new IncomingHandshakes(accept, this.pskTls, this.#networkScope);
@@ -182,14 +183,14 @@ export class DownloadManager implements ContentHost {
 
   /** Limits for all contents together. */
   get rates(): TransferRates {
-    return { upload: this.#uploadLimiter.bytesPerSecond, download: this.#downloadLimiter.bytesPerSecond };
+    return { upload: this.#uploadLimiter.bytesPerSecond, download: this.downloadLimiter.bytesPerSecond };
   }
 
   /** Changes the limits for all contents together, with immediate effect. Omitted limits stay as they are. */
   setRates({ upload, download }: Partial<TransferRates>): void {
     const now = this.scope.clock.now();
     if (upload !== undefined) this.#uploadLimiter.setRate(upload, now);
-    if (download !== undefined) this.#downloadLimiter.setRate(download, now);
+    if (download !== undefined) this.downloadLimiter.setRate(download, now);
     for (const { download } of this.contents.active) download?.connections.ratesChanged();
   }
 
@@ -204,7 +205,7 @@ export class DownloadManager implements ContentHost {
 
   /** Passes on the incoming links whose info-hash is no content's. */
   sharePort(swarms: OtherSwarms): void {
-    this.#otherSwarms = swarms;
+    this.#otherSwarms.push(swarms);
   }
 
   /**
@@ -263,6 +264,7 @@ export class DownloadManager implements ContentHost {
       storage,
       ...opened,
       choices,
+      isOrigin: opened.isShared || options.isOrigin === true,
       sessionVersion: versions,
       earlier:
         opened.have.isFull && !opened.isStaged
@@ -286,7 +288,7 @@ export class DownloadManager implements ContentHost {
       content,
       random: this.scope.random.next,
       uploadLimiter: this.#uploadLimiter,
-      downloadLimiter: this.#downloadLimiter,
+      downloadLimiter: this.downloadLimiter,
       uploadSlots,
     });
   }
@@ -365,7 +367,7 @@ export class DownloadManager implements ContentHost {
     if (scope.isClosed) return undefined;
     const { metainfo, manifest, folder, saveAs, hashedStates, follows, copies, areCopies, choices } = options;
     const { info } = readMetainfo(metainfo);
-    const hashed = hashedStates && { states: hashedStates, areCopies };
+    const hashed = hashedStates && { states: hashedStates, areCopies, isDownload: options.isDownload };
     const isRequested = choices !== undefined;
     const isSequential = choices?.sequential;
     const wanted = { sha1, folder, metainfo, manifest, saveAs, follows, copies, hashed, isRequested, isSequential };
@@ -433,13 +435,19 @@ export class DownloadManager implements ContentHost {
     const content = this.contents.get(formatInfoHash(infoHash));
     // A sent content needs one of its keys, and that key opens no other content.
     if (this.#proven.get(link) !== (content?.sent && content)) return 'it has no key for this content';
-    if (!content) return this.#otherSwarms?.accept(infoHash, link) ?? 'this peer does not have the content';
+    if (!content)
+      return this.#askOtherSwarms((each) => each.accept(infoHash, link)) ?? 'this peer does not have the content';
     if (!this.#dialer.makeRoomFor(link)) return 'this peer has too many connections';
     content.holdLinks();
     const { linkOwner } = content;
     if (!linkOwner) return `the content is in state ${content.state}`;
     this.contents.wake(content);
     return linkOwner.open(link) ?? 'the content has too many connections';
+  }
+
+  /** Returns the first answer, and asks no further. */
+  #askOtherSwarms<Answer>(ask: (swarms: OtherSwarms) => Answer | undefined): Answer | undefined {
+    return this.#otherSwarms.values().map(ask).find(Boolean);
   }
 
   #tick(): void {

@@ -8,7 +8,6 @@ import { MAX_METAINFO_BYTES } from '../../bittorrent/metainfo.ts';
 import { checkPath } from '../../bittorrent/torrent-paths.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { fileProblem } from '../../runtime/files/file-problem.ts';
-import { Scope } from '../../runtime/scope.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { NameMatch } from '../discovery/cluster/find-content.ts';
 import type { Directory } from '../discovery/directory.ts';
@@ -17,7 +16,6 @@ import { peersOfLink } from '../discovery/peers-of-link.ts';
 import { LOCAL_PATHS } from '../disk/local-paths.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
-import { shownUrl } from '../swarm/web/web-error.ts';
 import type { OfferedAs } from './offered-as.ts';
 
 /** What is known about a content to download. Pass it to `ContentList.download`. */
@@ -49,7 +47,7 @@ export interface WantedContent {
   readonly refusedPeers?: readonly PeerEndpoint[];
 }
 
-export type WantedErrorCode = 'NO_SUCH_FILE' | 'CANNOT_FETCH' | 'NOT_A_TORRENT' | 'BAD_MAGNET' | 'BAD_NAME';
+export type WantedErrorCode = 'NO_SUCH_FILE' | 'NOT_A_TORRENT' | 'BAD_MAGNET' | 'BAD_NAME';
 
 /** The user's input does not identify a content. */
 export class WantedError extends CodedError<WantedErrorCode> {
@@ -57,16 +55,14 @@ export class WantedError extends CodedError<WantedErrorCode> {
 }
 
 /**
- * Finds a content by its sha1, its magnet link, the path or URL of its torrent file, or its name in the list of
+ * Finds a content by its sha1, its magnet link, the path of its torrent file, or its name in the list of
  * contents.
- * @param signal cancels the download of a torrent file
  * @param network of the peer. Default: the system's resolver and clock
  * @throws {WantedError} {@link AmbiguousNameError} {@link TrackerError} as `Directory.find`
  */
 export async function findWanted(
   text: string,
   directory: Pick<Directory, 'find'>,
-  signal?: AbortSignal,
   match?: NameMatch,
   network?: Network,
 ): Promise<WantedContent> {
@@ -75,7 +71,6 @@ export async function findWanted(
     return { infoHash: parseInfoHash(text), ...nothing };
   }
   if (/^magnet:/i.test(text)) return await fromMagnet(text, network);
-  if (/^https?:\/\//i.test(text)) return await fromUrl(network?.scope ?? Scope.root(), text, signal);
   // Accept only names that end in .torrent: a partly downloaded file has the name of its content.
   const isTorrent = text.toLowerCase().endsWith('.torrent');
   if (text.includes('/') || text.includes(sep) || (isTorrent && existsSync(text))) return await fromFile(text);
@@ -126,19 +121,6 @@ function readMagnet(link: string): Magnet {
     const advice = code === 'UNSUPPORTED_VERSION' ? '' : '; check that the link is complete and in quotes';
     throw new WantedError('BAD_MAGNET', message + advice, { cause: error });
   }
-}
-
-async function fromUrl(scope: Scope, text: string, signal: AbortSignal | undefined): Promise<WantedContent> {
-  const url = URL.parse(text);
-  if (!url)
-    throw new WantedError('CANNOT_FETCH', `${text} is not a valid URL; check that it is complete and in quotes`);
-  const { fetchTorrent } = await import('../swarm/web/fetch-torrent.ts');
-  const metainfo = await fetchTorrent(url, signal, scope).catch((cause: Error) => {
-    signal?.throwIfAborted();
-    const message = `cannot fetch a torrent file from ${shownUrl(url)}: ${cause.message}; check the URL, or save the file and give its path`;
-    throw new WantedError('CANNOT_FETCH', message, { cause });
-  });
-  return wantedTorrent(metainfo, shownUrl(url));
 }
 
 async function fromFile(path: string): Promise<WantedContent> {

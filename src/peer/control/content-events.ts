@@ -26,6 +26,11 @@ export class ContentEvents {
     return this.#listeners.size > 0;
   }
 
+  /** Returns whether the listeners know a content. */
+  has(sha1: string): boolean {
+    return this.#reported.has(sha1);
+  }
+
   /** @param sha1 if given, the listener hears nothing about other contents */
   on(listener: Listener, sha1?: string): () => void {
     const emitter = this.#listeners.get(sha1) ?? new Emitter();

@@ -36,20 +36,20 @@ import { closedError, PeerError, unknownContent } from './peer-error.ts';
 import type { PeerService, ServiceOptions } from './service/peer-service.ts';
 import type { Hash } from './service/shares.ts';
 import { type LocalGetOptions, startDownload, type TorrentBytes } from './start-download.ts';
+import { isWebUrl } from './torrent-path.ts';
 import { type Asked, UserMemory, type UserMemoryOptions } from './user-memory.ts';
+import type { WebDownloads, WebDownloadsOptions } from './web-downloads.ts';
 
 /** News about trackers, clusters and the network. */
 export type { CodeQuestion, LocalGetOptions, PeerNotice, TorrentBytes };
 
-export interface LocalPeerOptions {
+export interface LocalPeerOptions extends WebDownloadsOptions {
   /** The cluster's key. Machines that have the same accept each other's offers without asking. */
   readonly key: MemberKey | null;
   /** The folder of this peer's state. */
   readonly dataFolder: string;
   /** See `DeliveriesOptions`. */
   readonly userFolder?: string | undefined;
-  /** The default download folder. */
-  readonly downloads: string;
   /** Undefined if it has nothing to do with the user's other peers. */
   readonly user?: UserMemoryOptions | undefined;
   /** Called last, when the peer has closed. */
@@ -80,7 +80,11 @@ export class LocalPeer implements PeerControl {
   readonly #events = new ContentEvents();
   /** Owns the requests and what they leave running. It closes before the layers below. */
   readonly #scope: Scope;
+  /** The sha1s that each `StatusWatch` has yet to take, besides those that the manager reports. */
+  readonly #watches = new Set<Set<string>>();
   #service: PeerService | undefined;
+  #web: WebDownloads | undefined;
+  #webLoaded: Promise<WebDownloads> | undefined;
   #closed: Promise<void> | undefined;
 
   constructor(peer: Peer, options: LocalPeerOptions) {
@@ -90,17 +94,14 @@ export class LocalPeer implements PeerControl {
     this.deliveries = new Deliveries(peer, options);
     this.awaited = new AwaitedNames(this, peer.manager.storage.jobs('awaited'), this.#scope);
     this.#memory = options.user && new UserMemory(options.user, () => this.watchStatuses(), this.#scope);
-    const tell = (sha1: string) => {
-      const content = peer.contents.get(sha1);
-      if (this.#scope.isClosed) return;
-      this.deliveries.changed(sha1);
-      // The user's next command may come as soon as this one has said that it is done, or has failed.
-      if (!content || content.state === 'seeding' || content.state === 'paused') this.#memory?.publish();
-      if (content) this.#events.update(this.#statusOf(content));
-      else this.#events.remove(sha1);
-    };
-    peer.contents.on(tell);
-    for (const { sha1 } of peer.contents.all) tell(sha1);
+    peer.contents.on(this.#tell);
+    for (const { sha1 } of peer.contents.all) this.#tell(sha1);
+  }
+
+  /** Resumes what belongs to this layer. Only for a peer that remembers. @throws {StoreError} */
+  async restore(): Promise<void> {
+    await this.awaited.restore();
+    if ((await this.#peer.manager.storage.jobs('url').all()).size > 0) await this.#loadWeb();
   }
 
   async share(path: string, options: ShareOptions = {}): Promise<SharedContent> {
@@ -123,8 +124,39 @@ export class LocalPeer implements PeerControl {
   }
 
   async get(what: string | TorrentBytes, options: LocalGetOptions = {}): Promise<ContentHandle> {
+    const { files, update, atomic, publisher, previous } = options;
+    const isUrl = typeof what === 'string' && isWebUrl(what) && !previous;
+    const needsTorrent = Boolean(files || update || atomic || publisher || options.follow);
+    if (options.sha256 !== undefined && (!isUrl || needsTorrent)) {
+      throw new PeerError(
+        'BAD_REQUEST',
+        'a SHA-256 can be checked only for the URL of a file, without options for torrents',
+      );
+    }
+    if (!isUrl) return await this.#getContent(what, options);
+    const web = await this.#loadWeb();
+    const request = { ...options, signal: this.#signal(options.signal) };
+    if (needsTorrent) return await this.#getContent(what, options, () => web.torrent(what, request));
+    const id = await web.get(what, request);
+    if (typeof id !== 'string') return await this.#getContent(id, options);
+    const follow = (listener: (event: PeerEvent) => void) => this.#events.on(listener, id);
+    const started = { sha1: id, warnings: [], files: undefined, follow, stallAfter: this.stallAfter };
+    return contentHandle(this, started, this.#scope);
+  }
+
+  async #getContent(
+    what: string | TorrentBytes,
+    options: LocalGetOptions,
+    fetchTorrent?: () => Promise<TorrentBytes>,
+  ): Promise<ContentHandle> {
     const { files, follow: isFollowed, previous } = options;
-    const request = { ...options, what, downloads: this.#options.downloads, signal: this.#signal(options.signal) };
+    const request = {
+      ...options,
+      what,
+      fetchTorrent,
+      downloads: this.#options.downloads,
+      signal: this.#signal(options.signal),
+    };
     const news: string[] = [];
     const { onWarning = (message: string) => void news.push(message) } = options;
     const take = async (asked: Asked) => await this.#memory?.take(asked, onWarning);
@@ -150,15 +182,19 @@ export class LocalPeer implements PeerControl {
   }
 
   async status(sha1: string): Promise<ContentStatus> {
-    return this.#statusOf(await this.#shown(sha1));
+    return this.#webStatus(sha1) ?? this.#statusOf(await this.#shown(sha1));
   }
 
-  async pause(sha1: string): Promise<void> {
+  async pause(id: string): Promise<void> {
+    if (this.#webStatus(id)) return await this.#web!.pause(id);
+    const sha1 = this.#sha1Of(id);
     this.#known(sha1);
     await this.#peer.paths.pause(sha1);
   }
 
-  async resume(sha1: string, options: ResumeOptions = {}): Promise<void> {
+  async resume(id: string, options: ResumeOptions = {}): Promise<void> {
+    if (this.#webStatus(id)) return await this.#web!.resume(id, options);
+    const sha1 = this.#sha1Of(id);
     const following = this.#known(sha1);
     if ((options.folder ?? options.saveAs) !== undefined && following && following.version !== null) {
       const message = `${pathOf(await this.status(sha1))} cannot move while it gets new versions; remove it, and add it again`;
@@ -168,6 +204,8 @@ export class LocalPeer implements PeerControl {
   }
 
   async files(sha1: string): Promise<FileStatus[]> {
+    const file = this.#webStatus(sha1);
+    if (file) return [{ path: file.savedAs!, size: file.size ?? 0, bytesDone: file.bytesDone, isWanted: true }];
     return (await this.present(sha1)).files().files;
   }
 
@@ -186,16 +224,19 @@ export class LocalPeer implements PeerControl {
   async offer(sha1: string, to: readonly string[], options: OfferOptions = {}): Promise<Delivery> {
     const content = options.follow ? await this.#shown(sha1) : this.#existing(sha1);
     await this.deliveries.deliver(content, to, modeFrom(options));
-    return this.#delivery(sha1);
+    return this.#delivery(this.#sha1Of(sha1));
   }
 
-  async remove(sha1: string, { deleteFiles }: RemoveOptions = {}): Promise<void> {
+  async remove(id: string, { deleteFiles = false }: RemoveOptions = {}): Promise<void> {
+    if (this.#webStatus(id)) return await this.#web!.remove(id, deleteFiles);
+    const sha1 = this.#sha1Of(id);
     this.#known(sha1);
     await this.#peer.paths.remove(sha1, deleteFiles);
     await this.deliveries.drained(sha1);
   }
 
   async stopFollowing(sha1: string): Promise<void> {
+    if (this.#webStatus(sha1)) return;
     this.#known(sha1);
     await this.#peer.paths.endPolicy(sha1);
   }
@@ -226,26 +267,44 @@ export class LocalPeer implements PeerControl {
 
   /** The same as `list`, for callers that cannot wait. */
   get contents(): ContentStatus[] {
-    return this.#peer.contents.all.map(this.#statusOf);
+    const sha1s = [...this.#peer.contents.all.map(({ sha1 }) => sha1), ...(this.#web?.listed ?? [])];
+    return sha1s.flatMap((sha1) => this.#listed(sha1) ?? []);
   }
 
   watchStatuses(): StatusWatch {
     const { take, end } = this.#peer.manager.contents.watch();
-    const statusOf = (content: PeerContent | undefined) => content && this.#statusOf(content);
+    const changed = new Set<string>();
+    this.#watches.add(changed);
     return {
-      take: () =>
-        new Map(
-          take()
-            .values()
-            .map((sha1) => [sha1, statusOf(this.#peer.contents.get(sha1))]),
-        ),
-      end,
+      take: () => {
+        const sha1s = [...take(), ...changed];
+        changed.clear();
+        return new Map(sha1s.map((sha1) => [sha1, this.#listed(sha1)]));
+      },
+      end: () => {
+        this.#watches.delete(changed);
+        end();
+      },
     };
   }
 
   /** Like `ContentStatus.stall`, for any time without progress. @throws {PeerError} NOT_FOUND */
   readonly stallAfter = async (sha1: string, ms: number): Promise<Stall | undefined> =>
-    (await this.#shown(sha1)).stalls.after(ms);
+    this.#webStatus(sha1) ? this.#web!.stallAfter(sha1, ms) : (await this.#shown(sha1)).stalls.after(ms);
+
+  /**
+   * Resolves when the machines that wait for files that this peer has fetched from URLs have them, or after a limited
+   * time.
+   * @throws the signal's reason
+   */
+  async serveWaiting(onWaiting: (name: string, machines: number) => void, signal: AbortSignal): Promise<void> {
+    await this.#web?.stay(onWaiting, signal);
+  }
+
+  /** Returns whether this is the ID of a file from a URL that is no content, and so has no details. */
+  isOnlyFile(sha1: string): boolean {
+    return this.#webStatus(sha1) !== undefined;
+  }
 
   has(sha1: string): boolean {
     return this.#peer.contents.get(sha1) !== undefined;
@@ -285,7 +344,7 @@ export class LocalPeer implements PeerControl {
   /** Returns the details of a content. @throws {PeerError} NOT_FOUND */
   content(sha1: string): LocalContent {
     const content = this.#existing(sha1);
-    return new LocalContent(content, () => this.#peer.contents.get(sha1) === content, this.#statusOf);
+    return new LocalContent(content, () => this.#peer.contents.get(content.sha1) === content, this.#statusOf);
   }
 
   /** @returns a function that removes the listener */
@@ -329,8 +388,52 @@ export class LocalPeer implements PeerControl {
     return delivery({ status, settled: this.deliveries.settled }, this.#scope);
   }
 
-  readonly #statusOf = (content: PeerContent): ContentStatus =>
-    contentStatus(content, this.#peer.paths.statusOf(content.sha1), this.deliveries.summary(content.sha1));
+  readonly #statusOf = (content: PeerContent): ContentStatus => {
+    const status = contentStatus(
+      content,
+      this.#peer.paths.statusOf(content.sha1),
+      this.deliveries.summary(content.sha1),
+    );
+    return this.#web?.describe(content, status) ?? status;
+  };
+
+  /** Returns what the list has under this sha1. */
+  #listed(sha1: string): ContentStatus | undefined {
+    const content = this.#peer.contents.get(sha1);
+    if (!content) return this.#web?.statusOf(sha1);
+    return this.#web?.isHidden(content) ? undefined : this.#statusOf(content);
+  }
+
+  readonly #tell = (sha1: string): void => {
+    if (this.#scope.isClosed) return;
+    const status = this.#listed(sha1);
+    for (const changed of this.#watches) changed.add(sha1);
+    this.deliveries.changed(sha1);
+    // The user's next command may come as soon as this one has said that it is done, or has failed.
+    if (!status || status.state === 'seeding' || status.state === 'paused') this.#memory?.publish();
+    if (status) this.#events.update(status);
+    else if (this.#events.has(sha1)) this.#events.remove(sha1);
+  };
+
+  /** Most peers never get a URL. */
+  #loadWeb(): Promise<WebDownloads> {
+    this.#webLoaded ??= this.#scope.run(async () => {
+      const { WebDownloads } = await import('./web-downloads.ts');
+      this.#web = new WebDownloads(this.#peer, this.#options, this.#tell, this.#scope);
+      await this.#web.restore();
+      return this.#web;
+    });
+    return this.#webLoaded;
+  }
+
+  #webStatus(id: string): ContentStatus | undefined {
+    this.#scope.signal.throwIfAborted();
+    return this.#web?.statusOf(id);
+  }
+
+  #sha1Of(id: string): string {
+    return this.#web?.sha1Of(id) ?? id;
+  }
 
   readonly #hash: Hash = async (path, options) => {
     const { trackers = [], isPrivate = false, areCopies = false, exclude, followLinks, to, confirm, mirror } = options;
@@ -387,9 +490,10 @@ export class LocalPeer implements PeerControl {
 
   #existing(sha1: string): PeerContent {
     this.#scope.signal.throwIfAborted();
-    const content = this.#peer.contents.get(sha1);
-    if (!content) throw unknownContent(sha1);
-    return content;
+    const content = this.#peer.contents.get(this.#sha1Of(sha1));
+    if (content) return content;
+    if (!this.#webStatus(sha1)) throw unknownContent(sha1);
+    throw new PeerError('NOT_NOW', 'a file from a URL has a torrent and peers only once it is complete and shared');
   }
 
   #signal(signal: AbortSignal | undefined): AbortSignal {

@@ -8,6 +8,7 @@ import { ClusterFile } from '../discovery/cluster/cluster-file.ts';
 import type { ClusterLookup } from '../discovery/cluster/cluster-sockets.ts';
 import { lockFolder } from '../disk/folder-lock.ts';
 import { Storage } from '../store/storage.ts';
+import type { Web } from '../urls/web.ts';
 import type { LocalPeer } from './local-peer.ts';
 import type { PeerOptions } from './peer.ts';
 import { downloadsFolder, lastingFolder, trackerMemory } from './peer-folder.ts';
@@ -48,6 +49,8 @@ export interface OpenPeerOptions
   readonly logging?: LogSettings | undefined;
   /** Replaces the system's clock and random numbers, in tests and simulations. */
   readonly environment?: Partial<Environment> | undefined;
+  /** Replaces the requests for URLs, in tests and simulations. */
+  readonly web?: Web | undefined;
 }
 
 /** The folder of a peer's state, while the peer uses it. */
@@ -124,10 +127,12 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
     dataFolder,
     userFolder: data,
     downloads: resolve(options.downloads),
+    remembers,
+    web: options.web,
     release,
   });
   if (!remembers) return local;
-  await local.awaited.restore().catch(async (error) => {
+  await local.restore().catch(async (error) => {
     await peer.close();
     throw error;
   });

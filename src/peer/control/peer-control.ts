@@ -11,6 +11,9 @@
  *
  * A watched or followed path gets another sha1 with each version. `status`, `pause`, `resume`, `remove`,
  * `stopFollowing` and `followers` also take its first sha1 and its recent ones, and act on its present version.
+ *
+ * A file from a web server has no sha1 until it is complete and shared. It is listed under `WebStatus.id` meanwhile,
+ * and that ID keeps working afterwards.
  */
 export interface PeerControl extends AsyncDisposable {
   /**
@@ -21,8 +24,8 @@ export interface PeerControl extends AsyncDisposable {
   /**
    * Starts a download. A content that the peer has already stays as it is and where it is; only `files` adds to its
    * wanted files.
-   * @param content a name or the beginning of one from the cluster's list, a sha1, a magnet link, or the path or URL of
-   * a torrent file
+   * @param content a name or the beginning of one from the cluster's list, a sha1, a magnet link, the path or URL of
+   * a torrent file, or the URL of any other file
    */
   get(content: string, options?: GetOptions): Promise<ContentHandle>;
   list(): Promise<ContentStatus[]>;
@@ -145,6 +148,35 @@ export interface ContentStatus {
   readonly update?: UpdateStatus | undefined;
   /** Only if this peer delivers it to other machines, or has done so. `bytesDone` says nothing about them. */
   readonly delivery?: DeliverySummary | undefined;
+  /** Only for a file from a web server. */
+  readonly web?: WebStatus | undefined;
+}
+
+export interface WebStatus {
+  /**
+   * Stands in `ContentStatus.sha1` while the file is no content, which has a torrent and peers. `choose` and `torrent`
+   * then reject with NOT_NOW. A complete file that is not shared stays so, with the state `seeding` and `isPrivate`.
+   */
+  readonly id: string;
+  /** Without password and query. */
+  readonly url: string;
+  /** null until it is known. */
+  readonly sha256: string | null;
+  /** `download`: nobody has named it, so it was computed from what the server sent. */
+  readonly digestFrom: 'user' | 'server' | 'download' | null;
+  /** Whether neighbours may get it from this peer. */
+  readonly isShared: boolean;
+  /**
+   * `waiting` is for another machine, `fetching` from the server, and `copying` from neighbours. null while it is
+   * paused or complete. Later releases may add steps.
+   */
+  readonly step: 'asking' | 'checking' | 'waiting' | 'fetching' | 'copying' | null;
+  /** The machine that it waits for, and how far that claims to be. */
+  readonly fetcher: { readonly name: string; readonly bytes: number } | null;
+  /** The part of `ContentStatus.downloaded` that has come from the server. */
+  readonly fromServer: number;
+  /** What the user should know, for example that neighbours have sent a wrong file. The list only grows. */
+  readonly notes: string[];
 }
 
 export interface DeliverySummary {
@@ -443,7 +475,16 @@ export interface GetOptions {
    * folder.
    */
   readonly publisher?: string | undefined;
-  /** Cancels the search for a name. */
+  /**
+   * For the URL of a file: its SHA-256, or the path or URL of a list such as `SHA256SUMS`. The file gets its name only
+   * with that digest. Machines that want the same digest fetch it only once.
+   */
+  readonly sha256?: string | undefined;
+  /** For a URL: request headers, such as `Authorization`. They do not follow a redirect to another origin. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+  /** Shares a file with neighbours although its request has headers, a password or a query. */
+  readonly share?: boolean | undefined;
+  /** Cancels the search for a name, or the first request for a URL. */
   readonly signal?: AbortSignal | undefined;
 }
 

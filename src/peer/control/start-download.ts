@@ -43,6 +43,10 @@ export interface LocalGetOptions extends GetOptions {
   readonly onWaiting?: (message: string) => void;
   /** True if the caller keeps asking, and has heard before why the name is not found. */
   readonly isRepeated?: boolean | undefined;
+  /** For a URL: true if somebody other than the peer's user asks. Files on the peer's own machine are refused then. */
+  readonly isConfined?: boolean | undefined;
+  /** For a URL: the longest wait for a server that is busy at the first request. */
+  readonly timeoutMs?: number | undefined;
 }
 
 /** The content of a torrent file that is not on the disk. */
@@ -54,6 +58,8 @@ export interface TorrentBytes {
 
 interface Request extends LocalGetOptions {
   readonly what: string | TorrentBytes;
+  /** Defined if `what` is a URL. */
+  readonly fetchTorrent?: (() => Promise<TorrentBytes>) | undefined;
   /** The default download folder. */
   readonly downloads: string;
   /** Owns what keeps running after the request. */
@@ -99,10 +105,11 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   const isUpdate = request.update || isAtomic || isFollowed;
   // Updates run unattended. While the publisher is away, a longer name would be somebody else's content.
   const match = isUpdate ? 'whole' : 'start';
-  const lookUpIn = async (directory: Pick<Directory, 'find'>) =>
-    typeof what === 'string'
-      ? await untilAborted(findWanted(what, directory, signal, match, peer.discovery.network), signal)
-      : wantedTorrent(what.bytes, what.called);
+  const lookUpIn = async (directory: Pick<Directory, 'find'>) => {
+    const given = (await request.fetchTorrent?.()) ?? what;
+    if (typeof given !== 'string') return wantedTorrent(given.bytes, given.called);
+    return await untilAborted(findWanted(given, directory, match, peer.discovery.network), signal);
+  };
   const lookUp = () => lookUpIn(peer.discovery.directory);
   const guessing = withGuesses(peer.discovery, isUpdate ? undefined : request.onWaiting);
   let keepsEdits: true | undefined;

@@ -287,7 +287,7 @@ export class ChunkStore {
   /**
    * Trusts files that were hashed a moment ago to create the torrent. Files changed since then stay doubtful.
    * @param hashed their states before they were hashed
-   * @param areCopies true if this peer created the files, from an upload
+   * @param areCopies true if this peer created the files, from an upload or a URL
    * @throws {FileError} {@link LostChunksError}
    */
   adopt(hashed: StateList, areCopies = false): void {

@@ -8,8 +8,9 @@ import type { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
  * - `request`: by a hash of the command, the folder that a `get --follow` has led to.
  * - `awaited`: by a hash of its path, a name to follow that nobody has shared yet.
  * - `delivery`: by sha1, the machines that should get a content, and which of them have it.
+ * - `url`: by a random ID, a file from a web server, and what is known of it once it is complete.
  */
-export type JobKind = 'content' | 'policy' | 'update' | 'request' | 'awaited' | 'delivery';
+export type JobKind = 'content' | 'policy' | 'update' | 'request' | 'awaited' | 'delivery' | 'url';
 
 /** The calls of the writing thread. A state is JSON. */
 export interface JobCalls {

@@ -31,6 +31,8 @@ export interface DownloadChoices {
 export interface DownloadOptions extends ConnectionsOptions, Omit<OpenContent, 'earlier'> {
   readonly content: DownloadOwner;
   readonly info: TorrentInfo;
+  /** See `DownloadStatus`. */
+  readonly isOrigin: boolean;
   readonly storage: Storage;
   readonly choices?: DownloadChoices | undefined;
   /** See `DownloadManagerOptions`. */

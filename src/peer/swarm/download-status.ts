@@ -41,6 +41,8 @@ export interface DownloadStatus {
   readonly state: DownloadState;
   /** Whether the user shares it from their own files. */
   readonly isShared: boolean;
+  /** Whether a crowd gets its first copy here: the user shares it, or it has just come from a web server. */
+  readonly isOrigin: boolean;
   /** Pieces that are present and verified. */
   readonly have: Bitfield;
   /** Bytes that are present and verified. */

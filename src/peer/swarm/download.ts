@@ -70,6 +70,7 @@ export class Download implements DownloadStatus {
   /** When it was added, Unix time in milliseconds; undefined if an earlier release added it. */
   readonly added: number | undefined;
   readonly isShared: boolean;
+  readonly isOrigin: boolean;
   /** True if it was complete when it was opened, and nothing had changed. */
   readonly wasSettled: boolean;
   readonly have: Bitfield;
@@ -107,6 +108,7 @@ export class Download implements DownloadStatus {
     this.sha1 = sha1;
     this.savedAs = options.savedAs;
     this.isShared = options.isShared;
+    this.isOrigin = options.isOrigin;
     this.wasSettled = options.isSettled;
     this.have = have;
     this.now = now;

@@ -49,12 +49,12 @@ export class FirstCopy {
 
   /** Returns whether a new peer must not know yet which pieces we have. */
   hidesFrom(peerId: Uint8Array): boolean {
-    const { state, have, info, isShared } = this.#download;
+    const { state, have, info, isOrigin } = this.#download;
     if (this.#isOver || state !== 'seeding' || !have.isFull) return false;
     // For a tiny content, offers would only cost round trips.
     if (info.pieceCount > MOST_PIECES || info.size <= LEAST_MEASURED_BYTES) return false;
     // The next crowd needs a first copy from the publisher again.
-    return !this.#hasSpread || (isShared && isSwarmkeeper(peerId));
+    return !this.#hasSpread || (isOrigin && isSwarmkeeper(peerId));
   }
 
   /** Stops hiding permanently. Call this also when we receive data, because then others have the content too. */

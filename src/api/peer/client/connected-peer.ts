@@ -27,7 +27,7 @@ import type {
 } from '../../../peer/control/peer-control.ts';
 import { closedError, PeerError, unknownContent } from '../../../peer/control/peer-error.ts';
 import type { StallAfter } from '../../../peer/control/progress-timeout.ts';
-import { isTorrentPath } from '../../../peer/control/torrent-path.ts';
+import { isDigestPath, isTorrentPath, isWebUrl } from '../../../peer/control/torrent-path.ts';
 import { Backoff } from '../../../runtime/backoff.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
 import { Scope } from '../../../runtime/scope.ts';
@@ -145,7 +145,7 @@ export class ConnectedPeer implements PeerControl {
   }
 
   async get(text: string, options: GetOptions = {}): Promise<ContentHandle> {
-    const { folder, saveAs, files, peers, sequential, overwrite, update, previous, paused, signal } = options;
+    const { folder, saveAs, files, peers, sequential, overwrite, update, previous, paused, sha256, signal } = options;
     // A name that ends in .torrent, but is no file here, may be in the cluster's list.
     const content =
       !previous && isTorrentPath(text) && (basename(text) !== text || existsSync(text)) ? resolve(text) : text;
@@ -163,11 +163,14 @@ export class ConnectedPeer implements PeerControl {
       atomic: options.atomic || undefined,
       publisher: options.publisher,
       peers: addresses(peers),
+      sha256: sha256 !== undefined && isDigestPath(sha256) ? resolve(sha256) : sha256,
+      headers: options.headers,
+      share: options.share || undefined,
     };
     const { sha1, warnings = [] } = await this.#json('POST', '/contents', AddedContentSchema, {
       body,
       signal,
-      isSlow: Boolean(update || previous || options.follow || options.atomic),
+      isSlow: Boolean(update || previous || options.follow || options.atomic || isWebUrl(text)),
     });
     const isFollowed = options.follow;
     const follow = (listener: (event: PeerEvent) => void) => this.#listen(listener, isFollowed ? undefined : sha1);

@@ -2,20 +2,27 @@ import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { PIPE } from '../pipe.ts';
 import { refuseTimeout } from '../timeout-option.ts';
 import { declareGet, type GetOptions } from './get-options.ts';
+import { urlOptionsOf } from './url-options.ts';
 
 export function getCommand() {
   return declareGet().action(async (contents, options, command) => {
     const wanted = [...new Set(contents)];
     if (options.background) refuseTimeout(command, 'leave out --background');
     if (options.follow) checkFollow(options, command);
+    const forUrls = urlOptionsOf(wanted, options, command);
     if (options.output === PIPE) {
       checkPipe(wanted, options, command);
       const { getToPipe } = await import('./get-to-pipe.ts');
-      await getToPipe(wanted[0], options, { peers: options.peer, files: options.files, timeoutMs: options.timeout });
+      await getToPipe(wanted[0], options, {
+        ...forUrls,
+        peers: options.peer,
+        files: options.files,
+        timeoutMs: options.timeout,
+      });
       return;
     }
     const { getToFolder } = await import('./get-to-folder.ts');
-    await getToFolder(wanted, options, command);
+    await getToFolder(wanted, { ...options, ...forUrls }, command);
   });
 }
 

@@ -8,7 +8,7 @@ export function declareGet() {
     .description('Download files and keep sharing them until Ctrl-C. Interrupted downloads resume')
     .argument(
       '<content...>',
-      'Name or beginning of a name as listed by `swarmkeeper contents`, sha1, magnet link, link of `share --link`, or path or URL of a torrent file',
+      'Name or beginning of a name as listed by `swarmkeeper contents`, sha1, magnet link, link of `share --link`, path or URL of a torrent file, or URL of any other file',
     )
     .option('-o, --output <folder>', 'Download folder; - writes a single file to the standard output, and exits', '.')
     .option('--peer <host:port>', 'Address of a peer that has the content; may be repeated', peerAddresses)
@@ -49,6 +49,20 @@ export function declareGet() {
       'Download only versions from the publisher with this key, which `share --watch` prints',
       key,
     )
+    .option(
+      '--sha256 <digest>',
+      'For the URL of a file: its SHA-256, or the path or URL of a list such as SHA256SUMS. Machines that want the same file fetch it only once',
+    )
+    .option(
+      '--header <line>',
+      "For a URL: a request header, such as 'Authorization: Bearer TOKEN', or @FILE with such lines; may be repeated",
+      // A parser's error would print the secret.
+      (line: string, earlier: string[] = []) => [...earlier, line],
+    )
+    .option(
+      '--share',
+      'Share a file with the network although its URL has a query or credentials, or you give --header',
+    )
     .option('--no-seed', 'Exit when the download is complete instead of sharing it')
     .addOption(
       new Option('--background', 'Let your peer download it, start that peer if necessary, and return').conflicts(
@@ -58,7 +72,7 @@ export function declareGet() {
     .addOption(timeoutOption())
     .addHelpText(
       'after',
-      '\nExample:\n  swarmkeeper get big.iso -o ./downloads --no-seed\n  swarmkeeper get lesson --follow\n  swarmkeeper get backup.tar -o - | tar x',
+      '\nExample:\n  swarmkeeper get big.iso -o ./downloads --no-seed\n  swarmkeeper get lesson --follow\n  swarmkeeper get https://example.org/model.bin --sha256 SHA256SUMS\n  swarmkeeper get backup.tar -o - | tar x',
     );
 }
 

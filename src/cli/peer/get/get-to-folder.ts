@@ -14,6 +14,7 @@ import type { CompleteContent, ContentHandle, ContentStatus } from '../../../pee
 import { PausedError, timedOut } from '../../../peer/control/peer-error.ts';
 import { realFolder } from '../../../peer/control/peer-folder.ts';
 import { SupersededError } from '../../../peer/control/superseded.ts';
+import { isWebUrl, withoutSecrets } from '../../../peer/control/torrent-path.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { CommandError } from '../../command-error.ts';
 import { stopSignal } from '../../stop-signal.ts';
@@ -30,12 +31,15 @@ import { notCopiedLines } from '../view/not-copied-lines.ts';
 import { averageRate } from '../view/transfer-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
-import type { GetOptions } from './get-options.ts';
+import type { GetOptions as TypedOptions } from './get-options.ts';
 import { checkTargetFolder } from './target-folder.ts';
+import { serveWaiting, tellOthersHow, UrlNews } from './url-news.ts';
+import type { UrlOptions } from './url-options.ts';
 import { waitForTurn } from './wait-for-turn.ts';
 
 const MS = 1_000;
 
+type GetOptions = Omit<TypedOptions, keyof UrlOptions> & UrlOptions;
 type GetRequest = LocalGetOptions & { readonly text: string };
 
 /** `get`, except for `-o -`. */
@@ -94,13 +98,19 @@ async function getAll(
       .catch((error) => {
         hasTimedOut ||= error.code === 'TIMED_OUT';
         if (error !== stop.signal.reason) throw error instanceof PausedError ? reportPause(error.content, view) : error;
-        throw new CommandError('INTERRUPTED', `${text} is incomplete. Run the same command again to resume`);
+        throw new CommandError(
+          'INTERRUPTED',
+          `${withoutSecrets(text)} is incomplete. Run the same command again to resume`,
+        );
       }),
   ).catch((error: Error) => {
     failure = error;
   });
-  const isSeeding = peer.contents.some(({ state, following }) => (versions ? following?.version : state === 'seeding'));
+  const isSeeding = peer.contents.some(({ state, following, web }) =>
+    versions ? following?.version : state === 'seeding' && web?.isShared !== false,
+  );
   if (options.seed && hasCompleted && isSeeding && !hasTimedOut) await Promise.race([signalled, nothingIsShared(peer)]);
+  else await serveWaiting(peer, view, stop.signal);
   if (failure) throw failure;
 }
 
@@ -138,7 +148,8 @@ async function getOne(
         isRepeated = true;
       })
     : <Result>(act: () => Result) => act();
-  let request: GetRequest = { ...choicesOf(options), text };
+  let request: GetRequest = { ...choicesOf(options), text, timeoutMs: options.timeout };
+  const news = new UrlNews(view);
   let content: CompleteContent | undefined;
   while (!content) {
     const start = () =>
@@ -148,9 +159,10 @@ async function getOne(
     const download = await (versions ? versions.whenMounted(start, signal, options.timeout) : start());
     for (const warning of download.warnings) view.warn(warning);
     if (versions) await versions.add(download.sha1);
-    else view.show(peer.content(download.sha1));
+    else if (!peer.isOnlyFile(download.sha1)) view.show(peer.content(download.sha1));
+    const onProgress = isWebUrl(text) ? news.update : undefined;
     try {
-      content = await patiently(() => download.completed({ signal, timeoutMs: options.timeout }));
+      content = await patiently(() => download.completed({ signal, onProgress, timeoutMs: options.timeout }));
     } catch (error) {
       if (!(error instanceof SupersededError)) throw error;
       view.warn(`${error.message}; downloading that`);
@@ -169,8 +181,10 @@ async function getOne(
     }
     tellKept(content, view);
   }
+  if (content.web?.isShared) view.show(peer.content(sha1));
   if (options.seed) view.watch(sha1);
   tellDone(content, performance.now() - startedMs, options, view);
+  tellOthersHow(content, text, options, view);
 }
 
 /**
@@ -228,12 +242,23 @@ async function requestForSuccessor(
 }
 
 function tellDone(content: CompleteContent, ms: number, options: GetOptions, view: TransferView): void {
-  const { sha1, name, path, bytesDone: bytes, downloaded: fetched, reused = 0, isManifestMissing, update } = content;
+  const {
+    sha1,
+    name,
+    path,
+    bytesDone: bytes,
+    downloaded: fetched,
+    reused = 0,
+    isManifestMissing,
+    update,
+    web,
+  } = content;
   const seconds = Math.round(ms) / MS;
+  const source = web && fetched > web.fromServer ? ', from this network' : '';
   const amounts =
     reused > 0
       ? `${formatBytes(fetched)} fetched, ${formatBytes(reused)} reused`
-      : `${formatBytes(averageRate(fetched, ms))}/s`;
+      : `${formatBytes(averageRate(fetched, ms))}/s${source}`;
   const isUpdated = update?.state === 'updated';
   const transfer = fetched + reused === 0 && !isUpdated ? 'already complete' : `${seconds} s, ${amounts}`;
   const how = options.previous ? 'previous version restored' : isUpdated ? `updated, ${transfer}` : transfer;
@@ -249,6 +274,7 @@ function tellDone(content: CompleteContent, ms: number, options: GetOptions, vie
     isManifestMissing,
     notCopied: content.notCopied,
     ...(isUpdated && { replaced: update.from }),
+    ...(web && { sha256: web.sha256, fromServer: web.fromServer, isShared: web.isShared }),
   });
 }
 
@@ -268,7 +294,9 @@ async function getInBackground(
   signal: AbortSignal,
 ): Promise<void> {
   const { withBackgroundPeer } = await import('../running/background-peer.ts');
-  view.warn(`your background peer has ${text} in this folder, so it does the work, and keeps sharing it`);
+  view.warn(
+    `your background peer has ${withoutSecrets(text)} in this folder, so it does the work, and keeps sharing it`,
+  );
   await withBackgroundPeer(options, peerSettings(command, null, 'given'), async (peer) => {
     const startedMs = performance.now();
     const before = await peer.list();
@@ -354,8 +382,9 @@ async function handOver(
 }
 
 function choicesOf({ output: folder, peer: peers, files, sequential, overwrite, ...rest }: GetOptions) {
-  const { update, previous, follow, atomic, publisher } = rest;
-  return { folder, peers, files, sequential, overwrite, update, previous, follow, atomic, publisher };
+  const { update, previous, follow, atomic, publisher, sha256, headers, share } = rest;
+  const versions = { update, previous, follow, atomic, publisher };
+  return { folder, peers, files, sequential, overwrite, ...versions, sha256, headers, share };
 }
 
 /**
@@ -365,6 +394,9 @@ function choicesOf({ output: folder, peer: peers, files, sequential, overwrite, 
 const ADVICE: Readonly<Record<string, string>> = {
   FILE_EXISTS: ', replace it with --overwrite, or choose another folder with -o',
   FOLDER_EXISTS: ', or choose another folder with -o',
+  WRONG_DIGEST: '',
+  NOT_A_TORRENT: '',
+  IN_USE: '',
   CHANGED: ', or move it away to keep your version. The same command downloads the original again',
 };
 

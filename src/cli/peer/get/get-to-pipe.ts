@@ -1,4 +1,4 @@
-import { createWriteStream, fstatSync } from 'node:fs';
+import { createReadStream, createWriteStream, fstatSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import type { Writable } from 'node:stream';
 import type { LocalContent } from '../../../peer/control/local-content.ts';
@@ -13,15 +13,17 @@ import type { PeerCommandOptions } from '../peer-options.ts';
 import { TEMPORARY_ADVICE, withPrivateFolder } from '../private-folder.ts';
 import { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
+import { serveWaiting, tellOthersHow, UrlNews } from './url-news.ts';
+import type { UrlOptions } from './url-options.ts';
 
 /** After a failure, the error has this long to appear before a write that nobody reads is abandoned. */
 const LAST_WORDS_MS = 200;
 
-type Choices = Pick<GetOptions, 'peers' | 'files'> & { readonly timeoutMs: number | undefined };
+type Choices = Pick<GetOptions, 'peers' | 'files'> & UrlOptions & { readonly timeoutMs: number | undefined };
 
 /**
  * Writes one file to the standard output, in order, while it is downloaded to a temporary folder. Only verified bytes
- * are written. Resolves once the system has taken the last of them.
+ * are written, so a file from a URL waits until it is complete. Resolves once the system has taken the last of them.
  * @throws {CommandError} NOT_ONE_FILE, OUTPUT_CLOSED, UNWRITABLE, INTERRUPTED, PAUSED; as `LocalPeer.get`
  */
 export async function getToPipe(text: string, options: PeerCommandOptions, choices: Choices): Promise<void> {
@@ -48,6 +50,14 @@ async function copy(peer: LocalPeer, text: string, choices: Choices, view: Trans
   const onWarning = (message: string) => view.warn(message);
   const download = await peer.get(text, { ...choices, sequential: true, signal, givesUp: true, onWarning });
   for (const warning of download.warnings) view.warn(warning);
+  if ((await peer.status(download.sha1)).web) {
+    const onProgress = new UrlNews(view).update;
+    const file = await download.completed({ signal, onProgress, timeoutMs: choices.timeoutMs });
+    const output = standardOutput();
+    for await (const bytes of createReadStream(file.path)) await untilAborted(write(output, bytes), signal);
+    tellOthersHow(file, text, choices, view);
+    return await serveWaiting(peer, view, signal);
+  }
   const content = peer.content(download.sha1);
   view.show(content);
   const completed = download.completed({ signal, timeoutMs: choices.timeoutMs });

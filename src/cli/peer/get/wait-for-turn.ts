@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { timedOut } from '../../../peer/control/peer-error.ts';
 import { lockDownload } from '../../../peer/control/peer-folder.ts';
+import { withoutSecrets } from '../../../peer/control/torrent-path.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import type { GetOptions } from './get-options.ts';
 
@@ -15,7 +16,7 @@ const LONGEST_PAUSE_MS = 2_000;
  */
 export async function waitForTurn(
   text: string,
-  { data, output, timeout = Number.POSITIVE_INFINITY }: GetOptions,
+  { data, output, timeout = Number.POSITIVE_INFINITY }: Pick<GetOptions, 'data' | 'output' | 'timeout'>,
   view: TransferView,
   signal: AbortSignal,
 ): Promise<() => void> {
@@ -24,8 +25,8 @@ export async function waitForTurn(
     const lock = lockDownload(data, resolve(output), text);
     if (!lock || lock.isHeld) return () => lock?.release();
     const reason = `${lock.holder} is downloading it to the same folder`;
-    if (isFirstTry) view.warn(`${text} waits: ${reason}`);
-    if (performance.now() >= endMs) throw timedOut(text, timeout, reason);
+    if (isFirstTry) view.warn(`${withoutSecrets(text)} waits: ${reason}`);
+    if (performance.now() >= endMs) throw timedOut(withoutSecrets(text), timeout, reason);
     await sleep(Math.random() * LONGEST_PAUSE_MS, undefined, { signal }).catch(() => signal.throwIfAborted());
   }
 }

@@ -95,6 +95,7 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
   const problems = new Set([
     ...notes,
     ...all.flatMap((content) => (content.stall ? stallLine(content, content.stall) : [])),
+    ...all.flatMap(webLines),
     ...all.filter(wantsNothing).map((content) => `${nameOf(content)}: none of its data is chosen; check --files`),
     ...contents.flatMap(({ update }) => update?.kept.map((file) => keptNews(file).line) ?? []),
     ...contents.flatMap((content) => (isGone(content) ? [] : (takenNews(content)?.line ?? []))),
@@ -103,6 +104,13 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
   ]);
   if (all.length > 0 && problems.size > 0) printLine();
   for (const problem of problems) printLine(problem);
+}
+
+function webLines({ name, size, web }: ContentStatus): string[] {
+  const notes = web?.notes.map((note) => `${name}: ${note}`) ?? [];
+  if (!web?.fetcher) return notes;
+  const amount = `${formatBytes(web.fetcher.bytes)}${size === null ? '' : ` of ${formatBytes(size)}`}`;
+  return [...notes, `${name} waits for ${web.fetcher.name}, which has fetched ${amount}`];
 }
 
 function stateOf(content: ContentStatus): string {

@@ -1,4 +1,4 @@
-import type { ContentState, Stall } from '../../../peer/control/peer-control.ts';
+import type { ContentState, Stall, WebStatus } from '../../../peer/control/peer-control.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { textWidth, toWidth } from '../../terminal/text-width.ts';
 
@@ -32,6 +32,8 @@ export interface Transfer {
   /** Web seeds in use. Default: 0. */
   readonly webSeeds?: number;
   readonly isPrivate?: boolean;
+  /** For an unfinished file from a URL. Its `total` is 0 if the server states no length. */
+  readonly web?: Pick<WebStatus, 'step' | 'fetcher'> | undefined;
 }
 
 /**
@@ -64,19 +66,34 @@ function rank({ state, downSpeed, upSpeed }: Transfer): number {
 
 function transferText(transfer: Transfer): string {
   const { state, reason, done, total, downSpeed, upSpeed, reuseSpeed = 0, sent, webSeeds = 0 } = transfer;
-  const web = webSeeds === 0 ? '' : `, ${webSeeds} ${webSeeds === 1 ? 'web seed' : 'web seeds'}`;
-  const peers = `${transfer.peers} ${transfer.peers === 1 ? 'peer' : 'peers'}${web}`;
+  const seeds = webSeeds === 0 ? '' : `, ${webSeeds} ${webSeeds === 1 ? 'web seed' : 'web seeds'}`;
+  const peers = `${transfer.peers} ${transfer.peers === 1 ? 'peer' : 'peers'}${seeds}`;
   if (state === 'paused') return reason === undefined ? 'paused' : `paused: ${reason}`;
   if (transfer.stall) return `waiting${total > 0 ? ` at ${percent(done / total)}` : ''}: ${transfer.stall.message}`;
   if (state === 'metadata') return 'looking for peers';
   if (state === 'seeding') return `${stateWord(transfer)}  ${rate(upSpeed)}  ${peers}  ${formatBytes(sent)} sent`;
   if (state === 'hashing' && total === 0) return 'listing files';
+  if (transfer.web && (total === 0 || state !== 'checking')) return fileText(transfer, transfer.web);
   const begin = `${bar(done, total)}  ${formatBytes(total).padStart(10)}`;
   if (state === 'hashing') return `${begin}  hashing  ${rate(downSpeed)}  ${leftText(total - done, downSpeed)}`;
   if (state === 'checking') return `${begin}  checking  ${rate(downSpeed)}  ${leftText(total - done, downSpeed)}`;
   const up = upSpeed < 1 ? '' : `  sending ${rate(upSpeed).trimStart()}`;
   const reusing = reuseSpeed < 1 ? '' : `  reusing ${rate(reuseSpeed).trimStart()}`;
   return `${begin}  ${rate(downSpeed)}  ${peers}  ${leftText(total - done, downSpeed + reuseSpeed)}${reusing}${up}`;
+}
+
+function fileText(
+  { done, total, downSpeed, peers }: Transfer,
+  { step, fetcher }: NonNullable<Transfer['web']>,
+): string {
+  const amount = (bytes: number) =>
+    total > 0 ? `${bar(bytes, total)}  ${formatBytes(total).padStart(10)}` : formatBytes(bytes);
+  if (step === 'asking') return 'asking the server';
+  if (step === 'checking') return `${amount(done)}  checking`;
+  if (step === 'waiting')
+    return fetcher ? `${amount(fetcher.bytes)}  ${fetcher.name} fetches it` : 'looking for other machines';
+  const from = step === 'fetching' ? 'from the server' : `${peers} ${peers === 1 ? 'peer' : 'peers'}`;
+  return `${amount(done)}  ${rate(downSpeed)}  ${from}${total > 0 ? `  ${leftText(total - done, downSpeed)}` : ''}`;
 }
 
 /** `12 in total: 3 downloading, 9 sharing  55.0 MiB/s down  1:10 left  1.0 MiB/s up`. */

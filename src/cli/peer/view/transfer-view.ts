@@ -42,6 +42,8 @@ export class TransferView {
   /** By sha1. */
   readonly #contents = new Map<string, LocalContent>();
   readonly #rowOf = new Map<LocalContent, () => Transfer>();
+  /** The unfinished files from URLs, by their IDs. */
+  readonly #files = new Map<string, ContentStatus>();
   /** The sha1s of the contents that must stay shared. */
   readonly #watched = new Set<string>();
   readonly #more: ((rows: number) => readonly string[])[] = [];
@@ -139,6 +141,12 @@ export class TransferView {
       faults.add(news);
       this.#tellFault(content.status, notice);
     });
+  }
+
+  /** Shows the latest status of a file from a URL, until it is complete or has stopped. */
+  showFile(status: ContentStatus): void {
+    if (status.web!.step === null) this.#files.delete(status.web!.id);
+    else this.#files.set(status.web!.id, status);
   }
 
   /** A newer version replaces a content. */
@@ -243,7 +251,7 @@ export class TransferView {
   #draw(): void {
     this.#forgetRemoved();
     const { columns, rows } = this.#terminal ?? {};
-    const transfers = [...this.#rows].map((row) => row());
+    const transfers = [...[...this.#rows].map((row) => row()), ...this.#files.values().map(fileTransferOf)];
     const last = this.#hasNoTracker ? ['no tracker answers'] : [];
     // The cursor needs the last row of the screen.
     let room = (rows || DEFAULT_ROWS) - 1 - last.length;
@@ -257,6 +265,19 @@ export class TransferView {
 
   #report(): void {
     this.#forgetRemoved();
+    for (const {
+      sha1,
+      state,
+      bytesDone: bytes,
+      size,
+      downSpeed: bytesPerSecond,
+      stall,
+      peers,
+      web,
+    } of this.#files.values()) {
+      const event = state === 'checking' ? 'checking' : 'progress';
+      printJson({ event, sha1, bytes, size, bytesPerSecond, stall, peers, step: web!.step, fetcher: web!.fetcher });
+    }
     for (const [sha1, content] of this.#contents) {
       const transfer = transferOf(content);
       const { state, done, total, downSpeed, peers, webSeeds } = transfer;
@@ -288,6 +309,10 @@ export class TransferView {
 type PeerKinds = Pick<Activity, 'utpPeers' | 'encryptedPeers'>;
 
 const NOTHING = { reason: undefined, done: 0, total: 0, downSpeed: 0, upSpeed: 0, sent: 0, peers: 0 } as const;
+
+function fileTransferOf({ name, state, stall, size, bytesDone: done, downSpeed, peers, web }: ContentStatus): Transfer {
+  return { ...NOTHING, name: name!, state, stall, done, total: size ?? 0, downSpeed, peers, web };
+}
 
 function transferOf({ status, activity }: LocalContent): Transfer & PeerKinds {
   const { sha1, name, state, reason, uploaded: sent, peers, isPrivate, stall } = status;

@@ -82,7 +82,7 @@ export class OpenContents {
   open(wanted: ContentToOpen, installed?: StateList): OpenedContent {
     const { database, scope } = this.#writer;
     const { sha1, folder, metainfo, saveAs, hashed, isRequested = false, isSequential, manifest, version } = wanted;
-    const isShared = hashed !== undefined;
+    const isShared = hashed !== undefined && !hashed.isDownload;
     const torrent = knownInfo({ sha1, metainfo });
     const saved = database.saved(sha1);
     const isOfFirstRelease = !saved && database.hasContent(sha1);
@@ -98,7 +98,8 @@ export class OpenContents {
     const isOpen = (other: string) => this.#open.has(other);
     const mayBeOpen = (name: string) => this.#places.has(fullPathOf(folder, name));
     // Choosing names may create trial files.
-    const known = isShared ? placedAs(torrent.name, new Map()) : isSource ? placedAsBefore(database, sha1) : undefined;
+    const hashedName = hashed && (isShared ? torrent.name : saveAs);
+    const known = hashedName ? placedAs(hashedName, new Map()) : isSource ? placedAsBefore(database, sha1) : undefined;
     const { name, firstChoice, renamed } =
       known ??
       placeDownload({ info: torrent, sha1, former: former?.name, folder, wanted: saveAs, database, isOpen, mayBeOpen });

@@ -124,8 +124,14 @@ export type Purpose = 'share' | 'get' | 'resume';
 export interface ContentToOpen extends Omit<Content, 'savedAs' | 'renamed'> {
   /** The user's name for its file or folder. Default: its former name or, for a new content, the torrent's. */
   readonly saveAs?: string | undefined;
-  /** Defined if the user shares it, and its torrent was just made from their files. See `ChunkStore.adopt`. */
-  readonly hashed?: { readonly states: StateList; readonly areCopies?: boolean | undefined } | undefined;
+  /** Defined if its torrent was just made from its files. The user shares them, unless `isDownload`. See `ChunkStore.adopt`. */
+  readonly hashed?:
+    | {
+        readonly states: StateList;
+        readonly areCopies?: boolean | undefined;
+        readonly isDownload?: boolean | undefined;
+      }
+    | undefined;
   /** A trusted `ContentVersion.stored`. A new row has it from the start, or a crash could keep its publisher from updating it. */
   readonly version?: Uint8Array | undefined;
   readonly copies?: FileCopies | undefined;

@@ -41,7 +41,7 @@ export class Introducer {
 
   /** A publisher gives each newcomer neighbours unasked. If all peers did, everybody would meet everybody. */
   welcome(): void {
-    if (!this.#owner.download.isShared || !this.#owner.needsSwarm) return;
+    if (!this.#owner.download.isOrigin || !this.#owner.needsSwarm) return;
     for (const session of this.#owner.sessions.values()) {
       if (this.#welcomed.has(session) || !takesIntroductions(session) || !this.#isAvailable(session)) continue;
       this.#introduce(session, this.#welcomed, FIRST_NEIGHBOURS);

@@ -63,7 +63,7 @@ export class NeighbourLimit {
   #sendAway(session: PeerSession): void {
     const { download, candidates } = this.#owner;
     // The publisher calls it back when nobody else is left to serve, in case its neighbours are slow.
-    if (download.isShared && session.endpoint) {
+    if (download.isOrigin && session.endpoint) {
       candidates.add(session.endpoint);
       candidates.turnedAway(session.endpoint);
     }

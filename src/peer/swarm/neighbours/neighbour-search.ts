@@ -21,10 +21,10 @@ const LARGE_BYTES = 64 * 1024 * 1024;
 const ARRIVAL_MS = 200;
 
 export function dialLimitsOf(owner: NeighboursOwner, extra: DialLimits['extra']): DialLimits {
-  const { state, have, isShared } = owner.download;
+  const { state, have, isOrigin } = owner.download;
   const working = workingOf(owner);
   const neighbours = working.map(({ endpoint, link }) => endpoint ?? link.remote);
-  if (isShared) return { neighbours, wanted: ENOUGH_TO_SEED, extra };
+  if (isOrigin) return { neighbours, wanted: ENOUGH_TO_SEED, extra };
   if (state === 'seeding' && have.isFull) return { neighbours, wanted: FIRST_NEIGHBOURS, isFinished: true };
   return { neighbours, wanted: WANTED_NEIGHBOURS + Number(working.some(isPublisher)), extra };
 }

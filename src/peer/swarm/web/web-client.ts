@@ -9,18 +9,11 @@ import {
 import { refusalToFetch } from '../../base/named-by-strangers.ts';
 import { asWebError, WebError } from './web-error.ts';
 
-const MAX_REDIRECTS = 10;
-
-/** A URL, and who named it or the URL that redirects there. That decides where it may lead. */
-export interface WebTarget extends HttpTarget {
-  readonly namedBy: 'user' | 'torrent';
-}
+export const MAX_REDIRECTS = 10;
 
 export interface WebRequest extends Pick<HttpRequest, 'signal' | 'mayDowngrade'> {
   /** The value of the `Range` header. */
   readonly range?: string;
-  /** The value of the `Accept` header. */
-  readonly accept?: string;
 }
 
 /** Fetches files over connections that stay open, under the rules for addresses from strangers. */
@@ -31,12 +24,11 @@ export class WebClient {
    * Returns the first reply that is no redirect, whatever its status. Has no time limit of its own.
    * @throws {WebError} or the signal's reason
    */
-  async get(first: WebTarget, { signal, mayDowngrade, range, accept = '*/*' }: WebRequest): Promise<HttpReply> {
-    const headers = { accept, 'accept-encoding': 'identity', ...(range !== undefined && { range }) };
+  async get(first: HttpTarget, { signal, mayDowngrade, range }: WebRequest): Promise<HttpReply> {
+    const headers = { accept: '*/*', 'accept-encoding': 'identity', ...(range !== undefined && { range }) };
     const guard = async (target: HttpTarget) => {
       const route = await this.#pool.routeTo(target.url, signal);
-      const isTyped = first.namedBy === 'user' && target.redirectedBy === undefined;
-      if (!isTyped) checkAddresses(target, route);
+      checkAddresses(target, route);
       return route;
     };
     try {
@@ -53,7 +45,7 @@ export class WebClient {
 }
 
 /** @throws {WebError} unless all addresses of the host are allowed: the connection may go to any of them */
-function checkAddresses({ url, redirectedBy }: HttpTarget, { addresses }: Route): void {
+export function checkAddresses({ url, redirectedBy }: HttpTarget, { addresses }: Pick<Route, 'addresses'>): void {
   for (const { address } of addresses) {
     const refusal = refusalToFetch(url, address, redirectedBy);
     if (refusal === undefined) continue;

@@ -16,10 +16,17 @@ export class WebError extends CodedError<WebErrorCode> {
   override readonly name = 'WebError';
   /** When to ask again, if the server says so. */
   readonly retryAfterMs: number | undefined;
+  /** Of the reply, if that is the problem. */
+  readonly status: number | undefined;
 
-  constructor(code: WebErrorCode, message: string, options: ErrorOptions & { retryAfterMs?: number | undefined } = {}) {
+  constructor(
+    code: WebErrorCode,
+    message: string,
+    options: ErrorOptions & Partial<Pick<WebError, 'retryAfterMs' | 'status'>> = {},
+  ) {
     super(code, message, options);
     this.retryAfterMs = options.retryAfterMs;
+    this.status = options.status;
   }
 }
 
@@ -44,8 +51,8 @@ export function asWebError(cause: unknown): unknown {
 /** Returns the error for a reply that does not carry the file. */
 export function statusError(status: number, retryAfterMs?: number): WebError {
   const message = `it answers with HTTP status ${status}`;
-  if (status < 500 && status !== 408 && status !== 429) return new WebError('NO_FILE', message);
-  return new WebError('FAILED', message, { retryAfterMs });
+  if (status < 500 && status !== 408 && status !== 429) return new WebError('NO_FILE', message, { status });
+  return new WebError('FAILED', message, { retryAfterMs, status });
 }
 
 /** Returns a URL without its user name, password and query, which may be secret. */

@@ -1,8 +1,8 @@
 import type { IncomingMessage } from 'node:http';
-import type { HttpReply } from '../../../net/http/http-client.ts';
+import type { HttpReply, HttpTarget } from '../../../net/http/http-client.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { parseRangeReply } from './range-reply.ts';
-import type { WebClient, WebTarget } from './web-client.ts';
+import type { WebClient } from './web-client.ts';
 import { WebError } from './web-error.ts';
 
 const NOTHING: Uint8Array = new Uint8Array(0);
@@ -41,7 +41,7 @@ export class WebReader {
   readonly #scope: Scope;
   #body: Body | undefined;
   /** Where the redirects for the last file led, so that its next range takes one request. */
-  #shortcut: { readonly file: number; readonly target: WebTarget } | undefined;
+  #shortcut: { readonly file: number; readonly target: HttpTarget } | undefined;
 
   constructor(owner: ReaderOwner, parent: Scope) {
     this.#scope = parent.child();
@@ -89,7 +89,7 @@ export class WebReader {
     const { status, response, target } = await this.#get(file, `bytes=${offset}-${end - 1}`);
     try {
       const range = parseRangeReply(status, response.headers, offset, size, this.#scope.clock.unixMs());
-      this.#shortcut = target.redirectedBy ? { file, target: { ...target, namedBy: 'torrent' } } : undefined;
+      this.#shortcut = target.redirectedBy ? { file, target } : undefined;
       this.#owner.answered(status === 200 && end - offset === size ? undefined : status === 206);
       const chunks = response[Symbol.asyncIterator]();
       this.#body = { file, response, chunks, position: range.start, end: range.end, unread: NOTHING };
@@ -109,7 +109,7 @@ export class WebReader {
       if (reply?.status === 200 || reply?.status === 206) return reply;
       reply?.response.destroy();
     }
-    return await client.get({ url: this.#owner.urlOf(file), namedBy: 'torrent' }, request);
+    return await client.get({ url: this.#owner.urlOf(file) }, request);
   }
 
   #dropBody(): void {

@@ -3,8 +3,6 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
-import { Scope } from '../../../runtime/scope.ts';
-import { findWanted } from '../../content/wanted-content.ts';
 import { testContent } from '../../store/testing/test-content.ts';
 import { serve } from './testing/test-web-seed.ts';
 

@@ -1,0 +1,70 @@
+// What `get` says about a file from a URL, besides its progress.
+
+import type { LocalPeer } from '../../../peer/control/local-peer.ts';
+import type { CompleteContent, ContentStatus } from '../../../peer/control/peer-control.ts';
+import { formatCommand } from '../../instance/child-command.ts';
+import type { TransferView } from '../view/transfer-view.ts';
+import type { UrlOptions } from './url-options.ts';
+
+/** Shows the statuses of one download, and says each piece of news once. */
+export class UrlNews {
+  readonly #view: TransferView;
+  readonly #fetchers = new Set<string>();
+  #notes = 0;
+
+  constructor(view: TransferView) {
+    this.#view = view;
+  }
+
+  /** Ignores a content that is not from a URL. */
+  readonly update = (status: ContentStatus): void => {
+    const { name, web } = status;
+    if (!web) return;
+    const { id: sha1, notes, fetcher } = web;
+    this.#view.showFile(status);
+    for (const message of notes.slice(this.#notes)) {
+      this.#view.warn(`${name}: ${message}`);
+      this.#view.say([], { event: 'note', sha1, name, message });
+    }
+    this.#notes = notes.length;
+    if (!fetcher || this.#fetchers.has(fetcher.name)) return;
+    this.#fetchers.add(fetcher.name);
+    const lines = this.#view.isDrawing ? [] : [`${fetcher.name} fetches ${name} for this network; waiting for it`];
+    this.#view.say(lines, { event: 'fetcher', sha1, name, machine: fetcher.name });
+  };
+}
+
+/** Says how the other machines can get a file without fetching it again. */
+export function tellOthersHow(
+  { web, name }: CompleteContent,
+  url: string,
+  options: UrlOptions,
+  view: TransferView,
+): void {
+  if (!web) return;
+  const { search, username, password } = new URL(url);
+  const hasSecrets = search + username + password !== '' || options.headers !== undefined;
+  const digest = web.digestFrom === 'download' ? ['--sha256', web.sha256!] : [];
+  if (hasSecrets && !options.share) {
+    view.hint(`${name} is not shared, because its request has a query or credentials.`);
+    view.hint(`To fetch it only once for this network, add on every machine: ${[...digest, '--share'].join(' ')}`);
+  } else if (digest.length > 0 && hasSecrets) {
+    view.hint(`To get ${name} from this network, add on the other machines: ${digest.join(' ')}`);
+  } else if (digest.length > 0) {
+    view.hint(`To check ${name}, and to fetch it only once for this network, run on the other machines:`);
+    view.hint(`  ${formatCommand(['swarmkeeper', 'get', web.url, ...digest])}`);
+  }
+}
+
+/** For a command that would exit now. Ctrl-C ends the stay, and is no failure. */
+export async function serveWaiting(peer: LocalPeer, view: TransferView, signal: AbortSignal): Promise<void> {
+  const tell = (name: string, machines: number) =>
+    view.say([`Other machines wait for ${name}; serving them before the exit. Ctrl-C stops that`], {
+      event: 'serving',
+      name,
+      machines,
+    });
+  await peer.serveWaiting(tell, signal).catch((error) => {
+    if (!signal.aborted) throw error;
+  });
+}

@@ -1,0 +1,80 @@
+import type { CommandUnknownOpts } from '@commander-js/extra-typings';
+import type { GetOptions as PeerGetOptions } from '../../../peer/control/peer-control.ts';
+import { isDigestPath, isWebUrl, typedDigest } from '../../../peer/control/torrent-path.ts';
+import { fileProblem } from '../../../runtime/files/file-problem.ts';
+import { readUserText } from '../../../runtime/files/user-text.ts';
+import { CommandError } from '../../command-error.ts';
+import { expandHome } from '../../options/home-paths.ts';
+import type { GetOptions } from './get-options.ts';
+
+const MAX_HEADER_FILE_BYTES = 64 * 1024;
+
+export type UrlOptions = Pick<PeerGetOptions, 'sha256' | 'headers' | 'share'>;
+
+/** Checks the options for URLs, and reads the headers. @throws {CommanderError} {@link CommandError} BAD_HEADER */
+export function urlOptionsOf(wanted: readonly string[], options: GetOptions, command: CommandUnknownOpts): UrlOptions {
+  const { sha256, header, share } = options;
+  if (sha256 !== undefined) checkDigest(sha256, wanted, options, command);
+  const lines = header?.flatMap((each) =>
+    each.startsWith('@') ? linesIn(each.slice(1)) : { line: each, where: '--header' },
+  );
+  return {
+    sha256: sha256 && isDigestPath(sha256) ? expandHome(sha256) : sha256,
+    headers: lines && headersOf(lines),
+    share,
+  };
+}
+
+function checkDigest(
+  sha256: string,
+  wanted: readonly string[],
+  options: GetOptions,
+  command: CommandUnknownOpts,
+): void {
+  // A script's variable may be empty. That must not switch the check off.
+  if (sha256.trim() === '') command.error('error: --sha256 is empty; give a digest, or the path or URL of a list');
+  if (!wanted.every(isWebUrl)) command.error('error: --sha256 works only with URLs; get the other contents without it');
+  if (wanted.length > 1 && typedDigest(sha256)) {
+    command.error('error: one digest fits only one URL; give --sha256 a list such as SHA256SUMS');
+  }
+  const other = (['files', 'update', 'previous', 'follow', 'atomic', 'publisher'] as const).find(
+    (name) => options[name],
+  );
+  if (other) command.error(`error: --${other} is for torrents, so it does not work with --sha256`);
+}
+
+/** No message repeats a line, which may be a secret. */
+interface Line {
+  readonly line: string;
+  readonly where: string;
+}
+
+function linesIn(path: string): Line[] {
+  let text: string;
+  try {
+    ({ text } = readUserText(expandHome(path), { maxBytes: MAX_HEADER_FILE_BYTES }));
+  } catch (cause) {
+    throw new CommandError('BAD_HEADER', `the headers in ${path} cannot be read: ${fileProblem(cause as Error)}`, {
+      cause,
+    });
+  }
+  const lines = text.split('\n').map((line, index) => ({ line: line.trim(), where: `line ${index + 1} of ${path}` }));
+  const headers = lines.filter(({ line }) => line !== '' && !line.startsWith('#'));
+  if (headers.length === 0) throw new CommandError('BAD_HEADER', `${path} has no header; write one as "Name: value"`);
+  return headers;
+}
+
+function headersOf(lines: readonly Line[]): Record<string, string> {
+  const headers = new Map<string, string>();
+  for (const { line, where } of lines) {
+    const [, typed, value] = /^\s*([\w!#$%&'*+.^`|~-]+)\s*:(.*)$/.exec(line) ?? [];
+    if (typed === undefined) throw new CommandError('BAD_HEADER', `${where} is no header; write it as "Name: value"`);
+    const name = typed.toLowerCase();
+    const earlier = headers.get(name);
+    headers.set(
+      name,
+      earlier === undefined ? value.trim() : `${earlier}${name === 'cookie' ? ';' : ','} ${value.trim()}`,
+    );
+  }
+  return Object.fromEntries(headers);
+}

@@ -1,0 +1,55 @@
+// The usual proxy variables, read as curl reads them. Node speaks to the proxy. Its own reading of the variables does
+// not tell whether a request uses one, and knows neither `all_proxy` nor networks in `no_proxy`.
+
+import type { AgentOptions } from 'node:http';
+import { BlockList, isIP } from 'node:net';
+import { httpModule, type Route } from './http-client.ts';
+import { HttpError } from './http-error.ts';
+
+type Variables = Readonly<Record<string, string | undefined>>;
+
+/** Returns the proxy for a URL; undefined if it needs none. @throws {HttpError} UNREACHABLE */
+export function proxyFor(url: URL, variables: Variables): URL | undefined {
+  const names = [`${url.protocol.slice(0, -1)}_proxy`, 'all_proxy'].flatMap((name) => [name, name.toUpperCase()]);
+  const name = names.find((each) => variables[each]?.trim());
+  const exceptions = (variables.no_proxy || variables.NO_PROXY || '').toLowerCase().split(/[\s,]+/);
+  if (name === undefined || exceptions.some((each) => isExcepted(url, each))) return undefined;
+  const text = variables[name]!.trim();
+  const proxy = URL.parse(text.includes('://') ? text : `http://${text}`);
+  if (proxy?.protocol === 'http:' || proxy?.protocol === 'https:') return proxy;
+  // The value may contain a password.
+  throw new HttpError('UNREACHABLE', `cannot be reached, because $${name} is not the URL of an HTTP proxy`);
+}
+
+/** The proxy looks up the server. Its connection closes after the reply. @throws {HttpError} UNREACHABLE */
+export function routeThrough(proxy: URL, url: URL): Route {
+  // Earlier versions would ignore the option, and bypass the proxy.
+  if (process.versions.node.localeCompare('24.5', 'en', { numeric: true }) < 0) {
+    throw new HttpError('UNREACHABLE', 'cannot be reached through a proxy, which needs Node.js 24.5 or newer');
+  }
+  const options: AgentOptions = { proxyEnv: { HTTP_PROXY: proxy.href, HTTPS_PROXY: proxy.href } };
+  return { addresses: [], agent: new (httpModule(url).Agent)(options) };
+}
+
+/** @param entry `*`, a domain, an address or a network; a domain or an IPv4 address may have a port */
+function isExcepted(url: URL, entry: string): boolean {
+  const host = withoutBrackets(url.hostname).replace(/\.$/, '');
+  const [network, bits] = withoutBrackets(entry).split('/');
+  if (isIP(network) !== 0) return isWithin(host, network, bits);
+  const [, domain, port] = /^\*?\.?(.*?)\.?(?::(\d+))?$/.exec(entry)!;
+  if (port !== undefined && port !== (url.port || (url.protocol === 'https:' ? '443' : '80'))) return false;
+  return entry === '*' || (domain !== '' && (host === domain || host.endsWith(`.${domain}`)));
+}
+
+function isWithin(host: string, network: string, bits: string | undefined): boolean {
+  const [family, longest] = isIP(network) === 6 ? (['ipv6', 128] as const) : (['ipv4', 32] as const);
+  const prefix = Number(bits ?? longest);
+  if (isIP(host) !== isIP(network) || !Number.isInteger(prefix) || prefix < 0 || prefix > longest) return false;
+  const list = new BlockList();
+  list.addSubnet(network, prefix, family);
+  return list.check(host, family);
+}
+
+function withoutBrackets(host: string): string {
+  return host.replace(/[[\]]/g, '');
+}

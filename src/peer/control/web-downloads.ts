@@ -1,0 +1,207 @@
+// Shows downloads from URLs among the contents. An unfinished or unshared one has a status of its own, under its ID.
+// A shared one is replaced by its content, and its ID then stands for that.
+
+import { resolve } from 'node:path';
+import type { Scope } from '../../runtime/scope.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import { STALL_MS } from '../content/stall.ts';
+import { shownUrl } from '../swarm/web/web-error.ts';
+import { Meetings } from '../urls/meetings.ts';
+import type { UrlDownload } from '../urls/url-download.ts';
+import { UrlDownloads } from '../urls/url-downloads.ts';
+import { realWeb, type Web } from '../urls/web.ts';
+import type { Peer } from './peer.ts';
+import type { ContentStatus, ResumeOptions, Stall, WebStatus } from './peer-control.ts';
+import { PeerError } from './peer-error.ts';
+import type { LocalGetOptions, TorrentBytes } from './start-download.ts';
+
+/** The caller of a route waits this long for a busy server. */
+const UNATTENDED_PATIENCE_MS = 20_000;
+
+type Request = LocalGetOptions & { readonly signal: AbortSignal };
+
+export interface WebDownloadsOptions {
+  readonly web?: Web | undefined;
+  /** See `PeerOptions.remembers`. Default: false. */
+  readonly remembers?: boolean;
+  /** The default download folder. */
+  readonly downloads: string;
+}
+
+/** `LocalPeer` loads this when it first needs it. */
+export class WebDownloads {
+  readonly #urls: UrlDownloads;
+  readonly #downloads: string;
+
+  /** @param changed is told the IDs and sha1s whose statuses may have changed */
+  constructor(peer: Peer, options: WebDownloadsOptions, changed: (sha1: string) => void, scope: Scope) {
+    const { manager, contents, port } = peer;
+    const { cluster, neighbours, network } = peer.discovery;
+    const { peerId, transport } = manager;
+    const meetings = new Meetings({
+      peerId,
+      port,
+      transport,
+      cluster,
+      neighbours,
+      machine: network.machine.hostname(),
+    });
+    manager.sharePort(meetings);
+    network.onMoved(() => meetings.moved());
+    const web = options.web ?? realWeb();
+    this.#urls = new UrlDownloads({ scope, manager, contents, meetings, web }, options.remembers ?? false);
+    this.#downloads = options.downloads;
+    this.#urls.on(({ id, job: { file } }) => {
+      if (file?.sha1 && contents.get(file.sha1)) changed(file.sha1);
+      changed(id);
+    });
+  }
+
+  /** The IDs that have a status of their own. */
+  get listed(): string[] {
+    return Array.from(this.#urls.all).flatMap((download) => (isListed(download) ? download.id : []));
+  }
+
+  restore(): Promise<void> {
+    return this.#urls.restore();
+  }
+
+  /**
+   * Starts the download of a file, or returns the torrent that the URL has instead.
+   * @returns the ID
+   * @throws as `UrlDownloads.ask` and `add`
+   */
+  async get(url: string, request: Request): Promise<string | TorrentBytes> {
+    const asked = await this.#ask(url, request);
+    if (asked instanceof Uint8Array) return { bytes: asked, called: shownUrl(url) };
+    const folder = resolve(request.folder ?? this.#downloads);
+    return (await this.#urls.add(asked, { ...request, folder, paused: request.paused || request.preview })).id;
+  }
+
+  /** For a request that only a torrent can satisfy. @throws {PeerError} NOT_A_TORRENT; as `UrlDownloads.ask` */
+  async torrent(url: string, request: Request): Promise<TorrentBytes> {
+    const asked = await this.#ask(url, request);
+    if (asked instanceof Uint8Array) return { bytes: asked, called: shownUrl(url) };
+    asked.reply.close();
+    const advice = 'to download it, leave out --files, --update, --atomic, --follow and --publisher';
+    throw new PeerError(
+      'NOT_A_TORRENT',
+      `${shownUrl(url)} is not a usable torrent file: it is another file; ${advice}`,
+    );
+  }
+
+  /** Returns the sha1 of the content that has replaced a download; any other text unchanged. */
+  sha1Of(id: string): string {
+    return this.#urls.get(id)?.content?.sha1 ?? id;
+  }
+
+  /** Returns undefined unless it is the ID of a download with a status of its own. */
+  statusOf(id: string): ContentStatus | undefined {
+    const download = this.#urls.get(id);
+    return download && isListed(download) ? statusOf(download) : undefined;
+  }
+
+  isHidden(content: PeerContent): boolean {
+    return this.#urls.isStep(content);
+  }
+
+  /** Adds what is known of a content that has come from a URL. */
+  describe(content: PeerContent, status: ContentStatus): ContentStatus {
+    const download = this.#urls.of(content);
+    if (download?.content !== content) return status;
+    const downloaded = status.downloaded + download.progress.received.total;
+    return { ...status, name: status.savedAs, downloaded, web: webStatusOf(download) };
+  }
+
+  stallAfter(id: string, ms: number): Stall | undefined {
+    return stallOf(this.#urls.get(id)!, ms);
+  }
+
+  pause(id: string): Promise<void> {
+    return this.#urls.get(id)!.pause();
+  }
+
+  resume(id: string, { folder, ...options }: ResumeOptions): Promise<void> {
+    return this.#urls.resume(this.#urls.get(id)!, {
+      ...options,
+      ...(folder !== undefined && { folder: resolve(folder) }),
+    });
+  }
+
+  remove(id: string, deletesFiles: boolean): Promise<void> {
+    return this.#urls.get(id)!.remove(deletesFiles);
+  }
+
+  /** See `LocalPeer.serveWaiting`. */
+  async stay(onWaiting: (name: string, machines: number) => void, signal: AbortSignal): Promise<void> {
+    const awaited = Array.from(this.#urls.all).filter(({ waiting }) => waiting > 0);
+    for (const { job, waiting } of awaited) onWaiting(job.name, waiting);
+    await Promise.all(awaited.map((download) => download.stay(signal)));
+  }
+
+  #ask(url: string, request: Request): ReturnType<UrlDownloads['ask']> {
+    const patienceMs = request.isUnattended ? UNATTENDED_PATIENCE_MS : request.timeoutMs;
+    return this.#urls.ask(url, { ...request, patienceMs, onRetry: request.onWarning });
+  }
+}
+
+function isListed({ state }: UrlDownload): boolean {
+  return state.name !== 'removed' && (state.name !== 'complete' || state.file.sha1 === undefined);
+}
+
+function stallOf({ state, progress }: UrlDownload, ms: number): Stall | undefined {
+  return state.name === 'running' ? progress.stallAfter(ms) : undefined;
+}
+
+function statusOf(download: UrlDownload): ContentStatus {
+  const { id, job, state, progress } = download;
+  const isRunning = state.name === 'running';
+  const size = state.name === 'complete' ? state.file.size : (progress.size ?? null);
+  const bytesDone = state.name === 'complete' ? state.file.size : progress.bytesDone;
+  const work = progress.step === 'checking' ? 'checking' : 'downloading';
+  const stall = stallOf(download, STALL_MS);
+  return {
+    sha1: id,
+    name: job.name,
+    size,
+    folder: job.folder,
+    savedAs: job.name,
+    state: isRunning ? work : state.name === 'complete' ? 'seeding' : 'paused',
+    reason: state.name === 'failed' ? state.message : null,
+    reasonCode: state.name === 'failed' ? state.code : null,
+    ...(stall && { stall }),
+    isPrivate: !job.request?.isShared,
+    added: job.addedMs,
+    bytesDone,
+    bytesLeft: size === null ? null : Math.max(0, size - bytesDone),
+    downloaded: progress.received.total,
+    uploaded: 0,
+    downSpeed: isRunning ? Math.round(progress.speed) : 0,
+    upSpeed: 0,
+    peers: isRunning ? progress.peers : 0,
+    seeders: null,
+    leechers: null,
+    trackerError: null,
+    trackerWarning: null,
+    wrongPieces: 0,
+    wrongFrom: null,
+    web: webStatusOf(download),
+  };
+}
+
+function webStatusOf({ id, job, state, progress }: UrlDownload): WebStatus {
+  const file = state.name === 'complete' ? state.file : undefined;
+  const sha256 = file?.sha256 ?? job.request?.sha256 ?? progress.sha256 ?? null;
+  const isRunning = state.name === 'running';
+  return {
+    id,
+    url: job.shownUrl,
+    sha256,
+    digestFrom: file?.digestFrom ?? (job.request?.sha256 ? 'user' : sha256 === null ? null : 'server'),
+    isShared: file ? file.sha1 !== undefined : job.request?.isShared === true,
+    step: isRunning ? progress.step : null,
+    fetcher: (isRunning && progress.fetcher) || null,
+    fromServer: progress.fromServer,
+    notes: [...progress.notes],
+  };
+}

@@ -1,0 +1,154 @@
+// Decides whether this machine fetches a file, waits for another one, or copies from one that has it. It does no I/O.
+//
+// All machines rank the same claims in the same way, so one of them finds itself first. Nothing is agreed or promised:
+// if two fetch, the one that is behind stops when it hears of the other. A claim counts only while it keeps its word,
+// and each kind of waiting has a budget. So a false claim costs a limited time.
+
+import { RecentMap } from '../../runtime/recent-map.ts';
+import { SpeedMeter } from '../swarm/exchange/speed-meter.ts';
+import type { Claim } from './claims.ts';
+
+/** A machine fetches after it has been first for this time. */
+export const LISTEN_MS = 1_500;
+/** A claim is dropped after this time without a beat. A leader has as long to show progress. */
+export const SILENCE_MS = 6_000;
+/** Bytes per second. A slower fetcher is replaced, unless this machine has found that it does no better. */
+export const SLOWEST = 256 * 1024;
+/** All waiting for leaders that have shown no progress. */
+export const MOST_IDLE_MS = 60_000;
+/** All waiting for fetchers that advance, in copies of the file. */
+export const MOST_AWAITED_COPIES = 3;
+/** After this many copies that stalled, a machine relies on the server. */
+export const MOST_FAILED_COPIES = 3;
+/** The most bytes that are believed if the server states no length. */
+export const MOST_UNSTATED_BYTES = 4 * 2 ** 30;
+/** A fetcher with this share of the file finishes, even if a neighbour turns up with all of it. */
+const NEARLY_DONE = 0.75;
+const MAX_CLAIMS = 256;
+
+export type Decision =
+  | { readonly action: 'fetch' }
+  /** This machine is first, but a better claim may still arrive. */
+  | { readonly action: 'listen' }
+  | { readonly action: 'wait' | 'copy'; readonly leader: Claim };
+
+/** A claim, and what it has done in its present phase. */
+interface Heard {
+  claim: Claim;
+  heardMs: number;
+  readonly sinceMs: number;
+  readonly meter: SpeedMeter;
+  /** How long this machine has waited for it to begin. */
+  awaitedMs: number;
+  /** Copying its torrent has failed. */
+  hasFailed: boolean;
+}
+
+export class Election {
+  /** No claim may have more bytes. */
+  readonly mostBytes: number;
+  readonly #heard = new RecentMap<string, Heard>(MAX_CLAIMS);
+  #own: Heard | undefined;
+  /** Bytes per second, when this machine last fetched for long enough. */
+  #ownSpeed = Number.POSITIVE_INFINITY;
+  #decidedMs: number;
+  #firstSinceMs: number | undefined;
+  #idleMs = 0;
+  #awaitedBytes = 0;
+  #failedCopies = 0;
+
+  /** @param size of the file, if the server states it */
+  constructor(size: number | undefined, nowMs: number) {
+    this.mostBytes = size ?? MOST_UNSTATED_BYTES;
+    this.#decidedMs = nowMs;
+  }
+
+  /** Takes the claim of another machine. */
+  hear(claim: Claim, nowMs: number): void {
+    const before = this.#heard.get(claim.id);
+    if (claim.bytes > this.mostBytes || claim.beat <= (before?.claim.beat ?? -1)) return;
+    this.#heard.set(claim.id, updated(before, claim, nowMs));
+  }
+
+  /** Returns the claims that count, the best first. */
+  ranking(nowMs: number): Claim[] {
+    const counting = this.#heard.values().filter((each) => this.#counts(each, nowMs));
+    return Array.from(counting, ({ claim }) => claim).sort(compare);
+  }
+
+  /** Call this several times a second. @param own as the others have last been told, so that all compare the same */
+  decide(own: Claim, nowMs: number): Decision {
+    const passedMs = nowMs - this.#decidedMs;
+    this.#decidedMs = nowMs;
+    this.#measure(own, nowMs);
+    if (this.#failedCopies >= MOST_FAILED_COPIES) return { action: 'fetch' };
+    const isFetching = own.phase === 'fetching';
+    const leader = this.ranking(nowMs).find((claim) => {
+      if (claim.phase === 'complete') return !isFetching || own.bytes < NEARLY_DONE * this.mostBytes;
+      return compare(claim, own) < 0 && (claim.phase === 'fetching' || !isFetching);
+    });
+    if (!leader) {
+      this.#firstSinceMs ??= nowMs;
+      return { action: isFetching || nowMs - this.#firstSinceMs >= LISTEN_MS ? 'fetch' : 'listen' };
+    }
+    this.#firstSinceMs = undefined;
+    if (leader.phase === 'complete') return { action: 'copy', leader };
+    this.#charge(this.#heard.get(leader.id)!, passedMs, nowMs);
+    return { action: 'wait', leader };
+  }
+
+  /** The machines that claim this torrent now do not deliver it. Others may, later. */
+  copyStalled(sha1: string, nowMs: number): void {
+    for (const each of this.#heard.values()) each.hasFailed ||= each.claim.sha1 === sha1;
+    this.#failedCopies++;
+    this.#decidedMs = nowMs;
+  }
+
+  /** Neighbours have delivered another file. From now on, only the server counts. */
+  copyWasWrong(): void {
+    this.#failedCopies = MOST_FAILED_COPIES;
+  }
+
+  #counts(heard: Heard, nowMs: number): boolean {
+    const { phase } = heard.claim;
+    if (nowMs - heard.heardMs >= SILENCE_MS || phase === 'copying') return false;
+    if (phase === 'complete') return !heard.hasFailed && this.#failedCopies < MOST_FAILED_COPIES;
+    if (this.#advances(heard, nowMs)) return this.#awaitedBytes < MOST_AWAITED_COPIES * this.mostBytes;
+    const idleMs = phase === 'fetching' ? nowMs - heard.sinceMs : heard.awaitedMs;
+    return idleMs < SILENCE_MS && this.#idleMs < MOST_IDLE_MS;
+  }
+
+  /** On a slow uplink, every machine would otherwise replace the fetcher, and make it slower still. */
+  #advances({ claim, meter }: Heard, nowMs: number): boolean {
+    const speed = meter.bytesPerSecond(nowMs);
+    return claim.phase === 'fetching' && speed > 0 && speed >= Math.min(SLOWEST, this.#ownSpeed / 2);
+  }
+
+  #charge(leader: Heard, passedMs: number, nowMs: number): void {
+    leader.awaitedMs += passedMs;
+    if (this.#advances(leader, nowMs)) this.#awaitedBytes += (leader.meter.bytesPerSecond(nowMs) * passedMs) / 1_000;
+    else this.#idleMs += passedMs;
+  }
+
+  #measure(own: Claim, nowMs: number): void {
+    this.#own = updated(this.#own, own, nowMs);
+    const { sinceMs, meter } = this.#own;
+    if (own.phase === 'fetching' && nowMs - sinceMs >= SILENCE_MS) this.#ownSpeed = meter.bytesPerSecond(nowMs);
+  }
+}
+
+function updated(before: Heard | undefined, claim: Claim, nowMs: number): Heard {
+  if (before?.claim.phase !== claim.phase) {
+    return { claim, heardMs: nowMs, sinceMs: nowMs, meter: new SpeedMeter(nowMs), awaitedMs: 0, hasFailed: false };
+  }
+  before.meter.add(nowMs, Math.max(0, claim.bytes - before.claim.bytes));
+  before.claim = claim;
+  before.heardMs = nowMs;
+  return before;
+}
+
+/** The better claim first: a complete one, then the most bytes, then one that fetches, then the lowest ID. */
+function compare(one: Claim, other: Claim): number {
+  const has = (phase: Claim['phase']) => Number(other.phase === phase) - Number(one.phase === phase);
+  return has('complete') || other.bytes - one.bytes || has('fetching') || (one.id < other.id ? -1 : 1);
+}

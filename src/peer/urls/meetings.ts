@@ -1,0 +1,64 @@
+import { hash } from 'node:crypto';
+import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
+import { versionSwarmOf } from '../../bittorrent/version-swarm.ts';
+import { boundByDescriptors } from '../../net/descriptor-limit.ts';
+import type { Scope } from '../../runtime/scope.ts';
+import { hiddenInfoHash } from '../base/encryption/mse-keys.ts';
+import type { PeerLink, PeerLinkEvents } from '../base/transport/peer-transport.ts';
+import type { OtherSwarms } from '../content/download-manager.ts';
+import { swarmHost } from '../discovery/members/members.ts';
+import { type Held, Meeting, type MeetingHost, type Seeker } from './meeting.ts';
+
+/** Connections that others have opened, for all files together. */
+const MAX_INCOMING = boundByDescriptors(200, 1 / 10);
+
+export type MeetingsOptions = Omit<MeetingHost, 'incoming' | 'admit'>;
+
+/** Returns the info-hash of the swarm in which the machines that want a file meet. It does not reveal the digest. */
+export function swarmOf(sha256: string): string {
+  return versionSwarmOf(hash('sha256', `swarmkeeper url ${sha256}`));
+}
+
+/** The swarms of the files that this peer wants or has. */
+export class Meetings implements OtherSwarms {
+  readonly #host: MeetingHost;
+  /** By their info-hashes, plain and hidden. */
+  readonly #plain = new Map<string, Meeting>();
+  readonly #hidden = new Map<string, Meeting>();
+
+  constructor(options: MeetingsOptions) {
+    const host = swarmHost({ ...options, admit: (endpoint) => options.neighbours?.admit(endpoint) }, MAX_INCOMING);
+    this.#host = { ...options, ...host };
+  }
+
+  /**
+   * @param scope the membership ends with it
+   * @returns undefined if another download of this peer has the same digest. A peer is a member only once
+   */
+  join(sha256: string, role: Seeker | Held, scope: Scope): Meeting | undefined {
+    const id = swarmOf(sha256);
+    if (this.#plain.has(id) || scope.isClosed) return undefined;
+    const infoHash = parseInfoHash(id);
+    const hidden = formatInfoHash(hiddenInfoHash(infoHash));
+    const meeting = new Meeting(infoHash, this.#host, role, scope);
+    this.#plain.set(id, meeting);
+    this.#hidden.set(hidden, meeting);
+    scope.signal.addEventListener('abort', () => {
+      this.#plain.delete(id);
+      this.#hidden.delete(hidden);
+    });
+    return meeting;
+  }
+
+  accept(infoHash: Uint8Array, link: PeerLink): PeerLinkEvents | undefined {
+    return this.#plain.get(formatInfoHash(infoHash))?.members.accept(link);
+  }
+
+  findInfoHash(hidden: Uint8Array): Uint8Array | undefined {
+    return this.#hidden.get(formatInfoHash(hidden))?.members.infoHash;
+  }
+
+  moved(): void {
+    for (const meeting of this.#plain.values()) meeting.moved();
+  }
+}

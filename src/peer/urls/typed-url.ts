@@ -1,0 +1,79 @@
+// What follows from a URL and its headers as the user gave them.
+
+import { hash } from 'node:crypto';
+import { unescape as decodeLeniently } from 'node:querystring';
+import { repairedName } from '../../bittorrent/repaired-paths.ts';
+import { withoutSecrets } from '../base/web-url.ts';
+import { LOCAL_PATHS } from '../disk/local-paths.ts';
+import { visibleName } from '../store/ownership/saved-name.ts';
+import { UrlError } from './url-error.ts';
+
+/** These would change which bytes arrive, or how the reply ends. */
+const OWN_HEADERS = new Set([
+  'range',
+  'if-range',
+  'accept-encoding',
+  'connection',
+  'content-length',
+  'transfer-encoding',
+]);
+
+/** What to ask a web server for. It may hold secrets. */
+export interface Address {
+  readonly url: string;
+  /** By their names in lower case. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** True if somebody other than the peer's user asks. No request may go to this machine then. */
+  readonly isConfined: boolean;
+}
+
+/** @throws {UrlError} CANNOT_FETCH */
+export function parseUrl(text: string): URL {
+  const url = URL.parse(text);
+  if (!url) {
+    throw new UrlError(
+      'CANNOT_FETCH',
+      `${withoutSecrets(text)} is not a valid URL; check that it is complete and in quotes`,
+    );
+  }
+  url.hash = '';
+  return url;
+}
+
+/** @throws {UrlError} BAD_REQUEST */
+export function checkedHeaders(headers: Address['headers'] = {}): Address['headers'] {
+  const entries = Object.entries(headers).map(([typed, value]) => {
+    const name = typed.toLowerCase();
+    // What is no name may be a secret that lacks its name.
+    if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name)) throw badHeader('a header has no valid name; write it as "Name: value"');
+    if (OWN_HEADERS.has(name)) throw badHeader(`the header ${typed} cannot be changed; leave it out`);
+    if (/[^\t\x20-\x7e]/.test(value)) throw badHeader(`the value of the header ${typed} must be one line of ASCII`);
+    return [name, value.trim()];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Returns whether the request may carry a permission that the neighbours lack. */
+export function isPrivate({ url, headers }: Address): boolean {
+  const { search, username, password } = new URL(url);
+  return search + username + password !== '' || Object.keys(headers).length > 0;
+}
+
+/** Tells one request from another without its secrets. Headers do not count, because tokens expire. */
+export function sourceOf({ url }: Address): string {
+  return hash('sha256', url);
+}
+
+/** Returns the names in the path of a URL. */
+export function namesIn({ pathname }: URL): string[] {
+  return pathname.split('/').flatMap((name) => (name === '' ? [] : decodeLeniently(name)));
+}
+
+/** Returns the name for the file. Only the typed URL decides it, never a redirect or a header. */
+export function fileNameOf(url: URL): string {
+  return repairedName(visibleName(namesIn(url).at(-1) ?? url.hostname), LOCAL_PATHS);
+}
+
+function badHeader(message: string): UrlError {
+  return new UrlError('BAD_REQUEST', message);
+}

@@ -1,0 +1,254 @@
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { CodedError } from '../../runtime/coded-error.ts';
+import { Queue } from '../../runtime/queue.ts';
+import type { Scope } from '../../runtime/scope.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import { fileError } from '../disk/disk-errors.ts';
+import { isSameState } from '../disk/file-layer.ts';
+import { orNothing } from '../disk/system-errors.ts';
+import type { Held, Meeting, Seeker } from './meeting.ts';
+import type { Reply } from './reply.ts';
+import { stayForWaiting, waitingFor } from './shared-file.ts';
+import type { UrlJob, UrlParts, VerifiedFile } from './url-job.ts';
+import { UrlProgress } from './url-progress.ts';
+import { type RunOptions, SMALL_FILE_BYTES, UrlRun } from './url-run.ts';
+import { deleteWorkFolder, fileStateAt } from './work-folder.ts';
+
+/** A stall is no event of its own, so listeners look for one this often. */
+const TELL_MS = 1_000;
+
+export type UrlState =
+  | { readonly name: 'running' | 'paused' | 'removed' }
+  | { readonly name: 'failed'; readonly code: string; readonly message: string }
+  | { readonly name: 'complete'; readonly file: VerifiedFile; readonly isFetcher: boolean };
+
+export interface UrlDownloadOwner {
+  /** @param job undefined deletes it @throws {StoreError} */
+  save(download: UrlDownload, job: UrlJob | undefined): Promise<void>;
+  changed(download: UrlDownload): void;
+}
+
+export interface StartOptions {
+  /** Replaces the present job. */
+  readonly job?: UrlJob | undefined;
+  /** The server's reply, if it has just been asked. */
+  readonly reply?: Reply | undefined;
+  readonly overwrite?: boolean | undefined;
+}
+
+/**
+ * The download from a URL to one path, and afterwards its membership in the swarm of the file. Commands and the end of
+ * a run take turns, and only they change the state. Commands throw `StoreError`.
+ */
+export class UrlDownload {
+  /** Has the form of a sha1, so that commands and routes take it. No other machine learns it. */
+  readonly id: string;
+  readonly #parts: UrlParts;
+  readonly #owner: UrlDownloadOwner;
+  readonly #commands = new Queue();
+  #job: UrlJob;
+  #state: UrlState;
+  #progress: UrlProgress;
+  /** Owns the run, while there is one. */
+  #runScope: Scope | undefined;
+  #membership: { readonly sha256: string; readonly meeting: Meeting; readonly scope: Scope } | undefined;
+
+  /** It is paused, or else complete if the job has no request. */
+  constructor(id: string, job: UrlJob, parts: UrlParts, owner: UrlDownloadOwner) {
+    this.id = id;
+    this.#job = job;
+    this.#parts = parts;
+    this.#owner = owner;
+    this.#progress = new UrlProgress(parts.scope.clock);
+    this.#state = job.request ? { name: 'paused' } : { name: 'complete', file: job.file!, isFetcher: false };
+  }
+
+  get job(): UrlJob {
+    return this.#job;
+  }
+
+  get state(): UrlState {
+    return this.#state;
+  }
+
+  get progress(): UrlProgress {
+    return this.#progress;
+  }
+
+  get path(): string {
+    return join(this.#job.folder, this.#job.name);
+  }
+
+  /** The content that has taken its place, once it is complete and shared. */
+  get content(): PeerContent | undefined {
+    const sha1 = this.#state.name === 'complete' ? this.#state.file.sha1 : undefined;
+    return sha1 === undefined ? undefined : this.#parts.contents.get(sha1);
+  }
+
+  /** How many connected machines wait for the file that this one has fetched. */
+  get waiting(): number {
+    const { content } = this;
+    const isFetcher = this.#state.name === 'complete' && this.#state.isFetcher;
+    return content && isFetcher ? waitingFor(content, this.#membership?.meeting) : 0;
+  }
+
+  /** Starts or resumes it. Resolves once it has begun, or has found an obstacle. */
+  async start({ job, reply, overwrite = false }: StartOptions = {}): Promise<void> {
+    const begun = Promise.withResolvers<void>();
+    const command = async () => {
+      const isDue = this.#state.name === 'paused' || this.#state.name === 'failed';
+      if (!job && !isDue) return begun.resolve();
+      await this.#stop({ name: 'paused' });
+      // The run may have recorded a file meanwhile.
+      const isSamePath = !job || join(job.folder, job.name) === this.path;
+      await this.#save({
+        ...(job ?? this.#job),
+        file: isSamePath ? this.#job.file : undefined,
+        isPaused: job?.isPaused,
+      });
+      if (job) this.#progress = new UrlProgress(this.#parts.scope.clock);
+      if (this.#job.isPaused) begun.resolve();
+      else this.#run(reply, overwrite, begun.resolve);
+    };
+    try {
+      await this.#command(command);
+    } finally {
+      if (!this.#runScope) reply?.close();
+    }
+    await begun.promise;
+    await this.#commands.drained();
+  }
+
+  pause(): Promise<void> {
+    return this.#command(async () => {
+      if (this.#state.name === 'complete') return;
+      await this.#stop({ name: 'paused' });
+      await this.#save({ ...this.#job, isPaused: true });
+    });
+  }
+
+  /** Its content, if it has one, must be removed by itself. @throws also as `WorkFolder` */
+  remove(deletesFiles: boolean): Promise<void> {
+    return this.#command(async () => {
+      const { state } = this;
+      if (state.name !== 'complete') await this.#stop({ name: 'paused' });
+      if (deletesFiles) await deleteWorkFolder(this.path);
+      const isOurs = state.name === 'complete' && state.file.isOurs;
+      const isUnchanged =
+        isOurs &&
+        isSameState(
+          state.file.state,
+          orNothing(() => fileStateAt(this.path)),
+        );
+      if (deletesFiles && isUnchanged) rmSync(this.path);
+      await this.#owner.save(this, undefined);
+      await this.#stop({ name: 'removed' });
+    });
+  }
+
+  /** Call this when its content has changed. It claims the file only while that is whole and shared. */
+  followContent(): void {
+    if (this.#state.name !== 'complete') return;
+    const { sha256, size } = this.#state.file;
+    const { content } = this;
+    const isWhole = content?.state === 'seeding' && content.download!.have.isFull;
+    if (!isWhole || this.#membership?.sha256 !== sha256) this.#leave();
+    if (!isWhole || size <= SMALL_FILE_BYTES) return;
+    const held = { sha1: content.sha1, size };
+    if (!this.#membership) this.#join(sha256, held);
+    else if (this.#membership.meeting.own.phase !== 'complete') this.#membership.meeting.hold(held);
+  }
+
+  /** See `stayForWaiting`. */
+  async stay(signal: AbortSignal): Promise<void> {
+    if (this.waiting > 0) await stayForWaiting(this.content!, this.#membership?.meeting, signal);
+  }
+
+  async #command(work: () => Promise<void>): Promise<void> {
+    await this.#commands.run(async () => {
+      this.#parts.scope.signal.throwIfAborted();
+      if (this.#state.name === 'removed') throw new CodedError('NOT_FOUND', `the download ${this.id} was removed`);
+      await work().finally(() => this.#owner.changed(this));
+    });
+  }
+
+  async #stop(state: UrlState): Promise<void> {
+    await this.#runScope?.close();
+    this.#runScope = undefined;
+    this.#leave();
+    this.#state = state;
+    this.#parts.scope.logger.debug(`url ${this.path}: ${state.name}`);
+  }
+
+  #run(reply: Reply | undefined, overwrite: boolean, begun: () => void): void {
+    const scope = this.#parts.scope.child();
+    const request = this.#job.request!;
+    this.#runScope = scope;
+    this.#state = { name: 'running' };
+    scope.signal.addEventListener('abort', begun);
+    scope.every(TELL_MS, () => this.#owner.changed(this));
+    const options: RunOptions = {
+      job: this.#job,
+      request,
+      overwrite,
+      progress: this.#progress,
+      begun,
+      record: (file) => this.#save({ ...this.#job, file }),
+      meet: (sha256, seeker) => {
+        const meeting = this.#join(sha256, seeker);
+        meeting?.members.add(request.peers);
+        return meeting;
+      },
+    };
+    const run = new UrlRun(this.#parts, options, scope);
+    const work = async () => {
+      const file = await run.run(reply);
+      await this.#save({ ...this.#job, file });
+      return file;
+    };
+    // A command that has stopped the run comes first, and its state holds.
+    const end = (next: () => Promise<void>) => this.#command(async () => (scope.isClosed ? undefined : await next()));
+    scope
+      .run(work)
+      .then(
+        (file) => end(() => this.#complete(file, run.isFetcher)),
+        (error) => end(() => this.#stop({ name: 'failed', ...this.#problemOf(error) })),
+      )
+      .catch((error) => scope.logger.debug(`url ${this.path}: ${error.message}`))
+      .finally(begun);
+  }
+
+  async #complete(file: VerifiedFile, isFetcher: boolean): Promise<void> {
+    await this.#runScope?.close();
+    this.#runScope = undefined;
+    // If this fails, the next start finds the file complete.
+    await this.#save({ ...this.#job, request: undefined }).catch(() => {});
+    this.#state = { name: 'complete', file, isFetcher };
+    this.#parts.scope.logger.debug(`url ${this.path}: complete`);
+    this.followContent();
+  }
+
+  #problemOf(error: Error & { syscall?: string }): { code: string; message: string } {
+    const problem = error.syscall === undefined ? error : fileError(this.path, error);
+    return { code: (problem as CodedError).code ?? 'INTERNAL', message: problem.message };
+  }
+
+  async #save(job: UrlJob): Promise<void> {
+    await this.#owner.save(this, job);
+    this.#job = job;
+  }
+
+  #join(sha256: string, role: Seeker | Held): Meeting | undefined {
+    const scope = this.#parts.scope.child();
+    const meeting = this.#parts.meetings.join(sha256, role, scope);
+    if (meeting) this.#membership = { sha256, meeting, scope };
+    else void scope.close();
+    return meeting;
+  }
+
+  #leave(): void {
+    void this.#membership?.scope.close();
+    this.#membership = undefined;
+  }
+}

@@ -1,0 +1,248 @@
+import { join } from 'node:path';
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { Emitter } from '../../runtime/emitter.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import { checkedName } from '../content/wanted-content.ts';
+import { storableName } from '../disk/disk-names.ts';
+import { openFolder } from '../disk/download-folder.ts';
+import { unlikeWorkFolder } from '../disk/tree/own-names.ts';
+import type { Jobs } from '../store/jobs.ts';
+import { notLikePart } from '../store/part-names.ts';
+import { shownUrl } from '../swarm/web/web-error.ts';
+import { type Asking, askForEither, askForFile, findDigest } from './first-reply.ts';
+import { Reply } from './reply.ts';
+import { FIRST_REQUEST, Retries } from './retries.ts';
+import { type Address, checkedHeaders, fileNameOf, isPrivate, parseUrl } from './typed-url.ts';
+import { UrlDownload, type UrlDownloadOwner } from './url-download.ts';
+import { UrlError } from './url-error.ts';
+import type { UrlJob, UrlParts, UrlRequest } from './url-job.ts';
+import { isWorkFolder } from './work-folder.ts';
+
+const ID_BYTES = 20;
+
+export interface AskOptions {
+  readonly headers?: Address['headers'] | undefined;
+  /** A digest, or the path or URL of a list. With it, the URL is never taken for a torrent. */
+  readonly sha256?: string | undefined;
+  /** See `Address`. */
+  readonly isConfined?: boolean | undefined;
+  /** How long the caller waits for a server that sends `Retry-After`. */
+  readonly patienceMs?: number | undefined;
+  /** Is told why the server is asked again. */
+  readonly onRetry?: ((message: string) => void) | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** A file that a server is ready to send. Pass it to `add`, or close the reply. */
+export interface AskedFile extends Pick<UrlRequest, 'address' | 'sha256'> {
+  readonly reply: Reply;
+}
+
+export interface AddOptions {
+  /** An absolute path. */
+  readonly folder: string;
+  readonly saveAs?: string | undefined;
+  /** Shares it even if the request has credentials or a query. */
+  readonly share?: boolean | undefined;
+  readonly peers?: readonly PeerEndpoint[] | undefined;
+  readonly overwrite?: boolean | undefined;
+  readonly paused?: boolean | undefined;
+  readonly isUnattended?: boolean | undefined;
+}
+
+/** The downloads of a peer from URLs. Each path has at most one. See the README. */
+export class UrlDownloads {
+  readonly #parts: UrlParts;
+  readonly #jobs: Jobs<UrlJob>;
+  readonly #remembers: boolean;
+  readonly #changes = new Emitter<UrlDownload>();
+  readonly #byId = new Map<string, UrlDownload>();
+  /** By the sha1 of the content that each one has, or is about to get. */
+  readonly #bySha1 = new Map<string, UrlDownload>();
+  /** The finished jobs that are not listed, by their paths. Only a peer that does not resume them has any. */
+  readonly #unlisted = new Map<string, [id: string, job: UrlJob]>();
+  readonly #owner: UrlDownloadOwner = {
+    save: (download, job) => this.#save(download, job),
+    changed: (download) => this.#changed(download),
+  };
+
+  /** @param remembers whether the peer resumes its downloads by itself */
+  constructor(parts: UrlParts, remembers: boolean) {
+    this.#parts = parts;
+    this.#jobs = parts.manager.storage.jobs('url');
+    this.#remembers = remembers;
+    parts.scope.defer(parts.contents.on((sha1) => this.#contentChanged(sha1)));
+  }
+
+  get all(): Iterable<UrlDownload> {
+    return this.#byId.values();
+  }
+
+  get(id: string): UrlDownload | undefined {
+    return this.#byId.get(id);
+  }
+
+  /** Returns the download that a content has come from, or is a step of. */
+  of({ sha1 }: PeerContent): UrlDownload | undefined {
+    const download = this.#bySha1.get(sha1);
+    return download?.job.file?.sha1 === sha1 ? download : undefined;
+  }
+
+  /** Returns whether a content is only a step of a download. */
+  isStep(content: PeerContent): boolean {
+    return isWorkFolder(content.folder) || this.of(content)?.state.name === 'running';
+  }
+
+  on(listener: (download: UrlDownload) => void): () => void {
+    return this.#changes.on(listener);
+  }
+
+  /** Call this once, after the contents are restored. @throws {StoreError} */
+  async restore(): Promise<void> {
+    const { contents } = this.#parts;
+    // A download that continues finds the file of its copy again.
+    for (const { sha1, folder } of contents.all) if (isWorkFolder(folder)) await contents.remove(sha1);
+    for (const [id, job] of await this.#jobs.all()) {
+      const isGone = !job.request && job.file?.sha1 !== undefined && !contents.get(job.file.sha1);
+      if (!this.#remembers) this.#unlisted.set(join(job.folder, job.name), [id, job]);
+      else if (isGone) await this.#jobs.save(id, undefined);
+      else this.#resume(this.#enter(id, job));
+    }
+  }
+
+  /**
+   * Asks the server. This shows that this machine may have the file, and which version is the present one.
+   * @returns the torrent file, if the URL is that of one
+   * @throws {UrlError}; the signal's reason
+   */
+  async ask(text: string, options: AskOptions): Promise<Uint8Array | AskedFile> {
+    const { signal, isConfined = false, patienceMs = FIRST_REQUEST.askedMs, onRetry = () => {} } = options;
+    const url = parseUrl(text);
+    const address = { url: url.href, headers: checkedHeaders(options.headers), isConfined };
+    signal.throwIfAborted();
+    const scope = this.#parts.scope.child();
+    const cancel = () => void scope.close(signal.reason);
+    signal.addEventListener('abort', cancel);
+    const retries = new Retries({ ...FIRST_REQUEST, askedMs: patienceMs }, (why) =>
+      onRetry(`${shownUrl(url)}: ${why}`),
+    );
+    let asked: Uint8Array | AskedFile | undefined;
+    try {
+      asked = await askServer(address, options.sha256, { web: this.#parts.web, retries, scope });
+      return asked;
+    } finally {
+      signal.removeEventListener('abort', cancel);
+      if (asked && 'reply' in asked) asked.reply.onClose(() => void scope.close());
+      else void scope.close();
+    }
+  }
+
+  /**
+   * Starts the download of a file. A new request takes the place of a stopped or finished one for the same path.
+   * @throws {UrlError} IN_USE {@link WantedError} BAD_NAME {@link FileError} {@link StoreError}
+   */
+  async add({ address, sha256, reply }: AskedFile, options: AddOptions): Promise<UrlDownload> {
+    const { folder, saveAs, peers = [], share, overwrite, paused: isPaused, isUnattended = false } = options;
+    const { scope } = this.#parts;
+    try {
+      const name = usableName(folder, saveAs ?? fileNameOf(new URL(address.url)));
+      const request = { address, sha256, isShared: share === true || !isPrivate(address), peers, isUnattended };
+      const job = { folder, name, shownUrl: shownUrl(address.url), addedMs: scope.clock.unixMs(), request, isPaused };
+      const download = this.#at(join(folder, name), request) ?? this.#enterNew(job);
+      await download.start({ job, reply, overwrite });
+      return download;
+    } catch (error) {
+      reply.close();
+      throw error;
+    }
+  }
+
+  /** Starts a stopped download again, in another place if one is given. @throws as `add` */
+  async resume(download: UrlDownload, { overwrite, folder, saveAs }: Partial<AddOptions>): Promise<void> {
+    const { job } = download;
+    if (!job.request) return;
+    if (folder === undefined && saveAs === undefined) return await download.start({ overwrite });
+    const place = { folder: folder ?? job.folder, name: usableName(folder ?? job.folder, saveAs ?? job.name) };
+    const path = join(place.folder, place.name);
+    if (this.#byId.values().some((other) => other !== download && other.path === path)) throw inUse(path);
+    await download.start({ job: { ...job, ...place, isPaused: false }, overwrite });
+  }
+
+  /** @throws {UrlError} IN_USE if it is busy with another file */
+  #at(path: string, { address, sha256 }: UrlRequest): UrlDownload | undefined {
+    const download = this.#byId.values().find((each) => each.path === path);
+    const { request, isPaused } = download?.job ?? {};
+    const isBusy = request && !isPaused && download?.state.name !== 'failed';
+    if (isBusy && request.address.url !== address.url && (!sha256 || sha256 !== request.sha256)) throw inUse(path);
+    return download;
+  }
+
+  #enterNew(job: UrlJob): UrlDownload {
+    const [id, former] = this.#unlisted.get(join(job.folder, job.name)) ?? [];
+    return this.#enter(id ?? this.#parts.scope.random.bytes(ID_BYTES).toString('hex'), { ...job, file: former?.file });
+  }
+
+  #enter(id: string, job: UrlJob): UrlDownload {
+    const download = new UrlDownload(id, job, this.#parts, this.#owner);
+    this.#byId.set(id, download);
+    if (job.file?.sha1) this.#bySha1.set(job.file.sha1, download);
+    return download;
+  }
+
+  #resume(download: UrlDownload): void {
+    const { job } = download;
+    download.followContent();
+    this.#changed(download);
+    if (!job.request || job.isPaused) return;
+    const started = download.start({ job: { ...job, request: { ...job.request, isUnattended: true } } });
+    started.catch((error) => this.#parts.scope.logger.warn(`${download.path} is not resumed: ${error.message}`));
+  }
+
+  async #save(download: UrlDownload, job: UrlJob | undefined): Promise<void> {
+    const stored = this.#remembers ? job : job?.file && { ...job, request: undefined };
+    if (job?.file?.sha1) this.#bySha1.set(job.file.sha1, download);
+    // A command resumes by its work folder, so it stores only what recognizes a finished file.
+    if (stored || !job) await this.#jobs.save(download.id, stored);
+  }
+
+  #changed(download: UrlDownload): void {
+    if (download.state.name === 'removed') {
+      this.#byId.delete(download.id);
+      for (const [sha1, each] of this.#bySha1) if (each === download) this.#bySha1.delete(sha1);
+    }
+    this.#changes.emit(download);
+  }
+
+  #contentChanged(sha1: string): void {
+    const download = this.#bySha1.get(sha1);
+    if (download?.state.name !== 'complete' || download.state.file.sha1 !== sha1) return;
+    download.followContent();
+    // A job that stays is deleted at the next start.
+    if (!download.content) download.remove(false).catch(() => {});
+  }
+}
+
+async function askServer(
+  address: Address,
+  digest: string | undefined,
+  asking: Asking,
+): Promise<Uint8Array | AskedFile> {
+  if (digest !== undefined) {
+    const sha256 = await findDigest(digest, address, asking);
+    return { address, sha256, reply: await askForFile(address, asking) };
+  }
+  // Whoever may use the peer may name a torrent on its machine, because no other file can be read that way.
+  const isFree = address.isConfined && Object.keys(address.headers).length === 0;
+  const found = await askForEither({ ...address, isConfined: address.isConfined && !isFree }, asking);
+  if (!(found instanceof Reply)) return found;
+  if (isFree) found.close();
+  return { address, sha256: undefined, reply: isFree ? await askForFile(address, asking) : found };
+}
+
+function usableName(folder: string, name: string): string {
+  return unlikeWorkFolder(notLikePart(storableName(openFolder(folder, true), checkedName(name))));
+}
+
+function inUse(path: string): UrlError {
+  return new UrlError('IN_USE', `another URL is being downloaded to ${path}; choose another folder for this one`);
+}

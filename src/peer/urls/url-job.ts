@@ -1,0 +1,59 @@
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import type { Scope } from '../../runtime/scope.ts';
+import type { ContentList } from '../content/content-list.ts';
+import type { DownloadManager } from '../content/download-manager.ts';
+import type { FileState } from '../disk/file-layer.ts';
+import type { Meetings } from './meetings.ts';
+import type { PartVersion } from './part.ts';
+import type { Address } from './typed-url.ts';
+import type { Web } from './web.ts';
+
+/** What the user has asked for. It may hold secrets. */
+export interface UrlRequest {
+  readonly address: Address;
+  /** The user's digest. */
+  readonly sha256: string | undefined;
+  /** Whether neighbours may learn of the file. */
+  readonly isShared: boolean;
+  readonly peers: readonly PeerEndpoint[];
+  /** See `UNATTENDED`. */
+  readonly isUnattended: boolean;
+}
+
+/** A verified file. It is recorded before it gets its name, so that the next run recognizes it. */
+export interface VerifiedFile extends PartVersion {
+  readonly sha256: string;
+  readonly size: number;
+  /** The source of the digest; `download` if nobody has named it, so that it was only computed. */
+  readonly digestFrom: 'user' | 'server' | 'download';
+  /** False if it was there already. It is never deleted then. */
+  readonly isOurs: boolean;
+  /** Once it has its name. */
+  readonly state?: FileState | undefined;
+  /** Of its content, if it is shared. */
+  readonly sha1?: string | undefined;
+}
+
+/** The download to one path, as the table JOB has it. */
+export interface UrlJob {
+  /** An absolute path. */
+  readonly folder: string;
+  readonly name: string;
+  readonly shownUrl: string;
+  /** Unix time in milliseconds. */
+  readonly addedMs: number;
+  /** Only while it is unfinished, and stored only by a peer that resumes it by itself. */
+  readonly request?: UrlRequest | undefined;
+  readonly isPaused?: boolean | undefined;
+  /** From this request, or from an earlier one for the same path. */
+  readonly file?: VerifiedFile | undefined;
+}
+
+/** The parts of a peer that downloads from URLs need. */
+export interface UrlParts {
+  readonly scope: Scope;
+  readonly manager: DownloadManager;
+  readonly contents: ContentList;
+  readonly meetings: Meetings;
+  readonly web: Web;
+}

@@ -61,7 +61,7 @@ export async function fetchTogether(
 
 /** @returns false if another machine has taken the lead */
 async function fetchWhileFirst(server: ServerFetch, decide: () => Decision, parent: Scope): Promise<boolean> {
-  await using scope = parent.child();
+  const scope = parent.child();
   scope.every(DECIDE_MS, () => decide().action !== 'fetch' && void scope.close());
   try {
     await server.run(scope);
@@ -69,6 +69,8 @@ async function fetchWhileFirst(server: ServerFetch, decide: () => Decision, pare
   } catch (error) {
     if (!scope.isClosed || parent.isClosed) throw error;
     return false;
+  } finally {
+    await scope.close();
   }
 }
 

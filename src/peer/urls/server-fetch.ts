@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { freeBuffer } from '../../runtime/free-buffer.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { formatBytes } from '../../runtime/text/format-bytes.ts';
 import { FileError } from '../disk/file-layer.ts';
@@ -177,6 +178,7 @@ export class ServerFetch {
       if (part.bytes > this.#mostBytes) retries.reset();
       this.#mostBytes = Math.max(this.#mostBytes, part.bytes);
       limiter.take(clock.now(), chunk.length);
+      freeBuffer(chunk);
       while (!limiter.mayTake(clock.now())) await scope.sleep(Math.min(limiter.waitMs(clock.now()), LONGEST_PAUSE_MS));
     }
     if (end !== undefined && part.bytes < end) throw new WebError('FAILED', 'its reply ended too early');

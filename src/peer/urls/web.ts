@@ -14,7 +14,7 @@ export interface WebReply {
   readonly headers: IncomingHttpHeaders;
   /** The headers of the redirects that led here. */
   readonly redirects: readonly IncomingHttpHeaders[];
-  /** Throws if the reply breaks off. */
+  /** Throws if the reply breaks off. The reader owns the chunks, and may free them. */
   readonly body: AsyncIterable<Uint8Array>;
 }
 

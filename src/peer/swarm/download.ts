@@ -139,7 +139,7 @@ export class Download implements DownloadStatus {
     this.#partialOffer = new PartialOffer(this, {
       cachedRange: ({ piece, begin, length }) => storage.cachedRange(sha1, piece * pieceLength + begin, length),
       readCached: ({ piece, begin }, into) => storage.readCached(sha1, piece * pieceLength + begin, into),
-      read: ({ piece, begin }, into) => this.#readUncached(piece * pieceLength + begin, into),
+      read: ({ piece, begin }, into) => storage.read(sha1, piece * pieceLength + begin, into),
       readUntouched: (offset, into) => storage.readUntouched(sha1, offset, into),
       failed: (error) => this.filesFailed(error as StoreError),
     });
@@ -223,7 +223,7 @@ export class Download implements DownloadStatus {
    * @throws {StoreError}
    */
   async read(offset: number, into: Uint8Array): Promise<void> {
-    if (!this.#storage.readCached(this.sha1, offset, into)) await this.#readUncached(offset, into);
+    if (!this.#storage.readCached(this.sha1, offset, into)) await this.#storage.read(this.sha1, offset, into);
   }
 
   /** Returns the files that can be deleted with the content: this peer created them, and nobody changed them since. */
@@ -387,17 +387,6 @@ export class Download implements DownloadStatus {
       if (!BAD_MANIFESTS.has((error as StoreError).code)) this.content.fail(error as StoreError);
       return false;
     }
-  }
-
-  /**
-   * Reads after `readCached` has returned false, as it does for all staged bytes. A read that meets the switch tries
-   * again afterwards. Otherwise it would start the reading thread, and all peers of this follower would wait for that.
-   */
-  async #readUncached(offset: number, into: Uint8Array): Promise<void> {
-    const stage = this.#storage.staged(this.sha1);
-    const hasSwitched = stage?.isSwitching && !(await stage.isStaged());
-    if (hasSwitched && this.#storage.readCached(this.sha1, offset, into)) return;
-    await this.#storage.read(this.sha1, offset, into);
   }
 
   /** Requests for data, and the end of the download, wait for this. It must not reject. */

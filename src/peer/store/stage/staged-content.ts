@@ -104,8 +104,9 @@ export class StagedContent implements ContentCalls {
   }
 
   async read(sha1: string, offset: number, into: Uint8Array): Promise<void> {
-    if (await this.#stage.isStaged()) await this.#stage.call('read', offset, into);
-    else await this.#placed.read(sha1, offset, into);
+    if (await this.#stage.isStaged()) return await this.#stage.call('read', offset, into);
+    // The caller has asked the cache before the switch. All peers of this follower would wait for a new reading thread.
+    if (!this.#placed.readCached(sha1, offset, into)) await this.#placed.read(sha1, offset, into);
   }
 
   async deletable(sha1: string): Promise<number[]> {

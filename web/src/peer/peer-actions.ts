@@ -5,11 +5,14 @@ import { ApiFailure, authorization, send } from '../api/api-client.ts';
 import { toastError } from '../components/toasts.tsx';
 import { navigate } from '../routing/router.ts';
 import { offerOptions } from './deliveries/offer-options.ts';
+import type { UrlOptions } from './downloads/url-request.ts';
 import type { DroppedFolder } from './share/dropped-files.ts';
 
 const CONTENTS = '/api/v1/contents';
 /** Accepting an offer may have to wait until the sender's user has compared the code. */
 const CONFIRM_MS = 10 * 60_000;
+/** Before it replies, the peer may have to wait for a busy web server. */
+const ADD_MS = 60_000;
 
 export async function pause(sha1: string): Promise<void> {
   await send('POST', `${CONTENTS}/${sha1}/pause`).catch(toastError);
@@ -38,13 +41,18 @@ export async function remove(sha1: string, deletesFiles: boolean): Promise<void>
 
 /**
  * Downloads a content.
- * @param content its sha1, magnet link or name, or the path of a torrent file
+ * @param content its sha1, magnet link or name, the path of a torrent file, or a URL
  * @param preview gets only the list of files, so that the user can choose
  * @param follow keeps it at the newest version
  * @throws {ApiFailure}
  */
-export async function download(content: string, preview: boolean, follow: boolean): Promise<PeerContentView> {
-  return await send<PeerContentView>('POST', CONTENTS, { content, preview, follow });
+export async function download(
+  content: string,
+  preview: boolean,
+  follow: boolean,
+  forUrl: UrlOptions,
+): Promise<PeerContentView> {
+  return await send<PeerContentView>('POST', CONTENTS, { content, preview, follow, ...forUrl }, ADD_MS);
 }
 
 /** Keeps a download at the newest version from now on. */

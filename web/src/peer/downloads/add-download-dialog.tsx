@@ -5,19 +5,28 @@ import { Dialog } from '../../components/dialog.tsx';
 import { CheckBox, TextField } from '../../components/field.tsx';
 import { toastError } from '../../components/toasts.tsx';
 import { download, downloadTorrent, show } from '../peer-actions.ts';
+import { tellCompletion } from './tell-completion.ts';
+import { UrlFields } from './url-fields.tsx';
+import { isWebUrl, NOTHING_TYPED, urlOptions } from './url-request.ts';
 
-/** Downloads a content by magnet link, sha1, name or torrent file. */
+/** Downloads a content by magnet link, sha1, name or torrent file, or any file by its URL. */
 export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: () => void }) {
   const [text, setText] = useState('');
   const [error, setError] = useState<string>();
   const [busy, setBusy] = useState(false);
   const [preview, setPreview] = useState(false);
-  const [follows, setFollows] = useState(false);
+  const [wantsToFollow, setFollows] = useState(false);
+  const [typed, setTyped] = useState(NOTHING_TYPED);
+  const isUrl = isWebUrl(text);
+  // Only with a digest is it certain that the URL is not that of a torrent.
+  const isPlainFile = isUrl && typed.sha256.trim() !== '';
+  const follows = wantsToFollow && !isPlainFile;
   const file = useRef<HTMLInputElement>(null);
   // Not `useEffect`, which runs later and would delete what the user has already typed.
   useLayoutEffect(() => {
     if (!open) return;
     setText('');
+    setTyped(NOTHING_TYPED);
     setError(undefined);
   }, [open]);
 
@@ -25,9 +34,11 @@ export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: (
     setBusy(true);
     setError(undefined);
     try {
-      const { sha1 } = await adding();
+      const { sha1, web } = await adding();
       onClose();
-      show(sha1);
+      // The ID leads to a download from a URL both before and after it has a sha1.
+      show(web?.id ?? sha1);
+      if (web) void tellCompletion(web.id);
     } catch (failure) {
       setError((failure as Error).message);
     } finally {
@@ -37,7 +48,7 @@ export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: (
   const addText = () => {
     const wanted = text.trim();
     if (wanted === '') setError('Enter a magnet link, a sha1, a name or a URL, or choose a torrent file.');
-    else void add(() => download(wanted, preview && !follows, follows));
+    else void add(() => download(wanted, preview && !follows, follows, isUrl ? urlOptions(typed) : {}));
   };
   const addFiles = async (files: readonly File[]) => {
     const [first, ...rest] = files;
@@ -61,6 +72,7 @@ export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: (
       }
     >
       <form
+        class="add-form"
         onSubmit={(event) => {
           event.preventDefault();
           addText();
@@ -71,16 +83,21 @@ export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: (
           value={text}
           onValue={setText}
           error={error}
-          hint="You can download everything on the Contents page by its name."
+          hint="The URL of any file or of a torrent, or a name from the Contents page."
         />
+        {isUrl && <UrlFields value={typed} onValue={setTyped} />}
+        {/* Without a submit button, Enter does nothing in a form with two fields. */}
+        <button type="submit" hidden />
       </form>
       <CheckBox
-        label="Let me choose the files and the folder first"
+        label={`Let me choose ${isPlainFile ? '' : 'the files and '}the folder first`}
         checked={preview && !follows}
         disabled={follows}
         onChange={setPreview}
       />
-      <CheckBox label="Follow it: always keep the newest version" checked={follows} onChange={setFollows} />
+      {!isPlainFile && (
+        <CheckBox label="Follow it: always keep the newest version" checked={follows} onChange={setFollows} />
+      )}
       <div>
         <Button size="small" icon="file" disabled={follows} onClick={() => file.current?.click()}>
           Choose torrent files

@@ -34,6 +34,7 @@ import {
   trackerProblem,
   wrongPieces,
 } from './content-words.ts';
+import { Fetcher } from './fetcher.tsx';
 import { FilesCard } from './files-card.tsx';
 import { InTheWay } from './in-the-way.tsx';
 import { NotCopied } from './not-copied.tsx';
@@ -41,6 +42,8 @@ import { PeersCard } from './peers-card.tsx';
 import { PiecesCard } from './pieces-card.tsx';
 import { RemoveDialog } from './remove-dialog.tsx';
 import { StartCard } from './start-card.tsx';
+import { UrlCard } from './url-card.tsx';
+import { lacksTorrent } from './url-words.ts';
 import { WebSeedsCard } from './web-seeds-card.tsx';
 
 const BACK = { href: '/', label: 'Home' };
@@ -87,8 +90,21 @@ function Content({ content }: { content: ReadonlySignal<PeerContentView> }) {
       <Trouble content={content} />
       <FollowersCard content={content} />
       <RecipientsCard content={content} />
-      <Cards key={sha1} content={content} />
+      {lacksTorrent(content.value) ? <CardsWithoutTorrent content={content} /> : <Cards key={sha1} content={content} />}
     </Page>
+  );
+}
+
+/** These cards request nothing about the content, because the peer would refuse it. */
+function CardsWithoutTorrent({ content }: { content: ReadonlySignal<PeerContentView> }) {
+  const { state, reason, size, bytesDone } = content.value;
+  const hasBegun = state !== 'paused' || size !== null || bytesDone > 0;
+  return (
+    <>
+      {!hasBegun && reason === null && <StartCard content={content} />}
+      {hasBegun && state !== 'seeding' && <Numbers content={content} />}
+      <UrlCard content={content} />
+    </>
   );
 }
 
@@ -111,6 +127,7 @@ function Cards({ content }: { content: ReadonlySignal<PeerContentView> }) {
             <FilesCard content={content} />
             {(isUnfinished || live.peers.value.length > 0) && <PeersCard name={name ?? sha1} live={live} />}
           </div>
+          <UrlCard content={content} />
           <VersionsCard content={content} />
           <WebSeedsCard content={content} />
           <LinkCard content={content} />
@@ -130,6 +147,11 @@ function State({ content }: { content: ReadonlySignal<PeerContentView> }) {
       <Badge tone={tone} icon={icon}>
         {label}
       </Badge>
+      {view.web?.step === 'waiting' && (
+        <span class="wrap">
+          <Fetcher content={view} />
+        </span>
+      )}
       {isFinished(view) && (
         <span>
           {amountOf(view)}
@@ -143,9 +165,11 @@ function State({ content }: { content: ReadonlySignal<PeerContentView> }) {
 function Actions({ content }: { content: ReadonlySignal<PeerContentView> }) {
   const { sha1, state, reason, following } = content.value;
   const [asking, setAsking] = useState(false);
+  const hasTorrent = !lacksTorrent(content.value);
+  const isIdle = isUndecided(content.value) || (!hasTorrent && state === 'seeding');
   return (
     <>
-      {isUndecided(content.value) ? null : (following?.state ?? state) === 'paused' ? (
+      {isIdle ? null : (following?.state ?? state) === 'paused' ? (
         // If something is wrong, the banner offers the better way.
         <Button variant={reason === null ? 'primary' : 'secondary'} icon="play" onClick={() => resume(sha1)}>
           Resume
@@ -155,7 +179,7 @@ function Actions({ content }: { content: ReadonlySignal<PeerContentView> }) {
           Pause
         </Button>
       )}
-      {!isUndecided(content.value) && (
+      {!isIdle && hasTorrent && (
         <Button icon="refresh" disabled={state === 'checking' || state === 'metadata'} onClick={() => recheck(sha1)}>
           Re-check
         </Button>
@@ -258,7 +282,9 @@ function Numbers({ content }: { content: ReadonlySignal<PeerContentView> }) {
           value={formatRate(downSpeed)}
           detail={`${formatBytes(downloaded)} ${since}${reused ? `, and ${formatBytes(reused)} reused` : ''}`}
         />
-        <StatTile label="Upload speed" value={formatRate(upSpeed)} detail={`${formatBytes(uploaded)} ${since}`} />
+        {!lacksTorrent(view) && (
+          <StatTile label="Upload speed" value={formatRate(upSpeed)} detail={`${formatBytes(uploaded)} ${since}`} />
+        )}
         <StatTile
           label="Peers connected"
           value={formatCount(peers)}

@@ -39,6 +39,19 @@ function content(told: Partial<PeerContentView>): PeerContentView {
   return { sha1: SHA1, name: 'film', folder: '/', state: 'downloading', ...numbers, ...left, ...nothing, ...told };
 }
 
+test('a file from a URL shows its step, and is never undecided', () => {
+  const fromUrl = (step: string | null, told: Partial<PeerContentView> = {}) =>
+    content({ web: { id: SHA1, step } as NonNullable<PeerContentView['web']>, ...told });
+  assert.equal(stateOf(fromUrl('asking')).label, 'Asking the server');
+  assert.equal(stateOf(fromUrl('fetching')).label, 'From the server');
+  assert.equal(stateOf(fromUrl('copying')).label, 'From neighbours');
+  assert.equal(stateOf(fromUrl(null, { state: 'paused' })).label, 'Paused');
+  assert.equal(stateOf(fromUrl(null, { state: 'paused', reason: 'it is gone' })).label, 'Stopped');
+  assert.equal(stateOf(fromUrl(null, { state: 'seeding', isPrivate: true })).label, 'Complete, not shared');
+  assert.equal(stateOf(fromUrl(null, { state: 'seeding', sha1: 'cd'.repeat(20) })).label, 'Sharing');
+  assert.equal(amountOf(fromUrl('fetching', { size: null, bytesDone: 500 })), '500 B, size unknown');
+});
+
 test('the state says why a download does not make progress', () => {
   assert.equal(stateOf(content({})).label, 'Looking for peers');
   assert.equal(stateOf(content({ peers: 2 })).label, 'Waiting for peers');

@@ -7,12 +7,14 @@ import { formatDuration } from '../../formatting/durations.ts';
 import { formatPlural } from '../../formatting/numbers.ts';
 import { deliveryLook, isPending } from '../deliveries/delivery-words.ts';
 import { followingLook, versionText } from '../following/following-words.ts';
+import { lacksTorrent, urlLook } from './url-words.ts';
 
 export const STALLED_LOOK: Look = { label: 'Waiting', icon: 'clock', tone: 'warning' };
 
 /** Returns whether the files of a content are known and wait for the user's choice. */
-export function isUndecided({ state, reason, size, bytesDone, bytesLeft, following, taken }: PeerContentView): boolean {
-  if (following?.version || taken) return false;
+export function isUndecided(content: PeerContentView): boolean {
+  const { state, reason, size, bytesDone, bytesLeft, following, taken } = content;
+  if (following?.version || taken || lacksTorrent(content)) return false;
   return state === 'paused' && reason === null && bytesLeft !== null && bytesDone === 0 && size !== 0;
 }
 
@@ -39,7 +41,7 @@ export function senderOf(content: PeerContentView): string {
 
 /** Says how large a content is, and how much of it is here if that is known and not all. */
 export function amountOf({ size, bytesDone, bytesLeft }: PeerContentView): string {
-  if (size === null) return 'size unknown';
+  if (size === null) return bytesDone > 0 ? `${formatBytes(bytesDone)}, size unknown` : 'size unknown';
   if (bytesLeft) return `${formatBytes(bytesDone)} of ${formatBytes(bytesDone + bytesLeft)}`;
   // With no bytes here and none to get, its files are away or none is chosen.
   return bytesDone === 0 || bytesDone === size
@@ -64,7 +66,7 @@ function usesWebSeed({ webSeeds = [] }: PeerContentView): boolean {
 export function stateOf(content: PeerContentView): Look {
   const { state, reason, downSpeed, reuseSpeed = 0, following, delivery, isPrivate } = content;
   if (content.stall) return STALLED_LOOK;
-  const look = following && followingLook(following);
+  const look = following ? followingLook(following) : urlLook(content);
   if (look) return look;
   switch (state) {
     case 'metadata':

@@ -14,8 +14,10 @@ import { idOf } from '../live/peer-state.ts';
 import { WhoHasIt } from '../machines/who-has-it.tsx';
 import { pause, resume } from '../peer-actions.ts';
 import { amountOf, isFinished, isReceived, progressOf, stateOf, timeLeft, troubleOf } from './content-words.ts';
+import { Fetcher } from './fetcher.tsx';
 import { useRowsInView } from './rows-in-view.ts';
 import { select, selected } from './selection.tsx';
+import { lacksTorrent } from './url-words.ts';
 
 /** Pixels, the same as in peer.css. */
 const ROW_HEIGHT = 56;
@@ -83,7 +85,7 @@ function Space({ rows }: { rows: number }) {
 
 function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; index: number }) {
   const view = content.value;
-  const { sha1, name, state, downSpeed, upSpeed, peers, added, sentBy, following } = view;
+  const { sha1, name, state, downSpeed, upSpeed, peers, added, sentBy, following, web } = view;
   const reason = troubleOf(view);
   const { label, icon, tone } = stateOf(view);
   const progress = progressOf(view);
@@ -91,6 +93,8 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
   const isUnfinished = !isFinished(view);
   const called = name ?? sha1;
   const isPaused = (following?.state ?? state) === 'paused';
+  const canPause = isUnfinished || !lacksTorrent(view);
+  const hasPeers = !lacksTorrent(view) || web?.step === 'copying';
   return (
     <tr aria-rowindex={index}>
       <th scope="row" class="cell-grow">
@@ -113,11 +117,16 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
                   </>
                 )}
                 {following && `${versionText(following)} · `}
+                {web?.step === 'waiting' && (
+                  <>
+                    <Fetcher content={view} /> ·{' '}
+                  </>
+                )}
                 {amountOf(view)}
                 <WhoHasIt content={view} />
                 <span class="hide-below-tablet">
                   {state === 'downloading'
-                    ? ` · ${formatPlural(peers, 'peer')}${left === undefined ? '' : ` · ${left} left`}`
+                    ? `${hasPeers ? ` · ${formatPlural(peers, 'peer')}` : ''}${left === undefined ? '' : ` · ${left} left`}`
                     : added !== null && (
                         <>
                           {' '}
@@ -165,7 +174,7 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
         {isPaused ? (
           <IconButton icon="play" label={`Resume ${called}`} onClick={() => resume(sha1)} />
         ) : (
-          <IconButton icon="pause" label={`Pause ${called}`} onClick={() => pause(sha1)} />
+          canPause && <IconButton icon="pause" label={`Pause ${called}`} onClick={() => pause(sha1)} />
         )}
       </td>
     </tr>

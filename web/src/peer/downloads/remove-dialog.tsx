@@ -10,6 +10,7 @@ import { formatBytes } from '../../formatting/bytes.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { Undelivered } from '../deliveries/undelivered.tsx';
 import { remove } from '../peer-actions.ts';
+import { lacksTorrent } from './url-words.ts';
 
 /** Number of names to show of the files that would be deleted. */
 const MAX_SHOWN = 100;
@@ -30,8 +31,11 @@ export function RemoveDialog({ open, ...props }: RemoveDialogProps & { readonly 
 function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
   const [deletesFiles, setDeletesFiles] = useState(false);
   const sha1s = contents.map(({ sha1 }) => sha1);
+  // The peer can delete the data of these, but cannot list it.
+  const unlisted = contents.filter(lacksTorrent);
+  const listed = contents.filter((content) => !lacksTorrent(content));
   const { data } = useResource(sha1s.join(), (signal) =>
-    Promise.all(sha1s.map((sha1) => getJson<DeletableFilesView>(`/api/v1/contents/${sha1}/deletable`, signal))),
+    Promise.all(listed.map(({ sha1 }) => getJson<DeletableFilesView>(`/api/v1/contents/${sha1}/deletable`, signal))),
   );
   const total = data?.reduce((sum, each) => sum + each.total, 0) ?? 0;
   const bytes = data?.reduce((sum, each) => sum + each.bytes, 0) ?? 0;
@@ -55,9 +59,13 @@ function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
         {!deletesFiles && ' The files stay on the disk.'}
       </p>
       <Undelivered title="Removing ends the delivery" contents={contents} />
-      {total > 0 && (
+      {total + unlisted.length > 0 && (
         <CheckBox
-          label={`Also delete ${formatPlural(total, 'file')} that this peer created (${formatBytes(bytes)})`}
+          label={
+            unlisted.length > 0
+              ? 'Also delete what this peer has downloaded'
+              : `Also delete ${formatPlural(total, 'file')} that this peer created (${formatBytes(bytes)})`
+          }
           checked={deletesFiles}
           onChange={setDeletesFiles}
         />
@@ -66,6 +74,13 @@ function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
         <details>
           <summary>Files to delete</summary>
           <ul class="deleted-files">
+            {unlisted.map(({ sha1, name, folder, state }) => (
+              <li key={sha1}>
+                {state !== 'seeding' && 'The unfinished data of '}
+                <bdi class="wrap">{name}</bdi> in <bdi class="wrap">{folder}</bdi>
+                {state === 'seeding' && ', if this peer created it and nobody has changed it'}
+              </li>
+            ))}
             {files.slice(0, MAX_SHOWN).map(({ path }) => (
               <li key={path}>
                 <bdi class="wrap">{path}</bdi>

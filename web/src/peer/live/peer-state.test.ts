@@ -98,3 +98,16 @@ test('a followed content keeps its row and its signal from version to version', 
   assert.deepEqual(sha1s(state), ['v3', 'b']);
   assert.equal(state.content('v1'), undefined);
 });
+
+test('a file from a URL keeps its row when it gets a sha1, and both lead to it', () => {
+  const fromUrl = (sha1: string) => ({ sha1, web: { id: 'id' } }) as PeerContentView;
+  const state = new PeerState();
+  state.snapshot(snapshot({ contents: [fromUrl('id'), content('b')] }));
+  const row = state.content('id');
+  state.changes({ contents: [fromUrl('real')], removedContents: ['id'] });
+  assert.deepEqual(sha1s(state), ['b', 'real']);
+  assert.equal(state.content('id'), row);
+  assert.equal(state.content('real'), row);
+  state.changes({ removedContents: ['real'] });
+  assert.deepEqual(sha1s(state), ['b']);
+});

@@ -31,7 +31,7 @@ export class PeerState {
   readonly #contents = new Map<string, Signal<PeerContentView>>();
   /** By `idOf` and then by sha1. During an update, the peer has two versions of a content. */
   readonly #versions = new Map<string, Map<string, PeerContentView>>();
-  /** The IDs of watched and followed contents, by their present and former sha1s. */
+  /** The IDs of watched and followed contents and of files from URLs, by their present and former sha1s. */
   readonly #ids = new Map<string, string>();
 
   /** Returns the content with this sha1, or its present version. `contents` says when it appears or goes. */
@@ -85,7 +85,7 @@ export class PeerState {
       this.#versions.set(id, (this.#versions.get(id) ?? new Map()).set(content.sha1, content));
       touched.add(id);
       this.#ids.delete(content.sha1);
-      if (content.following) this.#ids.set(content.sha1, id);
+      if (content.following || id !== content.sha1) this.#ids.set(content.sha1, id);
     }
     for (const sha1 of removed) leave(sha1);
     for (const [sha1, id] of this.#ids) {
@@ -111,7 +111,7 @@ export class PeerState {
   }
 }
 
-/** Identifies a row of the list. That of a watched or followed content stays the same when its sha1 changes. */
-export function idOf({ sha1, following }: PeerContentView): string {
-  return following?.id ?? sha1;
+/** Identifies a row of the list. It stays the same when a new version or a finished file from a URL changes the sha1. */
+export function idOf({ sha1, following, web }: PeerContentView): string {
+  return following?.id ?? web?.id ?? sha1;
 }

@@ -40,6 +40,7 @@ const PACKAGES = {
   strace: 'strace',
   systemctl: 'systemd',
   tcpdump: 'tcpdump',
+  tinyproxy: 'tinyproxy-bin',
   'transmission-cli': 'transmission-cli',
   'transmission-create': 'transmission-cli',
   'transmission-daemon': 'transmission-daemon',

@@ -7,7 +7,7 @@ import { pathOf } from '../../peer/control/completion.ts';
 import type { LocalContent } from '../../peer/control/local-content.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
-import { isDigestPath, isTorrentPath } from '../../peer/control/torrent-path.ts';
+import { isDigestPath, isTorrentPath, isWebUrl } from '../../peer/control/torrent-path.ts';
 import { ApiError } from '../api-errors.ts';
 import { ErrorSchema, Sha1ParamsSchema } from '../schemas.ts';
 import { RemoveQuerySchema } from './file-schemas.ts';
@@ -69,6 +69,8 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
             ? await folders.toRead(options.sha256, 'sha256, unless it has 64 hexadecimal digits or is a URL,')
             : options.sha256;
         const how = { folder, sha256, isUnattended: true, isConfined: !(await isOwnUser(request)) };
+        // A web server may be slow to send a torrent or a list. Those requests have their own limits.
+        if (isWebUrl(text)) reply.raw.setTimeout(0);
         const { sha1, warnings } = await peer.get(what, { ...options, ...how }).catch(refuse);
         const added = { ...(await peer.status(sha1)), ...(warnings.length > 0 && { warnings: [...warnings] }) };
         return reply.status(201).send(added);

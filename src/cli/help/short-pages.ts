@@ -54,7 +54,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       '--follow': 'Keep it at the newest version; your edits are kept',
       '--update': 'Bring an earlier download to the newest version, once',
       '--files': 'Download only these files and folders of it',
-      '--sha256': 'Digest of the file at a URL, or a list such as SHA256SUMS',
+      '--sha256': 'SHA-256 of a file, or a list such as SHA256SUMS',
       '--timeout': 'Fail after this long without progress, such as 5m',
       '--background': 'Let your peer get it, so you can close the terminal',
     },

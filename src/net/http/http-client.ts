@@ -108,20 +108,27 @@ interface Answer {
 }
 
 async function sendGuarded(target: HttpTarget, request: HttpRequest): Promise<Answer> {
+  let hasProxy = false;
   try {
     const route = await request.guard?.(target);
+    hasProxy = route?.addresses.length === 0;
     const response = await send(target.url, route, request);
-    const hasProxy = route?.addresses.length === 0;
     return { response, address: hasProxy ? literalAddressOf(target.url) : response.socket.remoteAddress };
   } catch (cause) {
     request.signal.throwIfAborted();
     if (cause instanceof CodedError) throw cause;
-    const code = codeOf(cause) ?? (cause as Error).message;
-    const message = /CERT|UNABLE_TO_VERIFY/.test(code)
-      ? `has a certificate that this machine does not trust (${code})`
-      : `cannot be reached (${code})`;
+    const message = whyUnreachable(cause as Error, hasProxy);
     throw new HttpError('UNREACHABLE', message, { cause, redirectHost: target.redirectedBy && target.url.host });
   }
+}
+
+/** The message of a proxy's error has its URL, and perhaps its password. */
+function whyUnreachable(cause: Error & { statusCode?: number }, hasProxy: boolean): string {
+  const code = codeOf(cause) ?? (hasProxy ? cause.name : cause.message);
+  if (/CERT|UNABLE_TO_VERIFY/.test(code)) return `has a certificate that this machine does not trust (${code})`;
+  if (!hasProxy) return `cannot be reached (${code})`;
+  const why = cause.statusCode ? `HTTP status ${cause.statusCode}` : code;
+  return `cannot be reached through the proxy (${why})`;
 }
 
 function send(url: URL, route: Route | undefined, request: HttpRequest): Promise<IncomingMessage> {

@@ -43,7 +43,7 @@ function isExcepted(url: URL, entry: string): boolean {
 
 function isWithin(host: string, network: string, bits: string | undefined): boolean {
   const [family, longest] = isIP(network) === 6 ? (['ipv6', 128] as const) : (['ipv4', 32] as const);
-  const prefix = Number(bits ?? longest);
+  const prefix = Number(bits || longest);
   if (isIP(host) !== isIP(network) || !Number.isInteger(prefix) || prefix < 0 || prefix > longest) return false;
   const list = new BlockList();
   list.addSubnet(network, prefix, family);

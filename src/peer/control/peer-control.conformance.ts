@@ -13,6 +13,8 @@ import { parseMagnet } from '../../bittorrent/magnet.ts';
 import { makeEntries } from '../disk/tree/testing/disk-tree.ts';
 import { folderOfSender } from '../sending/sender-folder.ts';
 import { InProcessMachine } from '../store/testing/in-process-machine.ts';
+import { TestSite } from '../urls/testing/test-site.ts';
+import { realWeb } from '../urls/web.ts';
 import type { LocalPeer } from './local-peer.ts';
 import { openPeer } from './open-peer.ts';
 import type { GetOptions, PeerControl, PeerEvent } from './peer-control.ts';
@@ -39,6 +41,7 @@ export function peerControlConformance(
       const local = await openPeer({
         ...place,
         keeps: 'everything',
+        web: realWeb({}),
         cluster,
         environment: { machine: new InProcessMachine() },
       });
@@ -325,6 +328,60 @@ export function peerControlConformance(
       await assert.rejects(peer.status(first.sha1), { code: 'NOT_FOUND' });
       assert.equal((await get('term', { previous: true })).sha1, first.sha1);
       await assert.rejects(peer.get('no term', { previous: true }), { code: 'NO_EARLIER' });
+    });
+
+    test('downloads a file from a URL under an ID, which then stands for its content', async (t) => {
+      const site = await TestSite.start(t, { stops: ['hold'] });
+      const events: PeerEvent[] = [];
+      t.after(peer.on((event) => events.push(event)));
+      const download = await peer.get(site.url('model.bin'), { sha256: site.sha256 });
+      const id = download.sha1;
+      await waitFor('half of it', async () => (await peer.status(id)).bytesDone === site.half);
+      const { state, size, web } = await peer.status(id);
+      assert.deepEqual([state, size, web?.id, web?.step], ['downloading', site.bytes.length, id, 'fetching']);
+      assert.equal((await peer.files(id))[0].path, 'model.bin');
+      await assert.rejects(peer.torrent(id), { code: 'NOT_NOW' });
+      await peer.pause(id);
+      await waitFor('the pause', () => events.some((each) => each.type === 'state' && each.content.state === 'paused'));
+      await peer.resume(id);
+
+      const complete = await download.completed();
+      assert.deepEqual(await readFile(complete.path), site.bytes);
+      assert.deepEqual([complete.name, complete.web?.isShared], ['model.bin', true]);
+      assert.equal(complete.web?.fromServer, site.bytes.length);
+      const listed = (await peer.list()).filter((each) => each.web).map(({ sha1 }) => sha1);
+      assert.deepEqual(listed, [complete.sha1]);
+      const isRemoved = (sha1: string) => events.some((each) => each.type === 'removed' && each.sha1 === sha1);
+      await waitFor('the events', () => isRemoved(id) && events.some(({ type }) => type === 'done'));
+      await peer.remove(id, { deleteFiles: true });
+      await waitFor('the removal', () => isRemoved(complete.sha1));
+      const done = events.flatMap((each) => (each.type === 'done' ? [[each.content.sha1, each.content.web?.id]] : []));
+      assert.deepEqual(done, [[complete.sha1, id]]);
+      assert.ok(!existsSync(complete.path));
+    });
+
+    test('keeps a file with credentials to itself, and refuses URLs with the same codes', async (t) => {
+      const site = await TestSite.start(t);
+      const events: PeerEvent[] = [];
+      t.after(peer.on((event) => events.push(event)));
+      const url = site.url('grades.bin');
+      const download = await peer.get(`${url}?key=secret`, { headers: { Authorization: 'secret' } });
+      const { sha1, isPrivate, web } = await download.completed();
+      assert.deepEqual([sha1, isPrivate, web?.isShared, web?.url], [download.sha1, true, false, url]);
+      assert.equal(site.requests[0].headers.authorization, 'secret');
+      await waitFor('the event', () => events.some(({ type }) => type === 'done'));
+      assert.doesNotMatch(JSON.stringify([events, await peer.list()]), /secret/);
+      await peer.remove(sha1, { deleteFiles: true });
+
+      const wrong = await peer.get(url, { sha256: '0'.repeat(64) });
+      await assert.rejects(wrong.completed(), { code: 'PAUSED' });
+      assert.equal((await peer.status(wrong.sha1)).reasonCode, 'WRONG_DIGEST');
+      await peer.remove(wrong.sha1);
+      await assert.rejects(peer.get(url, { headers: { Range: 'bytes=1-' } }), { code: 'BAD_REQUEST' });
+      await assert.rejects(peer.get(UNKNOWN, { sha256: site.sha256 }), { code: 'BAD_REQUEST' });
+      await assert.rejects(peer.get(url, { update: true }), { code: 'NOT_A_TORRENT' });
+      site.answer = (_request, response) => response.writeHead(404).end();
+      await assert.rejects(peer.get(url), { code: 'CANNOT_FETCH' });
     });
 
     test('refuses with the same codes', async () => {

@@ -3,6 +3,8 @@
 
 import { resolve } from 'node:path';
 import type { Scope } from '../../runtime/scope.ts';
+import { Watchdog } from '../../runtime/watchdog.ts';
+import { withoutSecrets } from '../base/web-url.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { STALL_MS } from '../content/stall.ts';
 import { shownUrl } from '../swarm/web/web-error.ts';
@@ -12,7 +14,7 @@ import { UrlDownloads } from '../urls/url-downloads.ts';
 import { realWeb, type Web } from '../urls/web.ts';
 import type { Peer } from './peer.ts';
 import type { ContentStatus, ResumeOptions, Stall, WebStatus } from './peer-control.ts';
-import { PeerError } from './peer-error.ts';
+import { PeerError, timedOut } from './peer-error.ts';
 import type { LocalGetOptions, TorrentBytes } from './start-download.ts';
 
 /** The caller of a route waits this long for a busy server. */
@@ -32,6 +34,7 @@ export interface WebDownloadsOptions {
 export class WebDownloads {
   readonly #urls: UrlDownloads;
   readonly #downloads: string;
+  readonly #scope: Scope;
 
   /** @param changed is told the IDs and sha1s whose statuses may have changed */
   constructor(peer: Peer, options: WebDownloadsOptions, changed: (sha1: string) => void, scope: Scope) {
@@ -51,6 +54,7 @@ export class WebDownloads {
     const web = options.web ?? realWeb();
     this.#urls = new UrlDownloads({ scope, manager, contents, meetings, web }, options.remembers ?? false);
     this.#downloads = options.downloads;
+    this.#scope = scope;
     this.#urls.on(({ id, job: { file } }) => {
       if (file?.sha1 && contents.get(file.sha1)) changed(file.sha1);
       changed(id);
@@ -75,7 +79,9 @@ export class WebDownloads {
     const asked = await this.#ask(url, request);
     if (asked instanceof Uint8Array) return { bytes: asked, called: shownUrl(url) };
     const folder = resolve(request.folder ?? this.#downloads);
-    return (await this.#urls.add(asked, { ...request, folder, paused: request.paused || request.preview })).id;
+    const paused = request.paused || request.preview;
+    const download = await this.#urls.add(asked, { ...request, folder, paused, keepsEarlier: request.givesUp });
+    return download.id;
   }
 
   /** For a request that only a torrent can satisfy. @throws {PeerError} NOT_A_TORRENT; as `UrlDownloads.ask` */
@@ -139,9 +145,29 @@ export class WebDownloads {
     await Promise.all(awaited.map((download) => download.stay(signal)));
   }
 
-  #ask(url: string, request: Request): ReturnType<UrlDownloads['ask']> {
-    const patienceMs = request.isUnattended ? UNATTENDED_PATIENCE_MS : request.timeoutMs;
-    return this.#urls.ask(url, { ...request, patienceMs, onRetry: request.onWarning });
+  /** @throws {PeerError} TIMED_OUT; as `UrlDownloads.ask` */
+  async #ask(url: string, request: Request): ReturnType<UrlDownloads['ask']> {
+    const { timeoutMs, isUnattended, onWarning } = request;
+    const shown = withoutSecrets(url);
+    let reason = 'the server is silent';
+    const onRetry = (why: string) => {
+      reason = `the server fails: ${why}`;
+      onWarning?.(`${shown}: ${why}`);
+    };
+    const late = new AbortController();
+    const giveUp = () => late.abort(timedOut(shown, timeoutMs!, reason));
+    const watchdog = timeoutMs === undefined ? undefined : new Watchdog(this.#scope, timeoutMs, giveUp);
+    try {
+      return await this.#urls.ask(url, {
+        ...request,
+        signal: AbortSignal.any([request.signal, late.signal]),
+        patienceMs: isUnattended ? UNATTENDED_PATIENCE_MS : timeoutMs,
+        onRetry,
+        onData: () => watchdog?.refresh(),
+      });
+    } finally {
+      watchdog?.cancel();
+    }
   }
 }
 

@@ -31,7 +31,7 @@ export function statedDigest(reply: {
  * @throws {UrlError} BAD_DIGEST
  */
 export function listedDigest(text: string, names: readonly string[], called: string): string {
-  const lines = text.split('\n').flatMap((line) => parseLine(line.trim()) ?? []);
+  const lines = text.split(/[\r\n]+/).flatMap((line) => parseLine(line.trim()) ?? []);
   if (lines.length === 0)
     throw new UrlError('BAD_DIGEST', `${called} has no SHA-256; give a file as sha256sum writes it`);
   if (lines.length === 1 && ['', '-', 'stdin'].includes(lines[0].name)) return lines[0].digest;

@@ -30,6 +30,8 @@ export interface Asking {
   readonly retries: Retries;
   /** The requests end with it. */
   readonly scope: Scope;
+  /** See `Reply.onData`. */
+  readonly onData?: (() => void) | undefined;
 }
 
 /** Returns the reply of a server that has a file. @throws {UrlError} CANNOT_FETCH; the reason of the scope's signal */
@@ -96,16 +98,18 @@ async function readList(path: string): Promise<string> {
 async function ask<Result>(
   address: Address,
   headers: Record<string, string>,
-  { web, retries, scope }: Asking,
+  { web, retries, scope, onData }: Asking,
   use: (reply: Reply) => Promise<Result>,
 ): Promise<Result> {
   const once = async () => {
     const reply = await Reply.open(web, address, headers, scope);
+    reply.onData = onData;
     let result: Result | undefined;
     try {
       result = await use(reply);
       return result;
     } finally {
+      reply.onData = undefined;
       if (result !== reply) reply.close();
     }
   };

@@ -28,6 +28,8 @@ export class Reply {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly file: ServedFile;
+  /** Is called whenever bytes arrive. */
+  onData: (() => void) | undefined;
   readonly #chunks: AsyncIterator<Uint8Array>;
   readonly #scope: Scope;
   /** What `peek` has read. */
@@ -78,7 +80,9 @@ export class Reply {
     const next = this.#chunks.next().catch((cause) => {
       throw new WebError('FAILED', `its reply broke off (${codeOf(cause) ?? 'no end'})`, { cause });
     });
-    return (await unlessSilent(next, this.#scope)).value;
+    const { value } = await unlessSilent(next, this.#scope);
+    this.onData?.();
+    return value;
   }
 
   /** Returns at least this many bytes, unless the reply ends first. `read` returns them again. */

@@ -150,15 +150,21 @@ export class ServerFetch {
     const { start, end, total } = statedRange(reply.status, reply.headers);
     const length = Number(reply.headers['content-length'] ?? end - start);
     const isRest = reply.status === 206 && start === part.bytes && start < end && length === end - start;
-    const stated = versionIn(reply, this.#options.address, this.#options.sha256);
-    // A range need not repeat the time of the file, and `If-Range` has covered that.
-    const version = { ...stated, validator: stated.validator ?? part.version.validator };
-    if (!isRest || total === undefined || end > total || !isSameVersion(part.version, version)) {
+    if (!isRest || total === undefined || end > total || !isSameVersion(part.version, this.#versionOfRange(reply))) {
       return await this.#refuseRange();
     }
     part.learnSize(total);
     this.#isJoined = true;
     return end;
+  }
+
+  /** A range need not repeat the digest, which is checked in the end, nor the time, which `If-Range` has covered. */
+  #versionOfRange(reply: Reply): PartVersion {
+    const { sha256, validator } = this.#part.version;
+    const stated = versionIn(reply, this.#options.address, this.#options.sha256);
+    const omitsTime = validator?.endsWith(' GMT') && reply.headers['last-modified'] === undefined;
+    const keptTime = omitsTime ? validator : undefined;
+    return { ...stated, sha256: stated.sha256 ?? sha256, validator: stated.validator ?? keptTime };
   }
 
   async #refuseRange(): Promise<never> {

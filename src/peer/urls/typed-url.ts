@@ -59,9 +59,11 @@ export function isPrivate({ url, headers }: Address): boolean {
   return search + username + password !== '' || Object.keys(headers).length > 0;
 }
 
-/** Tells one request from another without its secrets. Headers do not count, because tokens expire. */
-export function sourceOf({ url }: Address): string {
-  return hash('sha256', url);
+/** Tells one request from another without its secrets. Headers and the password do not count, because they expire. */
+export function sourceOf(address: Address): string {
+  const url = new URL(address.url);
+  url.password = '';
+  return hash('sha256', url.href);
 }
 
 /** Returns the names in the path of a URL. */

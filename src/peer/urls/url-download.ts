@@ -108,6 +108,7 @@ export class UrlDownload {
         isPaused: job?.isPaused,
       });
       if (job) this.#progress = new UrlProgress(this.#parts.scope.clock);
+      if (reply) this.#progress.size = reply.file.size;
       if (this.#job.isPaused) begun.resolve();
       else this.#run(reply, overwrite, begun.resolve);
     };
@@ -134,14 +135,7 @@ export class UrlDownload {
       const { state } = this;
       if (state.name !== 'complete') await this.#stop({ name: 'paused' });
       if (deletesFiles) await deleteWorkFolder(this.path);
-      const isOurs = state.name === 'complete' && state.file.isOurs;
-      const isUnchanged =
-        isOurs &&
-        isSameState(
-          state.file.state,
-          orNothing(() => fileStateAt(this.path)),
-        );
-      if (deletesFiles && isUnchanged) rmSync(this.path);
+      if (deletesFiles && state.name === 'complete' && this.#isUntouched(state.file)) rmSync(this.path);
       await this.#owner.save(this, undefined);
       await this.#stop({ name: 'removed' });
     });
@@ -163,6 +157,11 @@ export class UrlDownload {
   /** See `stayForWaiting`. */
   async stay(signal: AbortSignal): Promise<void> {
     if (this.waiting > 0) await stayForWaiting(this.content!, this.#membership?.meeting, signal);
+  }
+
+  #isUntouched({ isOurs, state }: VerifiedFile): boolean {
+    const present = orNothing(() => fileStateAt(this.path));
+    return isOurs && isSameState(state, present);
   }
 
   async #command(work: () => Promise<void>): Promise<void> {

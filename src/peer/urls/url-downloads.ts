@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { Emitter } from '../../runtime/emitter.ts';
 import type { PeerContent } from '../content/peer-content.ts';
@@ -30,6 +31,8 @@ export interface AskOptions {
   readonly patienceMs?: number | undefined;
   /** Is told why the server is asked again. */
   readonly onRetry?: ((message: string) => void) | undefined;
+  /** Is called whenever the server sends bytes. */
+  readonly onData?: (() => void) | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -48,6 +51,8 @@ export interface AddOptions {
   readonly overwrite?: boolean | undefined;
   readonly paused?: boolean | undefined;
   readonly isUnattended?: boolean | undefined;
+  /** True if the earlier downloads of this peer belong to the same command, so that none may be replaced. */
+  readonly keepsEarlier?: boolean | undefined;
 }
 
 /** The downloads of a peer from URLs. Each path has at most one. See the README. */
@@ -116,19 +121,17 @@ export class UrlDownloads {
    * @throws {UrlError}; the signal's reason
    */
   async ask(text: string, options: AskOptions): Promise<Uint8Array | AskedFile> {
-    const { signal, isConfined = false, patienceMs = FIRST_REQUEST.askedMs, onRetry = () => {} } = options;
+    const { signal, isConfined = false, patienceMs = FIRST_REQUEST.askedMs, onRetry = () => {}, onData } = options;
     const url = parseUrl(text);
     const address = { url: url.href, headers: checkedHeaders(options.headers), isConfined };
     signal.throwIfAborted();
     const scope = this.#parts.scope.child();
     const cancel = () => void scope.close(signal.reason);
     signal.addEventListener('abort', cancel);
-    const retries = new Retries({ ...FIRST_REQUEST, askedMs: patienceMs }, (why) =>
-      onRetry(`${shownUrl(url)}: ${why}`),
-    );
+    const retries = new Retries({ ...FIRST_REQUEST, askedMs: patienceMs }, onRetry);
     let asked: Uint8Array | AskedFile | undefined;
     try {
-      asked = await askServer(address, options.sha256, { web: this.#parts.web, retries, scope });
+      asked = await askServer(address, options.sha256, { web: this.#parts.web, retries, scope, onData });
       return asked;
     } finally {
       signal.removeEventListener('abort', cancel);
@@ -148,8 +151,11 @@ export class UrlDownloads {
       const name = usableName(folder, saveAs ?? fileNameOf(new URL(address.url)));
       const request = { address, sha256, isShared: share === true || !isPrivate(address), peers, isUnattended };
       const job = { folder, name, shownUrl: shownUrl(address.url), addedMs: scope.clock.unixMs(), request, isPaused };
-      const download = this.#at(join(folder, name), request) ?? this.#enterNew(job);
-      await download.start({ job, reply, overwrite });
+      const download = this.#at(join(folder, name), request, options.keepsEarlier) ?? this.#enterNew(job);
+      // Without ranges, a new start would lose all bytes.
+      const isRepeated = download.state.name === 'running' && isDeepStrictEqual(download.job.request, request);
+      if (isRepeated && !overwrite) reply.close();
+      else await download.start({ job, reply, overwrite });
       return download;
     } catch (error) {
       reply.close();
@@ -169,8 +175,9 @@ export class UrlDownloads {
   }
 
   /** @throws {UrlError} IN_USE if it is busy with another file */
-  #at(path: string, { address, sha256 }: UrlRequest): UrlDownload | undefined {
+  #at(path: string, { address, sha256 }: UrlRequest, keepsEarlier = false): UrlDownload | undefined {
     const download = this.#byId.values().find((each) => each.path === path);
+    if (download && keepsEarlier) throw inUse(path);
     const { request, isPaused } = download?.job ?? {};
     const isBusy = request && !isPaused && download?.state.name !== 'failed';
     if (isBusy && request.address.url !== address.url && (!sha256 || sha256 !== request.sha256)) throw inUse(path);
@@ -244,5 +251,5 @@ function usableName(folder: string, name: string): string {
 }
 
 function inUse(path: string): UrlError {
-  return new UrlError('IN_USE', `another URL is being downloaded to ${path}; choose another folder for this one`);
+  return new UrlError('IN_USE', `another URL is downloaded to ${path}; choose another folder for this one`);
 }

@@ -55,7 +55,11 @@ export class UrlRun {
     this.#options = options;
     this.#scope = scope;
     this.#path = join(options.job.folder, options.job.name);
-    this.#retries = new Retries(options.request.isUnattended ? UNATTENDED : ATTENDED, options.progress.retry);
+    this.#retries = new Retries(options.request.isUnattended ? UNATTENDED : ATTENDED, (message) => {
+      options.progress.retry(message);
+      // The server may be away for hours, and `resume` must not wait for it.
+      options.begun();
+    });
   }
 
   /**

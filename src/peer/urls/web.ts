@@ -1,6 +1,7 @@
 // Requests for a URL that the user typed. The simulation puts its own server in place of `realWeb`.
 
 import type { IncomingHttpHeaders } from 'node:http';
+import { unescape as decodeLeniently } from 'node:querystring';
 import { addressKind, isIpv4LinkLocal, isOwnAddress } from '../../net/address-kind.ts';
 import { ConnectionPool } from '../../net/http/connection-pool.ts';
 import { type HttpTarget, httpRequest, literalAddressOf, type Route } from '../../net/http/http-client.ts';
@@ -28,44 +29,62 @@ export type Web = (address: Address, headers: Record<string, string>, signal: Ab
 
 type Variables = Parameters<typeof proxyFor>[1];
 
+/** A proxy says with these that it will not or cannot reach a server. */
+const PROXY_FAILURES: ReadonlySet<number> = new Set([403, 407, 500, 502, 503, 504]);
+
 export function realWeb(variables: Variables = process.env): Web {
   return async (address, headers, signal) => {
     const url = new URL(address.url);
-    const reply = ask(address, headers, signal, variables);
-    if (!isInThisNetwork(url)) return await reply;
+    const usual = ask(address, headers, signal, (to) => proxyFor(to, variables));
+    if (!isInThisNetwork(url) || !hasProxy(url, variables)) return await usual;
+    if (await usual.then(isFromServer, () => false)) return await usual;
     // A site's proxy seldom reaches a link of `share --link`, and `no_proxy` seldom names every machine.
-    const [outcome] = await Promise.allSettled([reply]);
-    const isRefused = outcome.status === 'rejected' || outcome.value.status >= 400;
-    return isRefused && hasProxy(url, variables) ? await ask(address, headers, signal, {}) : await reply;
+    const direct = ask(address, headers, signal, (to) => (to.host === url.host ? undefined : proxyFor(to, variables)));
+    return await direct.catch((error) => (error.code === 'UNREACHABLE' ? usual : Promise.reject(error)));
   };
 }
 
 async function ask(
-  { url, headers: credentials, isConfined }: Address,
+  address: Address,
   headers: Record<string, string>,
   signal: AbortSignal,
-  variables: Variables,
+  proxyOf: (url: URL) => URL | undefined,
 ): Promise<WebReply> {
+  const { url, credentials } = withoutLogin(address);
   const pool = new ConnectionPool();
   signal.addEventListener('abort', () => queueMicrotask(() => pool.close()));
   const guard = async (target: HttpTarget): Promise<Route> => {
-    const proxy = proxyFor(target.url, variables);
+    const proxy = proxyOf(target.url);
     const route = proxy ? routeThrough(proxy, target.url) : await pool.routeTo(target.url, signal);
     const literal = literalAddressOf(target.url);
     const addresses = proxy && literal ? [{ address: literal, family: 0 }] : route.addresses;
     if (target.redirectedBy !== undefined) checkAddresses(target, { addresses });
-    if (isConfined && addresses.some(({ address }) => isOfThisMachine(address))) {
+    if (address.isConfined && addresses.some((each) => isOfThisMachine(each.address))) {
       throw new WebError('NOT_ALLOWED', "it is on the peer's own machine, where only the peer's user may get files");
     }
     return route;
   };
   try {
     const request = { signal, headers, credentials, guard, maxRedirects: MAX_REDIRECTS };
-    const { status, response, redirects } = await httpRequest({ url: new URL(url) }, request);
+    const { status, response, redirects } = await httpRequest({ url }, request);
     return { status, headers: response.headers, redirects, body: response };
   } catch (error) {
     throw asWebError(error);
   }
+}
+
+/** As a header, the password of a URL follows the same redirects as other credentials. */
+function withoutLogin(address: Address): { url: URL; credentials: Address['headers'] } {
+  const url = new URL(address.url);
+  if (url.username + url.password === '') return { url, credentials: address.headers };
+  const login = Buffer.from(decodeLeniently(`${url.username}:${url.password}`));
+  url.username = '';
+  url.password = '';
+  return { url, credentials: { authorization: `Basic ${login.toString('base64')}`, ...address.headers } };
+}
+
+function isFromServer({ status, headers }: WebReply): boolean {
+  return !PROXY_FAILURES.has(status) || headers['retry-after'] !== undefined;
 }
 
 /** Cloud machines keep their credentials at a link-local address. */

@@ -8,6 +8,7 @@ import { type TestContext, test } from 'node:test';
 import fastify from 'fastify';
 import { validatorCompiler } from 'fastify-type-provider-zod';
 import { newCertificate, writeCertificate } from '../../../../test/harness/certificate.ts';
+import { TestSite } from '../../../peer/urls/testing/test-site.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { MAX_WRONG_TRIES } from '../../access/wrong-tries.ts';
 import { CertificateFiles } from '../../tls/certificate-files.ts';
@@ -69,6 +70,22 @@ test('people on other machines need the password, and the user of this machine d
   assert.equal((await ask('POST', '/api/v1/contents', { cookie: pair, body })).code, 'NOT_ALLOWED');
   assert.equal((await ask('DELETE', '/api/v1/session', { cookie: pair })).status, 204);
   assert.equal((await ask('GET', '/api/v1/peer', { cookie: pair })).status, 401);
+});
+
+test("people on other machines get no file from a server on the peer's own machine", async (t) => {
+  const { peer, ask, signIn } = await startRemote(t);
+  const site = await TestSite.start(t);
+  const [cookie] = (await signIn(PASSWORD)).cookie.split('; ');
+  const content = site.url('local.bin');
+  const add = (more: object) => ask('POST', '/api/v1/contents', { cookie, body: JSON.stringify({ content, ...more }) });
+  for (const more of [{ sha256: site.sha256 }, { sha256: site.url('SUMS') }, { headers: { a: 'b' } }]) {
+    assert.equal((await add(more)).code, 'CANNOT_FETCH');
+  }
+  assert.deepEqual(site.requests, []);
+  // Only the reply shows that it is no torrent.
+  assert.equal((await add({})).code, 'CANNOT_FETCH');
+  assert.deepEqual(await peer.control.list(), []);
+  assert.equal((await peer.ask('POST', '/contents', { content })).status, 201);
 });
 
 test('guessing is limited, even if many guesses arrive at the same time', async (t) => {

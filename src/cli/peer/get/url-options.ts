@@ -15,6 +15,10 @@ export type UrlOptions = Pick<PeerGetOptions, 'sha256' | 'headers' | 'share'>;
 export function urlOptionsOf(wanted: readonly string[], options: GetOptions, command: CommandUnknownOpts): UrlOptions {
   const { sha256, header, share } = options;
   if (sha256 !== undefined) checkDigest(sha256, wanted, options, command);
+  // Without quotes, the words of a secret would be searched for as names in the network.
+  if (header && !wanted.every(isWebUrl)) {
+    command.error('error: --header works only with URLs; put its value in quotes, and get other contents without it');
+  }
   const lines = header?.flatMap((each) =>
     each.startsWith('@') ? linesIn(each.slice(1)) : { line: each, where: '--header' },
   );
@@ -58,7 +62,9 @@ function linesIn(path: string): Line[] {
       cause,
     });
   }
-  const lines = text.split('\n').map((line, index) => ({ line: line.trim(), where: `line ${index + 1} of ${path}` }));
+  const lines = text
+    .split(/\r\n?|\n/)
+    .map((line, index) => ({ line: line.trim(), where: `line ${index + 1} of ${path}` }));
   const headers = lines.filter(({ line }) => line !== '' && !line.startsWith('#'));
   if (headers.length === 0) throw new CommandError('BAD_HEADER', `${path} has no header; write one as "Name: value"`);
   return headers;
@@ -69,6 +75,8 @@ function headersOf(lines: readonly Line[]): Record<string, string> {
   for (const { line, where } of lines) {
     const [, typed, value] = /^\s*([\w!#$%&'*+.^`|~-]+)\s*:(.*)$/.exec(line) ?? [];
     if (typed === undefined) throw new CommandError('BAD_HEADER', `${where} is no header; write it as "Name: value"`);
+    // A script's variable may be empty.
+    if (value.trim() === '') throw new CommandError('BAD_HEADER', `${where} has no value; write it as "Name: value"`);
     const name = typed.toLowerCase();
     const earlier = headers.get(name);
     headers.set(

@@ -11,7 +11,7 @@ import type { LocalPeer } from '../local-peer.ts';
 import { type OpenPeerOptions, openPeer } from '../open-peer.ts';
 import type { ContentStatus, PeerControl } from '../peer-control.ts';
 
-export interface RoomOptions extends Pick<OpenPeerOptions, 'localDiscovery' | 'uploadRate'> {
+export interface RoomOptions extends Pick<OpenPeerOptions, 'localDiscovery' | 'uploadRate' | 'downloadRate' | 'web'> {
   readonly clock?: Clock;
 }
 

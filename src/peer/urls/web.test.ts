@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { TestSite } from './testing/test-site.ts';
+import { UrlUser } from './testing/url-user.ts';
+import { realWeb } from './web.ts';
+
+const BASIC = `Basic ${btoa('ann:p@ss%')}`;
+
+function ask(t: TestContext, url: string, proxy?: TestSite) {
+  return realWeb({ http_proxy: proxy?.url('') })({ url, headers: {}, isConfined: false }, {}, t.signal);
+}
+
+async function answering(t: TestContext, status: number, headers = {}): Promise<TestSite> {
+  const site = await TestSite.start(t);
+  site.answer = (_request, response) => response.writeHead(status, headers).end();
+  return site;
+}
+
+test('credentials follow redirects only while these stay at their origin', async (t) => {
+  const [home, cdn] = [await TestSite.start(t), await TestSite.start(t)];
+  const next: Record<string, string> = { '/a': '/b', '/b': home.url('c'), '/c': cdn.url() };
+  home.answer = (request, response) =>
+    request.url! in next ? response.writeHead(302, { location: next[request.url!] }).end() : response.end('file');
+  cdn.answer = (_request, response) => response.writeHead(302, { location: home.url('back') }).end();
+  const user = await UrlUser.open(t);
+  await user.get(home.url('a').replace('//', '//ann:p%40ss%@'), { headers: { 'X-Key': 'key' } });
+  const seen = ({ requests }: TestSite) => requests.map(({ headers }) => [headers.authorization, headers['x-key']]);
+  const none = [undefined, undefined];
+  assert.deepEqual(seen(home), [[BASIC, 'key'], [BASIC, 'key'], [BASIC, 'key'], none]);
+  assert.deepEqual(seen(cdn), [none]);
+});
+
+test('a list on another server gets no credentials', async (t) => {
+  const [site, lists] = [await TestSite.start(t), await TestSite.start(t)];
+  lists.bytes = Buffer.from(site.sha256);
+  const user = await UrlUser.open(t);
+  const { web } = await user.get(site.url(), { sha256: lists.url(), headers: { cookie: 'a' }, share: true });
+  assert.deepEqual([site.requests[0].headers.cookie, lists.requests[0].headers.cookie], ['a', undefined]);
+  assert.equal(web?.isShared, true);
+});
+
+test('a certificate must be trusted', async (t) => {
+  const site = await TestSite.start(t, { isSecure: true });
+  await assert.rejects(ask(t, site.url()), { message: /does not trust/ });
+});
+
+test('a server in this network is asked directly if the proxy fails, but its redirects keep the proxy', async (t) => {
+  const elsewhere = await TestSite.start(t);
+  const site = await answering(t, 302, { location: elsewhere.url() });
+  const proxy = await TestSite.start(t);
+  for (const status of [403, 407, 503, undefined]) {
+    proxy.answer = ({ url }, response) => {
+      if (url === elsewhere.url()) response.end();
+      else if (status) response.writeHead(status).end();
+      else response.destroy();
+    };
+    assert.equal((await ask(t, site.url(), proxy)).status, 200);
+  }
+  assert.deepEqual([site.requests.length, elsewhere.requests.length], [4, 0]);
+});
+
+test('an answer of the server through the proxy counts', async (t) => {
+  const site = await TestSite.start(t);
+  for (const [status, headers] of [[404], [401], [429], [503, { 'retry-after': '9' }]] as const) {
+    assert.equal((await ask(t, site.url(), await answering(t, status, headers))).status, status);
+  }
+  assert.deepEqual(site.requests, []);
+});
+
+test("the proxy's answer is reported if there is no direct way", async (t) => {
+  const site = await TestSite.start(t);
+  site.answer = (_request, response) => response.destroy();
+  const proxy = await answering(t, 403);
+  assert.equal((await ask(t, site.url(), proxy)).status, 403);
+  proxy.answer = site.answer;
+  await assert.rejects(ask(t, site.url(), proxy), { message: /cannot be reached through the proxy/ });
+});

@@ -71,7 +71,10 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         querystring: FilesQuerySchema,
         response: { 200: FilesSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema },
       },
-      handler: async ({ params: { sha1 }, query: { after, limit } }) => (await present(sha1)).files(after, limit),
+      handler: async ({ params: { sha1 }, query: { after, limit } }) => {
+        if (!peer.isOnlyFile(sha1)) return (await present(sha1)).files(after, limit);
+        return { files: (await peer.files(sha1)).slice(after), total: 1, next: null };
+      },
     });
 
     app.route({

@@ -184,11 +184,7 @@ describe('get URL', { concurrency: 2 }, () => {
     assertHas(site);
     assert.equal(site.askedRanges.at(-1), `bytes=${site.half}-`);
     assert.ok(!(await run(['list', '--json']).ended()).stdout.includes(SECRET));
-    const isDatabase = (name: string) => name.includes('peer.db');
-    assert.deepEqual(
-      filesWithSecret(stage.path('data')).filter((name) => !isDatabase(name)),
-      [],
-    );
+    assert.deepEqual(filesWithSecret(stage.path('data')), []);
     const removed = await run(['remove', 'file.bin', '--delete-files']).ended();
     assert.deepEqual([removed.code, readdirSync(stage.path('out'))], [0, []], removed.stderr);
   });

@@ -327,9 +327,19 @@ export class PeerDatabase {
   saveJob(kind: JobKind, id: string, state: string | undefined): void {
     const save = 'INSERT INTO JOB VALUES (?, ?, ?) ON CONFLICT DO UPDATE SET state = excluded.state';
     const remove = 'DELETE FROM JOB WHERE kind = ? AND id = ?';
-    this.#sql.guard(() =>
-      state === undefined ? this.#sql.run(remove, kind, id) : this.#sql.run(save, kind, id, state),
-    );
+    const write = () => (state === undefined ? this.#sql.run(remove, kind, id) : this.#sql.run(save, kind, id, state));
+    this.#sql.guard(() => (kind === 'url' ? this.#leavingNoTrace(write) : write()));
+  }
+
+  /** A URL's job may have had credentials. Free pages and the journal would keep them. */
+  #leavingNoTrace(write: () => unknown): void {
+    this.#db.exec('PRAGMA secure_delete = ON');
+    try {
+      write();
+    } finally {
+      this.#db.exec('PRAGMA secure_delete = OFF');
+    }
+    this.#db.exec('PRAGMA wal_checkpoint(TRUNCATE)');
   }
 
   /** Deletes all rows of a content. */

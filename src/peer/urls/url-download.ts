@@ -61,6 +61,7 @@ export class UrlDownload {
     this.#parts = parts;
     this.#owner = owner;
     this.#progress = new UrlProgress(parts.scope.clock);
+    if (job.isPaused) Object.assign(this.#progress, job.shown);
     this.#state = job.request ? { name: 'paused' } : { name: 'complete', file: job.file!, isFetcher: false };
   }
 
@@ -125,7 +126,8 @@ export class UrlDownload {
     return this.#command(async () => {
       if (this.#state.name === 'complete') return;
       await this.#stop({ name: 'paused' });
-      await this.#save({ ...this.#job, isPaused: true });
+      const { size, bytesDone } = this.#progress;
+      await this.#save({ ...this.#job, isPaused: true, shown: { size, bytesDone } });
     });
   }
 

@@ -45,6 +45,8 @@ export interface UrlJob {
   /** Only while it is unfinished, and stored only by a peer that resumes it by itself. */
   readonly request?: UrlRequest | undefined;
   readonly isPaused?: boolean | undefined;
+  /** What it showed when the user last paused it. */
+  readonly shown?: { readonly size: number | undefined; readonly bytesDone: number } | undefined;
   /** From this request, or from an earlier one for the same path. */
   readonly file?: VerifiedFile | undefined;
 }

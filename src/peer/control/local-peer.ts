@@ -7,7 +7,6 @@ import type { CodeQuestion, PrivateSenderOptions } from '../sending/private/priv
 import { AwaitedNames } from './awaited-names.ts';
 import { contentHandle, pathOf, sharedContent } from './completion.ts';
 import { ContentEvents } from './content-events.ts';
-import { contentStatus } from './content-status.ts';
 import { Deliveries } from './deliveries/deliveries.ts';
 import { modeFrom } from './deliveries/delivery-request.ts';
 import { delivery } from './deliveries/delivery-wait.ts';
@@ -36,12 +35,13 @@ import { closedError, PeerError, unknownContent } from './peer-error.ts';
 import type { PeerService, ServiceOptions } from './service/peer-service.ts';
 import type { Hash } from './service/shares.ts';
 import { type LocalGetOptions, startDownload, type TorrentBytes } from './start-download.ts';
+import { StatusList, type StatusWatch } from './status-list.ts';
 import { isWebUrl } from './torrent-path.ts';
 import { type Asked, UserMemory, type UserMemoryOptions } from './user-memory.ts';
 import type { WebDownloads, WebDownloadsOptions } from './web-downloads.ts';
 
 /** News about trackers, clusters and the network. */
-export type { CodeQuestion, LocalGetOptions, PeerNotice, TorrentBytes };
+export type { CodeQuestion, LocalGetOptions, PeerNotice, StatusWatch, TorrentBytes };
 
 export interface LocalPeerOptions extends WebDownloadsOptions {
   /** The cluster's key. Machines that have the same accept each other's offers without asking. */
@@ -58,15 +58,6 @@ export interface LocalPeerOptions extends WebDownloadsOptions {
 
 export type LocalSendOptions = SendOptions & Pick<PrivateSenderOptions, 'confirm'>;
 
-/** Follows the statuses of all contents at no cost for the idle ones. */
-export interface StatusWatch {
-  /**
-   * Returns the statuses that may have changed since the last call, by sha1; undefined for a content that was removed.
-   */
-  take(): Map<string, ContentStatus | undefined>;
-  end(): void;
-}
-
 /**
  * `PeerControl` for a peer in this process, from `openPeer`. Its further members are for the commands and routes that
  * run the peer, and return plain data too.
@@ -77,11 +68,10 @@ export class LocalPeer implements PeerControl {
   readonly #memory: UserMemory | undefined;
   readonly #peer: Peer;
   readonly #options: LocalPeerOptions;
+  readonly #statuses: StatusList;
   readonly #events = new ContentEvents();
   /** Owns the requests and what they leave running. It closes before the layers below. */
   readonly #scope: Scope;
-  /** The sha1s that each `StatusWatch` has yet to take, besides those that the manager reports. */
-  readonly #watches = new Set<Set<string>>();
   #service: PeerService | undefined;
   #web: WebDownloads | undefined;
   #webLoaded: Promise<WebDownloads> | undefined;
@@ -92,6 +82,7 @@ export class LocalPeer implements PeerControl {
     this.#options = options;
     this.#scope = peer.scope.child();
     this.deliveries = new Deliveries(peer, options);
+    this.#statuses = new StatusList(peer, this.deliveries, () => this.#web);
     this.awaited = new AwaitedNames(this, peer.manager.storage.jobs('awaited'), this.#scope);
     this.#memory = options.user && new UserMemory(options.user, () => this.watchStatuses(), this.#scope);
     peer.contents.on(this.#tell);
@@ -182,7 +173,7 @@ export class LocalPeer implements PeerControl {
   }
 
   async status(sha1: string): Promise<ContentStatus> {
-    return this.#webStatus(sha1) ?? this.#statusOf(await this.#shown(sha1));
+    return this.#webStatus(sha1) ?? this.#statuses.of(await this.#shown(sha1));
   }
 
   async pause(id: string): Promise<void> {
@@ -267,25 +258,11 @@ export class LocalPeer implements PeerControl {
 
   /** The same as `list`, for callers that cannot wait. */
   get contents(): ContentStatus[] {
-    const sha1s = [...this.#peer.contents.all.map(({ sha1 }) => sha1), ...(this.#web?.listed ?? [])];
-    return sha1s.flatMap((sha1) => this.#listed(sha1) ?? []);
+    return this.#statuses.all;
   }
 
   watchStatuses(): StatusWatch {
-    const { take, end } = this.#peer.manager.contents.watch();
-    const changed = new Set<string>();
-    this.#watches.add(changed);
-    return {
-      take: () => {
-        const sha1s = [...take(), ...changed];
-        changed.clear();
-        return new Map(sha1s.map((sha1) => [sha1, this.#listed(sha1)]));
-      },
-      end: () => {
-        this.#watches.delete(changed);
-        end();
-      },
-    };
+    return this.#statuses.watch();
   }
 
   /** Like `ContentStatus.stall`, for any time without progress. @throws {PeerError} NOT_FOUND */
@@ -344,7 +321,7 @@ export class LocalPeer implements PeerControl {
   /** Returns the details of a content. @throws {PeerError} NOT_FOUND */
   content(sha1: string): LocalContent {
     const content = this.#existing(sha1);
-    return new LocalContent(content, () => this.#peer.contents.get(content.sha1) === content, this.#statusOf);
+    return new LocalContent(content, () => this.#peer.contents.get(content.sha1) === content, this.#statuses.of);
   }
 
   /** @returns a function that removes the listener */
@@ -388,26 +365,10 @@ export class LocalPeer implements PeerControl {
     return delivery({ status, settled: this.deliveries.settled }, this.#scope);
   }
 
-  readonly #statusOf = (content: PeerContent): ContentStatus => {
-    const status = contentStatus(
-      content,
-      this.#peer.paths.statusOf(content.sha1),
-      this.deliveries.summary(content.sha1),
-    );
-    return this.#web?.describe(content, status) ?? status;
-  };
-
-  /** Returns what the list has under this sha1. */
-  #listed(sha1: string): ContentStatus | undefined {
-    const content = this.#peer.contents.get(sha1);
-    if (!content) return this.#web?.statusOf(sha1);
-    return this.#web?.isHidden(content) ? undefined : this.#statusOf(content);
-  }
-
   readonly #tell = (sha1: string): void => {
     if (this.#scope.isClosed) return;
-    const status = this.#listed(sha1);
-    for (const changed of this.#watches) changed.add(sha1);
+    const status = this.#statuses.get(sha1);
+    this.#statuses.changed(sha1);
     this.deliveries.changed(sha1);
     // The user's next command may come as soon as this one has said that it is done, or has failed.
     if (!status || status.state === 'seeding' || status.state === 'paused') this.#memory?.publish();

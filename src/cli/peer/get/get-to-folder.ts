@@ -1,45 +1,29 @@
-import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
-import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
-import {
-  checkFilePatterns,
-  hasFailed,
-  isFromPublisher,
-  isUnshared,
-  RETRY_MS,
-} from '../../../peer/control/completion.ts';
+import { isUnshared, RETRY_MS } from '../../../peer/control/completion.ts';
 import type { LocalGetOptions, LocalPeer } from '../../../peer/control/local-peer.ts';
-import type { CompleteContent, ContentHandle, ContentStatus } from '../../../peer/control/peer-control.ts';
+import type { CompleteContent, ContentStatus } from '../../../peer/control/peer-control.ts';
 import { PausedError, timedOut } from '../../../peer/control/peer-error.ts';
-import { realFolder } from '../../../peer/control/peer-folder.ts';
 import { SupersededError } from '../../../peer/control/superseded.ts';
 import { isWebUrl, withoutSecrets } from '../../../peer/control/torrent-path.ts';
-import { Scope } from '../../../runtime/scope.ts';
 import { CommandError } from '../../command-error.ts';
 import { stopSignal } from '../../stop-signal.ts';
 import { errorLines, printJson, shownPath, watchedTerminal } from '../../terminal/output.ts';
-import { formatBytes } from '../../terminal/table.ts';
 import { allOrReport } from '../all-or-report.ts';
 import type { FollowingView } from '../following/following-view.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { peerSettings } from '../peer-settings.ts';
-import { stillPaused } from '../running/chosen-contents.ts';
-import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
-import { averageRate } from '../view/transfer-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
-import type { GetOptions as TypedOptions } from './get-options.ts';
+import { choicesOf, type GetOptions } from './get-choices.ts';
+import { addInBackground, getInBackground } from './get-in-background.ts';
+import { tellDone, tellGuess, tellKept, tellWaiting } from './get-lines.ts';
 import { checkTargetFolder } from './target-folder.ts';
 import { serveWaiting, tellOthersHow, UrlNews } from './url-news.ts';
-import type { UrlOptions } from './url-options.ts';
 import { waitForTurn } from './wait-for-turn.ts';
 
-const MS = 1_000;
-
-type GetOptions = Omit<TypedOptions, keyof UrlOptions> & UrlOptions;
 type GetRequest = LocalGetOptions & { readonly text: string };
 
 /** `get`, except for `-o -`. */
@@ -217,15 +201,6 @@ function waitsForPublisher(
   };
 }
 
-/** A follower would wait for a mistyped name forever. */
-function tellGuess({ message, meant }: Error & { meant?: string }, view: TransferView): void {
-  if (meant !== undefined) view.warn(message);
-}
-
-function tellWaiting(line: string, name: string, folder: string, view: TransferView): void {
-  view.say([line], { event: 'waiting', name, folder: resolve(folder) });
-}
-
 /** Returns the request for the version that has replaced an incomplete download. It reuses the data received so far. */
 async function requestForSuccessor(
   peer: LocalPeer,
@@ -239,152 +214,6 @@ async function requestForSuccessor(
   if (request.update || request.follow || request.atomic) return request;
   const publisher = request.publisher ?? key;
   return { ...request, text: sha1, name: saveAs, publisher, saveAs: savedAs ?? saveAs, update: savedAs !== null };
-}
-
-function tellDone(content: CompleteContent, ms: number, options: GetOptions, view: TransferView): void {
-  const {
-    sha1,
-    name,
-    path,
-    bytesDone: bytes,
-    downloaded: fetched,
-    reused = 0,
-    isManifestMissing,
-    update,
-    web,
-  } = content;
-  const seconds = Math.round(ms) / MS;
-  const source = web && fetched > web.fromServer ? ', from this network' : '';
-  const amounts =
-    reused > 0
-      ? `${formatBytes(fetched)} fetched, ${formatBytes(reused)} reused`
-      : `${formatBytes(averageRate(fetched, ms))}/s${source}`;
-  const isUpdated = update?.state === 'updated';
-  const transfer = fetched + reused === 0 && !isUpdated ? 'already complete' : `${seconds} s, ${amounts}`;
-  const how = options.previous ? 'previous version restored' : isUpdated ? `updated, ${transfer}` : transfer;
-  view.say([`${shownPath(path)}  ${formatBytes(bytes)}  done: ${how}`], {
-    event: 'done',
-    sha1,
-    bytes,
-    seconds,
-    fetched,
-    reused,
-    name,
-    path,
-    isManifestMissing,
-    notCopied: content.notCopied,
-    ...(isUpdated && { replaced: update.from }),
-    ...(web && { sha256: web.sha256, fromServer: web.fromServer, isShared: web.isShared }),
-  });
-}
-
-function tellKept({ update }: ContentStatus, view: TransferView): void {
-  for (const { line, event } of update?.kept.map(keptNews) ?? []) view.say([line], event);
-}
-
-/**
- * Lets the running background peer do the work on a path that it has, and waits for it.
- * @throws as `withBackgroundPeer`
- */
-async function getInBackground(
-  text: string,
-  options: GetOptions,
-  command: CommandUnknownOpts,
-  view: TransferView,
-  signal: AbortSignal,
-): Promise<void> {
-  const { withBackgroundPeer } = await import('../running/background-peer.ts');
-  view.warn(
-    `your background peer has ${withoutSecrets(text)} in this folder, so it does the work, and keeps sharing it`,
-  );
-  await withBackgroundPeer(options, peerSettings(command, null, 'given'), async (peer) => {
-    const startedMs = performance.now();
-    const before = await peer.list();
-    const { download } = await handOver(peer, text, options, view);
-    const onProgress = (status: ContentStatus) => view.stalls.update(status);
-    const content = await download.completed({ signal, onProgress, timeoutMs: options.timeout });
-    // That peer also remembers what it did for earlier commands.
-    const earlier = before.find(({ sha1, state }) => sha1 === content.sha1 && state === 'seeding');
-    const news = earlier ? since(earlier, content) : content;
-    if (news.isManifestMissing) view.warn(missingManifest(shownPath(news.path)));
-    tellKept(news, view);
-    tellDone(news, performance.now() - startedMs, options, view);
-  });
-}
-
-/** Leaves out what had happened to a finished download before. A repair starts its counters anew. */
-function since(earlier: ContentStatus, content: CompleteContent): CompleteContent {
-  const downloaded = Math.max(0, content.downloaded - earlier.downloaded);
-  const reused = Math.max(0, (content.reused ?? 0) - (earlier.reused ?? 0));
-  return { ...content, downloaded, reused, update: undefined };
-}
-
-/** `get --background`. @throws as `handOver` */
-async function addInBackground(peer: ConnectedPeer, text: string, options: GetOptions, view: TransferView) {
-  const added = await handOver(peer, text, options, view).catch((error) => {
-    if (!options.follow || !isUnshared(error)) throw error;
-    tellGuess(error, view);
-  });
-  if (!added) {
-    await peer.awaitName({ ...choicesOf(options), name: text });
-    const line = `Nobody shares ${text} yet; your peer waits for its publisher. See \`swarmkeeper list\``;
-    return tellWaiting(line, text, options.output, view);
-  }
-  const { download, content } = added;
-  const { sha1, state, folder } = content;
-  // A later version of a followed folder may have such files.
-  if (options.files && !options.follow && !(await checkFilePatterns(download, Scope.root()))) {
-    view.warn(`no peer has sent the list of files of ${content.name ?? sha1} yet, so --files is not checked`);
-  }
-  if (options.update || options.previous || options.atomic) tellKept(content, view);
-  const job = options.follow ? 'keep its newest version in' : 'download it to';
-  const outcome = state === 'seeding' && !options.follow ? 'is complete in' : `is added; your peer will try to ${job}`;
-  const what = options.previous ? 'has its previous version again in' : outcome;
-  view.say([`${content.name ?? sha1} ${what} ${shownPath(folder)}; see \`swarmkeeper list\``], {
-    event: 'added',
-    sha1,
-    name: content.name,
-    folder,
-    state,
-  });
-}
-
-/** Lets the user's peer download a content. @throws {CommandError} ELSEWHERE, PAUSED; {PeerError} OTHER_PUBLISHER */
-async function handOver(
-  peer: ConnectedPeer,
-  text: string,
-  options: GetOptions,
-  view: TransferView,
-): Promise<{ readonly download: ContentHandle; readonly content: ContentStatus }> {
-  const download = await peer.get(text, choicesOf(options));
-  const { sha1, warnings } = download;
-  for (const warning of warnings) view.warn(warning);
-  let content = await peer.status(sha1);
-  const name = content.name ?? sha1;
-  // A peer has each content only once.
-  if (realFolder(content.folder) !== realFolder(resolve(options.output))) {
-    const message = `the peer already has ${name} in ${content.folder}; use it there, or first run \`swarmkeeper remove ${sha1}\``;
-    throw new CommandError('ELSEWHERE', message);
-  }
-  const { size, bytesDone, bytesLeft } = content;
-  const isPartlyWanted = size !== null && bytesLeft !== null && bytesDone + bytesLeft < size;
-  if (isPartlyWanted && !options.files && !options.previous && !options.follow) await peer.choose(sha1, [''], true);
-  if (content.state === 'paused') await peer.resume(sha1, { overwrite: options.overwrite });
-  const isUnchecked =
-    options.publisher !== undefined && !(await isFromPublisher(download, options.publisher, Scope.root()));
-  content = await peer.status(sha1);
-  if (hasFailed(content)) throw stillPaused(content);
-  if (isUnchecked)
-    view.warn(`no peer has ${name} yet, so its publisher is not checked; nothing is written before that`);
-  // A download is also over if --files matches nothing.
-  if (content.state === 'seeding') await download.completed();
-  return { download, content };
-}
-
-function choicesOf({ output: folder, peer: peers, files, sequential, overwrite, ...rest }: GetOptions) {
-  const { update, previous, follow, atomic, publisher, sha256, headers, share } = rest;
-  const versions = { update, previous, follow, atomic, publisher };
-  return { folder, peers, files, sequential, overwrite, ...versions, sha256, headers, share };
 }
 
 /**

@@ -1,0 +1,62 @@
+// What `get` says about a download, whichever peer does the work.
+
+import { resolve } from 'node:path';
+import type { CompleteContent, ContentStatus } from '../../../peer/control/peer-control.ts';
+import { shownPath } from '../../terminal/output.ts';
+import { formatBytes } from '../../terminal/table.ts';
+import { keptNews } from '../view/kept-lines.ts';
+import { averageRate } from '../view/transfer-lines.ts';
+import type { TransferView } from '../view/transfer-view.ts';
+import type { GetOptions } from './get-choices.ts';
+
+const MS = 1_000;
+
+/** A follower would wait for a mistyped name forever. */
+export function tellGuess({ message, meant }: Error & { meant?: string }, view: TransferView): void {
+  if (meant !== undefined) view.warn(message);
+}
+
+export function tellWaiting(line: string, name: string, folder: string, view: TransferView): void {
+  view.say([line], { event: 'waiting', name, folder: resolve(folder) });
+}
+
+export function tellDone(content: CompleteContent, ms: number, options: GetOptions, view: TransferView): void {
+  const {
+    sha1,
+    name,
+    path,
+    bytesDone: bytes,
+    downloaded: fetched,
+    reused = 0,
+    isManifestMissing,
+    update,
+    web,
+  } = content;
+  const seconds = Math.round(ms) / MS;
+  const source = web && fetched > web.fromServer ? ', from this network' : '';
+  const amounts =
+    reused > 0
+      ? `${formatBytes(fetched)} fetched, ${formatBytes(reused)} reused`
+      : `${formatBytes(averageRate(fetched, ms))}/s${source}`;
+  const isUpdated = update?.state === 'updated';
+  const transfer = fetched + reused === 0 && !isUpdated ? 'already complete' : `${seconds} s, ${amounts}`;
+  const how = options.previous ? 'previous version restored' : isUpdated ? `updated, ${transfer}` : transfer;
+  view.say([`${shownPath(path)}  ${formatBytes(bytes)}  done: ${how}`], {
+    event: 'done',
+    sha1,
+    bytes,
+    seconds,
+    fetched,
+    reused,
+    name,
+    path,
+    isManifestMissing,
+    notCopied: content.notCopied,
+    ...(isUpdated && { replaced: update.from }),
+    ...(web && { sha256: web.sha256, fromServer: web.fromServer, isShared: web.isShared }),
+  });
+}
+
+export function tellKept({ update }: ContentStatus, view: TransferView): void {
+  for (const { line, event } of update?.kept.map(keptNews) ?? []) view.say([line], event);
+}

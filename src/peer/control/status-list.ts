@@ -1,0 +1,69 @@
+import type { PeerContent } from '../content/peer-content.ts';
+import { contentStatus } from './content-status.ts';
+import type { Deliveries } from './deliveries/deliveries.ts';
+import type { Peer } from './peer.ts';
+import type { ContentStatus } from './peer-control.ts';
+import type { WebDownloads } from './web-downloads.ts';
+
+/** Follows the statuses of all contents at no cost for the idle ones. */
+export interface StatusWatch {
+  /**
+   * Returns the statuses that may have changed since the last call, by sha1; undefined for a content that was removed.
+   */
+  take(): Map<string, ContentStatus | undefined>;
+  end(): void;
+}
+
+/** The list that the user sees: the contents, and the files from URLs that are none. */
+export class StatusList {
+  readonly #peer: Peer;
+  readonly #deliveries: Deliveries;
+  readonly #web: () => WebDownloads | undefined;
+  /** The sha1s that each watch has yet to take, besides those that the Download Manager reports. */
+  readonly #watches = new Set<Set<string>>();
+
+  /** @param web returns undefined until the peer has had a URL */
+  constructor(peer: Peer, deliveries: Deliveries, web: () => WebDownloads | undefined) {
+    this.#peer = peer;
+    this.#deliveries = deliveries;
+    this.#web = web;
+  }
+
+  get all(): ContentStatus[] {
+    const sha1s = [...this.#peer.contents.all.map(({ sha1 }) => sha1), ...(this.#web()?.listed ?? [])];
+    return sha1s.flatMap((sha1) => this.get(sha1) ?? []);
+  }
+
+  get(sha1: string): ContentStatus | undefined {
+    const content = this.#peer.contents.get(sha1);
+    if (!content) return this.#web()?.statusOf(sha1);
+    return this.#web()?.isHidden(content) ? undefined : this.of(content);
+  }
+
+  readonly of = (content: PeerContent): ContentStatus => {
+    const { sha1 } = content;
+    const status = contentStatus(content, this.#peer.paths.statusOf(sha1), this.#deliveries.summary(sha1));
+    return this.#web()?.describe(content, status) ?? status;
+  };
+
+  changed(sha1: string): void {
+    for (const changed of this.#watches) changed.add(sha1);
+  }
+
+  watch(): StatusWatch {
+    const { take, end } = this.#peer.manager.contents.watch();
+    const changed = new Set<string>();
+    this.#watches.add(changed);
+    return {
+      take: () => {
+        const sha1s = [...take(), ...changed];
+        changed.clear();
+        return new Map(sha1s.map((sha1) => [sha1, this.get(sha1)]));
+      },
+      end: () => {
+        this.#watches.delete(changed);
+        end();
+      },
+    };
+  }
+}

@@ -17,6 +17,7 @@ import { FileHashes, type HashedFile, torrentNameOf } from './file-hashes.ts';
 import type { Meeting } from './meeting.ts';
 import type { UrlParts } from './url-job.ts';
 import type { UrlProgress } from './url-progress.ts';
+import { isWorkFolder } from './work-folder.ts';
 
 /** A copy has stalled if fewer bytes arrive in this time. In a crowd on Wi-Fi, each machine gets little. */
 export const COPY_PACE = { bytes: 128 * 1024, withinMs: 20_000 };
@@ -41,12 +42,13 @@ export interface CopyOptions {
 
 export type CopyResult = 'stalled' | 'wrong' | (HashedFile & { readonly path: string });
 
-/** @throws the problem of this machine's disk; the reason of the scope's signal */
+/** @throws DISK_FULL, or the system's error; the reason of the scope's signal */
 export async function copyFromNeighbours(parts: UrlParts, options: CopyOptions, scope: Scope): Promise<CopyResult> {
-  const { contents } = parts;
+  const { contents, manager } = parts;
   const { sha1, folder, peers } = options;
-  // A neighbour must not be able to touch another content of the user by naming it.
-  if (contents.get(sha1)) return 'stalled';
+  // A neighbour must not be able to touch another content of the user by naming it, not even one that is only stored.
+  const stored = await manager.storage.storedVersion(sha1);
+  if (contents.get(sha1) || (stored && !isWorkFolder(stored.folder))) return 'stalled';
   const saveAs = PREFIX + sha1;
   deleteCopies(folder, saveAs);
   const wanted = { infoHash: parseInfoHash(sha1), saveAs, trackers: [], peers: [] };
@@ -103,8 +105,8 @@ async function arrives(content: PeerContent, { manager }: UrlParts, options: Cop
     received = total;
     if (state === 'seeding') return true;
 
-    // Without a stated size, a neighbour may have chosen one that does not fit.
-    if (state === 'paused' && reasonCode && options.size !== undefined) throw new CodedError(reasonCode, reason!);
+    // A neighbour may have caused any other problem, and without a stated size this one too.
+    if (reasonCode === 'DISK_FULL' && options.size !== undefined) throw new CodedError(reasonCode, reason!);
     if (state === 'paused' || received > MOST_RECEIVED_COPIES * election.mostBytes) return false;
     const unmet = meeting.peersOf(sha1).filter((peer) => !met.has(formatEndpoint(peer)));
     for (const peer of unmet) met.add(formatEndpoint(peer));
@@ -123,9 +125,7 @@ async function arrives(content: PeerContent, { manager }: UrlParts, options: Cop
 async function verify(content: PeerContent, { sha256, progress }: CopyOptions, scope: Scope): Promise<CopyResult> {
   const path = join(content.folder, content.savedAs!);
   const hashes = new FileHashes();
-  // A neighbour's manifest may have made it unreadable.
-  const file = await open(path).catch(() => undefined);
-  if (!file) return 'wrong';
+  const file = await open(path);
   try {
     await hashes.addFile(file, content.size!, scope.signal, (bytes) => progress.show('checking', bytes));
   } finally {

@@ -12,6 +12,9 @@ import type { UrlParts } from './url-job.ts';
 
 const DECIDE_MS = 50;
 
+/** The file, and the machines that want it too. */
+type Crowd = Omit<CopyOptions, 'sha1'>;
+
 /** A synced file in the work folder that has the expected digest, if there is one. */
 export interface Obtained extends HashedFile {
   readonly path: string;
@@ -32,7 +35,7 @@ export async function fetchTogether(
   part: Part,
   server: ServerFetch,
   parts: UrlParts,
-  crowd: Omit<CopyOptions, 'sha1'>,
+  crowd: Crowd,
   scope: Scope,
 ): Promise<Obtained> {
   const { meeting, election, progress } = crowd;
@@ -74,20 +77,20 @@ async function fetchWhileFirst(server: ServerFetch, decide: () => Decision, pare
   }
 }
 
-async function copy(sha1: string, parts: UrlParts, crowd: Omit<CopyOptions, 'sha1'>, scope: Scope) {
+/** @returns undefined if the neighbours have failed */
+async function copy(sha1: string, parts: UrlParts, crowd: Crowd, scope: Scope): Promise<Obtained | undefined> {
   const { meeting, election, progress } = crowd;
   meeting.setPhase('copying', sha1);
   const result = await copyFromNeighbours(parts, { ...crowd, sha1 }, scope);
   if (typeof result === 'object') return { ...result, isFromServer: false };
   meeting.setPhase('waiting');
-  if (result === 'stalled') election.copyStalled(sha1, scope.clock.now());
-  else election.copyWasWrong();
-  const isWrong = result === 'wrong';
-  progress.note(
-    isWrong
-      ? 'neighbours sent a file with another SHA-256; using the server'
-      : 'neighbours claim to have it, but do not deliver',
-  );
+  if (result === 'stalled') {
+    election.copyStalled(sha1, scope.clock.now());
+    progress.note('neighbours claim to have it, but do not deliver');
+  } else {
+    election.copyWasWrong();
+    progress.note('neighbours sent a file with another SHA-256; using the server');
+  }
   return undefined;
 }
 

@@ -49,6 +49,9 @@ const { SYSTEM_CLOCK } = await import('../../src/runtime/clock.ts');
 const { runSeed } = await import('./scenario/run-seed.ts');
 const { simulateSwarm } = await import('./crowd/swarm.ts');
 const { simulateWeek } = await import('./week/week.ts');
+const { runUrlStory } = await import('./urls/run-story.ts');
+// A peer loads this at its first URL, and reading modules takes real time.
+await import('../../src/peer/control/web-downloads.ts');
 // Compiling its WebAssembly takes real time, which must not pass during a run.
 await import('../../src/peer/base/manifest/chunker.ts');
 
@@ -71,6 +74,7 @@ parentPort!.on('message', async (job: Job) => {
 
 function run(job: Job): Promise<unknown> {
   const print = isTraced ? (line: string) => parentPort!.postMessage(line) : undefined;
+  if ('url' in job) return runUrlStory(job.url, print);
   if ('week' in job) return simulateWeek(job.week, print);
   return 'swarm' in job ? simulateSwarm(job.swarm, print) : runSeed(job.seed, job.focus, print);
 }

@@ -3,6 +3,7 @@ import { Worker } from 'node:worker_threads';
 import type { SwarmOptions, SwarmOutcome } from './crowd/swarm-options.ts';
 import type { FaultName } from './planted-faults.ts';
 import type { Focus, SeedOutcome } from './scenario/run-seed.ts';
+import type { UrlOptions, UrlOutcome } from './urls/run-story.ts';
 import type { WeekOptions, WeekOutcome } from './week/week-options.ts';
 
 /** With hundreds of peers, short-lived objects outlive a young generation of the usual size. */
@@ -20,6 +21,7 @@ export interface SimulatorOptions {
 export type Job =
   | { readonly seed: number; readonly focus: Focus | undefined }
   | { readonly swarm: SwarmOptions }
+  | { readonly url: UrlOptions }
   | { readonly week: WeekOptions };
 
 /**
@@ -44,6 +46,10 @@ export class Simulator implements AsyncDisposable {
 
   runSwarm(swarm: SwarmOptions): Promise<SwarmOutcome> {
     return this.#run({ swarm });
+  }
+
+  runUrl(url: UrlOptions): Promise<UrlOutcome> {
+    return this.#run({ url });
   }
 
   runWeek(week: WeekOptions): Promise<WeekOutcome> {

@@ -25,6 +25,10 @@ export const open = delayed((...values: Parameters<typeof fs.openSync>) => {
   const fd = fs.openSync(...values);
   return {
     read: delayed((buffer: Buffer) => ({ buffer, bytesRead: fs.readSync(fd, buffer) })),
+    write: delayed((bytes: Uint8Array, at: number, length: number, position: number) => ({
+      bytesWritten: fs.writeSync(fd, bytes, at, length, position),
+    })),
+    truncate: delayed((length: number) => fs.ftruncateSync(fd, length)),
     writeFile: delayed((bytes: Uint8Array) => fs.writeSync(fd, bytes)),
     sync: delayed(() => fs.fsyncSync(fd)),
     close: delayed(() => fs.closeSync(fd)),

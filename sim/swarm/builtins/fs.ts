@@ -3,6 +3,7 @@
 
 import { EventEmitter } from 'node:events';
 import { constants, readFileSync as readRealFile } from 'node:fs';
+import { Readable } from 'node:stream';
 import type { Access, Disk } from '../world/disk.ts';
 import type { Inode } from '../world/inode.ts';
 import { copyFromFile } from '../world/payload.ts';
@@ -124,6 +125,10 @@ export function readFileSync(path: Path | URL, options?: ReadOptions): string | 
   diskFor('read', 'read', path);
   if (inode.kind === 'folder') throw systemError('EISDIR', 'read');
   return encoded(inode.bytes, options, 'buffer');
+}
+
+export function createReadStream(path: Path): Readable {
+  return Readable.from([readFileSync(path)]);
 }
 
 export function writeFileSync(path: Path, data: string | Uint8Array, options: WriteOptions = {}): void {

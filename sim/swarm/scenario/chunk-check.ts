@@ -54,12 +54,13 @@ export class ChunkCheck {
     const info = this.#infos.get(sha1) ?? readMetainfo(metainfo).info;
     this.#infos.set(sha1, info);
     const end = Math.min(offset + info.pieceLength, info.size);
+    const tag = partTag([...info.files, { path: [name] }], sha1);
     const parts: { inode: Inode; start: number; length: number }[] = [];
     for (const [index, { kind, path, offset: start, length }] of info.files.entries()) {
       if (kind !== 'file' || Math.max(start, offset) >= Math.min(start + length, end)) continue;
       const names = [folder, name, ...path.slice(1)];
       if (this.userModified.has(`${folder}/${name}`) || this.userModified.has(names.join('/'))) return true;
-      const temporary = names.with(-1, partName(names.at(-1)!, partTag(info.files, sha1), index));
+      const temporary = names.with(-1, partName(names.at(-1)!, tag, index));
       const inode = disk.find(temporary.join('/')) ?? disk.find(names.join('/'));
       if (!inode) return this.unfinishedRemovals > 0;
       parts.push({ inode, start, length });

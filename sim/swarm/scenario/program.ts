@@ -54,6 +54,11 @@ export class Program {
     return this.peek((peer) => peer.contents) ?? [];
   }
 
+  /** Describes the timers, sockets and files that it has now. */
+  get handles(): string[] {
+    return this.#state.name === 'down' ? [] : Array.from(this.#state.process.handles, ({ what }) => what);
+  }
+
   peek<Result>(read: (peer: LocalPeer) => Result): Result | undefined {
     const state = this.#state;
     return state.name === 'running' ? state.process.peek(() => read(state.peer)) : undefined;

@@ -87,6 +87,7 @@ export class TcpLink implements PeerLink, Handle {
     this.process.machine.card.traffic.writes++;
     for (const part of parts) {
       if (part.length === 0) continue;
+      this.process.machine.network.overhear?.(part);
       this.#waiting.push(isFiller(part) ? part : Buffer.from(part));
       this.#waitingBytes += part.length;
     }

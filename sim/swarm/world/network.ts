@@ -51,6 +51,8 @@ export class Network {
   isCut: (from: Machine, to: Machine) => boolean = () => false;
   /** True if a request for a connection across a cut is refused. Otherwise it gets no answer. */
   refusesAtCuts = false;
+  /** Sees all that a process sends, over UDP or TCP. */
+  overhear: ((bytes: Uint8Array) => void) | undefined;
 
   constructor(world: World) {
     this.world = world;
@@ -68,6 +70,7 @@ export class Network {
   }
 
   sendDatagram(sender: Machine, from: PeerEndpoint, to: PeerEndpoint, bytes: Uint8Array): void {
+    this.overhear?.(bytes);
     const isToMany = isMulticast(to.host) || to.host.endsWith('.255');
     const datagram = { sender, from, to, bytes, isToMany };
     const isToSelf = this.find(sender, to.host) === sender;

@@ -14,7 +14,9 @@ export const LISTEN_MS = 1_500;
 export const SILENCE_MS = 6_000;
 /** Bytes per second. A slower fetcher is replaced, unless this machine has found that it does no better. */
 export const SLOWEST = 256 * 1024;
-/** All waiting for leaders that have shown no progress. */
+/** What a machine has found of its own speed counts this long. Its server may have recovered. */
+export const OWN_SPEED_MS = 5 * 60_000;
+/** All listening, and all waiting for leaders that have shown no progress. */
 export const MOST_IDLE_MS = 60_000;
 /** All waiting for fetchers that advance, in copies of the file. */
 export const MOST_AWAITED_COPIES = 3;
@@ -49,8 +51,8 @@ export class Election {
   readonly mostBytes: number;
   readonly #heard = new RecentMap<string, Heard>(MAX_CLAIMS);
   #own: Heard | undefined;
-  /** Bytes per second, when this machine last fetched for long enough. */
-  #ownSpeed = Number.POSITIVE_INFINITY;
+  /** When this machine last fetched for long enough. */
+  #measured: { readonly bytesPerSecond: number; readonly atMs: number } | undefined;
   #decidedMs: number;
   #firstSinceMs: number | undefined;
   #idleMs = 0;
@@ -87,13 +89,11 @@ export class Election {
       if (claim.phase === 'complete') return !isFetching || own.bytes < NEARLY_DONE * this.mostBytes;
       return compare(claim, own) < 0 && (claim.phase === 'fetching' || !isFetching);
     });
-    if (!leader) {
-      this.#firstSinceMs ??= nowMs;
-      return { action: isFetching || nowMs - this.#firstSinceMs >= LISTEN_MS ? 'fetch' : 'listen' };
-    }
+    if (!leader) return { action: isFetching || this.#hasListened(passedMs, nowMs) ? 'fetch' : 'listen' };
     this.#firstSinceMs = undefined;
     if (leader.phase === 'complete') return { action: 'copy', leader };
-    this.#charge(this.#heard.get(leader.id)!, passedMs, nowMs);
+    // Even a short interruption costs a request, and all bytes if the server has no ranges.
+    this.#charge(this.#heard.get(leader.id)!, isFetching ? SILENCE_MS : passedMs, nowMs);
     return { action: 'wait', leader };
   }
 
@@ -109,6 +109,13 @@ export class Election {
     this.#failedCopies = MOST_FAILED_COPIES;
   }
 
+  /** Claims that come and go could otherwise keep a machine listening for good. */
+  #hasListened(passedMs: number, nowMs: number): boolean {
+    this.#firstSinceMs ??= nowMs;
+    this.#idleMs += passedMs;
+    return nowMs - this.#firstSinceMs >= LISTEN_MS || this.#idleMs >= MOST_IDLE_MS;
+  }
+
   #counts(heard: Heard, nowMs: number): boolean {
     const { phase } = heard.claim;
     if (nowMs - heard.heardMs >= SILENCE_MS || phase === 'copying') return false;
@@ -121,7 +128,9 @@ export class Election {
   /** On a slow uplink, every machine would otherwise replace the fetcher, and make it slower still. */
   #advances({ claim, meter }: Heard, nowMs: number): boolean {
     const speed = meter.bytesPerSecond(nowMs);
-    return claim.phase === 'fetching' && speed > 0 && speed >= Math.min(SLOWEST, this.#ownSpeed / 2);
+    const own = this.#measured;
+    const slowest = own && nowMs - own.atMs < OWN_SPEED_MS ? Math.min(SLOWEST, own.bytesPerSecond / 2) : SLOWEST;
+    return claim.phase === 'fetching' && speed > 0 && speed >= slowest;
   }
 
   #charge(leader: Heard, passedMs: number, nowMs: number): void {
@@ -133,7 +142,8 @@ export class Election {
   #measure(own: Claim, nowMs: number): void {
     this.#own = updated(this.#own, own, nowMs);
     const { sinceMs, meter } = this.#own;
-    if (own.phase === 'fetching' && nowMs - sinceMs >= SILENCE_MS) this.#ownSpeed = meter.bytesPerSecond(nowMs);
+    if (own.phase !== 'fetching' || nowMs - sinceMs < SILENCE_MS) return;
+    this.#measured = { bytesPerSecond: meter.bytesPerSecond(nowMs), atMs: nowMs };
   }
 }
 

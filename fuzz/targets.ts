@@ -47,6 +47,7 @@ import { storedMemberships } from './targets/stored-memberships.ts';
 import { udpReplies } from './targets/udp-replies.ts';
 import { udpRequests } from './targets/udp-requests.ts';
 import { updateRecords } from './targets/update-records.ts';
+import { urlClaims } from './targets/url-claims.ts';
 import { urlData } from './targets/url-data.ts';
 import { utpForgeries } from './targets/utp-forgeries.ts';
 import { utpPackets } from './targets/utp-packets.ts';
@@ -105,6 +106,7 @@ export const TARGETS: readonly Target[] = [
   updateRecords,
   otherAddresses,
   partialPieces,
+  urlClaims,
   urlData,
   utpForgeries,
   utpPackets,

@@ -44,6 +44,7 @@ import { serviceRecords } from './targets/service-records.ts';
 import { settingsFiles } from './targets/settings-files.ts';
 import { snapshots } from './targets/snapshots.ts';
 import { storedMemberships } from './targets/stored-memberships.ts';
+import { typedUrls } from './targets/typed-urls.ts';
 import { udpReplies } from './targets/udp-replies.ts';
 import { udpRequests } from './targets/udp-requests.ts';
 import { updateRecords } from './targets/update-records.ts';
@@ -101,6 +102,7 @@ export const TARGETS: readonly Target[] = [
   jsonJobs,
   snapshots,
   storedMemberships,
+  typedUrls,
   udpReplies,
   udpRequests,
   updateRecords,

@@ -17,7 +17,7 @@ export class WebServer {
   statesLength = true;
   /** Until then, its replies break off, and it answers 503 with `Retry-After`. */
   downUntilMs = 0;
-  /** Replies to these machines stand still for good. */
+  /** Replies to these machines stand still permanently. */
   readonly stalled = new Set<Machine>();
   readonly #world: World;
   readonly #file: Buffer;

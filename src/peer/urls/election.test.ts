@@ -212,7 +212,7 @@ describe('a false claim', () => {
     assert.ok(interruptions <= LONGEST_WAIT_MS / SILENCE_MS, `${interruptions} interruptions`);
   });
 
-  it('that creeps does not hold a machine for good whose server once stood still', () => {
+  it('that creeps does not hold a machine permanently whose server once stood still', () => {
     const voter = new Voter();
     voter.speed = 0;
     const creeping = fetcher(20, SIZE / 2);

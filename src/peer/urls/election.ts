@@ -109,7 +109,7 @@ export class Election {
     this.#failedCopies = MOST_FAILED_COPIES;
   }
 
-  /** Claims that come and go could otherwise keep a machine listening for good. */
+  /** Claims that come and go could otherwise keep a machine listening permanently. */
   #hasListened(passedMs: number, nowMs: number): boolean {
     this.#firstSinceMs ??= nowMs;
     this.#idleMs += passedMs;

@@ -131,7 +131,8 @@ async function fromFile(path: string): Promise<WantedContent> {
     metainfo = await readFile(path);
   } catch (cause) {
     if (cause instanceof WantedError) throw cause;
-    const why = fileProblem(cause as Error);
+    const isLikeUrl = /^[a-z]{2,}:\/|^[\w-]+(?:\.[\w-]+)+(?::\d+)?\//i.test(path);
+    const why = fileProblem(cause as Error) + (isLikeUrl ? '. A URL must begin with http:// or https://' : '');
     throw new WantedError('NO_SUCH_FILE', `the torrent file ${path} cannot be read: ${why}`, { cause });
   }
   return wantedTorrent(metainfo, path);

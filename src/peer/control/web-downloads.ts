@@ -89,7 +89,8 @@ export class WebDownloads {
     const asked = await this.#ask(url, request);
     if (asked instanceof Uint8Array) return { bytes: asked, called: shownUrl(url) };
     asked.reply.close();
-    const advice = 'to download it, leave out --files, --update, --atomic, --follow and --publisher';
+    const advice =
+      'only a torrent can be updated, followed or chosen from. Get it without that, and let it overwrite an earlier version';
     throw new PeerError(
       'NOT_A_TORRENT',
       `${shownUrl(url)} is not a usable torrent file: it is another file; ${advice}`,

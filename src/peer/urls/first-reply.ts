@@ -87,7 +87,7 @@ async function readList(path: string): Promise<string> {
   try {
     return (await receiveUserText(createReadStream(path), { maxBytes: MAX_LIST_BYTES })).text;
   } catch (cause) {
-    const digits = /(?:^|[/\\])(?:sha\d+:)?([0-9a-f]{32,})$/i.exec(path)?.[1].length;
+    const digits = /(?:^|[/\\])(?:sha\d+:)?([0-9a-z]{32,})$/i.exec(path)?.[1].replace(/[g-z]/gi, '').length;
     const message = digits
       ? `a SHA-256 has 64 hexadecimal digits, and this has ${digits}; check --sha256`
       : `the digests in ${path} cannot be read: ${fileProblem(cause as Error)}`;

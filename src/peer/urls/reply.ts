@@ -43,7 +43,9 @@ export class Reply {
       const reply = await unlessSilent(asked, scope);
       const expected = headers.range === undefined ? [200] : [200, 206, 416];
       if (expected.includes(reply.status)) return new Reply(reply, scope);
-      throw statusError(reply.status, retryAfterMs(reply.headers, scope.clock.unixMs()));
+      const error = statusError(reply.status, retryAfterMs(reply.headers, scope.clock.unixMs()));
+      if (reply.mayBeOfProxy) error.message += ', or the proxy does';
+      throw error;
     } catch (error) {
       void scope.close();
       throw error;

@@ -95,7 +95,10 @@ export class ServerFetch {
     const expected = sha256
       ? `not ${sha256}; check the URL and --sha256`
       : `but the server has stated ${version.sha256}`;
-    throw new UrlError('WRONG_DIGEST', `${shownUrl(address.url)} has the SHA-256 ${hashed.sha256}, ${expected}`);
+    throw new UrlError(
+      'WRONG_DIGEST',
+      `${shownUrl(address.url)} was discarded: it has the SHA-256 ${hashed.sha256}, ${expected}`,
+    );
   }
 
   /** @returns false if the server has sent only a part of the rest */

@@ -116,9 +116,12 @@ export class UrlRun {
   }
 
   #whyNot(version: PartVersion): string {
-    return this.#digestOf(version) === undefined
-      ? "exists, and without --sha256 nothing shows that it is the server's present file"
-      : 'exists, and is another file';
+    const former = this.#options.job.file;
+    if (this.#options.request.sha256) return 'exists, and does not have the SHA-256 that you gave';
+    if (this.#digestOf(version) !== undefined) return "exists, and differs from the server's file";
+    const isOutdated = former?.source === version.source && former.validator !== undefined;
+    if (isOutdated) return 'is an earlier download, and the server has another version now';
+    return "exists, and no digest shows that it is the server's present file";
   }
 
   async #download(reply: Reply, version: PartVersion, replaced: FileState | undefined): Promise<NamedFile> {
@@ -132,6 +135,7 @@ export class UrlRun {
       if (job.file?.sha1) await forgetContent(this.#parts, job.file.sha1, job);
       await part.open((bytes) => progress.show('checking', bytes));
       const obtained = await this.#obtain(part, reply, folder).catch((error) => {
+        progress.show('fetching', part.bytes);
         isWorthKeeping = part.bytes > 0 || hasCopy(folder.path);
         throw error;
       });

@@ -15,6 +15,8 @@ export interface WebReply {
   readonly headers: IncomingHttpHeaders;
   /** The headers of the redirects that led here. */
   readonly redirects: readonly IncomingHttpHeaders[];
+  /** True if a proxy may have made it up, because it cannot or will not reach the server. */
+  readonly mayBeOfProxy?: boolean;
   /** Throws if the reply breaks off. The reader owns the chunks, and may free them. */
   readonly body: AsyncIterable<Uint8Array>;
 }
@@ -66,8 +68,11 @@ async function ask(
   };
   try {
     const request = { signal, headers, credentials, guard, maxRedirects: MAX_REDIRECTS };
-    const { status, response, redirects } = await httpRequest({ url }, request);
-    return { status, headers: response.headers, redirects, body: response };
+    const { status, response, redirects, target } = await httpRequest({ url }, request);
+    const reply = { status, headers: response.headers, redirects, body: response };
+    // Only the server can answer within a tunnel.
+    const hasOpenProxy = target.url.protocol === 'http:' && proxyOf(target.url) !== undefined;
+    return { ...reply, mayBeOfProxy: hasOpenProxy && !isFromServer(reply) };
   } catch (error) {
     throw asWebError(error);
   }

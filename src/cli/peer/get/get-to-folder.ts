@@ -230,9 +230,11 @@ const ADVICE: Readonly<Record<string, string>> = {
 };
 
 /** Tells programs that a problem has stopped a download, and returns the error for the user. */
-function reportPause({ sha1, name, reason, reasonCode }: ContentStatus, view: TransferView): CommandError {
+function reportPause({ sha1, name, reason, reasonCode, web }: ContentStatus, view: TransferView): CommandError {
   view.say([], { event: 'paused', sha1, reason, code: reasonCode ?? undefined });
   const again = reason?.endsWith('then resume') ? ' with the same command' : '; run the same command again to resume';
   const advice = ADVICE[reasonCode ?? ''] ?? again;
-  return new CommandError('PAUSED', `${name ?? sha1} is incomplete: ${reason}${advice}`);
+  // These reasons name the file or its URL, and nothing of it is left to resume.
+  const subject = web && Object.hasOwn(ADVICE, reasonCode ?? '') ? '' : `${name ?? sha1} is incomplete: `;
+  return new CommandError('PAUSED', `${subject}${reason}${advice}`);
 }

@@ -38,7 +38,7 @@ export class UrlNews {
 export function tellOthersHow(
   { web, name }: CompleteContent,
   url: string,
-  options: UrlOptions,
+  options: UrlOptions & { readonly seed?: boolean },
   view: TransferView,
 ): void {
   if (!web) return;
@@ -49,10 +49,15 @@ export function tellOthersHow(
     view.hint(`${name} is not shared, because its request has a query or credentials.`);
     view.hint(`To fetch it only once for this network, add on every machine: ${[...digest, '--share'].join(' ')}`);
   } else if (digest.length > 0 && hasSecrets) {
-    view.hint(`To get ${name} from this network, add on the other machines: ${digest.join(' ')}`);
+    view.hint(`To get ${name} from this network, add on the other machines: ${digest.join(' ')} --share`);
   } else if (digest.length > 0) {
     view.hint(`To check ${name}, and to fetch it only once for this network, run on the other machines:`);
     view.hint(`  ${formatCommand(['swarmkeeper', 'get', web.url, ...digest])}`);
+  }
+  if (digest.length > 0 && web.isShared && !options.seed) {
+    view.hint(
+      'This command ends now, so one of them will fetch it again. To share this copy, run that command here too.',
+    );
   }
 }
 

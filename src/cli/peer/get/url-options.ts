@@ -74,7 +74,9 @@ function headersOf(lines: readonly Line[]): Record<string, string> {
   const headers = new Map<string, string>();
   for (const { line, where } of lines) {
     const [, typed, value] = /^\s*([\w!#$%&'*+.^`|~-]+)\s*:(.*)$/.exec(line) ?? [];
-    if (typed === undefined) throw new CommandError('BAD_HEADER', `${where} is no header; write it as "Name: value"`);
+    const orFile = where === '--header' ? ', or give @FILE' : '';
+    if (typed === undefined)
+      throw new CommandError('BAD_HEADER', `${where} is no header; write it as "Name: value"${orFile}`);
     // A script's variable may be empty.
     if (value.trim() === '') throw new CommandError('BAD_HEADER', `${where} has no value; write it as "Name: value"`);
     const name = typed.toLowerCase();

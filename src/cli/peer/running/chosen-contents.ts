@@ -31,6 +31,7 @@ export function stillPaused({ sha1, name, reason, reasonCode, isShared }: Conten
   if (isShared && reasonCode === 'FILE_EXISTS') return new CommandError('PAUSED', problem);
   if (isShared && reasonCode === 'CHANGED')
     return new CommandError('PAUSED', `${problem} and resume it, or share or send the new version`);
+  if (reasonCode === 'WRONG_DIGEST') return new CommandError('PAUSED', `${problem}; then get it again`);
   const command = `swarmkeeper resume ${sha1}`;
   const again = reason?.endsWith('then resume') ? ` with \`${command}\`` : `; then run \`${command}\``;
   const advice = reasonCode === 'FILE_EXISTS' ? `, or replace it with \`${command} --overwrite\`` : again;

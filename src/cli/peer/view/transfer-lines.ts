@@ -92,8 +92,10 @@ function fileText(
   if (step === 'checking') return `${amount(done)}  checking`;
   if (step === 'waiting')
     return fetcher ? `${amount(fetcher.bytes)}  ${fetcher.name} fetches it` : 'looking for other machines';
-  const from = step === 'fetching' ? 'from the server' : `${peers} ${peers === 1 ? 'peer' : 'peers'}`;
-  return `${amount(done)}  ${rate(downSpeed)}  ${from}${total > 0 ? `  ${leftText(total - done, downSpeed)}` : ''}`;
+  // The line must fit 80 columns.
+  const from = step === 'fetching' ? 'server' : `${peers} ${peers === 1 ? 'peer' : 'peers'}`;
+  const left = total > 0 ? `  ${leftText(total - done, downSpeed)}` : '';
+  return `${total > 0 ? bar(done, total) : formatBytes(done)}  ${rate(downSpeed)}  ${from}${left}`;
 }
 
 /** `12 in total: 3 downloading, 9 sharing  55.0 MiB/s down  1:10 left  1.0 MiB/s up`. */

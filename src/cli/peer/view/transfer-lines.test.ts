@@ -110,7 +110,7 @@ test('a private content is never called `sharing`', () => {
 
 test('shows a file from a URL with its remaining time in 80 columns, and who fetches it', () => {
   const file = {
-    name: 'model.safetensors',
+    name: 'model.bin',
     state: 'downloading',
     reason: undefined,
     upSpeed: 0,
@@ -119,7 +119,7 @@ test('shows a file from a URL with its remaining time in 80 columns, and who fet
   } as const;
   const line = (web, total = 2 ** 30) =>
     transferLines([{ ...file, done: 2 ** 29, total, downSpeed: 2 ** 20, web }], 80, 5)[0];
-  assert.match(line({ step: 'fetching', fetcher: null }), /^model\.safetensors .* 50\.0% .* server {2}8:32 left$/);
+  assert.match(line({ step: 'fetching', fetcher: null }), /^model\.bin .* 50\.0% .* server {2}8:32 left$/);
   assert.match(line({ step: 'fetching', fetcher: null }, 0), /512\.0 MiB .* server$/);
   assert.match(line({ step: 'waiting', fetcher: { name: 'pc-3', bytes: 2 ** 28 } }), /25\.0% .* pc-3 fetches it$/);
 });

@@ -11,6 +11,8 @@ export interface StatusWatch {
    * Returns the statuses that may have changed since the last call, by sha1; undefined for a content that was removed.
    */
   take(): Map<string, ContentStatus | undefined>;
+  /** Like `take`, but leaves those that have only made progress for later. Its cost follows the changes. */
+  takeNews(): Map<string, ContentStatus | undefined>;
   end(): void;
 }
 
@@ -54,12 +56,14 @@ export class StatusList {
     const { take, end } = this.#peer.manager.contents.watch();
     const changed = new Set<string>();
     this.#watches.add(changed);
+    const takeWith = (active: Iterable<string>) => {
+      const sha1s = [...active, ...changed];
+      changed.clear();
+      return new Map(sha1s.map((sha1) => [sha1, this.get(sha1)]));
+    };
     return {
-      take: () => {
-        const sha1s = [...take(), ...changed];
-        changed.clear();
-        return new Map(sha1s.map((sha1) => [sha1, this.get(sha1)]));
-      },
+      take: () => takeWith(take()),
+      takeNews: () => takeWith([]),
       end: () => {
         this.#watches.delete(changed);
         end();

@@ -33,7 +33,7 @@ export interface Asked {
 }
 
 /** See `StatusWatch`. */
-type Watch = { take(): Map<string, ContentStatus | undefined> };
+type Watch = Record<'take' | 'takeNews', () => Map<string, ContentStatus | undefined>>;
 
 /**
  * Makes the peers of a user act as one. A download belongs to the peer that was last asked for it, with all that is
@@ -57,7 +57,7 @@ export class UserMemory {
     this.#watch = watch;
     this.#isBackground = options.keeps === 'everything';
     if (!this.#isBackground) this.#changes = watch();
-    scope.every(PUBLISH_MS, () => this.publish()).unref();
+    scope.every(PUBLISH_MS, () => this.publish('take')).unref();
   }
 
   /** Runs a request that may `take` downloads. Its claims last until the statuses of its contents replace them. */
@@ -119,11 +119,14 @@ export class UserMemory {
     }
   }
 
-  /** Tells the other peers and `list` what has changed. They can do without it, for example on a full disk. */
-  publish(): void {
+  /**
+   * Tells the other peers and `list` what has changed. They can do without it, for example on a full disk.
+   * @param changes only the timer takes all progress. Each of a thousand downloads would otherwise write all of them
+   */
+  publish(changes: keyof Watch = 'takeNews'): void {
     if (this.#scope.isClosed || !this.#changes) return;
     const items: [string, Item | undefined][] = [];
-    for (const [sha1, status] of this.#changes.take()) {
+    for (const [sha1, status] of this.#changes[changes]()) {
       // The database of the background peer has all its other downloads, and `list` asks that peer itself.
       if (status && (!this.#isBackground || status.state === 'metadata')) {
         items.push([sha1, this.#itemOf(status)]);

@@ -12,7 +12,8 @@ const DOWNLOADS = 100;
 test('a new download writes its own entry for `list`, and not those of all others', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'swarmkeeper-memory-'));
   const data = join(folder, 'data');
-  const cluster = { group: { host: '239.255.77.69', port: 6969 }, interfaces: ['127.0.0.1'] };
+  // No tracker of another test is in this group.
+  const cluster = { group: { host: '239.255.177.169', port: 16_969 }, interfaces: ['127.0.0.1'] };
   const where = { host: '127.0.0.1', localDiscovery: false, cluster };
   const peer = await openPeer({ data, keeps: 'downloads', downloads: folder, ...where });
   t.after(() => peer.close().finally(() => rmSync(folder, { recursive: true })));

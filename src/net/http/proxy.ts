@@ -42,7 +42,8 @@ function isExcepted(url: URL, entry: string): boolean {
 }
 
 function isWithin(host: string, network: string, bits: string | undefined): boolean {
-  const [family, longest] = isIP(network) === 6 ? (['ipv6', 128] as const) : (['ipv4', 32] as const);
+  const family = isIP(network) === 6 ? 'ipv6' : 'ipv4';
+  const longest = family === 'ipv6' ? 128 : 32;
   const prefix = Number(bits || longest);
   if (isIP(host) !== isIP(network) || !Number.isInteger(prefix) || prefix < 0 || prefix > longest) return false;
   const list = new BlockList();

@@ -98,7 +98,7 @@ async function copy(sha1: string, parts: UrlParts, crowd: Crowd, scope: Scope): 
 function withOwnAttributes(copied: Obtained, part: Part, { clock }: Scope): Obtained {
   const { mode } = statSync(part.path);
   const now = clock.unixMs() / 1_000;
-  // Some disks refuse these calls. They have refused the manifest too.
+  // A disk that refuses these calls has refused the manifest's attributes too.
   if (statSync(copied.path).mode !== mode) chmodSync(copied.path, mode);
   orNothing(() => utimesSync(copied.path, now, now));
   return copied;

@@ -47,7 +47,8 @@ describe('the name of the file', () => {
   });
 
   test('belongs to one URL at a time', async (t) => {
-    const [site, other] = [await TestSite.start(t), await TestSite.start(t)];
+    const site = await TestSite.start(t);
+    const other = await TestSite.start(t);
     const user = await UrlUser.open(t);
     const download = await user.getHalf(site);
     await assert.rejects(user.get(other.url()), { code: 'IN_USE' });

@@ -17,7 +17,8 @@ async function answering(t: TestContext, status: number, headers = {}): Promise<
 }
 
 test('credentials follow redirects only while these stay at their origin', async (t) => {
-  const [home, cdn] = [await TestSite.start(t), await TestSite.start(t)];
+  const home = await TestSite.start(t);
+  const cdn = await TestSite.start(t);
   const next: Record<string, string> = { '/a': '/b', '/b': home.url('c'), '/c': cdn.url() };
   home.answer = (request, response) =>
     request.url! in next ? response.writeHead(302, { location: next[request.url!] }).end() : response.end('file');
@@ -31,7 +32,8 @@ test('credentials follow redirects only while these stay at their origin', async
 });
 
 test('a list on another server gets no credentials', async (t) => {
-  const [site, lists] = [await TestSite.start(t), await TestSite.start(t)];
+  const site = await TestSite.start(t);
+  const lists = await TestSite.start(t);
   lists.bytes = Buffer.from(site.sha256);
   const user = await UrlUser.open(t);
   const { web } = await user.get(site.url(), { sha256: lists.url(), headers: { cookie: 'a' }, share: true });

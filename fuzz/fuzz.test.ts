@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { Random } from '../sim/random.ts';
+import { Random } from '../src/runtime/testing/random.ts';
 import { runTarget } from './run-target.ts';
 import { shrink } from './shrink.ts';
 import type { Target } from './target.ts';

@@ -1,4 +1,4 @@
-import type { Random } from '../sim/random.ts';
+import type { Random } from '../src/runtime/testing/random.ts';
 
 /** Maximum length of an input. It is long enough to reveal a parser that takes quadratic time. */
 export const MAX_INPUT_BYTES = 64 * 1024;

@@ -1,4 +1,4 @@
-import type { Random } from '../sim/random.ts';
+import type { Random } from '../src/runtime/testing/random.ts';
 
 // Random values for building valid inputs. Most parsers stop at the first damaged length, so some values are damaged before they
 // are encoded.

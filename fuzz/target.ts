@@ -1,4 +1,4 @@
-import type { Random } from '../sim/random.ts';
+import type { Random } from '../src/runtime/testing/random.ts';
 
 /** A parser to test. Its input may be forged by strangers or other members, or damaged on the disk. */
 export interface Target {

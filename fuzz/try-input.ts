@@ -1,5 +1,5 @@
 import { getHeapStatistics } from 'node:v8';
-import { Random } from '../sim/random.ts';
+import { Random } from '../src/runtime/testing/random.ts';
 import { MAX_INPUT_BYTES, mutate } from './mutate.ts';
 import { exactBytes } from './odd-values.ts';
 import type { Target } from './target.ts';

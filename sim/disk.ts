@@ -3,7 +3,7 @@ import type { Entry } from '../src/cluster/consensus/entry.ts';
 import type { MemberId } from '../src/cluster/consensus/identity.ts';
 import type { Membership } from '../src/cluster/consensus/membership.ts';
 import type { SnapshotMeta } from '../src/cluster/consensus/messages.ts';
-import type { Random } from './random.ts';
+import type { Random } from '../src/runtime/testing/random.ts';
 import { decodeSnapshot, type Tables } from './state-machine.ts';
 
 /** The disk of a simulated member: the state that survives a crash. */

@@ -4,7 +4,7 @@ import { Core } from '../src/cluster/consensus/core.ts';
 import { emptyDisk } from '../src/cluster/consensus/effects.ts';
 import type { Event } from '../src/cluster/consensus/events.ts';
 import { membershipOf } from '../src/cluster/consensus/membership.ts';
-import { Random } from './random.ts';
+import { Random } from '../src/runtime/testing/random.ts';
 import { Timeline } from './timeline.ts';
 
 const SEEDS = 200;

@@ -1,4 +1,4 @@
-import type { Random } from './random.ts';
+import type { Random } from '../src/runtime/testing/random.ts';
 
 /** The cluster and the faults of one seed. Times are virtual milliseconds; rates are between 0 and 1. */
 export interface Scenario {

@@ -6,8 +6,8 @@ import {
   type GenesisRecord,
   NO_GENESIS,
 } from '../src/cluster/consensus/genesis.ts';
+import { Random } from '../src/runtime/testing/random.ts';
 import { Violation } from './checker.ts';
-import { Random } from './random.ts';
 import { Timeline } from './timeline.ts';
 
 /** A machine that is looking for a cluster to form or to join. */

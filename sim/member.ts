@@ -5,10 +5,10 @@ import type { Effect, Persist } from '../src/cluster/consensus/effects.ts';
 import type { Event } from '../src/cluster/consensus/events.ts';
 import type { ClusterId, MemberId } from '../src/cluster/consensus/identity.ts';
 import type { Message } from '../src/cluster/consensus/messages.ts';
+import type { Random } from '../src/runtime/testing/random.ts';
 import type { Checker, Observed } from './checker.ts';
 import type { Disk } from './disk.ts';
 import type { Scenario } from './faults.ts';
-import type { Random } from './random.ts';
 import { applyEntry, decodeSnapshot, encodeSnapshot, snapshotMeta, type Tables } from './state-machine.ts';
 import type { Timeline } from './timeline.ts';
 

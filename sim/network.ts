@@ -1,5 +1,5 @@
+import type { Random } from '../src/runtime/testing/random.ts';
 import type { Scenario } from './faults.ts';
-import type { Random } from './random.ts';
 import type { Timeline } from './timeline.ts';
 
 /** Delivers messages between slots. It can lose, delay, duplicate and reorder them. Cut links deliver nothing. */

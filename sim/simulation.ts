@@ -4,6 +4,7 @@ import type { MemberId } from '../src/cluster/consensus/identity.ts';
 import { InvariantError } from '../src/cluster/consensus/invariant.ts';
 import { membershipOf } from '../src/cluster/consensus/membership.ts';
 import type { Message } from '../src/cluster/consensus/messages.ts';
+import { Random } from '../src/runtime/testing/random.ts';
 import { Chaos } from './chaos.ts';
 import { Checker, Violation } from './checker.ts';
 import { Disk } from './disk.ts';
@@ -11,7 +12,6 @@ import { drawScenario, type Scenario } from './faults.ts';
 import { Machines } from './machines.ts';
 import type { Member, World } from './member.ts';
 import { Network } from './network.ts';
-import { Random } from './random.ts';
 import { encodeProposal, mix } from './state-machine.ts';
 import { Timeline } from './timeline.ts';
 

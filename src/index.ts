@@ -111,7 +111,7 @@ export async function openPeer(options: PeerOptions = {}): Promise<PeerControl> 
 /** Connects to the peer that `swarmkeeper peer` runs for this user on this machine. Rejects with NO_PEER if there is none. */
 export async function connectPeer(options: ConnectOptions = {}): Promise<RunningPeer> {
   const client = await import('./api/peer/client/find-peer.ts');
-  return await client.connectPeer(options.data);
+  return (await client.requirePeer(options.data)).peer;
 }
 
 /** Starts a tracker of one instance on 127.0.0.1, for tests. It joins no cluster, and multicast does not find it. */

@@ -9,6 +9,7 @@ import { type TestContext, test } from 'node:test';
 import { ClusterSchema, ContentSchema, MAX_PAGE } from '../src/api/schemas.ts';
 import { buildApp } from '../src/api/tracker/app.ts';
 import { Logger, SILENT } from '../src/runtime/logger.ts';
+import { waitFor } from '../src/runtime/testing/wait-for.ts';
 import { freePorts } from './harness/free-ports.ts';
 import { withoutStalls } from './harness/log-lines.ts';
 import { MEMBER_ID, MemoryTracker, otherMember } from './harness/memory-tracker.ts';
@@ -23,7 +24,6 @@ import {
 import { asking, testNetwork } from './harness/test-network.ts';
 import { TrackerApi } from './harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from './harness/udp-client.ts';
-import { waitFor } from './harness/wait-for.ts';
 
 const sha1Of = (n: number) => n.toString(16).padStart(40, '0');
 

@@ -1,7 +1,7 @@
 /** aquatic, a tracker in Rust that keeps nothing on disk. Its default is one worker of each kind, which suits one core. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { waitFor } from '../../test/harness/wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { type RunningServer, startPinned } from '../server.ts';
 import { freePort } from './free-port.ts';
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
-import type { Random } from '../../sim/random.ts';
 import {
   type BlobMessage,
   encodeBlobMessage,
@@ -14,6 +13,7 @@ import { fetchBlob } from '../../src/peer/swarm/blobs/fetch-blob.ts';
 import { RateLimiter } from '../../src/peer/swarm/exchange/rate-limiter.ts';
 import { SYSTEM_CLOCK } from '../../src/runtime/clock.ts';
 import { Scope } from '../../src/runtime/scope.ts';
+import type { Random } from '../../src/runtime/testing/random.ts';
 import { anyBytes, anyList, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import type { Random } from '../../sim/random.ts';
 import {
   CodecError,
   decodeEntry,
@@ -10,6 +9,7 @@ import {
 import { batchEntry, type Entry, membershipEntry, noopEntry } from '../../src/cluster/consensus/entry.ts';
 import { membershipOf } from '../../src/cluster/consensus/membership.ts';
 import type { Message } from '../../src/cluster/consensus/messages.ts';
+import type { Random } from '../../src/runtime/testing/random.ts';
 import { anyBytes, anyList, anyNumber, anyUuid } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import type { Random } from '../../sim/random.ts';
 import { decodeContacts, encodeContacts } from '../../src/cluster/engine/member-contacts.ts';
 import { decodeProblems, encodeProblems } from '../../src/cluster/engine/member-health.ts';
 import { decodeKeepalive, encodeKeepalive } from '../../src/cluster/fault-tolerance/keepalive.ts';
@@ -10,6 +9,7 @@ import * as jms from '../../src/cluster/transport/jms/messages.ts';
 import * as handshake from '../../src/cluster/transport/lan/handshake.ts';
 import { decodeDatagram, encodeDatagram } from '../../src/cluster/transport/lan/member-datagram.ts';
 import { MalformedError } from '../../src/cluster/transport/wire.ts';
+import type { Random } from '../../src/runtime/testing/random.ts';
 import { anyBytes, anyHost, anyUuid, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 

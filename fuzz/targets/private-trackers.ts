@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
-import type { Random } from '../../sim/random.ts';
 import { FeedSchema } from '../../src/api/private-schemas.ts';
 import { encodeAnnounceRequest, encodeConnectRequest, parseReply } from '../../src/bittorrent/bep15.ts';
 import { parseTrackerTarget } from '../../src/bittorrent/tracker-target.ts';
 import { parsePasskeyList } from '../../src/cli/admin/private/passkey-list.ts';
 import { CommandError } from '../../src/cli/command-error.ts';
+import type { Random } from '../../src/runtime/testing/random.ts';
 import { ClientService } from '../../src/tracker/client-service.ts';
 import { newCounters } from '../../src/tracker/counters.ts';
 import { AppliedIndex } from '../../src/tracker/state/applied-index.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import type { Random } from '../../sim/random.ts';
 import { HEADER_BYTES, Packet, RESET, readPacket, writeHeader } from '../../src/net/utp/packet.ts';
 import { readAck } from '../../src/net/utp/sender.ts';
 import { connectEnds, TestClock, type TestEnd, TestPath } from '../../src/net/utp/testing/test-path.ts';
+import type { Random } from '../../src/runtime/testing/random.ts';
 import { anyBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 

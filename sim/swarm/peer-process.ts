@@ -18,7 +18,7 @@ const GROUP = { host: '239.255.77.69', port: 6969 };
 const KEY = parseMemberKey(hash('sha256', 'simulation'));
 
 export type PeerSettings = Partial<
-  Pick<OpenPeerOptions, 'transport' | 'logging' | 'port' | 'keeps' | 'localDiscovery' | 'uploadRate' | 'web'>
+  Pick<OpenPeerOptions, 'transport' | 'logging' | 'port' | 'keeps' | 'localDiscovery' | 'uploadRate' | 'web' | 'key'>
 >;
 
 /** Opens a whole peer in a simulated process, as `swarmkeeper peer` does. */

@@ -35,8 +35,6 @@ export class Simulator implements AsyncDisposable {
     this.#worker = new Worker(new URL('./simulator-thread.ts', import.meta.url), {
       workerData: options,
       resourceLimits: HEAP,
-      // Native calls would bypass the simulated system.
-      env: { ...process.env, SWARMKEEPER_PORTABLE: '1', SWARMKEEPER_CRASH_ON_BUG: '1' },
     });
   }
 

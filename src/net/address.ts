@@ -40,6 +40,11 @@ export function withoutZone(text: string): string {
   return text.replace(/%.*$/, '');
 }
 
+/** Removes the brackets that a URL has around an IPv6 address. */
+export function withoutBrackets(host: string): string {
+  return host.replace(/[[\]]/g, '');
+}
+
 /** Formats 4 or 16 bytes; undefined for any other length. */
 export function formatIp(bytes: Uint8Array): string | undefined {
   if (bytes.length === IPV4_BYTES) return formatIpv4(bytes);

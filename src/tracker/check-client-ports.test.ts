@@ -5,8 +5,8 @@ import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { testNetwork } from '../../test/harness/test-network.ts';
-import { waitFor } from '../../test/harness/wait-for.ts';
 import { temporaryFolder } from '../runtime/testing/storage-faults.ts';
+import { waitFor } from '../runtime/testing/wait-for.ts';
 import { startTracker } from './start-tracker.ts';
 
 const HOST = '127.0.0.1';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { Random } from '../../sim/random.ts';
 import { announceQuery } from '../../test/harness/http-tracker.ts';
 import { MemorySocket } from '../../test/harness/memory-socket.ts';
 import { decodeDictionary } from '../bittorrent/bencode.ts';
 import { EVENT_STARTED, EVENT_STOPPED, encodeConnectRequest } from '../bittorrent/bep15.ts';
+import { Random } from '../runtime/testing/random.ts';
 import { COUNTER } from './counters.ts';
 import { KEEP_MS } from './forwarding/unanswered-datagrams.ts';
 import { CLIENT, TestCluster, type TestInstance } from './testing/test-cluster.ts';

@@ -14,11 +14,7 @@ function statusOf(own, ...others) {
 }
 
 test('an instance whose vote is missing serves clients, but is not ready', () => {
-  for (const status of [
-    statusOf(LEARNER, VOTER, DEAD),
-    statusOf(LEARNER, VOTER, VOTER, VOTER, DEAD),
-    statusOf(LEARNER),
-  ]) {
+  for (const status of [statusOf(LEARNER, VOTER, DEAD), statusOf(LEARNER, VOTER, VOTER, VOTER, DEAD)]) {
     assert.equal(findDelay(status, false)?.code, 'NOT_VOTING');
     assert.equal(findObstacle(status, false), undefined);
   }
@@ -32,4 +28,15 @@ test('the survivors of a failure are ready, and so is a spare that is not needed
   assert.equal(findDelay(statusOf(VOTER, DEAD), false), undefined);
   assert.equal(findDelay(statusOf(VOTER, DEAD, LEARNER), false), undefined);
   assert.equal(findDelay(statusOf(LEARNER, VOTER, VOTER, { ...LEARNER, alive: false }), false), undefined);
+});
+
+test('the second of two instances is ready, also after its disk was replaced', () => {
+  assert.equal(findDelay(statusOf(LEARNER), false), undefined);
+  const replaced = { ...statusOf({ ...LEARNER, alive: false }, LEARNER), self: 'id-2' };
+  assert.equal(findDelay(replaced, false), undefined);
+});
+
+test('of three instances, not all are ready while only one votes', () => {
+  const codes = ['id-0', 'id-2'].map((self) => findDelay({ ...statusOf(LEARNER, LEARNER), self }, false)?.code);
+  assert.deepEqual(codes, [undefined, 'NOT_VOTING']);
 });

@@ -87,8 +87,8 @@ export function findDelay(status: ClusterStatus, mayAnswer: boolean, missesAddre
   return own.voter ? undefined : findMissingVote(status);
 }
 
-/** An instance without a vote is ready only as a spare: beside voters that are all alive and can lose one of them. */
-function findMissingVote({ members }: ClusterStatus): Obstacle | undefined {
+/** An instance without a vote is ready only if all voters are alive, and it is not about to become one. */
+function findMissingVote({ members, self }: ClusterStatus): Obstacle | undefined {
   const voters = members.filter(({ voter }) => voter);
   if (voters.some(({ alive }) => !alive)) {
     return {
@@ -97,8 +97,11 @@ function findMissingVote({ members }: ClusterStatus): Obstacle | undefined {
         'this instance does not vote yet; it replaces a dead one after --replace-after, or after `swarmkeeper members remove NAME`',
     };
   }
-  if (voters.length === 1) {
-    return { code: 'NOT_VOTING', message: 'this instance does not vote until a third one has joined the cluster' };
+  // Two spares beside a single voter get their votes together. Until then, one of them must keep the operator from
+  // stopping that voter.
+  const firstSpare = members.find(({ voter, alive }) => !voter && alive);
+  if (voters.length === 1 && firstSpare && firstSpare.id !== self) {
+    return { code: 'NOT_VOTING', message: 'this instance does not vote yet; the cluster is growing to three voters' };
   }
   return undefined;
 }

@@ -9,9 +9,9 @@ import {
 } from '../../test/harness/http-tracker.ts';
 import { MemoryLog } from '../../test/harness/memory-log.ts';
 import { newInfoHash } from '../../test/harness/udp-client.ts';
-import { waitFor } from '../../test/harness/wait-for.ts';
 import { formatInfoHash } from '../bittorrent/info-hash.ts';
 import { NotMasterError, RemovalError, UncertainError } from '../cluster/replicated-log.ts';
+import { waitFor } from '../runtime/testing/wait-for.ts';
 import { COUNTER } from './counters.ts';
 import type { Outcome } from './forwarding/forward-messages.ts';
 import { ADMISSION_ALLOW, ADMISSION_DENY } from './state/operations.ts';

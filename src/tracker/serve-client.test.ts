@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { RawConnection } from '../../test/harness/raw-connection.ts';
 import { testNetwork } from '../../test/harness/test-network.ts';
-import { waitFor } from '../../test/harness/wait-for.ts';
 import { temporaryFolder } from '../runtime/testing/storage-faults.ts';
+import { waitFor } from '../runtime/testing/wait-for.ts';
 import { MAX_EARLY_CONNECTIONS } from './serve-client.ts';
 import { startTracker } from './start-tracker.ts';
 

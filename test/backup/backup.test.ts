@@ -7,6 +7,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { smallDisk } from '../../src/runtime/testing/storage-faults.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { restoreBackup } from '../../src/tracker/backup/restore-backup.ts';
 import { AnnounceLoad } from '../harness/announce-load.ts';
 import { startCluster } from '../harness/start-cluster.ts';
@@ -14,7 +15,6 @@ import { runSwarmkeeper, startSwarmkeeper, temporaryFolder } from '../harness/st
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { Sequence } from './sequence.ts';
 
 let folder: Awaited<ReturnType<typeof temporaryFolder>>;

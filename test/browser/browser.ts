@@ -3,8 +3,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
+import { DEADLINE_MS } from '../../src/runtime/testing/wait-for.ts';
 import { findProgram, missingPrograms } from '../harness/programs.ts';
-import { DEADLINE_MS } from '../harness/wait-for.ts';
 
 export type { Page };
 

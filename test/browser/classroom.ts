@@ -8,8 +8,8 @@ import type { LocalPeer } from '../../src/peer/control/local-peer.ts';
 import { openPeer } from '../../src/peer/control/open-peer.ts';
 import type { PeerService } from '../../src/peer/control/service/peer-service.ts';
 import { Logger, SILENT } from '../../src/runtime/logger.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { testNetwork } from '../harness/test-network.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 const HOST = '127.0.0.1';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { waitFor } from '../harness/wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { assertAccessibleIn, browserMissing, type Page, TestBrowser } from './browser.ts';
 import { Classroom } from './classroom.ts';
 

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { SwarmkeeperProcess, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { formatGroup, testNetwork } from '../harness/test-network.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { assertAccessible, browserMissing, TestBrowser } from './browser.ts';
 
 describe('after `npm start`, a new user', { skip: browserMissing }, () => {

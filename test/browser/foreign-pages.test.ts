@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { browserMissing, TestBrowser } from './browser.ts';
 
 const SHA1 = 'ab'.repeat(20);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { after, before, test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { Stage } from '../peer/stage.ts';
 import { assertAccessibleIn, browserMissing, type Page, TestBrowser } from './browser.ts';
 import { PeerDaemon } from './peer-daemon.ts';

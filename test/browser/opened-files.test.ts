@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
 import { TestPeerApi } from '../../src/api/peer/testing/test-peer-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { assertAccessible, browserMissing, TestBrowser } from './browser.ts';
 
 /** Seconds of the sound that the test plays. */

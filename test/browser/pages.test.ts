@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceContents } from '../harness/announce-contents.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import { type SwarmkeeperInstance, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { assertAccessibleIn, browserMissing, type Page, TestBrowser, waitOnPage } from './browser.ts';
 
 /** Maximum size of everything that a page loads before it shows its content, in compressed bytes. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ClusterContentsView, PeerContentView } from '../../src/api/peer/peer-schemas.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import type { Stage } from '../peer/stage.ts';
 
 /** A peer daemon. Its pages are at `url`. */

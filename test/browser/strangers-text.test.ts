@@ -7,10 +7,10 @@ import { EXTENDED_HANDSHAKE, encodeExtendedHandshake } from '../../src/bittorren
 import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { encodeExtended, encodeHandshake } from '../../src/bittorrent/peer-wire.ts';
 import { TestUdpTracker } from '../../src/peer/discovery/trackers/testing/test-udp-tracker.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceContents } from '../harness/announce-contents.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { assertHarmless, HOSTILE, HOSTILE_NAME, READABLE } from '../output/strangers-text.ts';
 import { Stage } from '../peer/stage.ts';
 import { browserMissing, type Page, TestBrowser } from './browser.ts';

@@ -6,7 +6,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, type TestContext, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
-import { waitFor } from '../harness/wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { Stage } from '../peer/stage.ts';
 import { assertAccessibleIn, browserMissing, type Page, TestBrowser } from './browser.ts';
 import { PeerDaemon } from './peer-daemon.ts';

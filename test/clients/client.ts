@@ -1,7 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { RunningProcess } from '../harness/running-process.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import type { Family } from './private-network.ts';
 import type { Torrent } from './torrent.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { EVENT_COMPLETED, EVENT_NONE, EVENT_STARTED } from '../../src/bittorrent/bep15.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { aria2 } from './aria2.ts';
 import type { ClientProgram, Transport } from './client.ts';
 import { handOver, shown } from './hand-over.ts';

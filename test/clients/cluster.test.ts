@@ -1,7 +1,7 @@
 import { after, before, describe, type TestContext, test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { SwarmkeeperInstance } from '../harness/start-swarmkeeper.ts';
 import type { TestGroup } from '../harness/test-network.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { aria2 } from './aria2.ts';
 import { type Client, type ClientProgram, PATIENCE_MS, type Transport } from './client.ts';
 import { handOver, shown } from './hand-over.ts';

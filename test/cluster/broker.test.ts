@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { ClusterSchema, SettingsSchema } from '../../src/api/schemas.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startArtemis } from '../harness/brokers/artemis.ts';
 import type { TestBroker } from '../harness/brokers/broker.ts';
 import { missingArtemis } from '../harness/programs.ts';
 import { runSwarmkeeper, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 describe('instances that communicate through a broker', { skip: missingArtemis() }, () => {
   let broker: TestBroker;

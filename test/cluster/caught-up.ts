@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { TestCluster } from '../harness/start-cluster.ts';
 import type { SwarmkeeperInstance } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { OpenClient } from './open-client.ts';
 
 /** A datagram that is shorter than any request. */

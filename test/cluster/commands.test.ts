@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import { runSwarmkeeper, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { stopAll } from './caught-up.ts';
 import { formed } from './formed.ts';
 

@@ -3,10 +3,10 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { ClusterSchema } from '../../src/api/schemas.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { runSwarmkeeper, SwarmkeeperProcess, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { asking, formatGroup, testNetwork } from '../harness/test-network.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 /** An instance with another temporary folder leaves nothing there for the commands, like the service of another user. */
 const ofAnotherUser = (folder: string) => ({ ...process.env, TMPDIR: folder, XDG_DATA_HOME: folder });

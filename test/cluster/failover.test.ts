@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ClusterSchema } from '../../src/api/schemas.ts';
 import { encodeConnectRequest } from '../../src/bittorrent/bep15.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import {
   announceQuery,
   bencodedBody,
@@ -14,7 +15,6 @@ import { exchange, RawConnection } from '../harness/raw-connection.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, newTransactionId } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { caughtUp, stopAll } from './caught-up.ts';
 import { OpenClient } from './open-client.ts';
 

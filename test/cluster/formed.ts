@@ -1,6 +1,6 @@
 import type { Cluster } from '../../src/api/schemas.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 /** Waits until this instance reports a master and the given number of living voters. */
 export function formed(instance: { clientPort: number }, voters: number): Promise<Cluster> {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { Stage } from '../faults/stage.ts';
 import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 const at = ({ clientPort }) => ['--tracker', `127.0.0.1:${clientPort}`];
 

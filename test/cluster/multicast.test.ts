@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { EVENT_NONE, EVENT_STARTED, encodeConnectRequest } from '../../src/bittorrent/bep15.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { suspend } from '../harness/processes.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import type { SwarmkeeperInstance } from '../harness/start-swarmkeeper.ts';
 import { formatGroup, type TestGroup, testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, newTransactionId } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { caughtUp, stopAll } from './caught-up.ts';
 import { type Answer, OpenClient } from './open-client.ts';
 

@@ -7,9 +7,9 @@ import {
   parseReply,
   type TrackerReply,
 } from '../../src/bittorrent/bep15.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { TestGroup } from '../harness/test-network.ts';
 import { type Announce, newTransactionId } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 /** A received datagram and its sender. */
 export interface Heard {

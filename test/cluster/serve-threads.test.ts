@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import { EVENT_STARTED, EVENT_STOPPED } from '../../src/bittorrent/bep15.ts';
 import { SOCKET_BUFFER_BYTES } from '../../src/net/udp/udp-socket.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { underLoad } from '../faults/stage.ts';
 import { announceQuery, httpAnnounce } from '../harness/http-tracker.ts';
 import { startCluster } from '../harness/start-cluster.ts';
@@ -15,7 +16,6 @@ import {
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, newTransactionId, UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 const skip = process.platform !== 'linux' && 'only Linux has further serve threads';
 const THREE = ['--serve-threads', '3'];

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import { EVENT_COMPLETED, EVENT_STARTED, EVENT_STOPPED } from '../../src/bittorrent/bep15.ts';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { WAYS } from '../harness/both-ways.ts';
 import { announceQuery, httpAnnounce, httpGet, scrapeQuery } from '../harness/http-tracker.ts';
 import { exchange, RawConnection } from '../harness/raw-connection.ts';
@@ -10,7 +11,6 @@ import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import type { SwarmkeeperInstance } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { stopAll } from './caught-up.ts';
 import { OpenClient } from './open-client.ts';
 

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
 import type { Settings } from '../../src/api/schemas.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { withoutStalls } from '../harness/log-lines.ts';
 import { childrenOf, isRunning } from '../harness/processes.ts';
@@ -19,7 +20,6 @@ import {
 import { asking, testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { formed } from './formed.ts';
 
 /** Waits until `up` has printed a line for each of its instances, and returns these lines. */

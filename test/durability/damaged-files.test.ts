@@ -3,6 +3,7 @@ import { cp, open, readFile, rm, stat, truncate, writeFile } from 'node:fs/promi
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { after, before, describe, test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { AnnounceLoad } from '../harness/announce-load.ts';
 import {
   type Listening,
@@ -13,7 +14,6 @@ import {
 } from '../harness/start-swarmkeeper.ts';
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { assertRefusal } from './refusal.ts';
 
 const ANNOUNCES = 1_500;

@@ -3,11 +3,11 @@ import { statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { type SmallDisk, smallDisk } from '../../src/runtime/testing/storage-faults.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { AnnounceLoad } from '../harness/announce-load.ts';
 import { WAYS } from '../harness/both-ways.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { assertRefusal, refusalOn } from './refusal.ts';
 
 /** Fills the disk. @param leave bytes to leave free, unless an instance uses them in the meantime */

@@ -5,13 +5,13 @@ import { connect, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { newCertificate, writeCertificate } from '../harness/certificate.ts';
 import { announceQuery, httpAnnounce, httpGet } from '../harness/http-tracker.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import { temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 /** Longer than the stall after which an open tracker drops announces by UDP. */
 const LONG_FREEZE_MS = 5_200;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { EVENT_STARTED, encodeAnnounceRequest, encodeConnectRequest } from '../../src/bittorrent/bep15.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { ClientSocket, type Target } from './client-socket.ts';
 import { type Answer, countTakeovers } from './count-takeovers.ts';
 import { LOAD } from './load-level.ts';

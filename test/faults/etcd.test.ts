@@ -6,9 +6,9 @@ import { describe, type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { EtcdNodes } from '../harness/etcd-nodes.ts';
 import { missingPrograms } from '../harness/programs.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { type Stage, type StageOptions, underLoad } from './stage.ts';
 
 /** Longer than the default lease in etcd. */

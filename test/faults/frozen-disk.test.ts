@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { type FreezableDisk, freezableDisk } from '../../src/runtime/testing/storage-faults.ts';
-import { waitFor } from '../harness/wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { type StageMember, type StageOptions, scenesUnderLoad } from './stage.ts';
 
 /** Three instances, each with its own disk that can hang. Returns undefined if this machine cannot provide such disks. */

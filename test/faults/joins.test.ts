@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceContents } from '../harness/announce-contents.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { scenesUnderLoad, underLoad } from './stage.ts';
 
 /** Seconds until another member may replace a dead voter. */

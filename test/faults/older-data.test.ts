@@ -3,7 +3,7 @@ import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
-import { waitFor } from '../harness/wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { type Stage, type StageMember, scenesUnderLoad } from './stage.ts';
 
 test('an instance whose data folder is replaced by an older copy recovers the missing entries and reports the problem', (t) =>

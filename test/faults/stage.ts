@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import type { Cluster, Member } from '../../src/api/schemas.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { withoutStalls } from '../harness/log-lines.ts';
 import {
@@ -15,7 +16,6 @@ import {
 } from '../harness/start-swarmkeeper.ts';
 import { type TestNetwork, testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { AnswerWatch } from './answer-watch.ts';
 import type { Target } from './client-socket.ts';
 import { ClusterLoad } from './cluster-load.ts';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { type StageMember, underLoad } from './stage.ts';
 
 const STALL = pathToFileURL(join(import.meta.dirname, 'stall-serving.ts')).href;

@@ -1,9 +1,10 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { preloadedLibrary } from '../harness/preloaded-library.ts';
 
 /** The wall clock of a single process. A test can change it at any time. */
 export interface SteppedClock {
@@ -24,20 +25,7 @@ export function noSteppedClock(): string | false {
 export async function steppedClock(t: TestContext): Promise<SteppedClock> {
   const folder = await mkdtemp(join(tmpdir(), 'swarmkeeper-clock-'));
   t.after(() => rm(folder, { recursive: true, force: true }));
-  const library = join(folder, 'stepped-clock.so');
-  const source = join(import.meta.dirname, 'stepped-clock.c');
-  execFileSync('cc', [
-    '-O2',
-    '-D_GNU_SOURCE',
-    '-Wall',
-    '-Wextra',
-    '-Werror',
-    '-shared',
-    '-fPIC',
-    '-o',
-    library,
-    source,
-  ]);
+  const library = preloadedLibrary(join(import.meta.dirname, 'stepped-clock.c'), folder);
   const file = join(folder, 'seconds');
   const step = (seconds: number) => {
     // Overwrite the file in place, because the process has mapped it.

@@ -13,9 +13,9 @@ import {
   openMulticastSocket,
 } from '../../src/net/discovery/multicast-socket.ts';
 import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { type Stage, scenesUnderLoad } from './stage.ts';
 
 const HOST = '127.0.0.1';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { formatGroup, testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { underLoad } from './stage.ts';
 
 const SAYS_SO = /another cluster with this name runs at 127\.0\.0\.1 \([0-9a-f-]+\): they never merge/;

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import koffi from 'koffi';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { HandedConnection } from '../../src/tracker/tracker.ts';
-import { waitFor } from './wait-for.ts';
 
 const READ_BYTES = 64 * 1024;
 

@@ -1,8 +1,8 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { parseReply } from '../../src/bittorrent/bep15.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { UdpClient } from './udp-client.ts';
-import { waitFor } from './wait-for.ts';
 
 const HOST = '127.0.0.1';
 /** Maximum number of announces in flight. */

@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
+import { DEADLINE_MS, waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { freePorts } from './free-ports.ts';
 import { findProgram } from './programs.ts';
-import { DEADLINE_MS, waitFor } from './wait-for.ts';
 
 export interface EtcdNodesOptions {
   /** Number of nodes; 1 by default. */

@@ -26,6 +26,8 @@ export function groupFiles(files: readonly string[], read: (file: string) => str
 function areaOf(file: string): string {
   // These spend their time in the programs that they start.
   if (file.startsWith('test/smoke/')) return file;
+  // These replace Node's modules for the whole process.
+  if (file.endsWith('.sim.test.ts')) return 'simulated';
   const depth = file.startsWith('src/peer/') ? 3 : 2;
   return dirname(file).split('/').slice(0, depth).join('/');
 }

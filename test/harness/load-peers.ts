@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { EVENT_COMPLETED, EVENT_STARTED, EVENT_STOPPED, encodeAnnounceRequest } from '../../src/bittorrent/bep15.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceQuery } from './http-tracker.ts';
 import type { TrackerApi } from './tracker-api.ts';
 import { newInfoHash } from './udp-client.ts';
-import { waitFor } from './wait-for.ts';
 
 const SIZE = 5n;
 const EVENTS = { started: EVENT_STARTED, completed: EVENT_COMPLETED, stopped: EVENT_STOPPED } as const;

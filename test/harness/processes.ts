@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { waitFor } from './wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 
 /** Returns the child processes of a process, or none if it has ended. Linux only. */
 export async function childrenOf(pid: number): Promise<number[]> {

@@ -24,6 +24,7 @@ const PACKAGES = {
   java: 'openjdk-17-jre-headless',
   keepalived: 'keepalived',
   keytool: 'openjdk-17-jre-headless',
+  microsocks: 'microsocks',
   nft: 'nftables',
   ss: 'iproute2',
   nginx: 'nginx-light',

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { waitFor } from './wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 
 export interface HttpReply {
   readonly status: number;

@@ -1,7 +1,7 @@
 import { AssertionError } from 'node:assert';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { DEADLINE_MS, waitFor } from './wait-for.ts';
+import { DEADLINE_MS, waitFor } from '../../src/runtime/testing/wait-for.ts';
 
 export interface Ended {
   /** Exit code, or null after a signal. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type Cluster, ClusterSchema } from '../../src/api/schemas.ts';
 import { askApi } from '../../src/cli/admin/api-client.ts';
+import { DEADLINE_MS, waitFor } from '../../src/runtime/testing/wait-for.ts';
 import {
   type RunOptions,
   type StartOptions,
@@ -10,7 +11,6 @@ import {
   temporaryFolder,
 } from './start-swarmkeeper.ts';
 import { type TestGroup, type TestNetwork, testNetwork } from './test-network.ts';
-import { DEADLINE_MS, waitFor } from './wait-for.ts';
 
 export interface ClusterOptions extends RunOptions {
   /** The number of founding instances, 3 by default. */

@@ -1,12 +1,12 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { freePorts } from './free-ports.ts';
 import { withoutStalls } from './log-lines.ts';
 import { childrenOf, isRunning } from './processes.ts';
 import { type Ended, RunningProcess } from './running-process.ts';
 import { type TestNetwork, testNetwork } from './test-network.ts';
-import { waitFor } from './wait-for.ts';
 
 export { DEFAULT_ELECTION_TIMEOUT_MS } from '../../src/cluster/consensus/config.ts';
 export type { Ended };

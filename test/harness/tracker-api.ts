@@ -13,9 +13,9 @@ import {
 } from '../../src/api/schemas.ts';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { askApi } from '../../src/cli/admin/api-client.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { AdmissionList, AdmissionMode } from '../../src/tracker/tracker.ts';
 import { exchange, type HttpReply } from './raw-connection.ts';
-import { waitFor } from './wait-for.ts';
 
 /** A client for the API of one instance. Uses a new connection for every request. */
 export class TrackerApi {

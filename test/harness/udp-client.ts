@@ -9,7 +9,7 @@ import {
   parseReply,
   type TrackerReply,
 } from '../../src/bittorrent/bep15.ts';
-import { DEADLINE_MS, waitFor } from './wait-for.ts';
+import { DEADLINE_MS, waitFor } from '../../src/runtime/testing/wait-for.ts';
 
 type ReplyOf<Action extends TrackerReply['action']> = Extract<TrackerReply, { action: Action }>;
 /** The fields that matter to a test. The defaults describe a new leecher. */

@@ -5,12 +5,12 @@ import { Agent, get } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import type { TLSSocket } from 'node:tls';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { newCertificate, writeCertificate } from '../harness/certificate.ts';
 import { announceQuery, bencodedBody, httpAnnounce, scrapeQuery } from '../harness/http-tracker.ts';
 import { RawConnection } from '../harness/raw-connection.ts';
 import { startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 test('one port serves HTTP and HTTPS, and a new certificate disturbs no connection', async () => {
   await using folder = await temporaryFolder();

@@ -3,13 +3,13 @@ import { spawnSync } from 'node:child_process';
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceContents } from '../harness/announce-contents.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { findProgram, missingPrograms } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 const FOLDER = join(import.meta.dirname, '../../docs/monitoring');
 const RULES = join(FOLDER, 'alerts.yml');

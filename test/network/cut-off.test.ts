@@ -1,6 +1,6 @@
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { StageMember } from '../faults/stage.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { causesNoElection } from './causes-no-election.ts';
 import { CUTS, type Cut, cutOff } from './cuts.ts';
 import { missingForLan } from './lan.ts';

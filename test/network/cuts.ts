@@ -1,5 +1,5 @@
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { Stage, StageMember } from '../faults/stage.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import type { Lan } from './lan.ts';
 
 /** A way to cut one member off from the others. Clients can still reach it. */

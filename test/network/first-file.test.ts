@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { missingPrograms } from '../harness/programs.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { DESKTOP, NO_UDP, REJECTING, setFirewall } from './firewall.ts';
 import { missingForLan } from './lan.ts';
 import { openMachines, said } from './two-machines.ts';

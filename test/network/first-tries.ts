@@ -1,7 +1,7 @@
 import { EVENT_STARTED, encodeAnnounceRequest, encodeConnectRequest } from '../../src/bittorrent/bep15.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { ClientSocket, type Target } from '../faults/client-socket.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 const TURN_MS = 5;
 /** Much longer than slaves keep requests. */

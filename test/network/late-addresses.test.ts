@@ -13,6 +13,7 @@ import { authority } from '../../src/net/address.ts';
 import { MDNS_GROUP } from '../../src/net/discovery/dns-message.ts';
 import { encodeServiceQuery, recordsOf, servicesIn } from '../../src/net/discovery/service-discovery.ts';
 import { SPARE_ADDRESSES } from '../../src/net/udp/socket-set.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import {
   SWARMKEEPER,
@@ -24,7 +25,6 @@ import {
 import { formatGroup, testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { CLIENT, Lan, missingForLan } from './lan.ts';
 
 const BROADCAST = '10.69.0.255';
@@ -167,10 +167,7 @@ describe('0.0.0.0 and :: include addresses that appear later', { skip: missingFo
       await says(slave, `no longer has the address 172.17.${round}.${each}`, remove);
     }
     await says(slave, 'new address 10.69.0.103', () => add(name, '10.69.0.103'));
-    await assertServes(slave, '10.69.0.103', '/healthz');
-    // The second of two instances is never ready. An address that it cannot listen on would be reported first.
-    const slaveApi = new TrackerApi({ host: '10.69.0.103', clientPort: slave.clientPort });
-    await waitFor('only its vote to be missing', async () => (await slaveApi.readiness()) === 'NOT_VOTING');
+    await assertServes(slave, '10.69.0.103');
     // Each spare address and the new one have a UDP and a TCP socket for each serve thread. The connections of this test need a few more.
     const sockets = 2 * Number(process.env.SWARMKEEPER_SERVE_THREADS ?? 1) * (SPARE_ADDRESSES + 1);
     await waitFor('the other sockets to be closed', () => descriptors() <= before + sockets + 8);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeConnectRequest, parseReply } from '../../src/bittorrent/bep15.ts';
-import { waitFor } from '../harness/wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { CLIENT, missingForLan } from './lan.ts';
 import { scenesOnLan } from './lan-place.ts';
 

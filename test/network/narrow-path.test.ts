@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { writeEndpoint } from '../../src/net/linux/socket-address.ts';
 import { openBatchedUdpSocket } from '../../src/net/udp/batched-udp-socket.ts';
 import { ENDPOINT_BYTES } from '../../src/net/udp/datagram-slots.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { findProgram } from '../harness/programs.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { missingForLan } from './lan.ts';
 import { NetworkNamespace } from './network-namespace.ts';
 

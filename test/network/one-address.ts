@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { ClusterLoad } from '../faults/cluster-load.ts';
 import { findProgram } from '../harness/programs.ts';
 import type { RunningProcess } from '../harness/running-process.ts';
@@ -12,7 +13,6 @@ import {
 } from '../harness/start-swarmkeeper.ts';
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { CLIENT, Lan } from './lan.ts';
 
 const NAMES = ['a', 'b', 'c'];

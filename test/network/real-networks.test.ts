@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { missingPrograms } from '../harness/programs.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { enableUfw, startAvahi, startFirewalld } from './daemons.ts';
 import { missingForLan } from './lan.ts';
 import { openMachines, said } from './two-machines.ts';

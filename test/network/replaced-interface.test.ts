@@ -9,8 +9,8 @@ import { openMulticastSocket } from '../../src/net/discovery/multicast-socket.ts
 import { openBatchedUdpSocket } from '../../src/net/udp/batched-udp-socket.ts';
 import { openDgramUdpSocket } from '../../src/net/udp/dgram-udp-socket.ts';
 import { openRequestSocket } from '../../src/peer/discovery/network/request-socket.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { findProgram } from '../harness/programs.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { missingForLan } from './lan.ts';
 import { NetworkNamespace } from './network-namespace.ts';
 

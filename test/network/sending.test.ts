@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import type { RunningProcess } from '../harness/running-process.ts';
 import { SWARMKEEPER } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { Stage } from '../peer/stage.ts';
 import { Lan, missingForLan } from './lan.ts';
 

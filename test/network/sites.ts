@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { Stage, StageMember } from '../faults/stage.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { causesNoElection } from './causes-no-election.ts';
 import { CUTS, cutOff, sourcesAfter } from './cuts.ts';
 import type { Lan } from './lan.ts';

@@ -11,7 +11,7 @@ import { announceTo } from '../../src/peer/discovery/testing/announce-to.ts';
 import { TestContent } from '../../src/peer/discovery/testing/test-content.ts';
 import { TrackerClient } from '../../src/peer/discovery/trackers/tracker-client.ts';
 import { WebClient } from '../../src/peer/swarm/web/web-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { CLIENT, Lan, missingForLan } from './lan.ts';
 
 // Both machines also have a public address, from a range that is reserved for documentation (RFC 5737).

@@ -4,9 +4,9 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { RunningProcess } from '../harness/running-process.ts';
 import { SWARMKEEPER, temporaryFolder } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { setFirewall } from './firewall.ts';
 import { Lan } from './lan.ts';
 

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import {
   LONG_ELECTION_TIMEOUT_MS,
   runSwarmkeeper,
   SWARMKEEPER,
   temporaryFolder,
 } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { Lan, missingForLan } from './lan.ts';
 
 test('what `up --lan` prints adds other machines, which then outlive the first', {

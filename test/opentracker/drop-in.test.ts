@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { WAYS } from '../harness/both-ways.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { announceQuery, failureReason, httpAnnounce, httpGet } from '../harness/http-tracker.ts';
@@ -9,7 +10,6 @@ import { exchange } from '../harness/raw-connection.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import { runSwarmkeeper, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 async function serves(port: number, infoHash: Uint8Array): Promise<boolean> {
   return failureReason(await exchange(port, httpGet(`/announce?${announceQuery(infoHash, 0)}`))) === undefined;

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { clusterJson } from '../../src/api/tracker/cluster-json.ts';
-import { formatCommand } from '../../src/cli/instance/child-command.ts';
+import { formatCommand } from '../../src/cli/terminal/format-command.ts';
 import { announceContents } from '../harness/announce-contents.ts';
 import { MemoryTracker, otherMember } from '../harness/memory-tracker.ts';
 import { missingPrograms } from '../harness/programs.ts';

@@ -3,13 +3,13 @@ import { randomBytes } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { COMMAND_NAMES } from '../../src/cli/command-names.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceContents } from '../harness/announce-contents.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { LONG_ELECTION_TIMEOUT_MS, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { asking, testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 /** Their random names make a backup and a snapshot of many chunks, which streams write with one call. */
 const CONTENTS = 3_000;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { after, before, describe, type TestContext, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
-import { waitFor } from '../harness/wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { missingForLan } from '../network/lan.ts';
 import { aria2 } from './aria2.ts';
 import { file, writeContent } from './contents.ts';

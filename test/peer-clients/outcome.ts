@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { waitFor } from '../harness/wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { digest } from './contents.ts';
 import type { OtherClient, OtherProgram } from './other-client.ts';
 import type { Place } from './place.ts';

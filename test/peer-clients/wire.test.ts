@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { waitFor } from '../harness/wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { missingForLan } from '../network/lan.ts';
 import { type Content, file, writeContent } from './contents.ts';
 import { type LibtorrentClient, libtorrent, startLibtorrent } from './libtorrent.ts';

@@ -8,10 +8,10 @@ import { encode } from '../../src/bittorrent/bencode.ts';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { trackerMemory } from '../../src/peer/control/peer-folder.ts';
 import { serve } from '../../src/peer/swarm/web/testing/test-web-seed.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { isRunning } from '../harness/processes.ts';
 import { runSwarmkeeper, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
 import { asking } from '../harness/test-network.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { Stage } from './stage.ts';
 
 const env = { ...process.env, SWARMKEEPER_API_PORT: '0' };

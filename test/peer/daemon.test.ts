@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { appendFile, stat } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import type { PeerChanges, PeerContentView, ShareView } from '../../src/api/peer/peer-schemas.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { listenTo } from '../harness/server-sent-events.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import type { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { listed, Stage } from './stage.ts';
 
 const MIB = 1024 * 1024;

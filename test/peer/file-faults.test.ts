@@ -3,9 +3,9 @@ import { copyFile, mkdir, open, readFile, rm, stat, statfs, truncate, utimes, wr
 import { after, before, describe, test } from 'node:test';
 import { partPath } from '../../src/peer/store/testing/part-path.ts';
 import { smallDisk } from '../../src/runtime/testing/storage-faults.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import type { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { bytesOf, doneOf, SLOWLY, Stage } from './stage.ts';
 
 const MIB = 1024 * 1024;

@@ -7,13 +7,13 @@ import { after, before, test } from 'node:test';
 import type { PeerSnapshot } from '../../src/api/peer/peer-schemas.ts';
 import { encode } from '../../src/bittorrent/bencode.ts';
 import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceQuery, httpAnnounce } from '../harness/http-tracker.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import { SWARMKEEPER, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { listed, type Seeding, Stage } from './stage.ts';
 
 let cluster: TestCluster;

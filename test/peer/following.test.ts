@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFile, rename } from 'node:fs/promises';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { PeerDaemon } from '../browser/peer-daemon.ts';
 import { runSwarmkeeper, type SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { Stage } from './stage.ts';
 
 const printed = (process: SwarmkeeperProcess, event: string, fields: Record<string, unknown> = {}) =>

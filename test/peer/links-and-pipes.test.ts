@@ -4,11 +4,11 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, utimesSync, 
 import { type TestContext, test } from 'node:test';
 import { qrCodeLines } from '../../src/cli/terminal/qr-code.ts';
 import { attributesOf, makeEntries } from '../../src/peer/disk/tree/testing/disk-tree.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { missingLibtorrent, missingPrograms } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { runSwarmkeeper, SWARMKEEPER } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { startLibtorrent } from '../peer-clients/libtorrent.ts';
 import { TRACKERS_ONLY } from '../peer-clients/other-client.ts';
 import { Stage } from './stage.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { PeerDaemon } from '../browser/peer-daemon.ts';
 import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { Stage } from './stage.ts';
 
 test('get with a wrong --publisher writes nothing and says why, also in the background', async (t) => {

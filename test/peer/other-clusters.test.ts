@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { PeerStatus } from '../../src/api/peer/peer-schemas.ts';
 import { findTracker } from '../../src/cli/admin/find-tracker.ts';
+import { DEADLINE_MS, waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { suspend } from '../harness/processes.ts';
 import {
   runSwarmkeeper,
@@ -11,7 +12,6 @@ import {
 } from '../harness/start-swarmkeeper.ts';
 import { asking, formatGroup, type TestGroup, testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { DEADLINE_MS, waitFor } from '../harness/wait-for.ts';
 import { programOf, RELEASES } from '../upgrades/releases.ts';
 import { Stage } from './stage.ts';
 

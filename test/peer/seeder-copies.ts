@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { Stage } from './stage.ts';
 
 export const PEERS = 10;

@@ -3,11 +3,11 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import type { MachinesView, PeerSnapshot } from '../../src/api/peer/peer-schemas.ts';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { listenTo } from '../harness/server-sent-events.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import { runSwarmkeeper, SWARMKEEPER, type SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { SLOWLY, Stage } from './stage.ts';
 
 const MIB = 1024 * 1024;

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readdir, stat, symlink } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { formatGroup, testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { doneOf, Stage } from './stage.ts';
 
 const MIB = 1024 * 1024;

@@ -4,6 +4,7 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { TestCluster } from '../harness/start-cluster.ts';
 import {
   type Ended,
@@ -13,7 +14,6 @@ import {
 } from '../harness/start-swarmkeeper.ts';
 import { formatGroup, type TestNetwork, testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 /** A limit in KiB/s, slow enough that a test can act during the download. */
 export const SLOWLY = ['--download-rate', '3072'];

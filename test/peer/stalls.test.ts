@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { runSwarmkeeper, type SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { Stage } from './stage.ts';
 
 /** Shares a file and stops. Returns the arguments that ask the former sharer for it. */

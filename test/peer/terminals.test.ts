@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { runSwarmkeeper, type SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { bytesOf, doneOf, Stage } from './stage.ts';
 
 const eventsOf = (process: SwarmkeeperProcess, name: string) => process.jsonLines.filter(({ event }) => event === name);

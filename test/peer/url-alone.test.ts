@@ -10,12 +10,12 @@ import { describe, type TestContext, test } from 'node:test';
 import { TEST_CERTIFICATE } from '../../src/peer/discovery/trackers/testing/test-certificate.ts';
 import { TestSite } from '../../src/peer/urls/testing/test-site.ts';
 import { smallDisk } from '../../src/runtime/testing/storage-faults.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { isRunning } from '../harness/processes.ts';
 import { findProgram, missingPrograms } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { type Ended, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { doneOf, Stage } from './stage.ts';
 
 const SECRET = 'open-sesame';
@@ -195,10 +195,7 @@ describe('get URL', { concurrency: 2 }, () => {
     const [port] = freePorts(1);
     writeFileSync(stage.path('proxy.conf'), `Port ${port}\nListen 127.0.0.1\nTimeout 60\nBasicAuth ann ${SECRET}\n`);
     await using proxy = new RunningProcess(findProgram('tinyproxy')!, ['-d', '-c', stage.path('proxy.conf')]);
-    await proxy.until('it listens', async () => {
-      const socket = connect(port, '127.0.0.1');
-      return await once(socket, 'connect').finally(() => socket.destroy());
-    });
+    await proxy.until('it listens', () => isListening(port));
     const through = (password: string) => ({ all_proxy: `http://ann:${password}@127.0.0.1:${port}` });
     const both = await get([plain.url('a'), secure.url('b'), '--no-seed'], through(SECRET)).ended();
     assert.equal(both.code, 0, both.stderr);
@@ -215,9 +212,47 @@ describe('get URL', { concurrency: 2 }, () => {
     assertFails(refused, /files\.invalid\/d: it answers with HTTP status 40[17]/);
     assertFails(refused, /files\.invalid\/e: it cannot be reached through the proxy \(HTTP status 40[17]\)/);
   });
+
+  test('uses a SOCKS proxy, with its password', { skip: missingPrograms('microsocks') }, async (t) => {
+    const { get, assertHas } = await openStage(t);
+    const plain = await TestSite.start(t);
+    const secure = await TestSite.start(t, { isSecure: true });
+    const [port, closedPort] = freePorts(2);
+    const args = ['-i', '127.0.0.1', '-p', String(port), '-u', 'ann', '-P', `${SECRET}@`];
+    await using proxy = new RunningProcess(findProgram('microsocks')!, args);
+    await proxy.until('it listens', () => isListening(port));
+    const through = (scheme: string, password = `${SECRET}%40`, at = port) => ({
+      all_proxy: `${scheme}://ann:${password}@127.0.0.1:${at}`,
+    });
+    for (const [scheme, host] of [
+      ['socks5', '127.0.0.1'],
+      ['socks5h', 'localhost'],
+    ]) {
+      const urls = [plain.url(scheme), secure.url(`${scheme}-secure`)].map((url) =>
+        url.replace('127.0.0.1', 'localhost'),
+      );
+      const both = await get([...urls, '--no-seed'], through(scheme)).ended();
+      assert.equal(both.code, 0, both.stderr);
+      assertHas(plain, scheme);
+      assertHas(secure, `${scheme}-secure`);
+      for (const url of urls) {
+        await proxy.until('it reports the connection', () => proxy.stderr.includes(`to ${host}:${new URL(url).port}`));
+      }
+    }
+    // Neither proxy gets as far as the name.
+    const refused = await get(['http://files.invalid/d'], through('socks5h', `${SECRET}-2`)).ended();
+    assertFails(refused, /it cannot be reached through the proxy \(Socks5 Authentication failed\)/);
+    const absent = await get(['https://files.invalid/d'], through('socks5h', SECRET, closedPort)).ended();
+    assertFails(absent, /it cannot be reached through the proxy \(ECONNREFUSED\)/);
+  });
 });
 
 function filesWithSecret(folder: string): string[] {
   const paths = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name));
   return paths.filter((path) => statSync(path).isFile() && readFileSync(path).includes(SECRET));
+}
+
+async function isListening(port: number): Promise<unknown> {
+  const socket = connect(port, '127.0.0.1');
+  return await once(socket, 'connect').finally(() => socket.destroy());
 }

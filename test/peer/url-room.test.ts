@@ -11,9 +11,9 @@ import { type TestContext, test } from 'node:test';
 import { Room } from '../../src/peer/control/testing/room.ts';
 import { torrentNameOf } from '../../src/peer/urls/file-hashes.ts';
 import type { Web } from '../../src/peer/urls/web.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { doneOf, Stage } from './stage.ts';
 
 const SIZE = 1_000_000;

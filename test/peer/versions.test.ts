@@ -4,9 +4,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { ContentsSchema } from '../../src/api/schemas.ts';
 import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { askApi } from '../../src/cli/admin/api-client.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { Stage } from './stage.ts';
 
 test('a folder that is shared again after a change replaces the older version, but not that of a stranger', async (t) => {

@@ -10,11 +10,11 @@ import { type TestContent, testContent } from '../../src/peer/store/testing/test
 import { scene } from '../../src/peer/swarm/testing/test-download.ts';
 import { problemsIn, withWebSeeds } from '../../src/peer/swarm/web/testing/test-web-seed.ts';
 import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startNginxWith } from '../clients/reverse-proxies.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { doneOf, SLOWLY, Stage } from './stage.ts';
 
 const MIB = 1024 * KIB;

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { test } from 'node:test';
 import type { ClusterContentsView } from '../../src/api/peer/peer-schemas.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { Stage } from './stage.ts';
 
 test('without a tracker, the pages and `contents` list what is shared and by whom, as text', async (t) => {

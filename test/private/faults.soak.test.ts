@@ -2,7 +2,7 @@
 
 import { randomInt } from 'node:crypto';
 import { test } from 'node:test';
-import { Random } from '../../sim/random.ts';
+import { Random } from '../../src/runtime/testing/random.ts';
 import { etcd, raft } from './places.ts';
 import { type Fault, underFaults } from './under-faults.ts';
 

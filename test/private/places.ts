@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Random } from '../../sim/random.ts';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
+import type { Random } from '../../src/runtime/testing/random.ts';
 import type { Topology } from '../faults/stage.ts';
 import { EtcdNodes } from '../harness/etcd-nodes.ts';
 import { missingPrograms } from '../harness/programs.ts';

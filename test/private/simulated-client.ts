@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Random } from '../../sim/random.ts';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
-import { waitFor } from '../harness/wait-for.ts';
+import type { Random } from '../../src/runtime/testing/random.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { ANNOUNCE_LIFETIME_MS, type ClientReport, sendReport } from './send-report.ts';
 
 export interface TrueTotals {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Random } from '../../sim/random.ts';
 import type { Client } from '../../src/api/private-schemas.ts';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { mayPass } from '../../src/cli/admin/repeated.ts';
+import type { Random } from '../../src/runtime/testing/random.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { newPasskey } from '../../src/tracker/users/passkeys.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { SimulatedClient, type World } from './simulated-client.ts';
 import { type Instance, keyOf, type Site } from './site.ts';
 

@@ -1,5 +1,5 @@
 import { randomBytes, randomInt } from 'node:crypto';
-import { waitFor } from '../harness/wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { ANNOUNCE_LIFETIME_MS, type ClientReport, sendReport } from './send-report.ts';
 import type { Instance } from './site.ts';
 

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { Random } from '../../sim/random.ts';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { ADMIN_TOKEN_VARIABLE } from '../../src/cli/options/access-tokens.ts';
+import { Random } from '../../src/runtime/testing/random.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { newPasskey } from '../../src/tracker/users/passkeys.ts';
 import { Stage, type StageMember } from '../faults/stage.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { CLIENT } from '../network/lan.ts';
 import { type Engine, NAMES, type Surroundings } from './places.ts';
 import { Counts, PORTS, SimulatedClient, type World } from './simulated-client.ts';

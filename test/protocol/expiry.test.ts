@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { onBothWays } from '../harness/both-ways.ts';
 import { announceQuery, httpAnnounce } from '../harness/http-tracker.ts';
 import { startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 /** Leaves seconds between two announces of a peer and its expiry. */
 const INTERVAL_SECONDS = 3;

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { encodeConnectRequest, type TrackerReply } from '../../src/bittorrent/bep15.ts';
 import { hasBatchedCalls } from '../../src/net/platform.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { Flood } from '../harness/flood-process.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { newInfoHash, newTransactionId, UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 const FLOOD = join(import.meta.dirname, '../harness/flood-process.ts');
 const FLOODING_ADDRESS = '127.0.0.2';

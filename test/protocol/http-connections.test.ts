@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { onBothWays } from '../harness/both-ways.ts';
 import { announceQuery, failureReason, httpAnnounce, httpGet, readAnnounceReply } from '../harness/http-tracker.ts';
 import { openDescriptors } from '../harness/process-resources.ts';
 import { exchange, RawConnection } from '../harness/raw-connection.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 /** Number of simultaneous connections, well below the limit of the instance. */
 const MANY_CONNECTIONS = 1_500;

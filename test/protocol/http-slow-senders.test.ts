@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { TIMEOUTS } from '../../src/api/http-server.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { onBothWays } from '../harness/both-ways.ts';
 import { announceQuery, httpAnnounce } from '../harness/http-tracker.ts';
 import { openDescriptors } from '../harness/process-resources.ts';
 import { RawConnection } from '../harness/raw-connection.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 const SLOW_SENDERS = 600;
 /** The start of a request head. Its last header can have any length. */

@@ -5,12 +5,12 @@ import fc from 'fast-check';
 import type { BencodeDictionary } from '../../src/bittorrent/bencode.ts';
 import { EVENT_COMPLETED, EVENT_NONE, EVENT_STARTED, EVENT_STOPPED } from '../../src/bittorrent/bep15.ts';
 import type { PeerAddress } from '../../src/bittorrent/compact-peers.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { onBothWays } from '../harness/both-ways.ts';
 import { announceQuery, bencodedBody, httpAnnounce, httpGet, scrapeQuery } from '../harness/http-tracker.ts';
 import { exchange } from '../harness/raw-connection.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, newTransactionId, UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 const HOSTS = ['127.0.0.1', '127.0.0.2', '127.3.2.1', '::1'] as const;
 const PORTS = [1, 256, 65_535] as const;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes, randomInt } from 'node:crypto';
 import { test } from 'node:test';
 import { ANNOUNCE_INFO_HASH, ANNOUNCE_REQUEST_BYTES, REQUEST_ACTION } from '../../src/bittorrent/bep15.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { floodWithDatagrams } from '../harness/datagram-flood.ts';
 import { announceQuery, httpAnnounce, httpGet } from '../harness/http-tracker.ts';
 import { openDescriptors } from '../harness/process-resources.ts';
@@ -10,7 +11,6 @@ import { type SwarmkeeperInstance, startSwarmkeeper } from '../harness/start-swa
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
 import { usedBytes, WITH_MEMORY_PROBE } from '../harness/used-memory.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 const LONGEST_DATAGRAM_BYTES = 1_400;
 const ROUNDS = 5;

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EVENT_COMPLETED, EVENT_NONE, EVENT_STARTED, EVENT_STOPPED } from '../../src/bittorrent/bep15.ts';
 import type { PeerAddress } from '../../src/bittorrent/compact-peers.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { onBothWays } from '../harness/both-ways.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, newTransactionId, UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 const INTERVAL_SECONDS = 600;
 /** BEP 15 sets no limit, but datagrams of this size are not fragmented on common paths. */

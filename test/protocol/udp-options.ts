@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { SwarmkeeperInstance } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, newTransactionId, UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 const [END, NOP, URL_DATA] = [0, 1, 2];
 

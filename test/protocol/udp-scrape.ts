@@ -7,9 +7,9 @@ import {
   MAX_SCRAPE_HASHES,
   SCRAPE_REQUEST_HEADER_BYTES,
 } from '../../src/bittorrent/bep15.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { SwarmkeeperInstance } from '../harness/start-swarmkeeper.ts';
 import { newInfoHash, newTransactionId, UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { staysUnanswered } from './unanswered.ts';
 
 const NOTHING = { seeders: 0, completed: 0, leechers: 0 };

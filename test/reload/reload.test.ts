@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { isRunning } from '../harness/processes.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';
@@ -13,7 +14,6 @@ import {
   temporaryFolder,
 } from '../harness/start-swarmkeeper.ts';
 import { testNetwork } from '../harness/test-network.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 test('SIGHUP applies what can change, and says what needs a restart', async () => {
   await using folder = await temporaryFolder();

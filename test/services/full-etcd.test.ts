@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { EtcdNodes } from '../harness/etcd-nodes.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { runSwarmkeeper, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 const QUOTA_BYTES = 8_000_000;
 const VALUE_BYTES = 200_000;

@@ -7,12 +7,12 @@ import { networkAt } from '../../src/cluster/transport/jms/testing/test-network.
 import { generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { describeMemberTransport } from '../../src/cluster/transport/member-transport.conformance.ts';
 import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { type RabbitmqBroker, startRabbitmq } from '../harness/brokers/rabbitmq.ts';
 import { newCertificate, writeCertificate } from '../harness/certificate.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { missingNewest, NEWEST } from '../harness/programs.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { brokerService, survives, upgrades } from './acceptance.ts';
 
 const skip = missingNewest('rabbitmq');

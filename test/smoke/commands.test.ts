@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { COMMAND_NAMES } from '../../src/cli/command-names.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceContents } from '../harness/announce-contents.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { startCluster } from '../harness/start-cluster.ts';
@@ -14,7 +15,6 @@ import {
 import { asking } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { Stage } from '../peer/stage.ts';
 
 test('each command does its job', async (t) => {

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
-import { waitFor } from '../harness/wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { mixedPeers } from './mixed-peers.ts';
 import { releasesFrom } from './releases.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Random } from '../../sim/random.ts';
+import { Random } from '../../src/runtime/testing/random.ts';
 import { packBaselines, unpackBaselines } from '../../src/tracker/users/counting/baseline.ts';
 import { creditAtLevel3 } from '../../src/tracker/users/level-3/credit.ts';
 import { reportOf } from '../../src/tracker/users/testing/memory-users.ts';

@@ -1,4 +1,5 @@
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
 import {
   runSwarmkeeper,
@@ -8,7 +9,6 @@ import {
 } from '../harness/start-swarmkeeper.ts';
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { NEXT_LEVEL, nextRelease } from './next-release.ts';
 import { programOf, RELEASES } from './releases.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
-import { waitFor } from '../harness/wait-for.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { doneOf } from '../peer/stage.ts';
 import { mixedPeers } from './mixed-peers.ts';
 import { releasesFrom } from './releases.ts';

@@ -8,6 +8,7 @@ import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { askFile } from '../../src/cli/admin/api-client.ts';
 import { repeated } from '../../src/cli/admin/repeated.ts';
 import { MINIMUM_TAIL_ENTRIES, TRIM_SLICE_ENTRIES } from '../../src/cluster/engine/log-messages.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
 import { newPasskey } from '../../src/tracker/users/passkeys.ts';
 import { Stage, type StageMember } from '../faults/stage.ts';
@@ -18,7 +19,6 @@ import {
   startSwarmkeeper,
 } from '../harness/start-swarmkeeper.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { type Instance, keyOf, Site } from '../private/site.ts';
 import { SteadyClient } from '../private/steady-client.ts';
 import { programOf, type Release, releasesFrom } from './releases.ts';

@@ -20,6 +20,7 @@ export const RELEASES: readonly Release[] = [
   { version: '0.2.0', commit: '1971003', level: 2 },
   { version: '0.3.0', commit: 'bcc293bf', level: 3 },
   { version: '0.4.0', commit: '7e812829', level: 4 },
+  { version: '0.5.0', commit: '348eabf0', level: 4 },
 ];
 
 export const LAST_RELEASE: Release = RELEASES.at(-1)!;

@@ -4,11 +4,11 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { LOG_FILE } from '../../src/cluster/storage/log-store.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
 import { LOAD } from '../faults/load-level.ts';
 import { type Stage, underLoad } from '../faults/stage.ts';
 import { SWARMKEEPER } from '../harness/start-swarmkeeper.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { programOf, RELEASES } from './releases.ts';
 
 /** Kills a random instance, of whatever release, and starts it again. Any of them may become the master. */

@@ -5,9 +5,9 @@ import { type TestContext, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { findWanted } from '../../src/peer/content/wanted-content.ts';
 import { follow, testUsers } from '../../src/peer/paths/versions/testing/test-users.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { SWARMKEEPER, SwarmkeeperProcess, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { programOf, RELEASES } from './releases.ts';
 
 const HOUR_MS = 60 * 60 * 1_000;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceOf, answerOf } from '../../src/tracker/front-ends/websocket/testing/test-browsers.ts';
 import { TestSocket } from '../../src/tracker/front-ends/websocket/testing/test-socket.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 import { programOf, RELEASES } from './releases.ts';
 
 /** The last release without WebSockets. */

@@ -7,13 +7,13 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { type Page, TestBrowser } from '../browser/browser.ts';
 import { enterPrivateNetwork } from '../clients/private-network.ts';
 import { findProgram, missingPrograms, missingWebtorrent } from '../harness/programs.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import type { SwarmkeeperInstance } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 const skip = missingPrograms('chromium') || missingWebtorrent() || enterPrivateNetwork();
 

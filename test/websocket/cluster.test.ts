@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { MAX_CONNECTIONS } from '../../src/api/tracker/handed-connections.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceOf, answerOf, idOf } from '../../src/tracker/front-ends/websocket/testing/test-browsers.ts';
 import { TestSocket } from '../../src/tracker/front-ends/websocket/testing/test-socket.ts';
 import { MAX_SOCKETS } from '../../src/tracker/front-ends/websocket/websocket-limits.ts';
@@ -16,7 +17,6 @@ import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import { type SwarmkeeperInstance, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { UdpClient } from '../harness/udp-client.ts';
-import { waitFor } from '../harness/wait-for.ts';
 
 const SITE = 'https://films.example';
 const SOCKETS_PER_SOURCE = 100;

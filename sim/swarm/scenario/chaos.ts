@@ -1,4 +1,4 @@
-import type { Random } from '../../random.ts';
+import type { Random } from '../../../src/runtime/testing/random.ts';
 import type { Access } from '../world/disk.ts';
 import type { World } from '../world/world.ts';
 import type { Program } from './program.ts';

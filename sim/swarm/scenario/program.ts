@@ -1,5 +1,6 @@
 import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
 import type { ContentStatus } from '../../../src/peer/control/peer-control.ts';
+import type { PeerService } from '../../../src/peer/control/service/peer-service.ts';
 import { Emitter } from '../../../src/runtime/emitter.ts';
 import { openPeerIn, type PeerSettings } from '../peer-process.ts';
 import type { Access } from '../world/disk.ts';
@@ -15,7 +16,7 @@ const LINGER_MS = 12_000;
 type State =
   | { readonly name: 'down' }
   | { readonly name: 'starting' | 'stopping'; readonly process: Process }
-  | { readonly name: 'running'; readonly process: Process; readonly peer: LocalPeer };
+  | { readonly name: 'running'; readonly process: Process; readonly peer: LocalPeer; readonly service: PeerService };
 
 /**
  * The peer of one machine, through all its runs. It checks the rows after each commit, and what each run leaves
@@ -32,16 +33,17 @@ export class Program {
   starts = 0;
   /** Counts its starts, and the changes of state of its contents. */
   changes = 0;
-  readonly #labels: readonly string[];
-  readonly #settings: PeerSettings;
+  /** These hold from the next start on. */
+  labels: readonly string[];
+  settings: PeerSettings;
   #state: State = { name: 'down' };
   #hasCommitted = false;
 
   constructor(machine: Machine, settings: PeerSettings, labels: readonly string[] = []) {
-    this.#labels = labels;
+    this.labels = labels;
     this.machine = machine;
     this.chunks = new ChunkCheck(machine);
-    this.#settings = settings;
+    this.settings = settings;
     machine.disk.beforeAccess = (access, path) => this.#beforeAccess(access, path);
   }
 
@@ -59,16 +61,16 @@ export class Program {
     return this.#state.name === 'down' ? [] : Array.from(this.#state.process.handles, ({ what }) => what);
   }
 
-  peek<Result>(read: (peer: LocalPeer) => Result): Result | undefined {
+  peek<Result>(read: (peer: LocalPeer, service: PeerService) => Result): Result | undefined {
     const state = this.#state;
-    return state.name === 'running' ? state.process.peek(() => read(state.peer)) : undefined;
+    return state.name === 'running' ? state.process.peek(() => read(state.peer, state.service)) : undefined;
   }
 
   /** @throws what the command throws; ESRCH if the peer does not run, or is killed */
-  async call<Result>(command: (peer: LocalPeer) => Promise<Result>): Promise<Result> {
+  async call<Result>(command: (peer: LocalPeer, service: PeerService) => Promise<Result>): Promise<Result> {
     const state = this.#state;
     if (state.name !== 'running') throw Object.assign(new Error('the peer does not run'), { code: 'ESRCH' });
-    return await state.process.call(() => command(state.peer));
+    return await state.process.call(() => command(state.peer, state.service));
   }
 
   /** Resolves after this many events of the peer, or when it does not run. */
@@ -91,9 +93,9 @@ export class Program {
     process.settled.on(() => this.#checkCommits());
     process.logged.on((line) => this.activity.emit(line));
     try {
-      const peer = await openPeerIn(process, this.#settings);
-      await process.call(() =>
-        peer.serve({ uploadFolder: '/uploads', machine: { name: machine.name, labels: this.#labels } }),
+      const peer = await openPeerIn(process, this.settings);
+      const service = await process.call(() =>
+        peer.serve({ uploadFolder: '/uploads', machine: { name: machine.name, labels: this.labels } }),
       );
       process.requireAlive();
       peer.on((event) => {
@@ -101,7 +103,7 @@ export class Program {
         machine.log(`shows ${describe(event.content)}`);
         this.changes++;
       });
-      this.#state = { name: 'running', process, peer };
+      this.#state = { name: 'running', process, peer, service };
     } catch (error) {
       if (!process.isAlive) return;
       if (!this.hadDiskError) process.crashed(error);
@@ -126,7 +128,7 @@ export class Program {
     // The answers of threads may still be on their way.
     do await world.sleep(4 * this.machine.slowestWorkMs);
     while (world.now < this.machine.frozenUntilMs + 4 * this.machine.slowestWorkMs);
-    if (this.#settings.transport !== 'tcp') await world.until(() => !isLingering(), LINGER_MS);
+    if (this.settings.transport !== 'tcp') await world.until(() => !isLingering(), LINGER_MS);
     if (!process.isAlive) return;
     const left = [...process.handles].flatMap(({ what, isIdle }) => (isIdle ? [] : what)).join(', ');
     if (left) throw new Violation('left-running', `${name} has closed, but has left ${left}`);

@@ -1,5 +1,5 @@
 import { createCipheriv } from 'node:crypto';
-import type { Random } from '../../random.ts';
+import type { Random } from '../../../src/runtime/testing/random.ts';
 import type { Disk } from '../world/disk.ts';
 import type { Machine } from '../world/machine.ts';
 

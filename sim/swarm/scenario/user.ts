@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
 import type { ContentStatus } from '../../../src/peer/control/peer-control.ts';
-import type { Random } from '../../random.ts';
+import type { Random } from '../../../src/runtime/testing/random.ts';
 import { DOWNLOADS } from '../peer-process.ts';
 import type { Inode } from '../world/inode.ts';
 import type { Machine } from '../world/machine.ts';

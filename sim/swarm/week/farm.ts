@@ -15,7 +15,7 @@ const BYTES_PER_SECOND = 200e3;
 /** A sender, the machines of a label, and the check of all that the sender says about them. */
 export class Farm {
   readonly sender: Program;
-  readonly nodes: readonly Program[];
+  readonly nodes: Program[];
   /** How often a machine was newly claimed to have a version. */
   claims = 0;
   readonly #network: Network;

@@ -18,7 +18,7 @@ export async function simulateWeek(options: WeekOptions, print?: (line: string) 
   const farm = new Farm(world, options);
   const play = async () => {
     await playWeek(world, farm, options.dayMs);
-    await playAftermath(world, farm);
+    await playAftermath(world, farm, options.mode === 'update');
     return undefined;
   };
   const describe = (error: Error) => (error instanceof Violation ? `${error.check}: ${error.message}` : error.stack);
@@ -55,8 +55,8 @@ async function playWeek(world: World, farm: Farm, dayMs: number): Promise<void> 
   if (behind) throw new Violation('behind', `${behind.machine.name} lacks the last version`);
 }
 
-/** A delivery that has ended goes to nobody: neither to a new machine of the label, nor to one that returns too late. */
-async function playAftermath(world: World, farm: Farm): Promise<void> {
+/** A complete delivery reaches a new machine of the label only if it is public. An expired one reaches nobody. */
+async function playAftermath(world: World, farm: Farm, isPublic: boolean): Promise<void> {
   const { sender, nodes } = farm;
   const getsNothing = async (program: Program) => {
     await Promise.all([sender.start(), program.start()]);
@@ -68,7 +68,13 @@ async function playAftermath(world: World, farm: Farm): Promise<void> {
   };
   const [late] = nodes;
   await Promise.all([switchOff(sender), late.stop()]);
-  await getsNothing(farm.install('new'));
+  const newcomer = farm.install('new');
+  if (isPublic) {
+    nodes.push(newcomer);
+    await Promise.all([sender.start(), newcomer.start()]);
+    await world.until(() => farm.differences(newcomer).length === 0, PATIENCE_MS);
+    await reach(world, farm, () => farm.delivery?.state === 'complete');
+  } else await getsNothing(newcomer);
   await farm.deliver();
   await reach(world, farm, () => farm.delivery?.missing.length === 1);
   await Promise.all([sender, ...nodes].map((each) => each.stop()));

@@ -1,6 +1,6 @@
 import type { DatabaseSync } from 'node:sqlite';
 import { Emitter } from '../../../src/runtime/emitter.ts';
-import type { Random } from '../../random.ts';
+import type { Random } from '../../../src/runtime/testing/random.ts';
 import { isFiller, payloadFile } from './payload.ts';
 
 /** A power cut keeps or loses each unsynced page on its own. */

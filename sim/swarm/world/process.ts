@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import type { Clock, Timer } from '../../../src/runtime/clock.ts';
 import { Emitter } from '../../../src/runtime/emitter.ts';
-import { Random } from '../../random.ts';
+import { Random } from '../../../src/runtime/testing/random.ts';
 import type { Machine } from './machine.ts';
 import { systemError } from './system-error.ts';
 import { EPOCH_MS, Violation, type World } from './world.ts';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { Random } from '../../random.ts';
+import { Random } from '../../../src/runtime/testing/random.ts';
 import { Timeline } from '../../timeline.ts';
 
 /** The Unix time at which every run begins. */

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { test } from 'node:test';
 import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
-import { waitFor } from '../../../test/harness/wait-for.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { appOf } from '../testing/test-app.ts';
 
 const SHA1 = '61'.repeat(20);

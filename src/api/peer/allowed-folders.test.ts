@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { relative } from 'node:path';
 import { describe, test } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { TestPeerApi } from './testing/test-peer-api.ts';
 
 const BROWSER = { 'sec-fetch-site': 'same-origin' };

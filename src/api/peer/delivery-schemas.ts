@@ -11,7 +11,7 @@ export const DeliverySchema = z
     mode: z.enum(['plain', 'update', 'mirror', 'keep-edits', 'follow']),
     state: z.enum(['open', 'held', 'complete', 'declined', 'expired', 'withdrawn']).meta({
       description:
-        '`held`: nothing is offered now, and `missing` says why. All states but this and `open` are ends. `declined`: each machine that lacks it has declined',
+        '`held`: nothing is offered now, and `missing` says why. `complete`: all machines that were seen so far have it. `declined`: each that lacks it has declined. These two turn `open` again if one of `awaited` comes',
     }),
     until: z.number().nullable().meta({ description: 'When it expires, Unix time in milliseconds; null for `follow`' }),
     done: count,
@@ -20,6 +20,13 @@ export const DeliverySchema = z
     remarks: z.array(z.object({ ...machine, text: z.string() })).meta({
       description: 'What is unexpected about served machines. Each text continues a sentence after the name',
     }),
+    awaited: z
+      .object({ labels: z.array(z.string()), names: z.array(z.string()) })
+      .optional()
+      .meta({
+        description:
+          'Only while it is complete or declined: who still gets it before it expires. These are any machine with one of the labels, and the named machines, which have not been seen lately',
+      }),
   })
   .meta({ id: 'Delivery' });
 export type DeliveryView = z.infer<typeof DeliverySchema>;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { ContentFolderSchema } from './file-schemas.ts';
 import { TestPeerApi } from './testing/test-peer-api.ts';
 

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { LOOK_MS } from '../../peer/store/ownership/sealed-files.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { TestPeerApi } from './testing/test-peer-api.ts';
 
 const MIB = 1024 * 1024;

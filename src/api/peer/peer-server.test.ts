@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { request } from 'node:http';
 import { describe, test } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { formatMagnet } from '../../bittorrent/magnet.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import {
   type ContentChanges,
   ContentChangesSchema,

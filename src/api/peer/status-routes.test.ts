@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { TestPeerApi } from './testing/test-peer-api.ts';
 
 test('the user can stop the peer and gets the reply, but a page of another site cannot', async (t) => {

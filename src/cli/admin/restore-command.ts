@@ -2,11 +2,11 @@ import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { Command } from '@commander-js/extra-typings';
 import { localTime } from '../../runtime/text/local-time.ts';
-import { formatCommand } from '../instance/child-command.ts';
 import { folderOfTracker } from '../instance/instance-folders.ts';
 import { dataFolderOf, instanceCommand } from '../instance/instance-options.ts';
 import { type InstanceSettings, instanceSettings } from '../options/configuration.ts';
 import { clusterName } from '../options/option-values.ts';
+import { formatCommand } from '../terminal/format-command.ts';
 import { printError, printJson, printLine } from '../terminal/output.ts';
 
 export function restoreCommand() {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { missingPrograms } from '../../../test/harness/programs.ts';
-import { DEADLINE_MS } from '../../../test/harness/wait-for.ts';
+import { DEADLINE_MS } from '../../runtime/testing/wait-for.ts';
 import { createProgram } from '../program.ts';
 import { completionScript, type Shell } from './completion-command.ts';
 

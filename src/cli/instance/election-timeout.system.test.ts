@@ -7,8 +7,8 @@ import {
   runSwarmkeeper,
   type SwarmkeeperInstance,
 } from '../../../test/harness/start-swarmkeeper.ts';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { SettingsSchema } from '../../api/schemas.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { askApi } from '../admin/api-client.ts';
 import { pastEvents } from '../admin/cluster-events.ts';
 

@@ -11,7 +11,7 @@ import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
 import { replaceFileSync } from '../../runtime/files/replace-file.ts';
 import { CommandError } from '../command-error.ts';
 import { FIXED_MEMBER_PORT } from '../options/option-values.ts';
-import { formatCommand } from './child-command.ts';
+import { formatCommand } from '../terminal/format-command.ts';
 import type { Listening } from './listening-line.ts';
 
 const KEY_FILE = 'cluster.key';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { temporaryFolder } from '../../../test/harness/start-swarmkeeper.ts';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { NotMasterError } from '../../cluster/replicated-log.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { ListFollower, LOOK_MS, QUIET_WAIT_MS, readFollowedList } from './list-file.ts';
 
 const [A, B, C] = ['a', 'b', 'c'].map((digit) => digit.repeat(40));

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { asking, testNetwork } from '../../../test/harness/test-network.ts';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { hasBatchedCalls } from '../../net/platform.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { LOOK_MS } from './freed-memory.ts';
 import { peerRunningCommand } from './peer-options.ts';
 import { withPeer } from './with-peer.ts';

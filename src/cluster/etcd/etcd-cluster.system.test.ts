@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type EtcdNode, EtcdNodes } from '../../../test/harness/etcd-nodes.ts';
 import { missingPrograms } from '../../../test/harness/programs.ts';
 import { StallingProxy } from '../../../test/harness/stalling-proxy.ts';
-import { DEADLINE_MS, waitFor } from '../../../test/harness/wait-for.ts';
+import { DEADLINE_MS, waitFor } from '../../runtime/testing/wait-for.ts';
 import type { ClusterEvent } from '../cluster-event.ts';
 import { LogClient } from '../engine/log-client.ts';
 import { startRaftLog } from '../raft/raft.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomInt, randomUUID } from 'node:crypto';
 import { describe, it, type TestContext } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import type { ClusterId, Incarnation } from '../consensus/identity.ts';
 import { generateMemberKey, type MemberKeys } from './member-key.ts';
 import {

@@ -5,7 +5,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { describe, it, type TestContext } from 'node:test';
 import { freePorts } from '../../../test/harness/free-ports.ts';
-import { waitFor } from '../../../test/harness/wait-for.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { openDgramUdpSocket } from '../udp/dgram-udp-socket.ts';
 import { enlargeBuffers } from '../udp/socket-buffers.ts';
 import { listeningAddress, senderFilter } from './group-binding.ts';

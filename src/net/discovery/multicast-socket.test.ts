@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { portZeroMissing, sendFromPortZero } from '../../../test/harness/port-zero.ts';
-import { waitFor } from '../../../test/harness/wait-for.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { SocketError } from '../udp/udp-socket.ts';
 import { multicastInterface } from './multicast-interface.ts';
 import { MAX_UNSENT_DATAGRAMS, type MulticastSocket, openMulticastSocket } from './multicast-socket.ts';

@@ -3,6 +3,7 @@ import { lookup } from 'node:dns/promises';
 import type { Agent } from 'node:http';
 import { isIP } from 'node:net';
 import { untilAborted } from '../../runtime/until-aborted.ts';
+import { withoutBrackets } from '../address.ts';
 import { httpModule, type Route } from './http-client.ts';
 
 /** Servers whose addresses and connections one pool keeps. */
@@ -43,7 +44,7 @@ export class ConnectionPool {
 }
 
 async function addressesOf({ hostname }: URL): Promise<LookupAddress[]> {
-  const host = hostname.replace(/^\[|\]$/g, '');
+  const host = withoutBrackets(hostname);
   const family = isIP(host);
   return family === 0 ? await lookup(host, { all: true }) : [{ address: host, family }];
 }

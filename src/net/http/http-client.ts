@@ -4,6 +4,7 @@ import type { LookupAddress } from 'node:dns';
 import type { Agent, IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders, RequestOptions } from 'node:http';
 import { isIP, type TcpSocketConnectOpts } from 'node:net';
 import { CodedError, codeOf } from '../../runtime/coded-error.ts';
+import { withoutBrackets } from '../address.ts';
 import { clientTls } from '../client-tls.ts';
 import { HttpError } from './http-error.ts';
 
@@ -97,7 +98,7 @@ export function httpModule({ protocol }: URL): Pick<typeof import('node:http'), 
 /** Returns the IP address that a URL names without a look-up. */
 export function literalAddressOf({ hostname }: URL): string | undefined {
   if (/(?:^|\.)localhost\.?$/.test(hostname)) return '127.0.0.1';
-  const host = hostname.replace(/^\[|\]$/g, '');
+  const host = withoutBrackets(hostname);
   return isIP(host) === 0 ? undefined : host;
 }
 

@@ -37,8 +37,8 @@ test('no_proxy names domains, ports, addresses and networks', () => {
 });
 
 test('a proxy that cannot be used is an error, which names only its variable', () => {
-  for (const all_proxy of ['socks5://ann:secret@a:1', 'http://ann:secret@']) {
-    const message = 'cannot be reached, because $all_proxy is not the URL of an HTTP proxy';
+  for (const all_proxy of ['ftp://ann:secret@a:1', 'http://ann:secret@', 'socks5://']) {
+    const message = 'cannot be reached, because $all_proxy is not the URL of an HTTP or SOCKS proxy';
     assert.throws(() => hostFor('http://example.org', { all_proxy }), { code: 'UNREACHABLE', message });
   }
 });

@@ -1,12 +1,16 @@
-// The usual proxy variables, read as curl reads them. Node speaks to the proxy. Its own reading of the variables does
-// not tell whether a request uses one, and knows neither `all_proxy` nor networks in `no_proxy`.
+// The usual proxy variables, read as curl reads them. Node speaks to an HTTP proxy. Its own reading of the variables
+// does not tell whether a request uses one, and knows neither `all_proxy` nor networks in `no_proxy`.
 
 import type { AgentOptions } from 'node:http';
 import { BlockList, isIP } from 'node:net';
+import { withoutBrackets } from '../address.ts';
 import { httpModule, type Route } from './http-client.ts';
 import { HttpError } from './http-error.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
+
+const HTTP_PROTOCOLS: ReadonlySet<string> = new Set(['http:', 'https:']);
+const SOCKS_PROTOCOLS: ReadonlySet<string> = new Set(['socks:', 'socks4:', 'socks4a:', 'socks5:', 'socks5h:']);
 
 /** Returns the proxy for a URL; undefined if it needs none. @throws {HttpError} UNREACHABLE */
 export function proxyFor(url: URL, variables: Variables): URL | undefined {
@@ -16,13 +20,22 @@ export function proxyFor(url: URL, variables: Variables): URL | undefined {
   if (name === undefined || exceptions.some((each) => isExcepted(url, each))) return undefined;
   const text = variables[name]!.trim();
   const proxy = URL.parse(text.includes('://') ? text : `http://${text}`);
-  if (proxy?.protocol === 'http:' || proxy?.protocol === 'https:') return proxy;
+  if (proxy?.hostname && (HTTP_PROTOCOLS.has(proxy.protocol) || isSocks(proxy))) return proxy;
   // The value may contain a password.
-  throw new HttpError('UNREACHABLE', `cannot be reached, because $${name} is not the URL of an HTTP proxy`);
+  throw new HttpError('UNREACHABLE', `cannot be reached, because $${name} is not the URL of an HTTP or SOCKS proxy`);
 }
 
-/** The proxy looks up the server. Its connection closes after the reply. @throws {HttpError} UNREACHABLE */
-export function routeThrough(proxy: URL, url: URL): Route {
+/** Such a proxy only passes bytes on, so every reply is the server's. */
+export function isSocks(proxy: URL): boolean {
+  return SOCKS_PROTOCOLS.has(proxy.protocol);
+}
+
+/** The connection closes after the reply, or with the signal. @throws {HttpError} UNREACHABLE */
+export async function routeThrough(proxy: URL, url: URL, signal: AbortSignal): Promise<Route> {
+  if (isSocks(proxy)) {
+    const { socksAgent } = await import('./socks-agent.ts');
+    return { addresses: [], agent: socksAgent(proxy, url, signal) };
+  }
   // Earlier versions would ignore the option, and bypass the proxy.
   if (process.versions.node.localeCompare('24.5', 'en', { numeric: true }) < 0) {
     throw new HttpError('UNREACHABLE', 'cannot be reached through a proxy, which needs Node.js 24.5 or newer');
@@ -49,8 +62,4 @@ function isWithin(host: string, network: string, bits: string | undefined): bool
   const list = new BlockList();
   list.addSubnet(network, prefix, family);
   return list.check(host, family);
-}
-
-function withoutBrackets(host: string): string {
-  return host.replace(/[[\]]/g, '');
 }

@@ -8,7 +8,7 @@ import { type TestContext, test } from 'node:test';
 import { getHeapSnapshot } from 'node:v8';
 import { otherUserMissing, runAsNobody } from '../../../test/harness/other-user.ts';
 import { RunningProcess } from '../../../test/harness/running-process.ts';
-import { waitFor } from '../../../test/harness/wait-for.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { parseIp } from '../address.ts';
 import { hasBatchedCalls } from '../platform.ts';
 import { isOwnConnection, systemShowsOwners } from './connection-owner.ts';

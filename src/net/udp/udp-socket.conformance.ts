@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
 import { test } from 'node:test';
 import { freePorts } from '../../../test/harness/free-ports.ts';
-import { waitFor } from '../../../test/harness/wait-for.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { endpointHost, endpointPort, writeEndpoint } from '../linux/socket-address.ts';
 import { ENDPOINT_BYTES, ENDPOINT_USED_WORDS, ENDPOINT_WORDS } from './datagram-slots.ts';
 import { BATCH_SLOTS, RECEIVE_STRIDE, SocketError, type UdpSocket, type UdpSocketOptions } from './udp-socket.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { writeEndpoint } from '../linux/socket-address.ts';
 import { openBatchedUdpSocket } from './batched-udp-socket.ts';
 import { ENDPOINT_BYTES } from './datagram-slots.ts';

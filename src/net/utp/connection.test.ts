@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Random } from '../../../sim/random.ts';
+import { Random } from '../../runtime/testing/random.ts';
 import { type ConnectionOptions, SILENCE_MS } from './connection.ts';
 import { Packet, RESET, readPacket, writeHeader } from './packet.ts';
 import { MAX_WINDOW_BYTES } from './receive-window.ts';

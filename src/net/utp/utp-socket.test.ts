@@ -5,7 +5,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { Packet, RESET, readPacket, STATE, SYN, writeHeader } from './packet.ts';
 import { MAX_STREAMS, UtpSocket } from './utp-socket.ts';
 import type { UtpStream } from './utp-stream.ts';

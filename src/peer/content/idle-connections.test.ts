@@ -4,9 +4,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { RawConnection } from '../../../test/harness/raw-connection.ts';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { encodeHandshake, HANDSHAKE_BYTES } from '../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { DownloadManager } from './download-manager.ts';
 

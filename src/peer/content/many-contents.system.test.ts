@@ -4,8 +4,8 @@ import { mkdirSync, readdirSync, readFileSync, readlinkSync, realpathSync, statS
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { testNetwork } from '../../../test/harness/test-network.ts';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 import { Peer } from '../control/peer.ts';
 import { Candidates } from '../swarm/connecting/candidates.ts';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { BLOCK_HEADER_BYTES, type Block, writeBlockHeader } from '../../bittorrent/peer-wire.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { TestClock } from '../../runtime/testing/test-clock.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { InProcessMachine } from '../store/testing/in-process-machine.ts';
 import { content as film, hello } from '../swarm/testing/test-download.ts';

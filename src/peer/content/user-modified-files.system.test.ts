@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import type { Download } from '../swarm/download.ts';
 import { assertFiles, KIB, peer, reached, seeder } from './testing/test-managers.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { acceptNext, Machines, rowOf } from '../sending/testing/machines.ts';
 import { Room } from './testing/room.ts';
 

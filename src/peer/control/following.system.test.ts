@@ -4,8 +4,8 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { smallDisk } from '../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import type { PeerControl } from './peer-control.ts';
 import { Room } from './testing/room.ts';
 

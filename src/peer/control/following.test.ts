@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { describe, it } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { seeder } from '../content/testing/test-managers.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { Room } from './testing/room.ts';

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { queryObjects } from 'node:v8';
 import { testNetwork } from '../../../test/harness/test-network.ts';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { Download } from '../swarm/download.ts';
 import { openPeer } from './open-peer.ts';
 

@@ -409,6 +409,7 @@ export class LocalPeer implements PeerControl {
       throw new PeerError('BAD_REQUEST', 'only what is sent privately keeps edits; give `to`');
     const mode = modeFrom({ mirror, keepEdits: options.keepEdits });
     signal.throwIfAborted();
+    const known = to && this.deliveries.knownBefore();
     const { onProgress } = options;
     const onSecrets = to ? undefined : options.onSecrets;
     const common = { exclude, followLinks, onSecrets, signal, ...(onProgress && { onProgress }) };
@@ -425,7 +426,7 @@ export class LocalPeer implements PeerControl {
           sentBy: to && hostname(),
         }));
     const { infoHash, sha1, name = '', size = 0, tiers } = content;
-    if (to) await this.deliveries.deliver(content, to, mode, { confirm });
+    if (to) await this.deliveries.deliver(content, to, mode, { confirm }, known);
     return {
       sha1,
       skipped,

@@ -183,8 +183,8 @@ export interface DeliverySummary {
   readonly to: string[];
   readonly mode: 'plain' | 'update' | 'mirror' | 'keep-edits' | 'follow';
   /**
-   * `held`: nothing is offered now, and `missing` says why. All states but this and `open` are ends. `declined`: each
-   * machine that lacks it has declined.
+   * `held`: nothing is offered now, and `missing` says why. `complete`: all machines that were seen so far have it.
+   * `declined`: each that lacks it has declined. These two turn `open` again if one of `awaited` comes.
    */
   readonly state: 'open' | 'held' | 'complete' | 'declined' | 'expired' | 'withdrawn';
   /** When it expires, Unix time in milliseconds; null if it lasts as long as its process or its watch. */
@@ -195,6 +195,11 @@ export interface DeliverySummary {
   readonly missing: { readonly id: string; readonly name: string; readonly reason: string }[];
   /** What is unexpected about served machines. Each text continues a sentence after the name. */
   readonly remarks: { readonly id: string; readonly name: string; readonly text: string }[];
+  /**
+   * Only while it is complete or declined: who still gets it before it expires. These are any machine with one of
+   * the labels, and the named machines, which have not been seen lately.
+   */
+  readonly awaited?: { readonly labels: string[]; readonly names: string[] } | undefined;
 }
 
 /** Why a transfer makes no progress. The peer keeps trying. */

@@ -4,9 +4,9 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { testNetwork } from '../../../test/harness/test-network.ts';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { encode } from '../../bittorrent/bencode.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
 import { VersionedPath } from '../paths/versioned-path.ts';

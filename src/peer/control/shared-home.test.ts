@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { SharedHome } from './shared-home.ts';
@@ -81,4 +82,12 @@ test('machines take turns only for the same download to a folder that they share
   for (const each of held) each.release();
   lock('b', folder, 'film').release();
   assert.equal(lock('b', temporaryFolder(), 'film'), undefined);
+});
+
+test('a program that keeps a new lock file open delays the start, but does not hang it', (t) => {
+  const { data, command } = newHome(t);
+  mkdirSync(data);
+  using other = new DatabaseSync(join(data, 'machine.db'));
+  other.exec('BEGIN; SELECT 1 FROM sqlite_schema');
+  assert.equal(command('a').find(), data);
 });

@@ -7,9 +7,9 @@ import { startCluster, type TestCluster } from '../../../test/harness/start-clus
 import { type SwarmkeeperInstance, startSwarmkeeper } from '../../../test/harness/start-swarmkeeper.ts';
 import { testNetwork } from '../../../test/harness/test-network.ts';
 import { TrackerApi } from '../../../test/harness/tracker-api.ts';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { Scope } from '../../runtime/scope.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { PAGE } from './cluster/cluster-api.ts';
 import { ClusterLink } from './cluster/cluster-link.ts';
 import { AmbiguousNameError, type FoundContent, findContent } from './cluster/find-content.ts';

@@ -8,7 +8,7 @@ import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { createPrivateFile, PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
-import { closeQuietly } from '../../runtime/files/sqlite-file.ts';
+import { closeQuietly, requireLocks, StorageError } from '../../runtime/files/sqlite-file.ts';
 import { lockError } from './folder-lock.ts';
 import { orNothing } from './system-errors.ts';
 
@@ -16,6 +16,8 @@ import { orNothing } from './system-errors.ts';
 const READ_MS = 30_000;
 /** A process that reads the name for longer than this holds the lock. */
 const WRITE_MS = 100;
+/** How often to try to write the first name. Other processes hold an empty file only for a moment. */
+const FIRST_NAME_TRIES = 30;
 
 export interface Machine {
   readonly name: string;
@@ -49,8 +51,8 @@ export function lockForMachine(path: string, machine: Machine, mayTakeOver = tru
     let holder = hold(db);
     if (holder && isSame(holder, machine)) {
       if (holder.name !== machine.name || holder.boot !== machine.boot) holder = rename(db, machine, 0);
-    } else if (!holder || mayTakeOver) holder = rename(db, machine, WRITE_MS);
-    while (!holder) holder = rename(db, machine, WRITE_MS);
+    } else if (holder && mayTakeOver) holder = rename(db, machine, WRITE_MS);
+    holder ??= writeFirstName(db, path, machine);
     if (isSame(holder, machine)) return { isHeld: true, release: () => closeQuietly(db) };
     db.close();
     return { isHeld: false, holder: holder.name };
@@ -62,6 +64,16 @@ export function lockForMachine(path: string, machine: Machine, mayTakeOver = tru
 
 function isSame(one: Machine, other: Machine): boolean {
   return one.name === other.name || (one.boot !== '' && one.boot === other.boot);
+}
+
+/** @returns the machine that was first @throws {StorageError} */
+function writeFirstName(db: DatabaseSync, path: string, machine: Machine): Machine {
+  for (let tries = 1; tries <= FIRST_NAME_TRIES; tries++) {
+    const holder = rename(db, machine, WRITE_MS);
+    if (holder) return holder;
+    if (tries === 1) requireLocks(path, 'the lock');
+  }
+  throw new StorageError('IN_USE', path, `another program keeps ${path} locked; stop that program`);
 }
 
 /** Returns the machine that the file names, and keeps others from changing that. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { WatchingPeer } from './following/testing/watching-peer.ts';
 
 async function sharedNotes(watching: WatchingPeer) {

@@ -5,8 +5,8 @@ import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSy
 import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { describe, test } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { folderOfSender } from './sender-folder.ts';
 import { acceptNext, Machines, rowOf } from './testing/machines.ts';
 

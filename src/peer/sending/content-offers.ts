@@ -1,5 +1,6 @@
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { Emitter } from '../../runtime/emitter.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { MAX_MACHINES } from '../discovery/machine-ids.ts';
@@ -9,7 +10,7 @@ import { ENTRY_BYTES } from './message-fields.ts';
 import { MAX_TARGETS_BYTES, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { PrivateSender } from './private/private-sender.ts';
 import { Recipients, type Sighting } from './recipients.ts';
-import { circleOf, SeenMachines } from './seen-machines.ts';
+import { circleOf, type SeenMachine, SeenMachines } from './seen-machines.ts';
 import type { KnownMachine } from './silent-targets.ts';
 import { isAddress, sentAs } from './targets.ts';
 
@@ -106,6 +107,7 @@ export class ContentOffers {
   readonly #announced = new Map<string, Offered>();
   /** By the endpoint of a machine's peer. */
   readonly #admittedAtMs = new RecentMap<string, number>(MAX_MACHINES);
+  readonly #arrivals = new Emitter();
   /** When the search began; undefined while it rests. */
   #searchesSinceMs: number | undefined;
   #listedAtMs = Number.NEGATIVE_INFINITY;
@@ -135,6 +137,7 @@ export class ContentOffers {
       found: (machine) => {
         this.#roster.found(machine);
         for (const offered of this.#offered.values()) this.#sendTo(machine, offered, true, offered.content.settled?.());
+        this.#arrivals.emit();
       },
       completed: () => options.onSettled?.(),
     };
@@ -213,7 +216,20 @@ export class ContentOffers {
       if (this.#isSearchComplete && this.#search.present.length > 0) break;
       await this.#scope.sleep(LOOK_MS);
     }
+    // A delivery that follows must know these machines.
+    this.#roster.save();
     return this.#roster.listed;
+  }
+
+  /** See `MachineRoster`. */
+  get present(): SeenMachine[] {
+    return this.#roster.present;
+  }
+
+  /** Keeps searching until the scope closes, although nothing may be offered. */
+  watch(scope: Scope, onArrival: () => void): void {
+    scope.defer(this.#arrivals.on(onArrival));
+    if (this.#searchesSinceMs === undefined) this.#begin();
   }
 
   /** Can be called twice. */
@@ -227,7 +243,8 @@ export class ContentOffers {
 
   #repeat(): void {
     this.#roster.tick();
-    if (this.#offered.size > 0 || this.#scope.clock.now() - this.#listedAtMs < LISTING_MS) this.#seek();
+    const isListing = this.#scope.clock.now() - this.#listedAtMs < LISTING_MS;
+    if (this.#offered.size > 0 || this.#arrivals.hasListeners || isListing) this.#seek();
     else if (this.#searchesSinceMs !== undefined) {
       this.#searchesSinceMs = undefined;
       this.#begunAtMs = Number.NEGATIVE_INFINITY;

@@ -74,6 +74,12 @@ export class MachineRoster {
     return this.#known;
   }
 
+  /** The machines that answer now, and read this peer's offers. */
+  get present(): SeenMachine[] {
+    const ids = this.#presentIds;
+    return [...this.#answered].filter(([id]) => ids.has(id)).map(([, machine]) => machine);
+  }
+
   /** Where machines of this network were seen before. */
   get rememberedHosts(): string[] {
     return this.#remembered.map(({ host }) => host).filter((host) => this.#options.search.isOnLink(host));

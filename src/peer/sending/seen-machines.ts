@@ -11,8 +11,9 @@ import { MAX_TEXT_BYTES } from './message-fields.ts';
 import { TOKEN_BYTES } from './offer-messages.ts';
 import { answersTo, isSameAddress, type Named, sentAs } from './targets.ts';
 
-/** A machine that has not answered for this long is no longer missed. Eight days cover a weekly lesson. */
+/** A machine that has not answered for this long is still known, but no longer missed. It covers a weekly lesson. */
 export const REMEMBERED_MS = 8 * 24 * 3_600_000;
+/** Beyond this, the machines that were seen longest ago are forgotten. */
 export const MAX_SEEN = 1_000;
 const VERSION = 1;
 
@@ -27,7 +28,7 @@ export interface SeenMachine extends Named {
   readonly seenAt: number;
 }
 
-type Likeness = Pick<SeenMachine, 'machine' | 'name' | 'host'>;
+export type Likeness = Pick<SeenMachine, 'machine' | 'name' | 'host'>;
 
 interface Entry extends SeenMachine {
   readonly circle: string;
@@ -46,7 +47,14 @@ export class SeenMachines {
     this.#circle = circle;
   }
 
+  /** Returns the machines that are missed if they do not answer. */
   read(): SeenMachine[] {
+    const nowMs = this.#environment.clock.unixMs();
+    return this.readAll().filter(({ seenAt }) => nowMs - seenAt < REMEMBERED_MS);
+  }
+
+  /** Returns all machines that the user has not forgotten. */
+  readAll(): SeenMachine[] {
     return (this.#entries() ?? []).filter(({ circle }) => circle === this.#circle);
   }
 
@@ -96,11 +104,11 @@ export class SeenMachines {
 
   /** Returns undefined if a newer release wrote the file. */
   #entries(): Entry[] | undefined {
-    const { clock, logger } = this.#environment;
+    const { logger } = this.#environment;
     try {
       const { version, machines } = JSON.parse(readFileSync(this.#path, 'utf8'));
       if (version > VERSION) return undefined;
-      return (machines as unknown[]).filter(isEntry).filter(({ seenAt }) => clock.unixMs() - seenAt < REMEMBERED_MS);
+      return (machines as unknown[]).filter(isEntry);
     } catch (error) {
       if (codeOf(error) !== 'ENOENT') logger.debug(`ignoring ${this.#path}: ${error}`);
       return [];

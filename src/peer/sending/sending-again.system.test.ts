@@ -4,9 +4,9 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, utimesSync
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { testNetwork } from '../../../test/harness/test-network.ts';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { generateMemberKey, type MemberKey } from '../../cluster/transport/member-key.ts';
 import { smallDisk, temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { openPeer } from '../control/open-peer.ts';
 import type { MachineStatus } from '../control/peer-control.ts';
 

@@ -15,9 +15,9 @@ import {
 import { basename, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { testManifest } from '../base/manifest/testing/test-manifest.ts';
 import { DiskFiles, SYNC_ALL_FROM } from '../disk/disk-files.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { encodeMetadataMessage, METADATA_PIECE_BYTES } from '../../bittorrent/metadata-exchange.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { Dialer } from '../content/dialer.ts';
 import { DownloadManager } from '../content/download-manager.ts';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { waitFor } from '../../../test/harness/wait-for.ts';
 import { BLOCK_BYTES } from '../../bittorrent/peer-wire.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { chunksOf } from '../base/manifest/testing/test-data.ts';
 import { AS_FAST_AS_POSSIBLE, peer, reached, SLOW_AT_FIRST } from '../content/testing/test-managers.ts';
 import {

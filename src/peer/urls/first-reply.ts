@@ -11,12 +11,13 @@ import { asWebError, shownUrl, WebError } from '../swarm/web/web-error.ts';
 import { listedDigest } from './digests.ts';
 import { ACCEPT_TORRENT, Reply } from './reply.ts';
 import type { Retries } from './retries.ts';
+import { MESSAGE_BYTES, serverMessage } from './server-message.ts';
 import { type Address, namesIn, parseUrl } from './typed-url.ts';
 import { cannotFetch, UrlError } from './url-error.ts';
 import type { Web } from './web.ts';
 
-/** Enough to recognize a torrent or a page, also a compressed one. */
-const PEEKED_BYTES = 512;
+/** Enough to recognize a torrent, a page or a message, also a compressed one. */
+const PEEKED_BYTES = MESSAGE_BYTES;
 /** A list of 200,000 files. */
 const MAX_LIST_BYTES = 32 << 20;
 /** For a torrent file or a list. */
@@ -39,18 +40,36 @@ export function askForFile(address: Address, asking: Asking): Promise<Reply> {
   return ask(address, {}, asking, async (reply) => reply);
 }
 
-/** Returns a torrent file, or the reply that carries any other file. @throws as `askForFile` and `refusePage` */
+/** Returns a torrent file, or the reply that carries any other file. @throws as `askForFile` and `requireFile` */
 export function askForEither(address: Address, asking: Asking): Promise<Uint8Array | Reply> {
   return ask(address, ACCEPT_TORRENT, asking, async (reply) => {
-    if (await isTorrent(address, reply))
-      return await wholeOf(reply, MAX_METAINFO_BYTES, 'a torrent file', asking.scope);
-    await refusePage(address, reply);
-    return reply;
+    if (!(await isTorrent(address, reply))) {
+      await requireFile(address, reply);
+      return reply;
+    }
+    await refuseMessage(address, reply, true);
+    return await wholeOf(reply, MAX_METAINFO_BYTES, 'a torrent file', asking.scope);
   });
 }
 
-/** Without a digest, nothing else tells a login page from the file. @throws {UrlError} NOT_A_TORRENT {@link WebError} */
-export async function refusePage({ url }: Address, reply: Reply): Promise<void> {
+/**
+ * Without a digest, nothing else tells a login page or a refusal from the file.
+ * @throws {UrlError} NOT_A_TORRENT {@link WebError}
+ */
+export async function requireFile(address: Address, reply: Reply): Promise<void> {
+  await refuseMessage(address, reply, false);
+  await refusePage(address, reply);
+}
+
+async function refuseMessage(address: Address, reply: Reply, shouldBeTorrent: boolean): Promise<void> {
+  if ((reply.file.size ?? 0) >= MESSAGE_BYTES) return;
+  const start = await startOf(reply);
+  if (MARKUP.test(start) || BENCODED.test(start)) return;
+  const message = serverMessage(address, { headers: reply.headers, file: reply.file, start, shouldBeTorrent });
+  if (message !== undefined) throw noDownload(address.url, message, 'this reply');
+}
+
+async function refusePage({ url }: Address, reply: Reply): Promise<void> {
   const { 'content-type': type = '', 'content-disposition': disposition = '' } = reply.headers;
   const name = namesIn(new URL(url)).at(-1) ?? '';
   if (/\.x?html?$/i.test(name) || /^attachment/i.test(disposition) || reply.file.sha256) return;
@@ -59,9 +78,12 @@ export async function refusePage({ url }: Address, reply: Reply): Promise<void> 
   const isText = start !== '' && !start.includes('\0');
   const isOfScript = /\.(?:php|aspx?|jsp|cgi)$/i.test(name) && /^text\/|json/i.test(type);
   if (!MARKUP.test(start) && !(isText && (/^text\/html/i.test(type) || isOfScript))) return;
-  const why = 'the server sends a web page, perhaps to log in';
-  const advice = 'check the URL and the credentials, or give --sha256 to save the page';
-  throw new UrlError(
+  throw noDownload(url, 'the server sends a web page, perhaps to log in', 'the page');
+}
+
+function noDownload(url: string, why: string, what: string): UrlError {
+  const advice = `check the URL and the credentials, or give --sha256 to save ${what}`;
+  return new UrlError(
     'NOT_A_TORRENT',
     `${shownUrl(url)} is not a usable torrent file, nor another download: ${why}; ${advice}`,
   );

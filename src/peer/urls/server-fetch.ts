@@ -8,7 +8,7 @@ import type { RateLimiter } from '../swarm/exchange/rate-limiter.ts';
 import { statedRange } from '../swarm/web/range-reply.ts';
 import { shownUrl, WebError } from '../swarm/web/web-error.ts';
 import type { HashedFile } from './file-hashes.ts';
-import { isCompressed, refusePage } from './first-reply.ts';
+import { isCompressed, requireFile } from './first-reply.ts';
 import { isSameVersion, type Part, type PartVersion } from './part.ts';
 import { Reply } from './reply.ts';
 import type { Retries } from './retries.ts';
@@ -136,7 +136,7 @@ export class ServerFetch {
     const { address, sha256, onNote } = this.#options;
     const version = versionIn(reply, address, sha256);
     // A session may have expired since the first reply.
-    if (version.sha256 === undefined) await refusePage(address, reply);
+    if (version.sha256 === undefined) await requireFile(address, reply);
     if (version.sha256 === undefined && reply.hasNoEnd) {
       onNote('the server states no length, so a cut would go unnoticed; give --sha256 to be sure');
     }

@@ -5,7 +5,7 @@ import { unescape as decodeLeniently } from 'node:querystring';
 import { addressKind, isIpv4LinkLocal, isOwnAddress } from '../../net/address-kind.ts';
 import { ConnectionPool } from '../../net/http/connection-pool.ts';
 import { type HttpTarget, httpRequest, literalAddressOf, type Route } from '../../net/http/http-client.ts';
-import { proxyFor, routeThrough } from '../../net/http/proxy.ts';
+import { isSocks, proxyFor, routeThrough } from '../../net/http/proxy.ts';
 import { checkAddresses, MAX_REDIRECTS } from '../swarm/web/web-client.ts';
 import { asWebError, WebError } from '../swarm/web/web-error.ts';
 import type { Address } from './typed-url.ts';
@@ -57,7 +57,7 @@ async function ask(
   signal.addEventListener('abort', () => queueMicrotask(() => pool.close()));
   const guard = async (target: HttpTarget): Promise<Route> => {
     const proxy = proxyOf(target.url);
-    const route = proxy ? routeThrough(proxy, target.url) : await pool.routeTo(target.url, signal);
+    const route = await (proxy ? routeThrough(proxy, target.url, signal) : pool.routeTo(target.url, signal));
     const literal = literalAddressOf(target.url);
     const addresses = proxy && literal ? [{ address: literal, family: 0 }] : route.addresses;
     if (target.redirectedBy !== undefined) checkAddresses(target, { addresses });
@@ -71,7 +71,8 @@ async function ask(
     const { status, response, redirects, target } = await httpRequest({ url }, request);
     const reply = { status, headers: response.headers, redirects, body: response };
     // Only the server can answer within a tunnel.
-    const hasOpenProxy = target.url.protocol === 'http:' && proxyOf(target.url) !== undefined;
+    const proxy = proxyOf(target.url);
+    const hasOpenProxy = target.url.protocol === 'http:' && proxy !== undefined && !isSocks(proxy);
     return { ...reply, mayBeOfProxy: hasOpenProxy && !isFromServer(reply) };
   } catch (error) {
     throw asWebError(error);

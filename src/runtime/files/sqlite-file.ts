@@ -5,6 +5,7 @@ import { CodedError } from '../coded-error.ts';
 import { systemReason } from './file-problem.ts';
 import { makeFolder } from './make-folder.ts';
 import { createPrivateFile, makePrivate, PRIVATE_FOLDER } from './private-files.ts';
+import { refusesLocks } from './refused-locks.ts';
 
 // Creates and opens the SQLite files of this program. A file of any other kind is recognized and refused.
 
@@ -65,7 +66,7 @@ export function openSqliteFile(path: string, format: SqliteFormat): DatabaseSync
     db = new DatabaseSync(path);
     db.exec(SYNC_THROUGH_CACHE);
     db.exec(format.pragmas);
-    if (isEmpty(db)) create(db, format);
+    if (isEmpty(db)) create(db, path, format);
     if (fileVersion(db, path, format) < newestVersion(format)) migrate(db, path, format);
     db.exec('PRAGMA journal_mode = WAL');
     for (const suffix of FILES_OF_DATABASE) makePrivate(path + suffix);
@@ -127,6 +128,17 @@ export function storageError(path: string, what: string, error: unknown): Storag
   const reason = error instanceof Error ? systemReason(error) : String(error);
   const { code, advice } = diagnose(error);
   return new StorageError(code, path, `${what} at ${path}: ${reason}; ${advice}`, { cause: error });
+}
+
+/** @throws {StorageError} UNWRITABLE if no process can lock a file beside `path` */
+export function requireLocks(path: string, what: string): void {
+  if (!refusesLocks(dirname(path))) return;
+  const problem = 'its disk refuses file locks, as some SMB shares do';
+  throw new StorageError(
+    'UNWRITABLE',
+    path,
+    `${what} at ${path}: ${problem}; name a folder on a local disk with --data`,
+  );
 }
 
 /** Returns an error for damage that SQLite did not detect, in the form of SQLite's own errors. */
@@ -232,11 +244,12 @@ function isEmpty(db: DatabaseSync): boolean {
   return pragmaNumber(db, 'application_id') === 0 && db.prepare('SELECT 1 FROM sqlite_schema').get() === undefined;
 }
 
-function create(db: DatabaseSync, format: SqliteFormat): void {
+function create(db: DatabaseSync, path: string, format: SqliteFormat): void {
   try {
     db.exec('PRAGMA journal_mode = WAL');
   } catch (error) {
     if (diagnose(error).code !== 'IN_USE') throw error;
+    requireLocks(path, format.what);
     // Another process is creating the file too. A transaction waits for it, but a change of the journal ignores
     // `busy_timeout`.
     db.exec('BEGIN IMMEDIATE; ROLLBACK; PRAGMA journal_mode = WAL');

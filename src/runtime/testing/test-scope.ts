@@ -1,6 +1,6 @@
 import type { TestContext } from 'node:test';
-import { Random } from '../../../sim/random.ts';
 import { Scope } from '../scope.ts';
+import { Random } from './random.ts';
 import { TestClock } from './test-clock.ts';
 
 /** Returns a scope with seeded random numbers and a clock that the test moves. It closes after the test. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { Random } from '../../../sim/random.ts';
 import { announceQuery } from '../../../test/harness/http-tracker.ts';
+import { Random } from '../../runtime/testing/random.ts';
 import { TestCluster, type TestInstance } from '../testing/test-cluster.ts';
 import { SlowLinks } from './testing/slow-links.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Random } from '../../../sim/random.ts';
+import { Random } from '../../runtime/testing/random.ts';
 import { HASH_WORDS } from './info-hash-index.ts';
 import { SlotIndex } from './slot-index.ts';
 import { SlotTables } from './slot-tables.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Random } from '../../../sim/random.ts';
 import { EVENT_STOPPED, encodeConnectRequest } from '../../bittorrent/bep15.ts';
+import { Random } from '../../runtime/testing/random.ts';
 import { COUNTER } from '../counters.ts';
 import { CLIENT, TestCluster } from '../testing/test-cluster.ts';
 import { TestReader } from './testing/test-reader.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { Random } from '../../../sim/random.ts';
+import { Random } from '../../runtime/testing/random.ts';
 import { ServedState } from '../state/served-state.ts';
 import { SwarmTable } from '../swarms/swarm-table.ts';
 import { TableMemory } from '../swarms/table-memory.ts';

@@ -1,5 +1,5 @@
 import type { TestContext } from 'node:test';
-import { Random } from '../../../sim/random.ts';
+import { Random } from '../../../src/runtime/testing/random.ts';
 import { startArtemis } from '../../harness/brokers/artemis.ts';
 import { temporaryFolder } from '../../harness/start-swarmkeeper.ts';
 import { Lan } from '../../network/lan.ts';

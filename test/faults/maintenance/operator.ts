@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
-import type { Random } from '../../../sim/random.ts';
+import type { Random } from '../../../src/runtime/testing/random.ts';
+import { waitFor } from '../../../src/runtime/testing/wait-for.ts';
 import { runSwarmkeeper } from '../../harness/start-swarmkeeper.ts';
-import { waitFor } from '../../harness/wait-for.ts';
 import type { Stage } from '../stage.ts';
 import { INSTANCES, type Site } from './site.ts';
 

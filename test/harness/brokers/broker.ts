@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { join } from 'node:path';
+import { DEADLINE_MS } from '../../../src/runtime/testing/wait-for.ts';
 import { RunningProcess } from '../running-process.ts';
-import { DEADLINE_MS } from '../wait-for.ts';
 
 /** A message broker for tests: a process with its own folder and ports on loopback. `await using` ends it. */
 export interface TestBroker extends AsyncDisposable {

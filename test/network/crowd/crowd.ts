@@ -3,9 +3,9 @@ import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { formatMemberKey, generateMemberKey } from '../../../src/cluster/transport/member-key.ts';
+import { DEADLINE_MS } from '../../../src/runtime/testing/wait-for.ts';
 import type { RunningProcess } from '../../harness/running-process.ts';
 import { SWARMKEEPER } from '../../harness/start-swarmkeeper.ts';
-import { DEADLINE_MS } from '../../harness/wait-for.ts';
 import type { Arrival, Room, RoomFile, RoomMachine } from './room.ts';
 
 export const VERBS = ['share', 'send'] as const;

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
+import { DEADLINE_MS } from '../../../src/runtime/testing/wait-for.ts';
 import { SYSTEM_PYTHON } from '../../harness/programs.ts';
 import type { RunningProcess } from '../../harness/running-process.ts';
-import { DEADLINE_MS } from '../../harness/wait-for.ts';
 import type { Arrival, Room, RoomFile, RoomMachine } from './room.ts';
 
 const SCRIPT = join(import.meta.dirname, 'libtorrent-peer.py');

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, watch } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { Random } from '../../../sim/random.ts';
+import { Random } from '../../../src/runtime/testing/random.ts';
 import { freePorts } from '../../harness/free-ports.ts';
 import { missingPrograms } from '../../harness/programs.ts';
 import type { RunningProcess } from '../../harness/running-process.ts';

@@ -1,6 +1,6 @@
 import { chmodSync, existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Random } from '../../../sim/random.ts';
+import type { Random } from '../../../src/runtime/testing/random.ts';
 import { change, isFolder, readTree, touch } from './trees.ts';
 
 /** Some versions delete this folder, and later ones bring it back. */

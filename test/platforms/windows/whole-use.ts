@@ -3,9 +3,9 @@ import { hash, randomBytes, randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { waitFor } from '../../../src/runtime/testing/wait-for.ts';
 import { type Listening, LONG_ELECTION_TIMEOUT_MS, SwarmkeeperProcess } from '../../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../../harness/tracker-api.ts';
-import { waitFor } from '../../harness/wait-for.ts';
 
 /** Another operating system, or an imitation of it. SIGINT for the process of `program` stands for Ctrl-C. */
 export interface OtherSystem {

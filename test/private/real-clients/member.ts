@@ -1,9 +1,9 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { BLOCK_BYTES } from '../../../src/bittorrent/peer-wire.ts';
+import { waitFor } from '../../../src/runtime/testing/wait-for.ts';
 import { type ControlledProgram, PATIENCE_MS, type RunningClient } from '../../clients/client.ts';
 import { CLIENT_HOSTS } from '../../clients/private-network.ts';
-import { waitFor } from '../../harness/wait-for.ts';
 import { type Content, PIECE_BYTES } from './content.ts';
 import { Partner } from './partner.ts';
 import type { Counters, Recorded, Recorder } from './recorder.ts';

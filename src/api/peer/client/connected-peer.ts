@@ -59,6 +59,12 @@ const ContentNewsSchema = PeerChangesSchema.pick({ contents: true, removedConten
 /** Release 0.3.0 has no such field. */
 const NetworkNoticeSchema = z.object({ networkNotice: z.string().nullish() });
 
+/** A route that each release has brought, the newest first. */
+const FIRST_ROUTES = [
+  { release: '0.5.0', route: '/hand-ins' },
+  { release: '0.4.0', route: '/awaited-names' },
+];
+
 type HashingOptions = Pick<ShareOptions, 'onProgress' | 'signal'>;
 
 /** `PeerControl` over the API of a peer in another process of this machine. */
@@ -213,6 +219,19 @@ export class ConnectedPeer implements PeerControl {
       throw error;
     });
     return labels;
+  }
+
+  /** Tells the releases apart whose notes do not name them. */
+  async earlierRelease(): Promise<string> {
+    for (const { release, route } of FIRST_ROUTES) {
+      try {
+        await this.#bytes('GET', route);
+        return release;
+      } catch (error) {
+        if (codeOf(error) !== 'NOT_FOUND') throw error;
+      }
+    }
+    return '0.3.0';
   }
 
   async stopAwaiting(id: string): Promise<void> {

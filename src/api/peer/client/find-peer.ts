@@ -24,9 +24,9 @@ export async function findPeer(data: string | undefined, patienceMs?: number): P
 }
 
 /** The same for a peer that must be running. @throws {PeerError} NO_PEER */
-export async function connectPeer(data: string | undefined): Promise<ConnectedPeer> {
+export async function requirePeer(data: string | undefined): Promise<RunningPeer> {
   const running = await findPeer(data);
-  if (running) return running.peer;
+  if (running) return running;
   throw new PeerError(
     'NO_PEER',
     `no peer is running with the data folder ${peerFolder(data)}; start one with \`swarmkeeper peer --background\`, or name its folder with --data`,

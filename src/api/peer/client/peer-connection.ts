@@ -114,7 +114,10 @@ export class PeerConnection {
     });
     if (reply.statusCode! < 300) return reply;
     const { code, message, ...details } = parsed(ErrorSchema, (await whole(reply)).toString()).error;
-    throw Object.assign(new PeerError(code, message), details);
+    // This client sends only fields that its own release knows.
+    const unknown = code === 'BAD_REQUEST' ? /Unrecognized keys?: (.*)/.exec(message)?.[1] : undefined;
+    const shown = unknown ? `the peer runs an earlier release, which does not know ${unknown}; restart it` : message;
+    throw Object.assign(new PeerError(code, shown), details);
   }
 }
 

@@ -13,6 +13,8 @@ export const PeerNoteSchema = z.object({
   token: z.string().optional(),
   /** The options that it was started with, by their flags. */
   settings: z.record(z.string(), z.string()),
+  /** Such as `0.6.0`. Missing up to release 0.5.0. */
+  release: z.string().optional(),
   /** What it tells other machines. Missing in release 0.3.0. */
   machine: z.object({ name: z.string(), labels: z.array(z.string()) }).optional(),
 });

@@ -1,6 +1,7 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '../../../runtime/files/replace-file.ts';
+import { programVersion } from '../../../runtime/program-version.ts';
 import type { PeerNote } from './peer-note-schema.ts';
 
 const NOTE_FILE = 'api.json';
@@ -14,9 +15,8 @@ export type { PeerNote };
  */
 export async function leaveNote(folder: string, note: Omit<PeerNote, 'version' | 'pid'>): Promise<() => Promise<void>> {
   const file = join(folder, NOTE_FILE);
-  await replaceFile(file, JSON.stringify({ version: 1, pid: process.pid, ...note } satisfies PeerNote), {
-    isSynced: false,
-  });
+  const whole: PeerNote = { version: 1, pid: process.pid, release: programVersion(), ...note };
+  await replaceFile(file, JSON.stringify(whole), { isSynced: false });
   return () => rm(file, { force: true });
 }
 

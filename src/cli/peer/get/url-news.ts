@@ -2,7 +2,7 @@
 
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { CompleteContent, ContentStatus } from '../../../peer/control/peer-control.ts';
-import { formatCommand } from '../../instance/child-command.ts';
+import { formatCommand } from '../../terminal/format-command.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import type { UrlOptions } from './url-options.ts';
 

@@ -10,13 +10,15 @@ import { claimMachineFolder, lastingFolder, peerFolder } from '../../../peer/con
 import { makeFolder } from '../../../runtime/files/make-folder.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { CommandError } from '../../command-error.ts';
-import { formatCommand, howItEnded } from '../../instance/child-command.ts';
+import { howItEnded } from '../../instance/child-command.ts';
 import { ownCommand } from '../../own-program.ts';
+import { formatCommand } from '../../terminal/format-command.ts';
 import { KEY_FLAG, type PeerSettings, settingArguments } from '../peer-settings.ts';
 import type { KeyOptions } from '../sending-key.ts';
 import { TransferView } from '../view/transfer-view.ts';
 import { type KeptOptions, NOTHING_KEPT, readKeptOptions, stillKept } from './kept-options.ts';
-import { configurationPath, dataOfPeer } from './peer-data.ts';
+import { checkRelease, type NewerOptions } from './older-peer.ts';
+import { configurationPath, dataOfPeer, stopCall } from './peer-data.ts';
 import { describePeer } from './peer-description.ts';
 
 /** The output of a peer that was started in the background, in its own folder. */
@@ -26,11 +28,15 @@ const LOOK_MS = 100;
 /** How long another process may hold the peer's folder without answering: it may be starting, or stopping. */
 const IN_USE_MS = 30_000;
 const IN_USE_PAUSE_MS = 1_000;
+/** Enough for a peer with many contents to migrate and open them on a slow disk. */
+const LONGEST_START_MS = 10 * 60_000;
 
-interface BackgroundOptions extends KeyOptions {
+interface BackgroundOptions extends KeyOptions, NewerOptions {
   readonly json?: boolean | undefined;
   /** Whether to ignore the kept options. */
   readonly fresh?: boolean | undefined;
+  /** Ends the wait for a new peer. A command that handles SIGTERM itself must give it. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The user's peer. `kept` is set only if it was not running before. */
@@ -61,7 +67,8 @@ export async function withBackgroundPeer(
 
 /**
  * Connects to the user's peer, and starts it first if necessary.
- * @throws {CommandError} OTHER_OPTIONS if the peer runs with other options; the error of a peer that cannot start
+ * @throws {CommandError} OTHER_OPTIONS if the peer runs with other options; as `checkRelease`; the error of a peer that
+ *   cannot start
  */
 export async function backgroundPeer(
   options: BackgroundOptions,
@@ -70,28 +77,37 @@ export async function backgroundPeer(
 ): Promise<BackgroundPeer> {
   const data = await dataOfPeer(options);
   const running: BackgroundPeer = (await findPeer(data)) ?? (await startPeer({ ...options, data }, wanted, view));
-  const { settings, pid } = running.note;
+  try {
+    requireSameOptions(running, wanted, { ...options, data }, view);
+    // The peer has no terminal in which to say these.
+    const notices = [await checkRelease(running, data, options), await running.peer.networkNotice()];
+    for (const notice of notices) if (notice) view.warn(notice);
+    return running;
+  } catch (error) {
+    await running.peer.close();
+    throw error;
+  }
+}
+
+/** @throws {CommandError} OTHER_OPTIONS */
+function requireSameOptions(
+  { note }: RunningPeer,
+  wanted: PeerSettings,
+  options: KeyOptions,
+  view: TransferView,
+): void {
+  const { data } = options;
+  const { settings, pid } = note;
   const differing = Object.keys(wanted).filter((flag) => wanted[flag].join(' ') !== (settings[flag] ?? ''));
   if (differing.includes(LOG_FLAG)) view.warn(`the running peer keeps its ${LOG_FLAG} until \`${stopCall(data)}\``);
   // Ignoring any other option could share with a network or a cluster that the user has ruled out.
   const others = differing.filter((flag) => flag !== LOG_FLAG);
-  if (others.length === 0) {
-    // The peer has no terminal in which to say it.
-    const notice = await running.peer.networkNotice();
-    if (notice) view.warn(notice);
-    return running;
-  }
-  await running.peer.close();
+  if (others.length === 0) return;
   const names = others.map((flag) => (flag === KEY_FLAG ? 'key' : flag)).join(', ');
   const isKeyless = others.includes(KEY_FLAG) && !settings[KEY_FLAG] && options.keyFile === undefined;
   const advice = `${isKeyless ? 'add --without-key' : 'leave that out'}, or run \`${stopCall(data)}\` first`;
   const message = `the running peer (process ${pid}) was not started with the same ${names}; ${advice}`;
   throw new CommandError('OTHER_OPTIONS', message);
-}
-
-/** Returns the command that ends the peer of a data folder. */
-export function stopCall(data: string | undefined): string {
-  return formatCommand(['swarmkeeper', 'stop', ...(data === undefined ? [] : ['--data', data])]);
 }
 
 async function startPeer(
@@ -119,9 +135,9 @@ async function startPeer(
   ];
   // The peer must not keep the current folder busy. But paths in a configuration file start there.
   const cwd = config?.folder ?? parse(process.cwd()).root;
-  const launching = { args, cwd, data, view, needsItsPort: '--api-port' in wanted };
+  const launching = { args, cwd, data, view, signal: options.signal, needsItsPort: '--api-port' in wanted };
   const running = await launchPatiently(launching).catch((cause: CommandError) => {
-    if (earlier === '') throw cause;
+    if (earlier === '' || cause.code === 'INTERRUPTED') throw cause;
     const advice = `It had its earlier options, ${earlier}; \`swarmkeeper peer --background --fresh\` drops them`;
     throw new CommandError(cause.code, `${cause.message}. ${advice}`, { cause });
   });
@@ -139,6 +155,7 @@ interface Launching {
   readonly cwd: string;
   readonly data: string | undefined;
   readonly view: TransferView;
+  readonly signal: AbortSignal | undefined;
   /**
    * Whether this command named the port of the pages. Otherwise any port will do, because commands find the peer there.
    */
@@ -165,7 +182,7 @@ async function launchPatiently(launching: Launching): Promise<Launched> {
 }
 
 /** Starts `swarmkeeper peer` in a session of its own, so that it outlives this command and its terminal. */
-async function launch({ args, cwd, data, view }: Launching): Promise<Launched> {
+async function launch({ args, cwd, data, view, signal }: Launching): Promise<Launched> {
   makeFolder(lastingFolder(data), PRIVATE_FOLDER);
   const log = join(lastingFolder(data), LOG_FILE);
   // Another command may be starting a peer too. Only the one that runs gets the name of the log.
@@ -181,11 +198,15 @@ async function launch({ args, cwd, data, view }: Launching): Promise<Launched> {
     });
     child.unref();
     await once(child, 'spawn');
-    for (;;) {
+    for (let waitedMs = 0; waitedMs < LONGEST_START_MS; waitedMs += LOOK_MS) {
       await sleep(LOOK_MS);
-      const { exitCode: code, signalCode: signal, pid } = child;
-      if (code !== null || signal !== null) {
-        const ended = new CommandError('NOT_STARTED', `the peer ended ${howItEnded({ code, signal })}`);
+      if (signal?.aborted) {
+        await rename(attempt, log);
+        throw new CommandError('INTERRUPTED', `interrupted while your peer (process ${child.pid}) was starting`);
+      }
+      const { exitCode: code, signalCode, pid } = child;
+      if (code !== null || signalCode !== null) {
+        const ended = new CommandError('NOT_STARTED', `the peer ended ${howItEnded({ code, signal: signalCode })}`);
         throw errorIn(await readFile(attempt, 'utf8')) ?? ended;
       }
       const running = await findPeer(data);
@@ -201,6 +222,9 @@ async function launch({ args, cwd, data, view }: Launching): Promise<Launched> {
       view.hint(`\`${stopCall(data)}\` ends it.`);
       return { ...running, isNew: true };
     }
+    await rename(attempt, log);
+    const problem = `the peer (process ${child.pid}) has not started within ${LONGEST_START_MS / 60_000} minutes`;
+    throw new CommandError('NOT_STARTED', `${problem}; its log is ${log}`);
   } finally {
     await output.close();
     await rm(attempt, { force: true });

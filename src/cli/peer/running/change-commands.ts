@@ -10,7 +10,7 @@ import { runningCommands } from '../../../peer/control/running-commands.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';
-import { namesOf } from '../send/delivery-lines.ts';
+import { awayFrom, namesOf } from '../send/delivery-lines.ts';
 import { chosenContents, isMeant, stillPaused } from './chosen-contents.ts';
 import { finishedContents } from './finished-contents.ts';
 import type { WhichPeer } from './peer-data.ts';
@@ -84,8 +84,9 @@ export function removeCommand() {
           : 'its files stay';
         const text = filesRemain ? `removed; ${kept}` : 'removed';
         const missing = content.delivery?.missing ?? [];
-        if (missing.length === 0) return { event: 'removed', text, filesRemain };
-        return { event: 'removed', text: `${text}. It had not reached ${namesOf(missing)}`, filesRemain, missing };
+        const unreached = [...missing, ...(content.delivery ? awayFrom(content.delivery) : [])];
+        const remark = unreached.length === 0 ? '' : `. It had not reached ${namesOf(unreached)}`;
+        return { event: 'removed', text: text + remark, filesRemain, ...(missing.length > 0 && { missing }) };
       }),
     );
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { connectPeer, findPeer } from '../../../api/peer/client/find-peer.ts';
+import { findPeer, requirePeer } from '../../../api/peer/client/find-peer.ts';
 import type { AwaitedNameView } from '../../../api/peer/following-schemas.ts';
 import {
   endsTheWait,
@@ -42,7 +42,7 @@ export function listCommand() {
       // Scripts pass each line to `pause` or `remove`, and take NO_PEER to mean that no background peer runs.
       const hasOthers = !json || isAll;
       const commands = hasOthers ? [...new Set([data, which.data].map(machineFolder))].flatMap(runningCommands) : [];
-      const peer = commands.length > 0 ? (await findPeer(data))?.peer : await connectPeer(data);
+      const peer = (await (commands.length > 0 ? findPeer(data) : requirePeer(data)))?.peer;
       try {
         const own = presentVersions((await peer?.list()) ?? []);
         const awaited = (await peer?.awaitedNames()) ?? [];

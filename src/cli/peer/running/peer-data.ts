@@ -2,6 +2,7 @@ import { CONFIG_VARIABLE } from '../../options/configuration.ts';
 import { readConfigurationFile } from '../../options/configuration-file.ts';
 import { expandHome } from '../../options/home-paths.ts';
 import { START_ENVIRONMENT } from '../../start-environment.ts';
+import { formatCommand } from '../../terminal/format-command.ts';
 
 /** The options that say which peer a command means. */
 export interface WhichPeer {
@@ -20,4 +21,9 @@ export async function dataOfPeer(options: WhichPeer): Promise<string | undefined
   if (options.data !== undefined || path === undefined) return options.data;
   const { data } = (await readConfigurationFile(path, 'peer')).tables.peer ?? {};
   return typeof data === 'string' ? expandHome(data) : undefined;
+}
+
+/** Returns the command that ends the peer of a data folder. */
+export function stopCall(data: string | undefined): string {
+  return formatCommand(['swarmkeeper', 'stop', ...(data === undefined ? [] : ['--data', data])]);
 }

@@ -1,6 +1,8 @@
 import { Command } from '@commander-js/extra-typings';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
-import { connectPeer } from '../../../api/peer/client/find-peer.ts';
+import { requirePeer } from '../../../api/peer/client/find-peer.ts';
+import { printError } from '../../terminal/output.ts';
+import { checkRelease } from './older-peer.ts';
 import { dataOfPeer, type WhichPeer } from './peer-data.ts';
 
 /** Creates a command that talks to the peer that `swarmkeeper peer` or `--background` has started. */
@@ -12,10 +14,13 @@ export function runningPeerCommand(name: string) {
 
 /** @throws {PeerError} NO_PEER; as `work` */
 export async function withRunningPeer(which: WhichPeer, work: (peer: ConnectedPeer) => Promise<void>): Promise<void> {
-  const peer = await connectPeer(await dataOfPeer(which));
+  const data = await dataOfPeer(which);
+  const running = await requirePeer(data);
   try {
-    await work(peer);
+    const warning = await checkRelease(running, data);
+    if (warning) printError(`swarmkeeper: ${warning}`);
+    await work(running.peer);
   } finally {
-    await peer.close();
+    await running.peer.close();
   }
 }

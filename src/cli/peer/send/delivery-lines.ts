@@ -44,10 +44,19 @@ export function deliveryCount(content: ContentStatus): string | undefined {
 /** Returns nothing if all machines have it as expected. */
 export function deliveryLines(content: ContentStatus): string[] {
   const { delivery } = content;
-  if (!delivery || (isEverywhere(delivery) && delivery.remarks.length === 0)) return [];
+  if (!delivery) return [];
   const remarks = delivery.remarks.map(({ name, text }) => ({ name, reason: text }));
+  const away = awayFrom(delivery);
+  if (isEverywhere(delivery) && remarks.length + away.length === 0) return [];
   const heading = `${shownPath(pathOf(content))}: ${countText(delivery)}${outlook(delivery)}`;
-  return [heading, ...byReason([...delivery.missing, ...remarks])];
+  return [heading, ...byReason([...delivery.missing, ...away, ...remarks])];
+}
+
+/** Returns the known machines that do not count, because they have long been off. */
+export function awayFrom({ awaited, until }: DeliverySummary): { name: string; reason: string }[] {
+  if (!awaited || until === null) return [];
+  const reason = `not seen lately; it waits for them until ${localMinute(until)}`;
+  return awaited.names.map((name) => ({ name, reason }));
 }
 
 export function handInLines({ label, since, done, total, missing }: HandIns): string[] {
@@ -73,7 +82,7 @@ function countText({ done, total, mode }: DeliverySummary): string {
 
 function outlook(delivery: DeliverySummary): string {
   const { state, until } = delivery;
-  if (isEverywhere(delivery)) return '';
+  if (isEverywhere(delivery) || delivery.awaited) return '';
   if (state === 'open') return until === null ? '' : `; the delivery lasts until ${localMinute(until)}`;
   return state === 'held' ? '; nothing is offered now' : '; the delivery has ended, so send again to reach the others';
 }

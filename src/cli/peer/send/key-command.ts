@@ -1,8 +1,7 @@
 import { Command } from '@commander-js/extra-typings';
 import { KEY_VARIABLE, readMemberKey } from '../../../cluster/transport/member-key.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
-import { stopCall } from '../running/background-peer.ts';
-import { dataOfPeer } from '../running/peer-data.ts';
+import { dataOfPeer, stopCall } from '../running/peer-data.ts';
 import { describeRunningPeer } from '../running/peer-description.ts';
 import { fingerprintOf, savedKey, savedKeyFile, saveKey, shortFingerprint } from '../sending-key.ts';
 

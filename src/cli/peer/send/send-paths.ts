@@ -52,7 +52,7 @@ export async function sendPaths(
   void signalled.then(() => stop.abort());
   if (options.background) {
     const { withBackgroundPeer } = await import('../running/background-peer.ts');
-    await withBackgroundPeer(options, peerSettings(command, key, 'given'), (peer, view, port) =>
+    await withBackgroundPeer({ ...options, signal }, peerSettings(command, key, 'given'), (peer, view, port) =>
       warningOfReplaced(peer, view, () => handOver(resolved, { peer, view, port, options, signal })),
     );
     return;

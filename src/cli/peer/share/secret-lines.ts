@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 import { firstPaths, secretPattern } from '../../../peer/control/left-out.ts';
-import { formatCommand } from '../../instance/child-command.ts';
+import { formatCommand } from '../../terminal/format-command.ts';
 import { shownPath } from '../../terminal/output.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 

@@ -19,8 +19,8 @@ import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import { CommandError } from '../../command-error.ts';
-import { formatCommand } from '../../instance/child-command.ts';
 import { stopSignal } from '../../stop-signal.ts';
+import { formatCommand } from '../../terminal/format-command.ts';
 import { printJson, shownPath } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { allOrReport } from '../all-or-report.ts';
@@ -67,7 +67,8 @@ async function run(
   const common = { options, piped, signal: stop.signal };
   if (options.background) {
     const { withBackgroundPeer } = await import('../running/background-peer.ts');
-    await withBackgroundPeer(options, peerSettings(command, key, 'given'), async (peer, view, port) => {
+    const settings = peerSettings(command, key, 'given');
+    await withBackgroundPeer({ ...options, signal: stop.signal }, settings, async (peer, view, port) => {
       if (piped) await saveStandardInput(piped, stop.signal);
       const sharing: Sharing = {
         ...common,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { incarnation } from '../member-transport.conformance.ts';
 import { DatagramSockets } from './datagram-sockets.ts';
 import { KnownPeer } from './known-peer.ts';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { freePorts } from '../../../../test/harness/free-ports.ts';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { generateMemberKey } from '../member-key.ts';
 import { describeMemberTransport, hearing, incarnation, until } from '../member-transport.conformance.ts';
 import type { MemberTransport } from '../member-transport.ts';

@@ -1,4 +1,4 @@
-import { Random } from '../../../../sim/random.ts';
+import { Random } from '../../../runtime/testing/random.ts';
 import { Connection, type ConnectionEvents, type ConnectionOptions, type Failure } from '../connection.ts';
 import { Packet, readPacket } from '../packet.ts';
 import type { PacketOutput } from '../packet-output.ts';

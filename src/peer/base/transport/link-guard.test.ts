@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { Scope } from '../../../runtime/scope.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { withTls } from '../encryption/testing/with-tls.ts';
 import { openPeerTransport } from './open-peer-transport.ts';
 import type { PeerLink, PeerLinkEvents } from './peer-transport.ts';

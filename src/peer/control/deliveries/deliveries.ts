@@ -16,10 +16,13 @@ import type { Command, DeliveryLoop } from './delivery-loop.ts';
 import { type DeliveryRecord, RECORD_FORMAT } from './delivery-record.ts';
 import { requireDeliverable } from './delivery-request.ts';
 import type { DeliveryStatus } from './delivery-wait.ts';
+import { latecomersOf } from './latecomers.ts';
 import { seenFileIn } from './remembered-machines.ts';
 
 /** A stored delivery waits for a machine as long as a label would miss it. */
 const LIFETIME_MS = REMEMBERED_MS;
+/** The paths of one command follow each other within this time. */
+const SAME_COMMAND_MS = 1_000;
 
 export interface DeliveriesOptions extends Pick<ContentOffersOptions, 'key'> {
   /** The folder for the data of all peers of the user, where the machines that were seen are remembered. */
@@ -41,6 +44,7 @@ export class Deliveries {
   readonly #commands = new KeyedQueue<string>();
   #offers: Promise<ContentOffers> | undefined;
   #jobs: Jobs<DeliveryRecord> | undefined;
+  #lastCommand: { readonly known: readonly SeenMachine[]; readonly atMs: number } | undefined;
 
   constructor(peer: Peer, options: DeliveriesOptions) {
     this.#peer = peer;
@@ -65,16 +69,33 @@ export class Deliveries {
   }
 
   /**
+   * Returns the machines that were known before the present command. Call it before hashing. Otherwise the search for
+   * the first path of a command would make a room known to its other paths.
+   */
+  knownBefore(): readonly SeenMachine[] {
+    const last = this.#lastCommand;
+    if (last && this.#scope.clock.now() - last.atMs < SAME_COMMAND_MS) return last.known;
+    return this.#jobs ? (this.#seen?.readAll() ?? []) : [];
+  }
+
+  /**
    * Delivers a content, in place of its earlier delivery: the machines check it again, and ask again. A sent content is
    * offered privately, and the machines of its earlier delivery get nothing more unless this one includes them.
    * @throws {PeerError} as `requireDeliverable`; CLOSED; NOT_FOUND if it is removed meanwhile
    */
-  async deliver(content: PeerContent, to: readonly string[], mode: DeliveryMode, command: Command = {}): Promise<void> {
+  async deliver(
+    content: PeerContent,
+    to: readonly string[],
+    mode: DeliveryMode,
+    command: Command = {},
+    known = this.knownBefore(),
+  ): Promise<void> {
     const isFollowed = mode === 'follow';
     if (!isFollowed) requireDeliverable(content, mode);
     const id = isFollowed ? this.#watchedAs(content.sha1) : content.sha1;
     if (id === undefined)
       throw new PeerError('BAD_REQUEST', 'machines can only be asked to follow what is watched here');
+    const hasTerm = this.#jobs !== undefined && !isFollowed;
     const record: DeliveryRecord = {
       format: RECORD_FORMAT,
       id,
@@ -83,8 +104,9 @@ export class Deliveries {
       mode,
       circle: this.#circle,
       confirms: command.confirm !== undefined,
-      until: this.#jobs && !isFollowed ? Math.round(this.#scope.clock.unixMs()) + LIFETIME_MS : null,
+      until: hasTerm ? Math.round(this.#scope.clock.unixMs()) + LIFETIME_MS : null,
       machines: [],
+      latecomers: hasTerm ? latecomersOf(to, known, content.isPrivate) : undefined,
     };
     await this.#enqueue(id, async () => {
       await this.#opened();
@@ -94,6 +116,7 @@ export class Deliveries {
         throw unknownContent(content.sha1);
       }
     });
+    this.#lastCommand = { known, atMs: this.#scope.clock.now() };
   }
 
   /** Ends a delivery. Machines that have begun to download continue. @throws {StoreError} */
@@ -135,17 +158,23 @@ export class Deliveries {
 
   /** See `PeerControl.machines`. */
   async machines(): Promise<NearbyMachine[]> {
-    return await (await this.#opened()).machines();
+    const machines = await (await this.#opened()).machines();
+    this.#lastCommand = undefined;
+    return machines;
   }
 
   /** Returns the machines that any command of the user has seen lately. It asks nobody. */
   remembered(): SeenMachine[] {
-    const { userFolder } = this.#options;
-    return userFolder ? new SeenMachines(seenFileIn(userFolder), this.#circle, this.#scope).read() : [];
+    return this.#seen?.read() ?? [];
   }
 
   close(): Promise<void> {
     return this.#scope.close(closedError());
+  }
+
+  get #seen(): SeenMachines | undefined {
+    const { userFolder } = this.#options;
+    return userFolder ? new SeenMachines(seenFileIn(userFolder), this.#circle, this.#scope) : undefined;
   }
 
   get #circle(): string {
@@ -179,6 +208,7 @@ export class Deliveries {
       circle: this.#circle,
       jobs: this.#jobs,
       offers: () => this.#opened(),
+      seen: () => this.#seen?.readAll() ?? [],
     };
     const loop = new DeliveryLoop(record, parts, command);
     await loop.start();

@@ -1,9 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import { compareNames } from '../../../runtime/text/name-order.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import type { ContentOffers, Settled } from '../../sending/content-offers.ts';
-import type { Recipients } from '../../sending/recipients.ts';
+import type { Recipients, Sighting } from '../../sending/recipients.ts';
+import type { SeenMachine } from '../../sending/seen-machines.ts';
 import type { SendingPeer } from '../../sending/sending-peer.ts';
 import { isAll, type KnownMachine } from '../../sending/silent-targets.ts';
 import type { Jobs } from '../../store/jobs.ts';
@@ -13,10 +15,20 @@ import type { DeliveryEnd, DeliveryRecord } from './delivery-record.ts';
 import { type RunOptions, sourceOf, startRun } from './delivery-run.ts';
 import { statusOfRow, tally, withoutRun, withoutSource } from './delivery-summary.ts';
 import { type DeliveryStatus, DeliveryWait } from './delivery-wait.ts';
+import {
+  isAmong,
+  type Latecomers,
+  latecomersAmong,
+  NO_LATECOMERS,
+  stillAwaited,
+  withoutForgotten,
+} from './latecomers.ts';
 import { Ledger } from './ledger.ts';
 
 /** The pause between two steps. A step can also be asked for. */
 const STEP_MS = 1_000;
+/** The same while it rests. Only its expiry needs these steps. */
+const RESTING_STEP_MS = 600_000;
 
 export interface LoopParts {
   readonly scope: Scope;
@@ -27,10 +39,18 @@ export interface LoopParts {
   /** Undefined if deliveries end with the process. */
   readonly jobs: Jobs<DeliveryRecord> | undefined;
   readonly offers: () => Promise<ContentOffers>;
+  /** Returns all machines that the user has seen, and not forgotten. */
+  readonly seen: () => readonly SeenMachine[];
 }
 
 /** What only the process of the user's command has. */
 export type Command = Pick<RunOptions, 'confirm'>;
+
+/** A search that wakes the loop when a machine comes. */
+interface Watch {
+  readonly offers: ContentOffers;
+  readonly scope: Scope;
+}
 
 type State =
   | { readonly name: 'held'; readonly problem: string }
@@ -40,11 +60,17 @@ type State =
       readonly recipients: Recipients;
       readonly wait: DeliveryWait;
     }
+  | {
+      readonly name: 'resting';
+      readonly end: DeliveryEnd;
+      /** Undefined until the sockets are open. */
+      readonly watch?: Watch | undefined;
+    }
   | { readonly name: 'ended'; readonly end: DeliveryEnd };
 
 /** One delivery. Only its steps change its state, one at a time. README.md has the diagram. */
 export class DeliveryLoop {
-  readonly #wanted: DeliveryRecord;
+  #wanted: DeliveryRecord;
   readonly #parts: LoopParts;
   readonly #command: Command | undefined;
   readonly #scope: Scope;
@@ -54,6 +80,8 @@ export class DeliveryLoop {
   /** The record in `peer.db`, as JSON. */
   #saved: string;
   #hasWarned = false;
+  /** The latecomers of the last run. One that reports from another address than it answers from still looks new. */
+  #openedFor: ReadonlySet<string> = new Set();
   #due = Promise.withResolvers<void>();
 
   /** @param record must be stored already @param command undefined after a restart */
@@ -63,13 +91,13 @@ export class DeliveryLoop {
     this.#command = command;
     this.#scope = parts.scope.child();
     this.#ledger = new Ledger(record.to, record.machines, record.until !== null);
-    this.#state = record.end ? { name: 'ended', end: record.end } : { name: 'held', problem: 'it is about to begin' };
+    this.#state = record.end ? this.#stateAfter(record.end) : ABOUT_TO_BEGIN;
     this.#saved = JSON.stringify(this.record);
     this.#scope.signal.addEventListener('abort', () => this.wake());
   }
 
   get record(): DeliveryRecord {
-    const end = this.#state.name === 'ended' ? this.#state.end : undefined;
+    const end = 'end' in this.#state ? this.#state.end : undefined;
     return { ...this.#wanted, machines: this.#ledger.entries, end };
   }
 
@@ -127,7 +155,8 @@ export class DeliveryLoop {
       this.status();
       onStep();
       if (isSaved && this.#state.name === 'ended') return;
-      const timer = this.#scope.after(STEP_MS, () => this.wake());
+      const isResting = isSaved && this.#state.name === 'resting' && this.#state.watch !== undefined;
+      const timer = this.#scope.after(isResting ? RESTING_STEP_MS : STEP_MS, () => this.wake());
       await this.#due.promise;
       timer.cancel();
     }
@@ -135,16 +164,78 @@ export class DeliveryLoop {
     const end = endOf(this.#machines());
     // Otherwise a restart during the short wait for latecomers would open a finished delivery again.
     const isOver = end !== undefined && this.#wanted.until !== null;
-    this.#enter(isOver ? { name: 'ended', end } : { name: 'held', problem: 'it has stopped' });
+    this.#enter(isOver ? this.#stateAfter(end) : { name: 'held', problem: 'it has stopped' });
     await this.#save();
   }
 
   async #step(): Promise<void> {
-    if (this.#state.name === 'ended') return;
+    const state = this.#state;
+    if (state.name === 'ended') return;
+    if (state.name === 'resting') return this.#enter(await this.#rest(state));
     const end = this.#dueEnd();
-    if (end) this.#enter({ name: 'ended', end });
-    else if (this.#state.name === 'held') this.#enter(await this.#open());
+    if (end) this.#enter(this.#stateAfter(end));
+    else if (state.name === 'held') this.#enter(await this.#open());
     this.#merge();
+  }
+
+  /** A delivery rests while a latecomer may come within its term. */
+  #stateAfter(end: DeliveryEnd): State {
+    const { until, confirms } = this.#wanted;
+    const { open, known } = this.#awaited;
+    const isFinal = end === 'expired' || end === 'withdrawn' || (confirms && this.#hasRestarted);
+    const mayRest = !isFinal && this.#scope.clock.unixMs() < (until ?? 0) && open.length + known.length > 0;
+    return { name: mayRest ? 'resting' : 'ended', end };
+  }
+
+  async #rest(state: State & { name: 'resting' }): Promise<State> {
+    const { to, circle, latecomers = NO_LATECOMERS } = this.#wanted;
+    const { end, watch } = state;
+    this.#wanted = { ...this.#wanted, latecomers: withoutForgotten(latecomers, this.#parts.seen()) };
+    if (this.#stateAfter(end).name === 'ended' || circle !== this.#parts.circle) return { name: 'ended', end };
+    if (!watch) return { ...state, watch: await this.#watch() };
+    const late = latecomersAmong(watch.offers.present, to, this.#awaited, this.#ledger.entries);
+    const places = late.map(({ machine, host }) => `${machine}@${host}`);
+    if (places.every((place) => this.#openedFor.has(place))) return state;
+    const opened = await this.#open();
+    // Without a watch, the next step comes soon, and tries again.
+    if (opened.name !== 'open') return { name: 'resting', end };
+    this.#openedFor = new Set(places);
+    return opened;
+  }
+
+  /** Returns undefined without a network. */
+  async #watch(): Promise<Watch | undefined> {
+    const offers = await this.#parts.offers().catch(() => undefined);
+    if (!offers) return undefined;
+    const scope = this.#scope.child();
+    offers.watch(scope, () => this.wake());
+    // Some machines may have come already.
+    scope.after(STEP_MS, () => this.wake());
+    return { offers, scope };
+  }
+
+  get #hasRestarted(): boolean {
+    return this.#command === undefined;
+  }
+
+  get #awaited(): Latecomers {
+    const { open, known } = stillAwaited(this.#wanted.latecomers ?? NO_LATECOMERS, this.#ledger.entries);
+    return { open: this.#meaningStrangers(open), known };
+  }
+
+  /** This machine may have started in another network, where `all` without a key means the wrong people. */
+  #meaningStrangers(targets: readonly string[]): readonly string[] {
+    const isNarrowed = this.#hasRestarted && this.#parts.key === null && this.source?.isPrivate !== false;
+    return isNarrowed ? targets.filter((target) => !isAll(target)) : targets;
+  }
+
+  /** Returns the test of whether a machine that a target includes may get the delivery. */
+  #welcome(): (sighting: Sighting) => boolean {
+    const { to, hasRested, latecomers = NO_LATECOMERS } = this.#wanted;
+    const open = this.#meaningStrangers(hasRested ? latecomers.open : to);
+    if (open.length === to.length) return () => true;
+    const known = [...this.#ledger.entries, ...latecomers.known];
+    return (sighting) => sighting.targets.some((target) => open.includes(target)) || isAmong(sighting, known);
   }
 
   #dueEnd(): DeliveryEnd | undefined {
@@ -161,19 +252,16 @@ export class DeliveryLoop {
   async #open(): Promise<State> {
     const { peer, key, circle, jobs } = this.#parts;
     const held = (problem: string): State => ({ name: 'held', problem });
-    const isResumed = this.#command === undefined;
     if (circle !== this.#wanted.circle) return held(OTHER_CIRCLE);
-    if (isResumed && this.#wanted.confirms) return held(NOBODY_CONFIRMS);
+    if (this.#hasRestarted && this.#wanted.confirms) return held(NOBODY_CONFIRMS);
     const offers = await this.#parts.offers().catch((error: Error) => error);
     if (offers instanceof Error) return held(offers.message);
     const content = this.source;
     if (!content?.download) return held(`the sender cannot supply it: ${content?.reason ?? 'its files are not open'}`);
-    // This machine may have started in another network, where `all` without a key means strangers.
-    const isNarrowed = isResumed && key === null && content.isPrivate;
-    const known = this.#ledger.entries.map(({ name }) => name);
-    const to = this.#wanted.to.flatMap((target) => (isNarrowed && isAll(target) ? known : target));
-    if (to.length === 0) return held(NOBODY_KNOWN);
-    const record = { ...this.#wanted, to };
+    const record = this.#wanted;
+    const knowsAny = this.#ledger.entries.length + this.#awaited.known.length > 0;
+    if (!knowsAny && this.#meaningStrangers(record.to).length === 0) return held(NOBODY_KNOWN);
+    const isResumed = this.#hasRestarted || record.hasRested;
     const settled = jobs && (() => this.#settled());
     const recipients = startRun(offers, { ...this.#command, peer, key, record, content, settled, isResumed });
     return { name: 'open', offers, recipients, wait: new DeliveryWait(this.#scope.clock.now()) };
@@ -182,10 +270,13 @@ export class DeliveryLoop {
   #enter(state: State): void {
     const { id, to, until } = this.#wanted;
     const before = this.#state;
+    if (state === before) return;
     this.#state = state;
     if (before.name === 'open') before.offers.withdraw(id);
+    if (before.name === 'resting') void before.watch?.scope.close();
+    if (state.name === 'resting') this.#wanted = { ...this.#wanted, hasRested: true };
     // The reasons of the run would grow stale.
-    if (state.name === 'ended') this.#ledger = new Ledger(to, this.#ledger.entries, until !== null);
+    if ('end' in state) this.#ledger = new Ledger(to, this.#ledger.entries, until !== null);
     if (state.name !== before.name) this.#scope.logger.debug(`the delivery of ${id} is ${state.name}`);
   }
 
@@ -210,7 +301,8 @@ export class DeliveryLoop {
     if (this.#state.name !== 'open') return;
     const { recipients } = this.#state;
     const nowMs = this.#scope.clock.now();
-    this.#ledger.merge(recipients.at(nowMs), recipients.sightings(nowMs), (id) => recipients.successorOf(id));
+    const successorOf = (id: string) => recipients.successorOf(id);
+    this.#ledger.merge(recipients.at(nowMs), recipients.sightings(nowMs), successorOf, this.#welcome());
   }
 
   #settled(): Settled {
@@ -226,7 +318,7 @@ export class DeliveryLoop {
     this.#merge();
     const state = this.#state;
     const machines = this.#ledger.rows.map(statusOfRow);
-    if (state.name === 'ended') return withoutRun(machines, 'the delivery ended before it had everything');
+    if ('end' in state) return withoutRun(machines, 'the delivery ended before it had everything');
     if (state.name === 'held') return this.#scope.isClosed ? machines : withoutRun(machines, state.problem);
     // A watched path recovers by itself, with its next version.
     const source = this.#wanted.mode === 'follow' ? undefined : this.source;
@@ -240,8 +332,11 @@ export class DeliveryLoop {
 
   #summarize(machines: readonly MachineStatus[]): DeliverySummary {
     const { to, mode, until } = this.#wanted;
-    const state = this.#state.name === 'ended' ? this.#state.end : this.#state.name;
-    return { to: [...to], mode, state, until, ...tally(machines) };
+    const state = 'end' in this.#state ? this.#state.end : this.#state.name;
+    const summary = { to: [...to], mode, state, until, ...tally(machines) };
+    if (this.#state.name !== 'resting') return summary;
+    const { open, known } = this.#awaited;
+    return { ...summary, awaited: { labels: [...open], names: known.map(({ name }) => name).sort(compareNames) } };
   }
 }
 
@@ -257,6 +352,7 @@ function hasChanged({ state, reasonCode = '' }: PeerContent): boolean {
   return state === 'downloading' || reasonCode === 'FILE_EXISTS' || CHANGES.has(reasonCode);
 }
 
+const ABOUT_TO_BEGIN: State = { name: 'held', problem: 'it is about to begin' };
 const SOURCE_CHANGED = 'its files have changed since; send it again';
 const OTHER_CIRCLE = 'your peer had another key or group when you sent this; start it as it was, or send again';
 const NOBODY_CONFIRMS = 'its code must be confirmed, and the sender has restarted; send again';

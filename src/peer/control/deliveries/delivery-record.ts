@@ -2,6 +2,7 @@
 
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import type { DeliverySummary } from '../peer-control.ts';
+import type { Latecomers } from './latecomers.ts';
 import type { LedgerEntry } from './ledger.ts';
 
 /** A record of a later format is left alone. */
@@ -25,5 +26,10 @@ export interface DeliveryRecord {
   /** When it expires, Unix time in milliseconds; null if it lasts as long as its process or its watch. */
   readonly until: number | null;
   readonly machines: readonly LedgerEntry[];
+  /** Release 0.5.0 takes each of these as final. */
   readonly end?: DeliveryEnd | undefined;
+  /** Missing if it is not stored, if it is for `follow`, or if release 0.5.0 has begun it. */
+  readonly latecomers?: Latecomers | undefined;
+  /** True once it has been complete or declined. From then on, it is only for `machines` and `latecomers`. */
+  readonly hasRested?: boolean | undefined;
 }

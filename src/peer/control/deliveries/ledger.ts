@@ -32,7 +32,7 @@ const SILENT = { host: undefined, state: 'silent', bytesDone: 0, bytesPerSecond:
  * process. Here a machine keeps its line while it is off, restarts or changes its address.
  */
 export class Ledger {
-  /** The ids of the machines that have only taken the address of a recipient. */
+  /** The ids of the machines that a target includes, but that must not get the delivery. */
   readonly strangers = new Set<string>();
   readonly #isDoneFinal: boolean;
   #lines: Line[];
@@ -65,11 +65,16 @@ export class Ledger {
     return this.#lines.filter(({ entry }) => isSettled(entry.outcome?.state));
   }
 
-  /** Takes what the present run knows. */
-  merge(rows: readonly Recipient[], sightings: readonly Sighting[], successorOf: SuccessorOf): void {
+  /** Takes what the present run knows. @param isWelcome false makes a machine a stranger */
+  merge(
+    rows: readonly Recipient[],
+    sightings: readonly Sighting[],
+    successorOf: SuccessorOf,
+    isWelcome: (sighting: Sighting) => boolean = () => true,
+  ): void {
     const rowsById = new Map(rows.map((row) => [row.id, row]));
     const targeted = sightings.filter(({ targets }) => targets.length > 0);
-    if (this.#isDoneFinal) this.#findStrangers(targeted);
+    if (this.#isDoneFinal) this.#findStrangers(targeted, isWelcome);
     const meant = targeted.filter(({ id }) => !this.strangers.has(id));
     const heard = meant.filter(({ presence }) => presence !== 'remembered');
     for (const line of this.#lines) line.row = undefined;
@@ -79,12 +84,13 @@ export class Ledger {
     this.#mergeRemembered(meant, rowsById);
     this.#dropUntargeted(sightings);
     const ids = new Set(meant.map(({ id }) => id));
-    this.#unanswered = rows.filter(({ id }) => !ids.has(id));
+    this.#unanswered = rows.filter(({ id }) => !ids.has(id) && !this.strangers.has(id));
   }
 
-  /** An address means the machine that had it first. Within days, DHCP may give it to another. */
-  #findStrangers(targeted: readonly Sighting[]): void {
+  #findStrangers(targeted: readonly Sighting[], isWelcome: (sighting: Sighting) => boolean): void {
     this.strangers.clear();
+    for (const sighting of targeted) if (!isWelcome(sighting)) this.strangers.add(sighting.id);
+    // An address means the machine that had it first. Within days, DHCP may give it to another.
     for (const { id, name, targets } of targeted.filter(({ targets }) => targets.every(isAddress))) {
       const owners = this.entries.filter((entry) => entry.targets.some((target) => targets.includes(target)));
       if (owners.length > 0 && owners.every((owner) => owner.name !== name)) this.strangers.add(id);

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
-import { DEADLINE_MS, waitFor } from '../../../../test/harness/wait-for.ts';
 import { Scope } from '../../../runtime/scope.ts';
+import { DEADLINE_MS, waitFor } from '../../../runtime/testing/wait-for.ts';
 import { SYSTEM_NETWORK } from '../network/machine-network.ts';
 import { HurriedClock } from '../testing/hurried-clock.ts';
 import { TrackerError } from '../trackers/tracker-error.ts';

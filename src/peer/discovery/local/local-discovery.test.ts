@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { encodeLocalAnnounce, type LocalAnnounce, parseLocalAnnounce } from '../../../bittorrent/local-announce.ts';
 import { type MulticastSocket, openMulticastSocket } from '../../../net/discovery/multicast-socket.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { Network } from '../network/network.ts';
 import { TestContent } from '../testing/test-content.ts';
 import { DATAGRAMS, LocalDiscovery, MAX_PEERS } from './local-discovery.ts';

@@ -3,8 +3,8 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { Network } from './network.ts';
 
 const LOOPBACK = '127.0.0.1';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { portZeroMissing, sendFromPortZero } from '../../../../test/harness/port-zero.ts';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { openRequestSocket } from './request-socket.ts';
 
 test('ignores datagrams from port 0, because nothing can be sent there', { skip: portZeroMissing }, async (t) => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { EVENT_STOPPED } from '../../../bittorrent/bep15.ts';
 import { encodeMetainfo } from '../../../bittorrent/metainfo-create.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { testContent } from '../../store/testing/test-content.ts';
 import { hello, scene, until } from '../../swarm/testing/test-download.ts';
 import { TestPeer } from '../../swarm/testing/test-peer.ts';

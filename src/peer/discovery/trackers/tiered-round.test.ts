@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import { SYSTEM_RANDOM } from '../../../runtime/random-source.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { AnnounceAnswer } from '../announcement.ts';
 import { ContentReport } from '../content-report.ts';
 import { TestContent } from '../testing/test-content.ts';

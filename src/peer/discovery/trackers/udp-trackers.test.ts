@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { writeAnnounceReplyHeader } from '../../../bittorrent/bep15.ts';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { TestClock } from '../../../runtime/testing/test-clock.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { AnnounceFields } from '../announcement.ts';
 import { SYSTEM_NETWORK } from '../network/machine-network.ts';
 import { TestUdpTracker } from './testing/test-udp-tracker.ts';

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { describe, it, type TestContext } from 'node:test';
 import { startCluster } from '../../../../test/harness/start-cluster.ts';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { PeerControl } from '../../control/peer-control.ts';
 import { Room, type RoomOptions } from '../../control/testing/room.ts';
 import { HurriedClock } from '../../discovery/testing/hurried-clock.ts';

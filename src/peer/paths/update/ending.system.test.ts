@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { encodeVersion } from '../../base/versions/version.ts';
 import { ContentList } from '../../content/content-list.ts';
 import { DownloadManager } from '../../content/download-manager.ts';

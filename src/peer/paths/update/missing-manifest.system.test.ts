@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { chmodSync, existsSync, statSync, symlinkSync } from 'node:fs';
 import { type TestContext, test } from 'node:test';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { PeerControl } from '../../control/peer-control.ts';
 import { Room } from '../../control/testing/room.ts';
 import { ManifestExchange } from '../../swarm/blobs/manifest-exchange.ts';

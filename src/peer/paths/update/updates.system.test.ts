@@ -13,8 +13,8 @@ import {
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { smallDisk } from '../../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { readEntries } from '../../store/stage/testing/random-trees.ts';
 import { brief, testMachines } from './testing/test-machines.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { chmodSync, copyFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { PATH_KEYS_FILE } from '../../content/signing/path-keys.ts';
 import { VERSIONS_FOLDER } from '../../content/signing/version-counter.ts';
 import type { Peer } from '../../control/peer.ts';

@@ -5,8 +5,8 @@ import { globSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs
 import { hostname } from 'node:os';
 import { basename, dirname } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { generateMemberKey, type MemberKey } from '../../../cluster/transport/member-key.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { SendOptions } from '../../control/peer-control.ts';
 import { folderOfSender } from '../sender-folder.ts';
 import { acceptNext, Machines, rowOf } from '../testing/machines.ts';

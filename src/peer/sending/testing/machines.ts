@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { PATH_KEYS_FILE, PathKeys } from '../../content/signing/path-keys.ts';
 import { LocalPeer } from '../../control/local-peer.ts';
 import { Peer } from '../../control/peer.ts';

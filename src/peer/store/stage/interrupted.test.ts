@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
-import { Random } from '../../../../sim/random.ts';
+import { Random } from '../../../runtime/testing/random.ts';
 import { deleteTree } from '../../disk/work-folders/hidden-tree.ts';
 import { workFoldersOf } from '../../disk/work-folders/place.ts';
 import { DISK_KINDS, DiskSteps } from './testing/disk-steps.ts';

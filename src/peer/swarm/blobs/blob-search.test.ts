@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it, type TestContext } from 'node:test';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { type BlobStatus, encodeBlobMessage } from '../../../bittorrent/blob-messages.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { BlobChannel, MAX_QUEUED_QUESTIONS } from './blob-channel.ts';
 import { BlobSearch, OVERDUE_MS, REFERRED_WAITING_MS } from './blob-search.ts';
 import { CACHE_BYTES, type HeldBlob } from './blob-server.ts';

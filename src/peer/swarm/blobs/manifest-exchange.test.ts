@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import { type TestEntry, type TestTree, testManifest } from '../../base/manifest/testing/test-manifest.ts';
 import { testVersion } from '../../base/versions/testing/test-versions.ts';

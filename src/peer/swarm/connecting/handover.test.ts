@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { encodeExtended, HANDSHAKE_BYTES } from '../../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { testManifest } from '../../base/manifest/testing/test-manifest.ts';
 import { seeding, share } from '../blobs/testing/test-machines.ts';
 import { METADATA_MS } from '../metadata-conversation.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { encodeHandshake, HANDSHAKE_BYTES, HAVE_ALL, HAVE_NONE, writeSignal } from '../../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { PeerLink } from '../../base/transport/peer-transport.ts';
 import { MemoryPeerNetwork } from '../../base/transport/testing/memory-peer-transport.ts';
 import { DownloadManager } from '../../content/download-manager.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { Random } from '../../../../sim/random.ts';
+import { Random } from '../../../runtime/testing/random.ts';
 import { MAX_SESSIONS } from '../connecting/make-room.ts';
 import { ENOUGH_NEIGHBOURS, FIRST_NEIGHBOURS, NeighbourGraph } from './neighbour-graph.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
 import { encodeExtendedHandshake } from '../../../bittorrent/extension-protocol.ts';
 import { type Introduction, parseIntroduction, SK_NEIGHBOURS } from '../../../bittorrent/introductions.ts';
 import { encodeExtended, HAVE_NONE } from '../../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { DownloadManager } from '../../content/download-manager.ts';
 import { testContent } from '../../store/testing/test-content.ts';
 import { share } from '../blobs/testing/test-machines.ts';

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
 import {
   EXTENDED_HANDSHAKE,
   type ExtendedHandshake,
@@ -23,6 +22,7 @@ import {
   REQUEST,
 } from '../../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { MemoryPeerNetwork } from '../../base/transport/testing/memory-peer-transport.ts';
 import { DownloadManager, type DownloadManagerOptions } from '../../content/download-manager.ts';
 import { inProcessScope } from '../../store/testing/in-process-machine.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { waitFor } from '../../../../test/harness/wait-for.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { MAX_OFFERS } from './client-messages.ts';
 import { announceOf, answerOf, FILM, idOf, TestBrowser, TestSwitchboards } from './testing/test-browsers.ts';
 import { Allowance, EXPIRY_MS, MAX_PEERS_PER_SOCKET_AND_CONTENT } from './websocket-limits.ts';

@@ -1,5 +1,5 @@
 /** A table that never stops changing, and a check of what a reader finds in it. Each peer's address names its swarm. */
-import { Random } from '../../../../sim/random.ts';
+import { Random } from '../../../runtime/testing/random.ts';
 import { Announce } from '../../answering/announce.ts';
 import { LocalPeers } from '../../answering/local-peers.ts';
 import { PeerLookup } from '../../answering/peer-lookup.ts';

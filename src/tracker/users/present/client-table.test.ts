@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Random } from '../../../../sim/random.ts';
+import { Random } from '../../../runtime/testing/random.ts';
 import { ClientTable, MAX_INDEXED } from './client-table.ts';
 
 test('the table finds what a map finds, while it grows and reuses its records', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { Random } from '../../../../sim/random.ts';
+import { Random } from '../../../runtime/testing/random.ts';
 import { COUNTER } from '../../counters.ts';
 import { ADMISSION_ALLOW } from '../../state/operations.ts';
 import { MAX_BASELINES } from '../counting/baseline.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { Random } from '../../../../sim/random.ts';
 import { EVENT_COMPLETED, EVENT_STARTED } from '../../../bittorrent/bep15.ts';
 import { openSqliteReader } from '../../../runtime/files/sqlite-file.ts';
+import { Random } from '../../../runtime/testing/random.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TrackerDatabase } from '../../database.ts';
 import { ClusterClock } from '../../state/cluster-clock.ts';

@@ -47,11 +47,16 @@ export function countText({ done, total, mode }: DeliveryView): string {
 }
 
 /** Says whether more machines can still get it. */
-export function outlookText({ state, until }: DeliveryView): string {
+export function outlookText({ state, until, awaited }: DeliveryView): string {
+  if (awaited && until !== null) {
+    const labels = awaited.labels.map((label) => `any other machine of ${shownName(label)}`);
+    const who = [...awaited.names.map(shownName), ...labels].join(', ');
+    return `Until ${formatMinute(until)}, it still goes to ${who}.`;
+  }
   switch (state) {
     case 'open':
       if (until === null) return 'The delivery lasts until you end it.';
-      return `The delivery lasts until all have it, or until ${formatMinute(until)}.`;
+      return `Machines that are off get it until ${formatMinute(until)}.`;
     case 'held':
       return 'Nothing is offered now.';
     case 'expired':

@@ -29,7 +29,7 @@ export function RecipientsCard({ content }: { content: ReadonlySignal<PeerConten
     );
   }
   const machines = data?.machines.toSorted((a, b) => Number(a.state === 'done') - Number(b.state === 'done')) ?? [];
-  const isOver = hasEnded(delivery);
+  const isOver = hasEnded(delivery) && !delivery.awaited;
   // The tiles give the reasons, but a withdrawn delivery has no tiles.
   const notes = machines.length > 0 ? remarksOf(delivery) : notesOf(delivery);
   const note = (

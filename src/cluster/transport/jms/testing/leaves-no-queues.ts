@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { RabbitmqBroker } from '../../../../../test/harness/brokers/rabbitmq.ts';
-import { waitFor } from '../../../../../test/harness/wait-for.ts';
+import { waitFor } from '../../../../runtime/testing/wait-for.ts';
 import { incarnation } from '../../member-transport.conformance.ts';
 import { parseBroker } from '../broker-address.ts';
 import { BrokerConnection } from '../broker-connection.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { appendFile, open, readdir } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
-import { waitFor } from '../../../../../test/harness/wait-for.ts';
+import { waitFor } from '../../../../runtime/testing/wait-for.ts';
 import { WatcherTime } from '../testing/watcher-time.ts';
 import { NEVER_MS, WatchingPeer } from '../testing/watching-peer.ts';
 import { WATCH_PACE } from './watch-pace.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { watch } from 'node:fs';
 import { mkdir, open, rename, rm, symlink } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
-import { waitFor } from '../../../../../test/harness/wait-for.ts';
+import { waitFor } from '../../../../runtime/testing/wait-for.ts';
 import { WatcherTime } from '../testing/watcher-time.ts';
 import { NEVER_MS, WatchingPeer } from '../testing/watching-peer.ts';
 

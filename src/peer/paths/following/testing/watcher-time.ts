@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { setImmediate as settle, setTimeout as sleep } from 'node:timers/promises';
-import { waitFor } from '../../../../../test/harness/wait-for.ts';
 import { SYSTEM_CLOCK } from '../../../../runtime/clock.ts';
 import { TestClock } from '../../../../runtime/testing/test-clock.ts';
+import { waitFor } from '../../../../runtime/testing/wait-for.ts';
 import { InProcessMachine } from '../../../store/testing/in-process-machine.ts';
 
 /** The system stamps files with its own clock. They count as settled when that has moved this far. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Random } from '../../../../../sim/random.ts';
+import { Random } from '../../../../runtime/testing/random.ts';
 import { entriesOf, FOLDER, readEntries, TestUser } from './random-trees.ts';
 import { type TestPlace, versionOf } from './test-place.ts';
 

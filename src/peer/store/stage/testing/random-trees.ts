@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
 import { lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Random } from '../../../../../sim/random.ts';
+import type { Random } from '../../../../runtime/testing/random.ts';
 
 // Folders as plain data, and random changes of a publisher and of a user. Both choose among few names, so that they often collide.
 

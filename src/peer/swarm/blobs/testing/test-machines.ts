@@ -1,10 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { waitFor } from '../../../../../test/harness/wait-for.ts';
 import type { PeerEndpoint } from '../../../../bittorrent/magnet.ts';
 import { type Clock, SYSTEM_CLOCK } from '../../../../runtime/clock.ts';
 import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../../../runtime/testing/wait-for.ts';
 import type { TestTree } from '../../../base/manifest/testing/test-manifest.ts';
 import type { PeerLink } from '../../../base/transport/peer-transport.ts';
 import { MemoryPeerNetwork } from '../../../base/transport/testing/memory-peer-transport.ts';

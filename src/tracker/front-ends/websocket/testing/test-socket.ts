@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type ClientOptions, WebSocket } from 'ws';
-import { waitFor } from '../../../../../test/harness/wait-for.ts';
+import { waitFor } from '../../../../runtime/testing/wait-for.ts';
 import { FILM, type Json } from './test-browsers.ts';
 
 /** A real WebSocket of a client. `using` closes it. */

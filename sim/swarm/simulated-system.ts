@@ -1,0 +1,64 @@
+// Gives the peer the simulated system in place of Node's. This holds for the whole thread, and for all modules that it
+// loads afterwards.
+
+import { enableCompileCache, registerHooks } from 'node:module';
+import { Socket } from 'node:net';
+
+const SOURCE = new URL('../../src/', import.meta.url).href;
+const BUILTINS: Record<string, string> = {
+  'node:dgram': './builtins/dgram.ts',
+  'node:fs': './builtins/fs.ts',
+  'node:fs/promises': './builtins/fs-promises.ts',
+  'node:os': './builtins/os.ts',
+  'node:sqlite': './builtins/sqlite.ts',
+};
+
+/** Each of these behaves like the module that it replaces, unless a crowd asks for something else. */
+const STAND_INS: Record<string, string> = {
+  'bittorrent/metainfo-create.ts': './stand-ins/metainfo-create.ts',
+  'peer/disk/copy-bytes.ts': './stand-ins/copy-bytes.ts',
+  'peer/store/piece-hash.ts': './stand-ins/piece-hash.ts',
+  'peer/store/threads/reading.ts': './stand-ins/reading.ts',
+  'peer/store/threads/shared-buffers.ts': './stand-ins/shared-buffers.ts',
+};
+
+/** Call it once, before anything imports the peer. */
+export async function simulateSystem(): Promise<void> {
+  // Native calls would bypass the simulated system.
+  process.env.SWARMKEEPER_PORTABLE = '1';
+  process.env.SWARMKEEPER_CRASH_ON_BUG = '1';
+  enableCompileCache();
+  registerHooks({
+    resolve(specifier, context, next) {
+      if (!context.parentURL?.startsWith(SOURCE)) return next(specifier, context);
+      const file = new URL(specifier, context.parentURL).href.slice(SOURCE.length);
+      const replacement = BUILTINS[specifier] ?? STAND_INS[file];
+      return next(replacement ? new URL(replacement, import.meta.url).href : specifier, context);
+    },
+  });
+  // The simulated addresses may exist in the real network too.
+  Socket.prototype.connect = () => {
+    throw new Error('a simulated peer must not open a real connection');
+  };
+  await loadPeer();
+  await useSimulatedClock();
+}
+
+/** Reading modules and compiling WebAssembly take real time, which must not pass during a run. */
+async function loadPeer(): Promise<void> {
+  await import('./peer-process.ts');
+  await import('../../src/peer/control/web-downloads.ts');
+  await import('../../src/peer/base/manifest/chunker.ts');
+}
+
+/** A few caches below the peer have no scope, and ask the system's clock for their age. */
+async function useSimulatedClock(): Promise<void> {
+  const { currentProcess } = await import('./world/process.ts');
+  const { SYSTEM_CLOCK } = await import('../../src/runtime/clock.ts');
+  Object.assign(SYSTEM_CLOCK, {
+    now: () => currentProcess().clock.now(),
+    unixMs: () => currentProcess().clock.unixMs(),
+    after: (ms, callback) => currentProcess().clock.after(ms, callback),
+    soon: (callback) => currentProcess().clock.soon(callback),
+  } satisfies typeof SYSTEM_CLOCK);
+}

@@ -1,0 +1,69 @@
+// Requests through a SOCKS proxy. Only users who have one load this module.
+
+import { lookup } from 'node:dns/promises';
+import { once } from 'node:events';
+import type { Agent } from 'node:http';
+import { connect, isIP, type Socket } from 'node:net';
+import { unescape as decodeLeniently } from 'node:querystring';
+import type { ConnectionOptions } from 'node:tls';
+import { SocksClient, type SocksProxy } from 'socks';
+import { codeOf } from '../../runtime/coded-error.ts';
+import { withoutBrackets } from '../address.ts';
+import { httpModule } from './http-client.ts';
+import { HttpError } from './http-error.ts';
+
+const DEFAULT_PORT = 1080;
+
+/** Returns an agent for one request to `url`. Its connection ends with the signal. */
+export function socksAgent(proxy: URL, url: URL, signal: AbortSignal): Agent {
+  const agent = new (httpModule(url).Agent)();
+  agent.createConnection = (options, created) => {
+    const secured = (socket: Socket) =>
+      url.protocol === 'https:'
+        ? process.getBuiltinModule('node:tls').connect({ ...(options as ConnectionOptions), socket })
+        : socket;
+    openTunnel(proxy, options.host!, Number(options.port), signal)
+      .then(secured)
+      .then(
+        (socket) => created?.(null, socket),
+        (error) => created?.(error, undefined as never),
+      );
+    return undefined;
+  };
+  return agent;
+}
+
+/** @throws {HttpError} UNREACHABLE */
+async function openTunnel(proxy: URL, host: string, port: number, signal: AbortSignal): Promise<Socket> {
+  const settings = settingsOf(proxy);
+  let socket: Socket | undefined;
+  try {
+    const destination = { host: await hostToSend(proxy, host), port };
+    socket = connect({ host: settings.host!, port: settings.port, signal });
+    await once(socket, 'connect');
+    await SocksClient.createConnection({ proxy: settings, command: 'connect', destination, existing_socket: socket });
+    return socket;
+  } catch (error) {
+    socket?.destroy();
+    // The library's error contains the password, so it must not become the cause.
+    const why = codeOf(error) ?? (error as Error).message;
+    throw new HttpError('UNREACHABLE', `cannot be reached through the proxy (${why})`);
+  }
+}
+
+function settingsOf({ protocol, hostname, port, username, password }: URL): SocksProxy {
+  return {
+    type: protocol.startsWith('socks4') ? 4 : 5,
+    host: withoutBrackets(hostname),
+    port: Number(port || DEFAULT_PORT),
+    ...(username && { userId: decodeLeniently(username) }),
+    ...(password && { password: decodeLeniently(password) }),
+  };
+}
+
+/** As with curl, this machine looks up the name for `socks4` and `socks5`. Version 4 has no IPv6. */
+async function hostToSend({ protocol }: URL, host: string): Promise<string> {
+  if (isIP(host) !== 0 || (protocol !== 'socks4:' && protocol !== 'socks5:')) return host;
+  const { address } = await lookup(host, protocol === 'socks4:' ? { family: 4 } : { order: 'ipv4first' });
+  return address;
+}

@@ -1,9 +1,10 @@
 // npm test and npm run test:system: runs the test files of one command.
 
+import { globSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { useBuiltProgram } from './harness/build-program.ts';
+import { preparePrograms } from './prepare-programs.ts';
 import { fillCompileCache, runFiles, runInGroups } from './run-files.ts';
-import { type Tier, testFiles } from './tiers.ts';
+import { ROOT, type Tier, testFiles } from './tiers.ts';
 
 const USAGE = `npm test -- [TEXT...]
 npm run test:system -- [TEXT...]
@@ -24,8 +25,9 @@ if (runs.length === 0) {
   console.error(`No test file of this command matches.\n\n${USAGE}`);
   process.exit(2);
 }
-if (command === 'system') await useBuiltProgram();
-if (texts.length === 0) fillCompileCache(runs.flatMap(({ files }) => files));
+const chosen = runs.flatMap(({ files }) => files);
+if (command === 'system') await preparePrograms(chosen);
+fillCompileCache([...globSync('src/**/*.ts', { cwd: ROOT, exclude: ['**/*.test.ts'] }), ...chosen]);
 const failed: Tier[] = [];
 for (const { tier, files } of runs) {
   const run = tier === 'quick' ? runInGroups : runFiles;

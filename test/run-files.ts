@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { globSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -10,14 +10,13 @@ import { ROOT } from './tiers.ts';
 
 /** A single test that takes this long hangs. */
 const TEST_TIMEOUT_MS = 300_000;
-const SLOWEST_SHOWN = Number(process.env.SLOWEST_FILES ?? 10);
+const COSTLIEST_SHOWN = Number(process.env.SLOWEST_FILES ?? 10);
 /** Each file and each program that it starts would otherwise compile the same source again. */
 const NODE_COMPILE_CACHE = join(ROOT, 'node_modules/.cache/compiled');
 
-/** Compiles the source and these test files in one process. If one is broken, its tests will say why. */
+/** Compiles these files and their imports in one process. If one is broken, its tests will say why. */
 export function fillCompileCache(files: readonly string[]): void {
-  const source = globSync('src/**/*.ts', { cwd: ROOT }).filter((path) => !path.endsWith('.test.ts'));
-  const args = ['test/harness/fill-compile-cache.ts', ...source, ...files];
+  const args = ['test/harness/fill-compile-cache.ts', ...files];
   spawnSync(process.execPath, args, { cwd: ROOT, env: { NODE_COMPILE_CACHE, ...process.env }, stdio: 'ignore' });
 }
 
@@ -40,7 +39,7 @@ await runGroup(${JSON.stringify(group)});
 }
 
 /**
- * Runs test files with Node's test runner, `concurrency` of them at a time, and then names the slowest.
+ * Runs test files with Node's test runner, `concurrency` of them at a time, and then names the costliest.
  * @returns whether all passed
  */
 export async function runFiles(
@@ -48,37 +47,50 @@ export async function runFiles(
   concurrency: number,
   env: NodeJS.ProcessEnv = {},
 ): Promise<boolean> {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'swarmkeeper-costs-'));
+  const TEST_COSTS_FILE = join(folder.path, 'costs.jsonl');
+  writeFileSync(TEST_COSTS_FILE, '');
   const events = run({
     files: mixed(files),
     cwd: ROOT,
     concurrency,
-    env: { NODE_COMPILE_CACHE, ...process.env, ...env },
+    env: { NODE_COMPILE_CACHE, ...process.env, TEST_COSTS_FILE, ...env },
     execArgv: [
       `--test-timeout=${TEST_TIMEOUT_MS}`,
+      '--import=./test/harness/file-cost.ts',
       '--import=./test/harness/file-deadline.ts',
       '--import=./test/harness/same-inputs.ts',
     ],
   });
-  const times: { file: string; ms: number }[] = [];
+  const times = new Map<string, number>();
   let passed = false;
   events.on('test:summary', ({ file, duration_ms: ms, success }) => {
     if (file === undefined) passed = success;
-    else if (file.endsWith('.test.ts')) times.push({ file: file.replace(`${ROOT}/`, ''), ms });
+    else if (file.endsWith('.test.ts')) times.set(file.replace(`${ROOT}/`, ''), ms);
   });
   // In a group, each file is a suite.
   events.on('test:pass', ({ name, nesting, details }) => {
-    if (nesting === 0 && name.endsWith('.test.ts')) times.push({ file: name, ms: details.duration_ms });
+    if (nesting === 0 && name.endsWith('.test.ts')) times.set(name, details.duration_ms);
   });
   // The reporter explains failures only at the end, which may be most of an hour later.
   events.on('test:fail', ({ name, details: { error } }) => {
     if (error.failureType !== 'subtestsFailed') console.error(`FAILED ${name}: ${error.cause?.stack ?? error.message}`);
   });
   await pipeline(events, new spec(), process.stdout, { end: false });
-  console.log('\nslowest files:');
-  for (const { file, ms } of times.sort((a, b) => b.ms - a.ms).slice(0, SLOWEST_SHOWN)) {
-    console.log(`${(ms / 1000).toFixed(1).padStart(7)} s  ${file}`);
-  }
+  printCosts(readFileSync(TEST_COSTS_FILE, 'utf8'), times);
   return passed;
+}
+
+/** @param lines as `noteCost` writes them @param times milliseconds, by file */
+function printCosts(lines: string, times: ReadonlyMap<string, number>): void {
+  const costs: { file: string; seconds: number }[] = (lines.match(/.+/g) ?? []).map((line) => JSON.parse(line));
+  const column = (seconds: number) => `${seconds.toFixed(1).padStart(7)} s`;
+  console.log('\n CPU time      time');
+  for (const { file, seconds } of costs.toSorted((a, b) => b.seconds - a.seconds).slice(0, COSTLIEST_SHOWN)) {
+    const name = file.replace(`${ROOT}/`, '');
+    console.log(`${column(seconds)} ${column((times.get(name) ?? Number.NaN) / 1_000)}  ${name}`);
+  }
+  console.log(`${column(costs.reduce((sum, { seconds }) => sum + seconds, 0))} in all`);
 }
 
 /** Spreads the files of each folder over the run. They are alike: all keep the processors busy, or all wait. */

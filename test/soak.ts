@@ -5,6 +5,7 @@ import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { preparePrograms } from './prepare-programs.ts';
 import { runFiles } from './run-files.ts';
 import { ROOT, type Tier, testFiles } from './tiers.ts';
 
@@ -19,6 +20,9 @@ process.env.SWARMKEEPER_CRASH_ON_BUG = '1';
 const sourceOf = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 const importing = (tier: Tier, module: string) =>
   testFiles(tier).filter((path) => sourceOf(path).includes(`${module}';`));
+const withVariants = (['quick', 'system', 'timing'] as const)
+  .flatMap(testFiles)
+  .filter((path) => helpersOf(path).has('src/runtime/testing/variants.ts'));
 const isOfPeer = (path: string) => path.startsWith('src/peer/');
 const isOfCrowd = (path: string) => path.startsWith('test/network/crowd/');
 const underLoad = [...testFiles('system'), ...testFiles('timing')].filter((path) =>
@@ -43,11 +47,12 @@ const PARTS: Record<string, (seed: number) => boolean | Promise<boolean>> = {
 const ONCE: Record<string, { files: string[]; env?: NodeJS.ProcessEnv } | undefined> = {
   platforms: { files: testFiles('soak').filter((path) => !isOfCrowd(path)) },
   crowd: { files: testFiles('soak').filter(isOfCrowd) },
+  variants: { files: withVariants, env: { SOAK_VARIANTS: '1' } },
   'all-faults': { files: underLoad, env: FULL_LOAD },
 };
 
 const USAGE = `npm run test:soak -- [--minutes N] [--only PART] [--seed S]
-npm run test:soak -- --only platforms|crowd|all-faults [TEXT...]
+npm run test:soak -- --only platforms|crowd|variants|all-faults [TEXT...]
 
   --minutes N   begin no further round after this time (default: 10)
   --only PART   one of ${Object.keys(PARTS).join(', ')}
@@ -56,6 +61,7 @@ npm run test:soak -- --only platforms|crowd|all-faults [TEXT...]
 With \`--only platforms\`, the tests of other systems, other disks and the newest services run once.
 With \`--only crowd\`, sixty real peers get 16 MiB ten times with each verb, with and without firewalls.
 The variables CROWD_MACHINES and CROWD_ROUNDS change these numbers.
+With \`--only variants\`, tests of CI also run with every earlier release, and in their other variants and sizes.
 With \`--only all-faults\`, all tests of faults run once under the full load; a round runs only one of their files.
 With TEXT, only those whose path contains one of the texts are run.`;
 
@@ -74,6 +80,7 @@ if (once !== undefined) {
     (path) => positionals.length === 0 || positionals.some((text) => path.includes(text)),
   );
   if (files.length === 0) console.error(`No test file of this command matches.\n\n${USAGE}`);
+  if (values.only === 'variants' && files.length > 0) await preparePrograms(files);
   process.exit(files.length === 0 ? 2 : (await runFiles(files, 1, once.env)) ? 0 : 1);
 }
 const minutes = Number(values.minutes);
@@ -103,11 +110,12 @@ do {
 } while (values.seed === undefined && performance.now() < endMs);
 console.log(`\nNothing failed in ${rounds} ${rounds === 1 ? 'round' : 'rounds'}.`);
 
-/** Returns the files in test/ that a file imports, directly or through others. Imports of types do not count. */
+/** Returns the helpers of tests that a file imports, directly or through others. Imports of types do not count. */
 function helpersOf(path: string, found = new Set<string>()): Set<string> {
   for (const [, relative] of sourceOf(path).matchAll(/^import (?!type )[^;]*'(\.[^']*)';/gm)) {
     const helper = join(dirname(path), relative);
-    if (helper.startsWith('test/') && !found.has(helper)) helpersOf(helper, found.add(helper));
+    if (/^test\/|\/testing\/|\.conformance\.ts$/.test(helper) && !found.has(helper))
+      helpersOf(helper, found.add(helper));
   }
   return found;
 }

@@ -7,7 +7,7 @@ import { cpSync, existsSync, globSync, readFileSync, rmSync, statSync, symlinkSy
 import { join } from 'node:path';
 import { buildProgram } from '../../test/harness/build-program.ts';
 import { ROOT } from '../../test/tiers.ts';
-import { type Release, requireLibraries } from '../../test/upgrades/releases.ts';
+import { type Release, sourceOf } from '../../test/upgrades/releases.ts';
 import { BUILD, scratchFolder } from './folders.ts';
 
 /** What a benchmark measures. */
@@ -37,14 +37,10 @@ export async function installCheckout(): Promise<Required<Subject>> {
 
 /** Builds a release from the git history. */
 export async function installRelease(release: Release): Promise<Required<Subject>> {
-  await requireLibraries(release);
   const installed = join(PACKAGES, `swarmkeeper-${release.commit}`);
   if (!existsSync(join(installed, 'package.json'))) {
     const folder = scratchFolder();
-    const archive = join(folder, 'release.tar');
-    execFileSync('git', ['archive', '--output', archive, release.commit], { cwd: ROOT });
-    execFileSync('tar', ['-xf', archive, '-C', folder]);
-    symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+    cpSync(await sourceOf(release), folder, { recursive: true });
     for (const script of ['build:program', 'build:web']) runScript(folder, script);
     layOut(folder, installed);
   }

@@ -3,6 +3,7 @@ import { describe } from 'node:test';
 import { pathToFileURL } from 'node:url';
 // Its hook removes the temporary folders of all files, so it must not belong to the first file that imports it.
 import '../../src/runtime/testing/storage-faults.ts';
+import { noteCost } from './file-cost.ts';
 
 /** Runs test files in this process. Each is a suite with its own hooks, and loads after the previous one has ended. */
 export async function runGroup(files: readonly string[]): Promise<void> {
@@ -15,6 +16,7 @@ export async function runGroup(files: readonly string[]): Promise<void> {
   using _keepAlive = setInterval(() => {}, 60_000);
   for (const file of files) {
     await describe(file, () => import(pathToFileURL(resolve(file)).href));
+    noteCost(file);
   }
   process.off('exit', fail);
 }

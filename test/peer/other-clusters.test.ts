@@ -12,7 +12,7 @@ import {
 } from '../harness/start-swarmkeeper.ts';
 import { asking, formatGroup, type TestGroup, testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { programOf, RELEASES } from '../upgrades/releases.ts';
+import { programOf, releasesFrom } from '../upgrades/releases.ts';
 import { Stage } from './stage.ts';
 
 describe('two clusters on one port', { concurrency: 2 }, () => {
@@ -65,7 +65,7 @@ describe('two clusters on one port', { concurrency: 2 }, () => {
     assert.equal(JSON.parse(stdout).cluster, 'theirs');
   });
 
-  for (const release of RELEASES) {
+  for (const release of releasesFrom('0.1.0')) {
     test(`a command recognizes a cluster of release ${release.version} by its name`, async () => {
       await using old = await startSwarmkeeper({ program: await programOf(release) });
       const { cluster, group } = old.network;

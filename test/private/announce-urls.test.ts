@@ -15,7 +15,7 @@ import { type SwarmkeeperInstance, startSwarmkeeper, temporaryFolder } from '../
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
-import { programOf, releasesFrom } from '../upgrades/releases.ts';
+import { programOf, releaseOf } from '../upgrades/releases.ts';
 import { Site } from './site.ts';
 
 const KEY = 'c0ffee'.repeat(5);
@@ -128,7 +128,7 @@ test('a slave forwards them by HTTP to a master of 0.3.0', async () => {
   await using master = await startSwarmkeeper({
     network,
     args: ['--private'],
-    program: await programOf(releasesFrom('0.3.0')[0]),
+    program: await programOf(releaseOf('0.3.0')),
   });
   await site.change(master, 'users', { users: [{ id: 'ann', passkey: KEY }] });
   await using slave = await startSwarmkeeper({ network, args: ['--expect', '2', ...ARGS] });

@@ -6,7 +6,7 @@ import { announceQuery } from '../harness/http-tracker.ts';
 import { runSwarmkeeper, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { programOf, releasesFrom } from '../upgrades/releases.ts';
+import { programOf, releaseOf } from '../upgrades/releases.ts';
 import { type Instance, Site } from './site.ts';
 
 const KEY = 'k'.repeat(32);
@@ -102,7 +102,7 @@ test('the commands work with release 0.3.0 and beside it, and say what needs an 
   await using old = await startSwarmkeeper({
     network,
     args: ['--private'],
-    program: await programOf(releasesFrom('0.3.0')[0]),
+    program: await programOf(releaseOf('0.3.0')),
   });
   await new Site().change(old, 'users', { users: [{ id: 'ann', passkey: KEY }] });
   await announce(old);

@@ -11,7 +11,7 @@ import { runSwarmkeeper, startSwarmkeeper, temporaryFolder } from '../harness/st
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { programOf, RELEASES } from '../upgrades/releases.ts';
+import { programOf, releaseOf } from '../upgrades/releases.ts';
 import { type Instance, Site } from './site.ts';
 import { SteadyClient } from './steady-client.ts';
 
@@ -19,7 +19,7 @@ const KEY = 'c0ffee'.repeat(5);
 const ANSWERED = /^200 d8:complete/;
 const PRIVATE = /this tracker is private/;
 const infoHash = newInfoHash();
-const before = RELEASES.find(({ version }) => version === '0.2.0')!;
+const before = releaseOf('0.2.0');
 
 async function announce(instance: Instance, path: string, fields = {}): Promise<string> {
   const query = announceQuery(infoHash, 7, { peer_id: 'p'.repeat(20), ...fields });

@@ -4,7 +4,7 @@ import { type Stage, type StageMember, underLoad } from '../faults/stage.ts';
 import type { TestBroker } from '../harness/brokers/broker.ts';
 import { EtcdNodes } from '../harness/etcd-nodes.ts';
 import { SWARMKEEPER } from '../harness/start-swarmkeeper.ts';
-import { programOf, RELEASES } from '../upgrades/releases.ts';
+import { LAST_RELEASE, programOf } from '../upgrades/releases.ts';
 
 /** A running etcd or broker. */
 export interface Service {
@@ -31,7 +31,7 @@ export function survives(t: TestContext, service: Service): Promise<void> {
 
 /** The same in the middle of a rolling upgrade: in the end, one instance of the last release and one of this checkout serve together. */
 export async function upgrades(t: TestContext, service: Service): Promise<void> {
-  const program = await programOf(RELEASES.at(-1)!);
+  const program = await programOf(LAST_RELEASE);
   await underLoad(t, { args: service.args, warnings: service.warnings, electionTimeoutMs, program }, async (stage) => {
     const upgraded = await stage.master();
     await kill(stage, upgraded);

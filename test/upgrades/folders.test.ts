@@ -4,10 +4,10 @@ import { test } from 'node:test';
 import { SwarmkeeperProcess, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { writeOddFolder } from '../peer/odd-folder.ts';
 import { listed, Stage } from '../peer/stage.ts';
-import { programOf, RELEASES } from './releases.ts';
+import { programOf, releaseOf } from './releases.ts';
 
 test('a peer of 0.2.0 downloads the files of a folder with links, holes and empty folders, and seeds them', async (t) => {
-  const program = await programOf(RELEASES.find(({ version }) => version === '0.2.0')!);
+  const program = await programOf(releaseOf('0.2.0'));
   await using tracker = await startSwarmkeeper();
   const stage = await Stage.open(t, tracker);
   writeOddFolder(stage.path('lesson'));

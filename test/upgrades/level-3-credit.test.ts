@@ -5,10 +5,10 @@ import { Random } from '../../src/runtime/testing/random.ts';
 import { packBaselines, unpackBaselines } from '../../src/tracker/users/counting/baseline.ts';
 import { creditAtLevel3 } from '../../src/tracker/users/level-3/credit.ts';
 import { reportOf } from '../../src/tracker/users/testing/memory-users.ts';
-import { programOf, releasesFrom } from './releases.ts';
+import { releaseOf, sourceOf } from './releases.ts';
 
 test('reports of level 3 earn the same and leave the same bytes as in release 0.3.0', async () => {
-  const old = await import(join(await programOf(releasesFrom('0.3.0')[0]), '../../src/tracker/users/baselines.ts'));
+  const old = await import(join(await sourceOf(releaseOf('0.3.0')), 'src/tracker/users/baselines.ts'));
   const random = new Random(1);
   for (let round = 0; round < 300; round++) {
     let stored = Buffer.alloc(0);

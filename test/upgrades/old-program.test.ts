@@ -10,7 +10,7 @@ import {
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { NEXT_LEVEL, nextRelease } from './next-release.ts';
-import { programOf, RELEASES } from './releases.ts';
+import { programOf, releaseOf } from './releases.ts';
 
 const REASON = /cannot join the cluster, because its program is too old: upgrade the program/;
 
@@ -45,7 +45,7 @@ test('an instance whose program is too old for the cluster says so, and joins wh
 });
 
 test('the cluster reports an instance of release 0.1.0, which cannot say itself why it does not join', async () => {
-  const program = await programOf(RELEASES[0]);
+  const program = await programOf(releaseOf('0.1.0'));
   await using newer = await startSwarmkeeper({ args: ['--expect', '1'] });
   await waitFor('the newest feature level', async () => (await clusterOf(newer)).featureLevel === NEWEST_LEVEL);
   await using _old = await startSwarmkeeper({

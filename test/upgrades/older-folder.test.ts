@@ -6,12 +6,12 @@ import { announceQuery, httpAnnounce } from '../harness/http-tracker.ts';
 import { startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { programOf, RELEASES } from './releases.ts';
+import { programOf, releasesFrom } from './releases.ts';
 
 /** Set SWARMKEEPER_PEERS to change the number of peers. */
 const PEERS = Number(process.env.SWARMKEEPER_PEERS ?? 50_000);
 
-for (const release of RELEASES) {
+for (const release of releasesFrom('0.1.0')) {
   test(`a data folder of ${release.version} with ${PEERS} peers is opened with everything in it`, async (t) => {
     const previous = await programOf(release);
     await using folder = await temporaryFolder();

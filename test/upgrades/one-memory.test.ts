@@ -5,9 +5,9 @@ import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { doneOf } from '../peer/stage.ts';
 import { mixedPeers } from './mixed-peers.ts';
-import { releasesFrom } from './releases.ts';
+import { releaseOf } from './releases.ts';
 
-for (const release of releasesFrom('0.3.0').filter(({ version }) => version === '0.3.0')) {
+for (const release of [releaseOf('0.3.0')]) {
   describe(`Downloads and offers of ${release.version}`, { concurrency: true }, () => {
     test('a command updates what the background peer of that release has followed, and hands it back', async (t) => {
       await using peers = await mixedPeers(t, release);

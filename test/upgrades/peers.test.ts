@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { PEER_FILE, PeerDatabase } from '../../src/peer/store/database.ts';
 import { SWARMKEEPER, SwarmkeeperProcess, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { bytesOf, doneOf, listed, Stage } from '../peer/stage.ts';
-import { programOf, RELEASES } from './releases.ts';
+import { programOf, type Release, releasesFrom } from './releases.ts';
 
 const MIB = 2 ** 20;
 
@@ -30,6 +30,10 @@ const OWNED = {
   MADE: '(SELECT sha1, first, entries FROM MADE JOIN CONTENT USING (owner) ORDER BY MADE.rowid)',
 };
 
+function placesOf({ version }: Release): Record<string, string> {
+  return version === '0.4.0' ? OWNED : version < '0.4.0' ? MOVED : {};
+}
+
 /** Returns a function that reads all rows of a database, from the tables and columns that it has now. */
 function readerOf(file: string): (moved?: Record<string, string>) => Record<string, unknown[]> {
   const all = (sql: string) => {
@@ -48,7 +52,7 @@ function readerOf(file: string): (moved?: Record<string, string>) => Record<stri
     );
 }
 
-for (const release of RELEASES) {
+for (const release of releasesFrom('0.1.0')) {
   for (const age of ['old', 'new']) {
     test(`peers of ${release.version} and new ones exchange files by name through the ${age} tracker`, async (t) => {
       const old = await programOf(release);
@@ -106,7 +110,7 @@ for (const release of RELEASES) {
     const before = read();
     assert.equal(before.CONTENT.length, 2);
     PeerDatabase.open(file).close();
-    assert.deepEqual(read('TORRENT' in before ? OWNED : MOVED), before);
+    assert.deepEqual(read(placesOf(release)), before);
 
     await using resumed = start(stage, SWARMKEEPER, 'getter', 'get', ...args);
     const { fetched } = doneOf(await resumed.ended());

@@ -21,9 +21,9 @@ import {
 import { newInfoHash } from '../harness/udp-client.ts';
 import { type Instance, keyOf, Site } from '../private/site.ts';
 import { SteadyClient } from '../private/steady-client.ts';
-import { programOf, type Release, releasesFrom } from './releases.ts';
+import { programOf, type Release, releaseOf, releasesFrom } from './releases.ts';
 
-const [RELEASE] = releasesFrom('0.3.0');
+const RELEASE = releaseOf('0.3.0');
 const SITE = { uploadFactor: 2, peersPerContent: 1 };
 const USERS = [
   { id: 'ann', passkey: newPasskey(), uploadFactor: 1.5, downloadFactor: 1 },

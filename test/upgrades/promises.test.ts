@@ -7,14 +7,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
-import { SWARMKEEPER, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
+import { startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { ROOT } from '../tiers.ts';
 import { type Age, mixedPeers } from './mixed-peers.ts';
-import { LAST_RELEASE, programOf } from './releases.ts';
+import { LAST_RELEASE, programOf, sourceOf } from './releases.ts';
 
 const LIBRARY_TYPES = 'src/peer/control/peer-control.ts';
-
-const fileOf = (program: string, path: string) => join(program, '../..', path);
 
 function assertKept(before: Iterable<string>, now: Iterable<string>): void {
   const promised = new Set(before);
@@ -23,7 +21,7 @@ function assertKept(before: Iterable<string>, now: Iterable<string>): void {
 }
 
 test(`every command and option of ${LAST_RELEASE.version} still exists`, async () => {
-  assertKept(await commandLinesOf(await programOf(LAST_RELEASE)), await commandLinesOf(SWARMKEEPER));
+  assertKept(await commandLinesOf(await sourceOf(LAST_RELEASE)), await commandLinesOf(ROOT));
 });
 
 test(`the tracker's API still has every route, parameter and field of ${LAST_RELEASE.version}`, async () => {
@@ -44,7 +42,7 @@ test(`the peer's API still has every route, parameter and field of ${LAST_RELEAS
 
 test(`the library still has every type, method and field of ${LAST_RELEASE.version}`, async () => {
   await using folder = await temporaryFolder();
-  const old = fileOf(await programOf(LAST_RELEASE), LIBRARY_TYPES);
+  const old = join(await sourceOf(LAST_RELEASE), LIBRARY_TYPES);
   const names = Array.from(
     readFileSync(old, 'utf8').matchAll(/^export (?:interface|type) (\w+) /gm),
     ([, name]) => name,
@@ -65,8 +63,8 @@ test(`the library still has every type, method and field of ${LAST_RELEASE.versi
 });
 
 /** Returns a line for each command and each of its options, such as `swarmkeeper get --follow`. */
-async function commandLinesOf(program: string): Promise<string[]> {
-  const { createProgram } = await import(fileOf(program, 'src/cli/program.ts'));
+async function commandLinesOf(source: string): Promise<string[]> {
+  const { createProgram } = await import(join(source, 'src/cli/program.ts'));
   const linesOf = (command: CommandUnknownOpts, name: string): string[] => [
     name,
     ...command.options.flatMap(({ short, long }) => [short, long].filter(Boolean).map((flag) => `${name} ${flag}`)),

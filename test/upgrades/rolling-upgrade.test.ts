@@ -9,7 +9,7 @@ import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
 import { LOAD } from '../faults/load-level.ts';
 import { type Stage, underLoad } from '../faults/stage.ts';
 import { SWARMKEEPER } from '../harness/start-swarmkeeper.ts';
-import { programOf, RELEASES } from './releases.ts';
+import { programOf, releasesFrom } from './releases.ts';
 
 /** Kills a random instance, of whatever release, and starts it again. Any of them may become the master. */
 async function killOne(stage: Stage): Promise<void> {
@@ -20,7 +20,7 @@ async function killOne(stage: Stage): Promise<void> {
   await stage.serves();
 }
 
-for (const release of RELEASES) {
+for (const release of releasesFrom('0.1.0')) {
   test(`a cluster of ${release.version} is upgraded under load, in random order and with kills, after one instance went back`, async (t) => {
     const previous = await programOf(release);
     await underLoad(t, { program: previous }, async (stage) => {

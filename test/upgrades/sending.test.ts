@@ -5,7 +5,7 @@ import { describe, test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
 import { DIRECTIONS, mixedPeers } from './mixed-peers.ts';
-import { releasesFrom } from './releases.ts';
+import { releaseOf, releasesFrom } from './releases.ts';
 
 for (const release of releasesFrom('0.3.0')) {
   const isFirst = release.version === '0.3.0';
@@ -84,7 +84,7 @@ for (const release of releasesFrom('0.3.0')) {
 }
 
 test('0.4.0 is named when it cannot do what was asked, and its edits stay', async (t) => {
-  await using peers = await mixedPeers(t, releasesFrom('0.4.0')[0]);
+  await using peers = await mixedPeers(t, releaseOf('0.4.0'));
   const { stage } = peers;
   writeFileSync(stage.path('key'), formatMemberKey(generateMemberKey()));
   const key = ['--key-file', stage.path('key')];

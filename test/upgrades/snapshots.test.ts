@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
@@ -7,7 +7,7 @@ import { TrackerDatabase } from '../../src/tracker/database.ts';
 import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
 import { announces, dump } from '../../src/tracker/tables/testing/test-tables.ts';
 import { NEXT_LEVEL, nextRelease } from './next-release.ts';
-import { programOf, RELEASES } from './releases.ts';
+import { RELEASES, sourceOf } from './releases.ts';
 
 /** Tables of a release with some peers. */
 function tables(
@@ -29,7 +29,7 @@ function ratings(path: string): unknown[] {
 
 for (const release of RELEASES) {
   test(`${release.version} and this release restore and write the tables of each other`, async (t) => {
-    const old = await import(join(dirname(await programOf(release)), '../src/tracker/database.ts'));
+    const old = await import(join(await sourceOf(release), 'src/tracker/database.ts'));
     const current = { TrackerDatabase };
     const expected = dump(tables(t, current, 200).path).peers;
     for (const [from, to] of [

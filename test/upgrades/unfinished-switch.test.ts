@@ -17,13 +17,13 @@ import {
 import { readEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
 import { TestPlace } from '../../src/peer/store/stage/testing/test-place.ts';
 import { enterPrivateNetwork } from '../clients/private-network.ts';
-import { programOf, RELEASES } from './releases.ts';
+import { releaseOf, sourceOf } from './releases.ts';
 
 if (existsSync('/dev/shm')) process.env.TMPDIR = '/dev/shm';
 
 async function lockedPlaceOf(release: string, folder: string): Promise<typeof LockedPlace> {
-  const program = await programOf(RELEASES.find(({ version }) => version === release)!);
-  return (await import(join(program, '../../src/peer', folder, 'locked-place.ts'))).LockedPlace;
+  const source = await sourceOf(releaseOf(release));
+  return (await import(join(source, 'src/peer', folder, 'locked-place.ts'))).LockedPlace;
 }
 
 const EARLIER = {

@@ -4,10 +4,10 @@ import { test } from 'node:test';
 import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
 import { SWARMKEEPER, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
 import { doneOf, Stage } from '../peer/stage.ts';
-import { programOf, RELEASES } from './releases.ts';
+import { programOf, releaseOf } from './releases.ts';
 
 test('a download of 0.2.0 is updated to a version that 0.2.0 shares', async (t) => {
-  const old = await programOf(RELEASES.find(({ version }) => version === '0.2.0')!);
+  const old = await programOf(releaseOf('0.2.0'));
   const stage = await Stage.open(t);
   const start = (program: string, command: string, ...args: string[]) =>
     new SwarmkeeperProcess([command, ...stage.args, '--data', stage.path(command), ...args], { program });

@@ -8,11 +8,11 @@ import { follow, testUsers } from '../../src/peer/paths/versions/testing/test-us
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { SWARMKEEPER, SwarmkeeperProcess, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { programOf, RELEASES } from './releases.ts';
+import { programOf, releaseOf } from './releases.ts';
 
 const HOUR_MS = 60 * 60 * 1_000;
 /** The first release whose trackers replace older versions. */
-const FIRST = RELEASES.find(({ version }) => version === '0.2.0')!;
+const FIRST = releaseOf('0.2.0');
 
 /** Starts a tracker, and returns users whose peers know only its address. */
 async function network(t: TestContext, age: 'old' | 'new') {

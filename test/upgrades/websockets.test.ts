@@ -6,10 +6,10 @@ import { TestSocket } from '../../src/tracker/front-ends/websocket/testing/test-
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
-import { programOf, RELEASES } from './releases.ts';
+import { programOf, releaseOf } from './releases.ts';
 
 /** The last release without WebSockets. */
-const release = RELEASES.find(({ version }) => version === '0.2.0')!;
+const release = releaseOf('0.2.0');
 
 test(`browsers meet at two upgraded instances of a cluster that ${release.version} has founded`, async () => {
   await using old = await startSwarmkeeper({ program: await programOf(release) });

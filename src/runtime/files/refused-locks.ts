@@ -2,9 +2,9 @@
 // second case.
 
 import { randomUUID } from 'node:crypto';
-import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { removeFile } from './remove-file.ts';
 
 const SQLITE_BUSY = 5;
 
@@ -20,6 +20,6 @@ export function refusesLocks(folder: string): boolean {
     return (error as { errcode?: number }).errcode === SQLITE_BUSY;
   } finally {
     db?.close();
-    rmSync(path, { force: true });
+    if (db) removeFile(path);
   }
 }

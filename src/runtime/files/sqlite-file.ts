@@ -245,11 +245,12 @@ function isEmpty(db: DatabaseSync): boolean {
 }
 
 function create(db: DatabaseSync, path: string, format: SqliteFormat): void {
+  // Each of the next steps would first wait for its whole `busy_timeout`.
+  requireLocks(path, format.what);
   try {
     db.exec('PRAGMA journal_mode = WAL');
   } catch (error) {
     if (diagnose(error).code !== 'IN_USE') throw error;
-    requireLocks(path, format.what);
     // Another process is creating the file too. A transaction waits for it, but a change of the journal ignores
     // `busy_timeout`.
     db.exec('BEGIN IMMEDIATE; ROLLBACK; PRAGMA journal_mode = WAL');

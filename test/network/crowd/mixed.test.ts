@@ -1,6 +1,6 @@
 import { test } from 'node:test';
 import { missingLibtorrent } from '../../harness/programs.ts';
-import { programOf, releasesFrom } from '../../upgrades/releases.ts';
+import { programOf, releaseOf } from '../../upgrades/releases.ts';
 import { missingForLan } from '../lan.ts';
 import { Crowd, VERBS } from './crowd.ts';
 import { LibtorrentPeer } from './libtorrent-peer.ts';
@@ -13,7 +13,7 @@ const BYTES = 4 * 2 ** 20;
 const MBITS = 32;
 
 test('a crowd that includes peers of 0.4.0 finishes', { skip }, async (t) => {
-  const old = await programOf(releasesFrom('0.4.0')[0]);
+  const old = await programOf(releaseOf('0.4.0'));
   await using room = new Room({ receivers: 6, mbits: MBITS });
   const crowd = new Crowd(room);
   await crowd.start(room.receivers.slice(0, 2), old);

@@ -9,7 +9,7 @@ import { entriesOf, readEntries, writeEntries } from '../../../src/peer/store/st
 import { currentPath, partPath } from '../../../src/peer/store/testing/part-path.ts';
 import { Scope } from '../../../src/runtime/scope.ts';
 import { doneOf, Stage } from '../../peer/stage.ts';
-import { programOf, RELEASES } from '../../upgrades/releases.ts';
+import { programOf, releasesFrom } from '../../upgrades/releases.ts';
 import { BIG_BYTES, getPart, getRest, runWith, seedingOf, writeFolder } from '../share-get-resume.ts';
 import { ExfatDrive } from './exfat-drive.ts';
 
@@ -103,7 +103,7 @@ test("a user's file that has the path, the length and the number of a download's
   await stage.assertSame('Why?.iso', 'drive/out/Why_.iso');
 });
 
-for (const release of RELEASES) {
+for (const release of releasesFrom('0.1.0')) {
   test(`a download that ${release.version} began resumes after a remount, under the names that it has`, async (t) => {
     const stage = await stageOf(t);
     using drive = new ExfatDrive(stage.path('drive'));

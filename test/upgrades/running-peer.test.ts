@@ -1,0 +1,48 @@
+// An upgrade replaces the commands, but not the peer that runs.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { connectPeer } from '../../src/index.ts';
+import { mixedPeers } from './mixed-peers.ts';
+import { LAST_RELEASE, releaseOf } from './releases.ts';
+
+const RESTART = /restart it: run `swarmkeeper stop --data /;
+
+async function besideOldPeer(peers) {
+  await peers.peer('old');
+  peers.upgrade();
+  await peers.stage.write('exam', 1_000);
+  return (...args) => peers.run('old', ...args, '--background').ended();
+}
+
+test('a command that needs a newer peer says to restart it, and changes nothing', async (t) => {
+  await using peers = await mixedPeers(t, releaseOf('0.4.0'));
+  const run = await besideOldPeer(peers);
+  const exam = peers.stage.path('exam');
+  const out = ['-o', peers.stage.path('old-in')];
+  for (const args of [
+    ['share', exam, '--to', 'room', '--update'],
+    ['send', exam, '--to', 'room', '--keep-edits'],
+    ['get', 'http://127.0.0.1:1/file', '--sha256', '0'.repeat(64), ...out],
+  ]) {
+    const { code, stderr } = await run(...args);
+    assert.equal(code, 1);
+    assert.match(stderr, /still runs release 0\.4\.0, which lacks --/);
+    assert.match(stderr, RESTART);
+  }
+  await using library = await connectPeer({ data: peers.stage.path('old') });
+  await assert.rejects(library.send(exam, ['room'], { keepEdits: true }), /does not know "keepEdits"; restart it/);
+  assert.deepEqual(await library.list(), []);
+});
+
+test(`a peer of ${LAST_RELEASE.version} still does what it can, and commands say to restart it`, async (t) => {
+  await using peers = await mixedPeers(t, LAST_RELEASE);
+  const run = await besideOldPeer(peers);
+  const sent = await run('send', peers.stage.path('exam'), '--to', 'room', '--keep-edits');
+  const removed = await peers.control('old', 'remove', 'exam').ended();
+  for (const { code, stderr } of [sent, removed]) {
+    assert.equal(code, 0, stderr);
+    assert.ok(stderr.includes(`still runs release ${LAST_RELEASE.version}; `), stderr);
+    assert.match(stderr, RESTART);
+  }
+});

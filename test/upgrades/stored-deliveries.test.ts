@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict';
+import { globSync, writeFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
+import { mixedPeers } from './mixed-peers.ts';
+import { programOf, releasesFrom } from './releases.ts';
+
+for (const release of releasesFrom('0.5.0')) {
+  test(`the deliveries of ${release.version} continue after an upgrade, and it still reads later ones`, async (t) => {
+    await using peers = await mixedPeers(t, release);
+    const { stage } = peers;
+    writeFileSync(stage.path('key'), formatMemberKey(generateMemberKey()));
+    const key = ['--key-file', stage.path('key')];
+    const send = async (name: string, to: string) => {
+      await stage.write(name, 1_000);
+      const { code, stderr } = await peers
+        .run('old', 'send', stage.path(name), '--to', to, '--background', ...key)
+        .ended();
+      assert.equal(code, 0, stderr);
+    };
+    const stop = async (peer: SwarmkeeperProcess) => {
+      peer.kill('SIGTERM');
+      await peer.ended();
+    };
+    let api = '';
+    const useApiOf = async (peer: SwarmkeeperProcess) => {
+      api = `${(await peer.printed('it listens', ({ event }) => event === 'listening')).url}api/v1/contents`;
+      return peer;
+    };
+    const deliveries = async () => {
+      const { contents } = await (await fetch(api)).json();
+      return Object.fromEntries(contents.map(({ name, delivery }) => [name, delivery]));
+    };
+    const reach = (name: string, state: string, done: number) =>
+      waitFor(`${name} to be ${state}`, async () => {
+        const delivery = (await deliveries())[name];
+        return delivery.state === state && delivery.done === done;
+      });
+    const counts = async () =>
+      Object.entries(await deliveries())
+        .map(([name, { state, to, until, done, total }]) => [name, state, to, until, done, total])
+        .sort();
+
+    const early = await peers.peer('new', '--label', 'early', ...key);
+    const old = await useApiOf(await peers.peer('old', ...key));
+    await send('open', 'early,late');
+    await send('ended', 'early');
+    await reach('open', 'open', 1);
+    await reach('ended', 'complete', 1);
+    const before = await counts();
+    await Promise.all([stop(old), stop(early)]);
+
+    peers.upgrade();
+    const upgraded = await useApiOf(await peers.peer('old', ...key));
+    await reach('open', 'open', 1);
+    assert.deepEqual(await counts(), before);
+    await send('later', 'late');
+    const lateArgs = ['--api-port', '0', '--data', stage.path('late'), '--downloads', stage.path('late-in')];
+    await using _late = new SwarmkeeperProcess(['peer', ...lateArgs, '--label', 'late', ...key, ...stage.args]);
+    await reach('open', 'complete', 2);
+    await reach('later', 'complete', 1);
+    const [copy] = globSync('late-in/from-*/open', { cwd: stage.folder });
+    await stage.assertSame('open', copy);
+    const after = await counts();
+    await stop(upgraded);
+
+    const backArgs = ['peer', '--api-port', '0', '--data', stage.path('old'), ...key, ...stage.args];
+    await using back = new SwarmkeeperProcess(backArgs, { program: await programOf(release) });
+    await useApiOf(back);
+    assert.deepEqual(await counts(), after);
+  });
+}

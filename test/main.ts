@@ -12,7 +12,7 @@ npm run test:system -- [TEXT...]
 With TEXT, only the files whose path contains one of the texts are run.`;
 
 /** Many tests mostly wait, so more files run than there are processors. */
-const FILES_AT_A_TIME = Math.min(availableParallelism() + 1, 8);
+const FILES_AT_A_TIME = Number(process.env.FILES_AT_A_TIME ?? Math.min(availableParallelism() + 1, 8));
 
 const TIERS: Record<string, readonly Tier[] | undefined> = { quick: ['quick'], system: ['system', 'timing'] };
 

@@ -21,6 +21,9 @@ export function tierOf(path: string): Tier {
 
 /** Returns the test files of a tier, relative to the root. */
 export function testFiles(tier: Tier): string[] {
-  const all = globSync('**/*.test.ts', { cwd: ROOT, exclude: ['**/node_modules', 'dist', 'packages', 'test/upgrades/releases'] });
+  const all = globSync('**/*.test.ts', {
+    cwd: ROOT,
+    exclude: ['**/node_modules', 'dist', 'packages', 'test/upgrades/releases'],
+  });
   return all.filter((path) => tierOf(path) === tier).sort();
 }

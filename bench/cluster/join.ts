@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Instance } from '../instances.ts';
 import { runLoad, type Throughput } from '../load.ts';
-import type { Cluster } from './measure.ts';
+import type { Cluster } from './cluster.ts';
 
 /** How long the load runs before the new instance starts, and in total. */
 const BEFORE_MS = 3_000;

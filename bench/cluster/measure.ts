@@ -3,6 +3,7 @@ import { BOTH_CPUS, confine, LOAD_CPU, SERVER_CPU } from '../cpus.ts';
 import { openSetup, type Setup } from '../engines.ts';
 import { Instance, newClusterNames, settled } from '../instances.ts';
 import { type Census, type Population, runLoad, type Throughput } from '../load.ts';
+import type { Cluster } from './cluster.ts';
 import { type Join, joinNewcomer } from './join.ts';
 import { type Restart, restartAll } from './restart.ts';
 
@@ -36,14 +37,6 @@ export interface ClusterMeasurement {
   stateHashes: string[];
   /** Phases in which the master changed although no instance was killed. */
   unsettled: string[];
-}
-
-/** The cluster to measure. */
-export interface Cluster {
-  readonly members: readonly Instance[];
-  readonly population: Population;
-  /** Starts one more instance with an empty disk. */
-  newcomer(): Promise<Instance>;
 }
 
 export async function measureCluster({

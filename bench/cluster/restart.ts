@@ -2,7 +2,7 @@
 
 import { settled } from '../instances.ts';
 import { type Census, runLoad } from '../load.ts';
-import type { Cluster } from './measure.ts';
+import type { Cluster } from './cluster.ts';
 
 export interface Restart {
   /** From the start of the new processes until any of them answers correctly. */

@@ -1,5 +1,5 @@
 /** The faults that a master can suffer. */
-import type { Member, RunningSystem } from './system.ts';
+import type { FaultName, Member, RunningSystem } from './system.ts';
 
 export interface Fault {
   readonly name: string;
@@ -35,6 +35,4 @@ export const FAULTS = {
     strike: (system, master) => system.stepDown(master),
     repair: nothing,
   },
-} satisfies Record<string, Fault>;
-
-export type FaultName = keyof typeof FAULTS;
+} satisfies Record<FaultName, Fault>;

@@ -1,10 +1,11 @@
 /** The interface of a system under test: three members with one master, and clients that send requests all the time. */
 import type { Setup } from '../engines.ts';
 import type { Client } from './client.ts';
-import type { FaultName } from './faults.ts';
 import type { Steps } from './steps.ts';
 
 export const MEMBERS = 3;
+
+export type FaultName = 'kill' | 'stop' | 'terminate' | 'step-down';
 
 export interface System {
   readonly name: string;

@@ -4,15 +4,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { digest } from './contents.ts';
 import type { OtherClient, OtherProgram } from './other-client.ts';
-import type { Place } from './place.ts';
+import type { Counts, Place } from './place.ts';
 import { PATIENCE_MS } from './swarmkeeper.ts';
-
-/** The tracker's counts for a swarm. */
-export interface Counts {
-  readonly seeders: number;
-  readonly leechers: number;
-  readonly completed: number;
-}
 
 type Named = readonly { readonly sha1: string }[];
 

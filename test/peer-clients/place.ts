@@ -15,7 +15,6 @@ import { formatGroup, type TestNetwork, testNetwork } from '../harness/test-netw
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { Lan } from '../network/lan.ts';
 import type { Seat } from './other-client.ts';
-import type { Counts } from './outcome.ts';
 
 const TRACKER = 'tracker';
 const TRACKER_PORT = 6969;
@@ -32,6 +31,13 @@ export type Protocol = 'udp' | 'http';
 
 /** Shows the addresses of peers to everyone. */
 const EVERYONE = ['--viewer', '0.0.0.0/0', '--viewer', '::/0'];
+
+/** The tracker's counts for a swarm. */
+export interface Counts {
+  readonly seeders: number;
+  readonly leechers: number;
+  readonly completed: number;
+}
 
 /** A network with a tracker and hosts for peers, and folders for their contents. */
 export class Place implements AsyncDisposable {

@@ -1,5 +1,6 @@
 import type { PeerSettings } from '../peer-process.ts';
 import { Firewall } from '../world/firewall.ts';
+import type { Machine } from '../world/machine.ts';
 import { Network } from '../world/network.ts';
 import { Traffic } from '../world/network-card.ts';
 import type { World } from '../world/world.ts';
@@ -23,7 +24,7 @@ export class Crowd {
 
   constructor(world: World, options: SwarmOptions) {
     const { machines, bytesPerSecond, dying = 0 } = options;
-    const network = new Network(world);
+    const network = new Network<Machine>(world);
     this.world = world;
     this.options = options;
     this.seeder = new Member(network, 'seed', bytesPerSecond);

@@ -14,7 +14,7 @@ export class Member {
   askedAtMs: number | undefined;
   #peer: LocalPeer | undefined;
 
-  constructor(network: Network, name: string, bytesPerSecond: number) {
+  constructor(network: Network<Machine>, name: string, bytesPerSecond: number) {
     this.machine = new Machine(network, name, bytesPerSecond);
     this.process = new Process(this.machine);
   }

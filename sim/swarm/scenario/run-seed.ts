@@ -48,7 +48,7 @@ export async function runSeed(seed: number, focus?: Focus, print?: (line: string
 
 async function play(world: World, name: StoryName, actions: readonly ActionName[] | undefined): Promise<void> {
   const { random } = world;
-  const network = new Network(world);
+  const network = new Network<Machine>(world);
   network.jitterMs = random.pick([0, 1, 20]);
   const transport = random.pick(['tcp', 'tcp', 'tcp', 'tcp', 'both', 'utp'] as const);
   const install = (host: string) => {

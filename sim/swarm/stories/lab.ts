@@ -17,12 +17,12 @@ export interface MachineOptions extends PeerSettings {
 /** Machines in one simulated network. Unless a test says otherwise, all have the same key. */
 export class Lab {
   readonly world: World;
-  readonly network: Network;
+  readonly network: Network<Machine>;
   readonly #programs: Program[] = [];
 
   constructor(seed: number, print?: (line: string) => void) {
     this.world = new World(seed, print);
-    this.network = new Network(this.world);
+    this.network = new Network<Machine>(this.world);
   }
 
   /** Closes all peers afterwards, and so checks that they leave nothing running. */

@@ -1,4 +1,4 @@
-// Who gets a stored delivery after all machines so far have it.
+// Which machines get a stored delivery after all machines so far have it.
 
 import assert from 'node:assert/strict';
 import { DAY_MS, Exam, NOTICED_MS } from './exam.ts';

@@ -26,14 +26,14 @@ export interface SiteOptions {
 /** The machines of one network, which all want the file of one server. */
 export class Site {
   readonly world: World;
-  readonly network: Network;
+  readonly network: Network<Machine>;
   readonly server: WebServer;
   readonly programs: readonly Program[];
   readonly #file: Buffer;
 
   constructor(world: World, { machines, uplink = 600e3, transport = 'tcp' }: SiteOptions) {
     this.world = world;
-    this.network = new Network(world);
+    this.network = new Network<Machine>(world);
     this.network.overhear = (bytes) => {
       const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
       if (text.includes(SECRET)) world.fail(new Violation('leak', `a machine has sent ${text.toString('latin1')}`));

@@ -18,14 +18,14 @@ export class Farm {
   readonly nodes: Program[];
   /** How often a machine was newly claimed to have a version. */
   claims = 0;
-  readonly #network: Network;
+  readonly #network: Network<Machine>;
   readonly #mode: WeekOptions['mode'];
   readonly #source: Source;
   /** The latest delivery, and the machines that were claimed to have it. */
   #latest: { readonly sha1: string; readonly files: Map<string, Buffer>; readonly served: Set<Program> } | undefined;
 
   constructor(world: World, { machines, mode }: WeekOptions) {
-    this.#network = new Network(world);
+    this.#network = new Network<Machine>(world);
     this.#mode = mode;
     this.sender = this.install(SENDER, []);
     this.sender.chunks.userModified.add(SOURCE_PATH);

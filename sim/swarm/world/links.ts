@@ -4,7 +4,7 @@ import {
   type PeerLinkEvents,
   WANTED_UNSENT_BYTES,
 } from '../../../src/peer/base/transport/peer-transport.ts';
-import { FRAME_DATA_BYTES } from './network-card.ts';
+import { type Flow, FRAME_DATA_BYTES, type NetworkCard } from './network-card.ts';
 import { isFiller } from './payload.ts';
 import type { Handle, Process } from './process.ts';
 
@@ -31,10 +31,11 @@ interface Segment {
 }
 
 /** One end of a TCP connection. */
-export class TcpLink implements PeerLink, Handle {
+export class TcpLink implements PeerLink, Handle, Flow<Segment> {
   readonly transport = 'tcp';
   readonly isNearby = true;
   readonly process: Process;
+  readonly card: NetworkCard;
   readonly remote: PeerEndpoint;
   readonly incoming: boolean;
   /** Set by whoever creates both ends. */
@@ -62,7 +63,8 @@ export class TcpLink implements PeerLink, Handle {
     this.remote = remote;
     this.incoming = incoming;
     process.handles.add(this);
-    process.machine.card.traffic.connections++;
+    this.card = process.machine.card;
+    this.card.traffic.connections++;
   }
 
   get what(): string {
@@ -84,7 +86,7 @@ export class TcpLink implements PeerLink, Handle {
       done?.();
       return;
     }
-    this.process.machine.card.traffic.writes++;
+    this.card.traffic.writes++;
     for (const part of parts) {
       if (part.length === 0) continue;
       this.process.machine.network.overhear?.(part);
@@ -165,10 +167,7 @@ export class TcpLink implements PeerLink, Handle {
 
   get #segmentBytes(): number {
     const { card } = this.process.machine;
-    const bytesPerSecond = Math.min(
-      card.bytesPerSecond * card.uploadShare,
-      this.other.process.machine.card.bytesPerSecond,
-    );
+    const bytesPerSecond = Math.min(card.bytesPerSecond * card.uploadShare, this.other.card.bytesPerSecond);
     const bytes = Math.floor((bytesPerSecond * SEGMENT_MS) / 1000);
     return Math.min(MOST_SEGMENT_BYTES, Math.max(LEAST_SEGMENT_BYTES, bytes));
   }
@@ -181,14 +180,14 @@ export class TcpLink implements PeerLink, Handle {
   #countAck({ bytes }: Segment): void {
     const { now } = this.process.world;
     if (now >= this.#ackDueMs) {
-      this.other.process.machine.card.traffic.received['TCP control']++;
+      this.other.card.traffic.received['TCP control']++;
       this.#ackDueMs = now + DELAYED_ACK_MS;
     }
     if (bytes > FRAME_DATA_BYTES) this.#ackDueMs = 0;
   }
 
   #carryAck(): void {
-    if (this.process.world.now < this.#ackDueMs) this.other.process.machine.card.traffic.received['TCP control']--;
+    if (this.process.world.now < this.#ackDueMs) this.other.card.traffic.received['TCP control']--;
     this.#ackDueMs = 0;
   }
 
@@ -226,6 +225,6 @@ export class TcpLink implements PeerLink, Handle {
     const hasMore = this.#waitingBytes > 0 || this.#state === 'closing';
     if (this.#isReady || !hasMore || this.#underWay >= WINDOW_SEGMENTS * this.#segmentBytes) return;
     this.#isReady = true;
-    this.process.machine.card.ready(this);
+    this.card.ready(this);
   }
 }

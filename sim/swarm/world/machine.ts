@@ -1,9 +1,7 @@
-import type { PeerLink } from '../../../src/peer/base/transport/peer-transport.ts';
 import { Disk } from './disk.ts';
 import type { Firewall } from './firewall.ts';
 import type { DatagramPort, Network } from './network.ts';
 import { NetworkCard } from './network-card.ts';
-import type { Process } from './process.ts';
 import type { World } from './world.ts';
 
 const QUICKEST_WORK_MS = 0.05;
@@ -11,21 +9,15 @@ const FIRST_FREE_PORT = 40_000;
 /** Machines whose addresses differ only in the last byte. */
 const BLOCK_HOSTS = 250;
 
-export interface TcpListener {
-  readonly process: Process;
-  accept(link: PeerLink): void;
-}
-
 /** A computer with one disk and one network card. */
 export class Machine {
   readonly world: World;
-  readonly network: Network;
+  readonly network: Network<Machine>;
   readonly name: string;
   readonly host: string;
   readonly disk: Disk;
   readonly card: NetworkCard;
   readonly udp = new Set<DatagramPort>();
-  readonly tcp = new Map<number, TcpListener>();
   /** The longest time for a message between threads, or for an asynchronous call to the disk. */
   slowestWorkMs = 0.5;
   /** Work that begins before this time ends after it, as on a disk that hangs. */
@@ -35,7 +27,7 @@ export class Machine {
   hasPower = true;
   #nextPort = FIRST_FREE_PORT;
 
-  constructor(network: Network, name: string, bytesPerSecond: number) {
+  constructor(network: Network<Machine>, name: string, bytesPerSecond: number) {
     this.world = network.world;
     this.network = network;
     this.name = name;

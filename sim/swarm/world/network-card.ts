@@ -1,5 +1,4 @@
 import type { Timeline } from '../../timeline.ts';
-import type { TcpLink } from './links.ts';
 
 export const LATENCY_MS = 0.5;
 /** An Ethernet frame carries 1448 bytes of TCP data and 66 bytes of headers. */
@@ -31,6 +30,15 @@ export class Traffic {
   readonly received = Object.fromEntries(PACKET_KINDS.map((kind) => [kind, 0])) as Record<PacketKind, number>;
 }
 
+/** One end of a TCP connection, as the cards see it. */
+export interface Flow<Segment extends { readonly bytes: number } = { readonly bytes: number }> {
+  readonly card: NetworkCard;
+  readonly other: Flow<Segment>;
+  takeSegment(): Segment;
+  segmentLeft(): void;
+  arrived(segment: Segment): void;
+}
+
 /** A machine's connection to the switch. It carries `bytesPerSecond` in each direction. */
 export class NetworkCard {
   traffic = new Traffic();
@@ -39,7 +47,7 @@ export class NetworkCard {
   uploadShare = 1;
   readonly #timeline: Timeline;
   /** Links with something to send, the next one first. */
-  readonly #ready: TcpLink[] = [];
+  readonly #ready: Flow[] = [];
   #isSendingSegment = false;
   #sendsUntil = 0;
   #receivesUntil = 0;
@@ -49,7 +57,7 @@ export class NetworkCard {
     this.bytesPerSecond = bytesPerSecond;
   }
 
-  ready(link: TcpLink): void {
+  ready(link: Flow): void {
     this.#ready.push(link);
     this.#sendSegment();
   }
@@ -75,7 +83,7 @@ export class NetworkCard {
     this.#timeline.after(this.#send(bytes), () => {
       this.#isSendingSegment = false;
       link.segmentLeft();
-      const ms = link.other.process.machine.card.#receive(bytes, segment.bytes > 0 ? 'TCP data' : 'TCP control');
+      const ms = link.other.card.#receive(bytes, segment.bytes > 0 ? 'TCP data' : 'TCP control');
       this.#timeline.after(ms, () => link.other.arrived(segment));
       this.#sendSegment();
     });

@@ -1,8 +1,7 @@
 import type { PeerEndpoint } from '../../../src/bittorrent/magnet.ts';
 import { Packet, readPacket, SYN } from '../../../src/net/utp/packet.ts';
-import { MDNS_PORT } from './firewall.ts';
-import type { Machine } from './machine.ts';
-import { LATENCY_MS, type PacketKind } from './network-card.ts';
+import { type Firewall, MDNS_PORT } from './firewall.ts';
+import { LATENCY_MS, type NetworkCard, type PacketKind } from './network-card.ts';
 import type { World } from './world.ts';
 
 export const LOOPBACK = '127.0.0.1';
@@ -16,11 +15,20 @@ export interface DatagramPort extends PeerEndpoint {
   receive(afterMs: number, bytes: Uint8Array, from: PeerEndpoint): void;
 }
 
+/** What the network needs of a machine. */
+export interface Station {
+  readonly host: string;
+  readonly card: NetworkCard;
+  readonly udp: ReadonlySet<DatagramPort>;
+  readonly firewall: Firewall | undefined;
+  readonly hasPower: boolean;
+}
+
 export function isMulticast(host: string): boolean {
   return Number.parseInt(host, 10) >> 4 === 0b1110;
 }
 
-interface Datagram {
+interface Datagram<Machine = Station> {
   readonly sender: Machine;
   readonly from: PeerEndpoint;
   readonly to: PeerEndpoint;
@@ -39,7 +47,7 @@ function kindOf({ from, to, bytes }: Datagram): PacketKind {
 }
 
 /** One IPv4 network with multicast and broadcast. */
-export class Network {
+export class Network<Machine extends Station> {
   readonly world: World;
   /** By their addresses. */
   readonly machines = new Map<string, Machine>();
@@ -81,7 +89,7 @@ export class Network {
   }
 
   /** The switch sends multicast to all its ports. */
-  #forward(datagram: Datagram): void {
+  #forward(datagram: Datagram<Machine>): void {
     const { sender, from, to, bytes, isToMany } = datagram;
     const kind = kindOf(datagram);
     const opensConnection = kind === 'uTP' && packet.type === SYN;

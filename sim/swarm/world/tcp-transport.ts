@@ -8,7 +8,7 @@ import {
   PeerTransportError,
 } from '../../../src/peer/base/transport/peer-transport.ts';
 import { TcpLink } from './links.ts';
-import type { TcpListener } from './machine.ts';
+import type { Machine } from './machine.ts';
 import { LOOPBACK } from './network.ts';
 import { LATENCY_MS } from './network-card.ts';
 import type { Process } from './process.ts';
@@ -16,6 +16,19 @@ import { systemError } from './system-error.ts';
 
 /** A request for a connection is repeated after this time. */
 const RETRY_MS = 1_000;
+
+interface TcpListener {
+  readonly process: Process;
+  accept(link: PeerLink): void;
+}
+
+const listeners = new WeakMap<Machine, Map<number, TcpListener>>();
+
+/** By port. */
+function listenersOf(machine: Machine): Map<number, TcpListener> {
+  if (!listeners.has(machine)) listeners.set(machine, new Map());
+  return listeners.get(machine)!;
+}
 
 /** The system's TCP, for one process. */
 export class TcpTransport implements PeerTransport {
@@ -38,7 +51,7 @@ export class TcpTransport implements PeerTransport {
       if (arrives) target.card.traffic.received['TCP control']++;
       if (arrives && target !== machine && target.firewall) continue;
       machine.card.traffic.received['TCP control']++;
-      const listener = arrives && target.tcp.get(endpoint.port);
+      const listener = arrives && listenersOf(target).get(endpoint.port);
       if (listener) return this.#join(endpoint, listener);
       options.onRefused?.();
       const cause = systemError('ECONNREFUSED', 'connect');
@@ -53,15 +66,15 @@ export class TcpTransport implements PeerTransport {
     const port = wanted || machine.freePort();
     process.requireAlive();
     if (host.includes(':')) throw new PeerTransportError('CANNOT_LISTEN', 'this machine has no IPv6');
-    if (machine.tcp.has(port)) throw new PeerTransportError('ADDRESS_IN_USE', `port ${port} is in use`);
+    if (listenersOf(machine).has(port)) throw new PeerTransportError('ADDRESS_IN_USE', `port ${port} is in use`);
     const handle = {
       what: `TCP port ${port}`,
       release() {
-        if (handles.delete(handle)) machine.tcp.delete(port);
+        if (handles.delete(handle)) listenersOf(machine).delete(port);
       },
     };
     handles.add(handle);
-    machine.tcp.set(port, { process, accept: (link) => (handles.has(handle) ? onLink(link) : link.close()) });
+    listenersOf(machine).set(port, { process, accept: (link) => (handles.has(handle) ? onLink(link) : link.close()) });
     return { host, port, close: async () => handle.release() };
   }
 

@@ -1,18 +1,14 @@
 // npm test and npm run test:system: runs the test files of one command.
 
 import { globSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
 import { preparePrograms } from './prepare-programs.ts';
-import { fillCompileCache, runFiles, runInGroups } from './run-files.ts';
+import { FILES_AT_A_TIME, fillCompileCache, runFiles, runInGroups } from './run-files.ts';
 import { ROOT, type Tier, testFiles } from './tiers.ts';
 
 const USAGE = `npm test -- [TEXT...]
 npm run test:system -- [TEXT...]
 
 With TEXT, only the files whose path contains one of the texts are run.`;
-
-/** Many tests mostly wait, so more files run than there are processors. */
-const FILES_AT_A_TIME = Number(process.env.FILES_AT_A_TIME ?? Math.min(availableParallelism() + 1, 8));
 
 const TIERS: Record<string, readonly Tier[] | undefined> = { quick: ['quick'], system: ['system', 'timing'] };
 

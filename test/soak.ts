@@ -21,7 +21,7 @@ const sourceOf = (path: string) => readFileSync(join(ROOT, path), 'utf8');
 const importing = (tier: Tier, module: string) =>
   testFiles(tier).filter((path) => sourceOf(path).includes(`${module}';`));
 const withVariants = (['quick', 'system', 'timing'] as const)
-  .flatMap(testFiles)
+  .flatMap((tier) => testFiles(tier))
   .filter((path) => helpersOf(path).has('src/runtime/testing/variants.ts'));
 const isOfPeer = (path: string) => path.startsWith('src/peer/');
 const isOfCrowd = (path: string) => path.startsWith('test/network/crowd/');
@@ -33,14 +33,17 @@ const underLoad = [...testFiles('system'), ...testFiles('timing')].filter((path)
 const PARTS: Record<string, (seed: number) => boolean | Promise<boolean>> = {
   simulation: (seed) => run('sim/main.ts', '--from', seed, '--seeds', SIMULATIONS_A_ROUND),
   fuzzing: (seed) => run('fuzz/main.ts', '--seed', seed, '--minutes', FUZZ_MINUTES_A_ROUND),
-  properties: (seed) => runFiles(importing('quick', 'fast-check'), 2, { FAST_CHECK_SEED: String(seed) }),
+  properties: (seed) => runFiles(importing('quick', 'fast-check'), 2, { env: { FAST_CHECK_SEED: String(seed) } }),
   discovery: (seed) =>
-    runFiles(importing('quick', '/testing/test-network.ts').filter(isOfPeer), 2, { SEED: String(seed) }),
+    runFiles(importing('quick', '/testing/test-network.ts').filter(isOfPeer), 2, { env: { SEED: String(seed) } }),
+  stories: (seed) => runFiles(importing('quick', '/simulate.ts'), 2, { env: { SEED: String(seed) } }),
   // These kill real processes, so no seed can repeat them exactly.
   kills: () =>
-    runFiles(importing('system', '/rounds.ts'), 1, { ...FULL_LOAD, SOAK_ROUNDS_FACTOR: String(FAULTS_FACTOR) }),
-  maintenance: (seed) => runFiles(importing('system', '/maintain.ts'), 1, { SEED: String(seed) }),
-  faults: (seed) => runFiles([underLoad[seed % underLoad.length]], 1, FULL_LOAD),
+    runFiles(importing('system', '/rounds.ts'), 1, {
+      env: { ...FULL_LOAD, SOAK_ROUNDS_FACTOR: String(FAULTS_FACTOR) },
+    }),
+  maintenance: (seed) => runFiles(importing('system', '/maintain.ts'), 1, { env: { SEED: String(seed) } }),
+  faults: (seed) => runFiles([underLoad[seed % underLoad.length]], 1, { env: FULL_LOAD }),
 };
 
 /** These parts have no rounds: each of their files runs once. */
@@ -81,7 +84,7 @@ if (once !== undefined) {
   );
   if (files.length === 0) console.error(`No test file of this command matches.\n\n${USAGE}`);
   if (values.only === 'variants' && files.length > 0) await preparePrograms(files);
-  process.exit(files.length === 0 ? 2 : (await runFiles(files, 1, once.env)) ? 0 : 1);
+  process.exit(files.length === 0 ? 2 : (await runFiles(files, 1, { env: once.env })) ? 0 : 1);
 }
 const minutes = Number(values.minutes);
 const parts = Object.entries(PARTS).filter(([name]) => values.only === undefined || name === values.only);

@@ -20,9 +20,9 @@ export function tierOf(path: string): Tier {
 }
 
 /** Returns the test files of a tier, relative to the root. */
-export function testFiles(tier: Tier): string[] {
+export function testFiles(tier: Tier, root = ROOT): string[] {
   const all = globSync('**/*.test.ts', {
-    cwd: ROOT,
+    cwd: root,
     exclude: ['**/node_modules', 'dist', 'packages', 'test/upgrades/releases'],
   });
   return all.filter((path) => tierOf(path) === tier).sort();

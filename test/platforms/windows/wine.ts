@@ -1,10 +1,15 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { OtherSystem } from './whole-use.ts';
 
 /** The root folder of the Debian that `install-wine.sh` creates. */
 const WINE_ROOT = process.env.WINE_ROOT ?? '/opt/swarmkeeper-wine';
+
+export interface Wine extends OtherSystem, Disposable {
+  /** Returns a script that runs another program of that folder. */
+  launcherOf(exe: string): string;
+}
 
 /** For a test's `skip`: how to install Wine, or false if it is there. */
 export function missingWine(): string | false {
@@ -17,7 +22,7 @@ export function missingWine(): string | false {
  * @param folder gets the drive C and all output. Wine sees nothing else of this machine's files
  * @param executable of Swarmkeeper, in that folder
  */
-export function startWine(folder: string, executable: string): OtherSystem & Disposable {
+export function startWine(folder: string, executable: string): Wine {
   execFileSync('mount', ['-t', 'tmpfs', 'wine', join(WINE_ROOT, 'tmp')]);
   const inside = join(WINE_ROOT, folder);
   mkdirSync(inside, { recursive: true });
@@ -33,17 +38,21 @@ export function startWine(folder: string, executable: string): OtherSystem & Dis
   run('wine wineboot --init');
 
   // Node cannot use the pipes of Linux there, so the output takes the way through files. The process keeps the script's id.
-  const program = join(folder, 'swarmkeeper');
-  const script = `#!/bin/sh
+  const launcherOf = (exe: string) => {
+    const launcher = join(folder, basename(exe, '.exe'));
+    const script = `#!/bin/sh
 out=$(mktemp -p ${folder}) err=$(mktemp -p ${folder})
 tail -f -s 0.1 -c +1 --pid=$$ "$out" &
 tail -f -s 0.1 -c +1 --pid=$$ "$err" >&2 &
-exec ${enter} wine ${executable} "$@" </dev/null >"$out" 2>"$err"
+exec ${enter} wine ${exe} "$@" </dev/null >"$out" 2>"$err"
 `;
-  writeFileSync(program, script, { mode: 0o755 });
+    writeFileSync(launcher, script, { mode: 0o755 });
+    return launcher;
+  };
   return {
     folder,
-    program,
+    program: launcherOf(executable),
+    launcherOf,
     kill: (pid) => run(`wine taskkill /f /pid ${pid}`),
     [Symbol.dispose]() {
       // Each drive C has a server of its own, so this ends only our processes.

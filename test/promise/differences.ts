@@ -1,0 +1,15 @@
+// The tests of earlier releases that may fail. The only valid reason is that the test demands a wrong result, which has
+// been corrected. Anything else is a broken promise: repair the program, or put the new behaviour behind an option.
+
+export interface Difference {
+  readonly file: string;
+  /** Of the test, without its suites. */
+  readonly name: string;
+  /** What the release did, and why that was wrong. */
+  readonly wrongResult: string;
+}
+
+/** By the release whose tests they are. */
+export const DIFFERENCES: Readonly<Record<string, readonly Difference[] | undefined>> = {
+  '0.5.0': [],
+};

@@ -1,0 +1,47 @@
+import { cp, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { testFiles } from '../tiers.ts';
+import { type Release, sourceOf } from '../upgrades/releases.ts';
+
+/** What a package consists of, apart from its manual. The old examples must keep working too. */
+const PROGRAM = ['bin', 'dist', 'package.json'];
+
+/** The tests in `test/` that are about something else than what commands, routes and the library do. */
+const NOT_PROMISES = [
+  // The helpers of tests.
+  /^test\/harness\//,
+  // The looks of the pages may change.
+  /^test\/browser\//,
+  // These build the packages from the source of the release.
+  /^test\/package\/(?!library\.)/,
+  // These read or run the source of the release.
+  /^test\/smoke\/(?:docs|events-page|loaded-modules)\./,
+  // Today's tests of upgrades include the release.
+  /^test\/upgrades\//,
+];
+
+/**
+ * Returns a folder with the files of a release, in which another program has replaced that of the release. The rest of
+ * `src/` stays, because the tests use it as their client: for the wire formats, and for the schemas of the API.
+ * @param installed a folder that has `bin/` and `dist/`
+ */
+export async function testsWithProgram(release: Release, installed: string): Promise<string> {
+  const source = await sourceOf(release);
+  const root = source.replace(/-source$/, '-promise');
+  await rm(root, { recursive: true, force: true });
+  await cp(source, root, { recursive: true, verbatimSymlinks: true });
+  for (const part of PROGRAM) {
+    await rm(join(root, part), { recursive: true, force: true });
+    await cp(join(installed, part), join(root, part), { recursive: true });
+  }
+  // No test can start the old program by accident.
+  await rm(join(root, 'src/cli/main.ts'));
+  await writeFile(join(root, 'src/index.ts'), "export * from '../dist/index.js';\n");
+  return root;
+}
+
+/** Returns the test files that use the program only from outside. Those that measure time are left out. */
+export function blackBoxTests(root: string): string[] {
+  const all = [...testFiles('quick', root), ...testFiles('system', root)];
+  return all.filter((path) => path.startsWith('test/') && !NOT_PROMISES.some((pattern) => pattern.test(path)));
+}

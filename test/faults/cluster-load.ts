@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
+import { EventEmitter, once } from 'node:events';
 import { encodeConnectRequest, type TrackerReply } from '../../src/bittorrent/bep15.ts';
 import { httpAnnounce } from '../harness/http-tracker.ts';
 import { changeQuery, encodeChange, LoadPeers, type PeerChange } from '../harness/load-peers.ts';
@@ -9,13 +10,13 @@ import { ClientSocket, type Target } from './client-socket.ts';
 import { LOAD } from './load-level.ts';
 
 const CONTENTS = 8;
-/** Maximum number of UDP announces in flight. */
-const WINDOW = 24;
 /** Retry after this long without a reply, possibly at another instance. */
 const ASK_AGAIN_MS = 250;
 /** Request a new connection ID this often. An ID is valid for two minutes. */
 const NEW_ID_MS = 30_000;
 const HTTP_PATIENCE_MS = 1_000;
+/** About the time from the sending of an announce to its reply. */
+const COMMIT_MS = 10;
 
 /** An announce that is repeated until it gets a reply. */
 interface Announcing {
@@ -46,6 +47,7 @@ export interface LoadTargets {
 export class ClusterLoad {
   readonly #targets: LoadTargets;
   readonly #peers = new LoadPeers(CONTENTS);
+  readonly #events = new EventEmitter<{ sent: [] }>();
   /** The longest time until an announce was acknowledged, with all its attempts. */
   longestWaitMs = 0;
 
@@ -83,6 +85,12 @@ export class ClusterLoad {
     return this.#peers.acknowledges(count);
   }
 
+  /** Waits until announces are in flight. Under a light load, a fault at any other time would seldom interrupt a commit. */
+  async midCommit(): Promise<void> {
+    await once(this.#events, 'sent');
+    await pause(randomInt(COMMIT_MS));
+  }
+
   /** Checks that an instance has everything that was acknowledged, and nothing that was never announced. */
   verify(api: TrackerApi, instance: string): Promise<void> {
     return this.#peers.verify(api, { where: instance });
@@ -99,6 +107,7 @@ export class ClusterLoad {
       announcing.attempts++;
       announcing.sentAt = performance.now();
       socket.send(encodeChange(announcing.change, connectionId!, transactionId), this.#anyTarget());
+      this.#events.emit('sent');
     };
     socket.onReply((reply) => {
       if (reply.action === 'connect') {
@@ -127,14 +136,14 @@ export class ClusterLoad {
         if (now - announcing.sentAt > ASK_AGAIN_MS) send(transactionId, announcing);
       }
       const due = ((now - startedAt) * changesPerSecond) / 1_000;
-      for (; underWay.size < WINDOW && begun < due; begun++) {
+      for (; underWay.size < LOAD.mostInFlight && begun < due; begun++) {
         const transactionId = newTransactionId();
         const announcing = this.#next();
         underWay.set(transactionId, announcing);
         send(transactionId, announcing);
       }
       // Do not catch up on announces that were due while no instance replied.
-      begun = Math.max(begun, due - WINDOW);
+      begun = Math.max(begun, due - LOAD.mostInFlight);
     });
   }
 

@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { EtcdNodes } from '../harness/etcd-nodes.ts';
 import { missingPrograms } from '../harness/programs.ts';
-import { type Stage, type StageOptions, underLoad } from './stage.ts';
+import { type Scene, type Stage, type StageOptions, scenesUnderLoad } from './stage.ts';
 
 /** Longer than the default lease in etcd. */
 const STALL_MS = 3_500;
@@ -18,16 +18,18 @@ const electionTimeoutMs = 15_000;
 
 const STALL_SERVING = pathToFileURL(join(import.meta.dirname, 'stall-serving.ts')).href;
 
-/** Runs a test on three instances that keep their log in an etcd of this many nodes. */
+const ETCD_LOST = /This instance keeps trying|etcd works again/;
+
+/** Plays scenes on three instances that keep their log in an etcd of this many nodes. */
 async function withEtcd(
   t: TestContext,
   { nodes, ...options }: StageOptions & { readonly nodes: number },
-  body: (stage: Stage, etcd: EtcdNodes) => Promise<void>,
+  scenes: (etcd: EtcdNodes) => Record<string, Scene>,
 ): Promise<void> {
   const etcd = await EtcdNodes.start({ count: nodes });
   try {
     const args = ['--engine', 'etcd', '--etcd', etcd.urls.join(',')];
-    await underLoad(t, { ...options, args }, (stage) => body(stage, etcd));
+    await scenesUnderLoad(t, { ...options, args }, scenes(etcd));
   } finally {
     await etcd.close();
   }
@@ -38,81 +40,36 @@ async function termOf(stage: Stage): Promise<number> {
 }
 
 describe('a cluster with its log in etcd', { skip: missingPrograms('etcd') }, () => {
-  test('elects a master when the master dies, but not for a stall, a copy of its data folder or dead slaves', (t) =>
-    withEtcd(t, { nodes: 1, electionTimeoutMs }, async (stage) => {
-      const first = await stage.master();
-      const term = await termOf(stage);
-      first.pause();
-      await Promise.all([sleep(STALL_MS), cp(first.dataDir, stage.folderOf('copy'), { recursive: true })]);
-      first.resume();
-      await stage.serves();
-      assert.equal(await termOf(stage), term, 'after a stall');
-
-      const copy = await stage.runRefused('copy');
-      assert.equal(copy.code, 1, copy.stderr);
-      assert.match(copy.stderr, /another instance is running with a copy of this data folder/);
-      assert.ok(first.alive, first.stderr);
-      assert.equal(await termOf(stage), term, 'after the start of a copy');
-
-      await first.kill();
-      await stage.serves();
-      await first.start();
-      await stage.voters(3);
-      const second = await stage.master();
-      assert.notEqual(second, first);
-
-      const slaves = stage.alive.filter((member) => member !== second);
-      await Promise.all(slaves.map((slave) => slave.kill()));
-      // The nodes of etcd store the changes, so a single instance is enough.
-      await stage.serves();
-      assert.equal(await termOf(stage), term + 1, 'after one death of a master');
-      t.diagnostic(`no answers for ${stage.watch.longestSilenceMs} ms`);
-    }));
-
-  test('replaces a master that is suspended, which answers nothing when it wakes', (t) =>
-    withEtcd(t, { nodes: 1, electionTimeoutMs: 3_000 }, async (stage) => {
-      const first = await stage.master();
-      const term = await termOf(stage);
-      first.pause();
-      const second = await stage.master();
-      await stage.serves();
-      first.resume();
-      await stage.voters(3);
-      assert.equal(await stage.master(), second);
-      assert.equal(await termOf(stage), term + 1);
-      assert.ok(stage.watch.sources.length > 1, 'another instance must have answered');
-    }));
-
-  test('replaces a master whose serving thread stalls, but only after the election timeout', (t) => {
-    const folder = temporaryFolder();
-    const env = (name: string) => ({
-      env: { NODE_OPTIONS: `--import=${STALL_SERVING}`, SWARMKEEPER_TEST_STALL: join(folder, name) },
-    });
-    return withEtcd(
-      t,
-      { nodes: 1, electionTimeoutMs: 5_000, members: { a: env('a'), b: env('b'), c: env('c') } },
-      async (stage) => {
-        const [first, other] = [await stage.master(), await stage.slave()];
+  test('and a long election timeout', (t) =>
+    withEtcd(t, { nodes: 3, electionTimeoutMs }, (etcd) => ({
+      'elects a master when the master dies, but not for a stall or a copy of its data folder': async (stage) => {
+        const first = await stage.master();
         const term = await termOf(stage);
-        writeFileSync(join(folder, first.name), '');
-        const stalledAtMs = performance.now();
-        try {
-          await waitFor('another term', async () => (await other.api.cluster()).term > term);
-          assert.ok(performance.now() - stalledAtMs >= 5_000, 'it handed over too early');
-          await stage.serves();
-        } finally {
-          rmSync(join(folder, first.name));
-        }
-        await stage.voters(3);
-      },
-    );
-  });
+        first.pause();
+        await Promise.all([sleep(STALL_MS), cp(first.dataDir, stage.folderOf('copy'), { recursive: true })]);
+        first.resume();
+        await stage.serves();
+        assert.equal(await termOf(stage), term, 'after a stall');
 
-  test("keeps its master when etcd's leader dies or hangs, and says why it stops answering while etcd is gone", (t) =>
-    withEtcd(
-      t,
-      { nodes: 3, electionTimeoutMs, warnings: /This instance keeps trying|etcd works again/ },
-      async (stage, etcd) => {
+        const copy = await stage.runRefused('copy');
+        assert.equal(copy.code, 1, copy.stderr);
+        assert.match(copy.stderr, /another instance is running with a copy of this data folder/);
+        assert.ok(first.alive, first.stderr);
+        assert.equal(await termOf(stage), term, 'after the start of a copy');
+
+        await first.kill();
+        await stage.serves();
+        await first.start();
+        await stage.voters(3);
+        assert.notEqual(await stage.master(), first);
+        assert.equal(await termOf(stage), term + 1, 'after one death of a master');
+        t.diagnostic(`no answers for ${stage.watch.longestSilenceMs} ms`);
+      },
+
+      "keeps its master when etcd's leader dies or hangs, and says why it stops answering while etcd is gone": async (
+        stage,
+      ) => {
+        stage.allowWarnings(ETCD_LOST);
         const term = await termOf(stage);
         const first = await etcd.leader();
         await first.kill();
@@ -136,5 +93,52 @@ describe('a cluster with its log in etcd', { skip: missingPrograms('etcd') }, ()
         await stage.serves();
         await waitFor('all to report the end of the problem', () => logged(/etcd works again after \d+ s/));
       },
-    ));
+
+      'keeps its master when the slaves die': async (stage) => {
+        stage.allowWarnings(undefined);
+        const master = await stage.master();
+        const slaves = stage.alive.filter((member) => member !== master);
+        await Promise.all(slaves.map((slave) => slave.kill()));
+        // The nodes of etcd store the changes, so a single instance is enough.
+        await stage.serves();
+        await stage.assertNoElection();
+      },
+    })));
+
+  test('and an election timeout of 5 s', (t) => {
+    const folder = temporaryFolder();
+    const env = (name: string) => ({
+      env: { NODE_OPTIONS: `--import=${STALL_SERVING}`, SWARMKEEPER_TEST_STALL: join(folder, name) },
+    });
+    const members = { a: env('a'), b: env('b'), c: env('c') };
+    return withEtcd(t, { nodes: 1, electionTimeoutMs: 5_000, members }, () => ({
+      'replaces a master that is suspended, which answers nothing when it wakes': async (stage) => {
+        const first = await stage.master();
+        const term = await termOf(stage);
+        first.pause();
+        const second = await stage.master();
+        await stage.serves();
+        first.resume();
+        await stage.voters(3);
+        assert.equal(await stage.master(), second);
+        assert.equal(await termOf(stage), term + 1);
+        assert.ok(stage.watch.sources.length > 1, 'another instance must have answered');
+      },
+
+      'replaces a master whose serving thread stalls, but only after the election timeout': async (stage) => {
+        const [first, other] = [await stage.master(), await stage.slave()];
+        const term = await termOf(stage);
+        writeFileSync(join(folder, first.name), '');
+        const stalledAtMs = performance.now();
+        try {
+          await waitFor('another term', async () => (await other.api.cluster()).term > term);
+          assert.ok(performance.now() - stalledAtMs >= 5_000, 'it handed over too early');
+          await stage.serves();
+        } finally {
+          rmSync(join(folder, first.name));
+        }
+        await stage.voters(3);
+      },
+    }));
+  });
 });

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { type SmallDisk, smallDisk } from '../../src/runtime/testing/storage-faults.ts';
 import { type Stage, type StageMember, scenesUnderLoad } from './stage.ts';
 
-const ROOM_LEFT_BYTES = 256 << 10;
+const ROOM_LEFT_BYTES = 64 << 10;
 
 test('a full disk stops an instance; the others keep serving, and it catches up after a restart with more space', async (t) => {
   const disks = new Map<string, SmallDisk>();

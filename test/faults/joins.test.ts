@@ -2,28 +2,46 @@ import assert from 'node:assert/strict';
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { MINIMUM_TAIL_ENTRIES, TRIM_SLICE_ENTRIES } from '../../src/cluster/engine/log-messages.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceContents } from '../harness/announce-contents.ts';
-import { newInfoHash } from '../harness/udp-client.ts';
-import { scenesUnderLoad, underLoad } from './stage.ts';
+import type { TrackerApi } from '../harness/tracker-api.ts';
+import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
+import { scenesUnderLoad } from './stage.ts';
 
 /** Seconds until another member may replace a dead voter. */
 const REPLACE_AFTER = 2;
-
-test('an instance that starts during an election joins and gets all data', (t) =>
-  underLoad(t, {}, async (stage) => {
-    const master = await stage.master();
-    await Promise.all([master.kill(), stage.add('d')]);
-    await stage.serves();
-    await master.start();
-    await stage.voters(3);
-  }));
+/** Such an instance founds no cluster of its own. */
+const JOINING = { args: ['--expect', '3'] };
 
 test('joining', (t) =>
   scenesUnderLoad(
     t,
-    { args: ['--replace-after', String(REPLACE_AFTER)] },
+    // A single founder fills its log at a fraction of the cost.
     {
+      instances: 1,
+      members: { b: JOINING, c: JOINING },
+      args: ['--replace-after', String(REPLACE_AFTER), '--keep-log', '1'],
+    },
+    {
+      'two instances that start at the same time after the log was trimmed get the tables and the rest, and become voters':
+        async (stage) => {
+          const { api, clientPort } = await stage.master();
+          // Two MiB of names.
+          const name = 'n'.repeat(255);
+          const contents = Array.from({ length: 8_192 }, () => ({ infoHash: newInfoHash(), name, size: 1 }));
+          await announceContents(clientPort, contents);
+          await lengthenLog(api, clientPort);
+          await waitFor('the master to trim its log', async () => {
+            const { commitIndex } = await api.cluster();
+            return (await api.metric('log_entries')) < commitIndex - 1;
+          });
+          const [b] = await Promise.all([stage.add('b'), stage.add('c')]);
+          await stage.voters(3);
+          await stage.assertNoElection();
+          assert.notDeepEqual(await readdir(join(b.dataDir, 'snapshots')), []);
+        },
+
       'a slave whose data folder was deleted returns as a new member and replaces its old self': async (stage) => {
         const slave = await stage.slave();
         const before = (await slave.api.cluster()).self;
@@ -37,27 +55,14 @@ test('joining', (t) =>
         assert.deepEqual([voters.includes(self), voters.includes(before)], [true, false]);
         await stage.assertNoElection();
       },
-
-      'two instances that start at the same time both join and become voters': async (stage) => {
-        await Promise.all([stage.add('d'), stage.add('e')]);
-        await stage.voters(5);
-        await stage.assertNoElection();
-      },
     },
   ));
 
-test('an instance that joins after the log was trimmed gets a copy of the tables, then the remaining entries', (t) =>
-  underLoad(t, { args: ['--keep-log', '1'] }, async (stage) => {
-    const { api, clientPort } = await stage.master();
-    // Two MiB of names.
-    const contents = Array.from({ length: 8_192 }, () => ({ infoHash: newInfoHash(), name: 'n'.repeat(255), size: 1 }));
-    await announceContents(clientPort, contents);
-    await waitFor('the master to trim its log', async () => {
-      const { commitIndex } = await api.cluster();
-      return (await api.metric('log_entries')) < commitIndex - 1;
-    });
-    const [d] = await Promise.all([stage.add('d'), stage.add('e')]);
-    await stage.voters(5);
-    await stage.assertNoElection();
-    assert.notDeepEqual(await readdir(join(d.dataDir, 'snapshots')), []);
-  }));
+/** Adds entries until the log has enough to be trimmed. The load alone would need minutes. */
+async function lengthenLog(api: TrackerApi, clientPort: number): Promise<void> {
+  await using client = await UdpClient.open('127.0.0.1', clientPort);
+  const { commitIndex } = await api.cluster();
+  for (let entries = commitIndex; entries <= MINIMUM_TAIL_ENTRIES + TRIM_SLICE_ENTRIES; entries++) {
+    await client.announce({ infoHash: newInfoHash() });
+  }
+}

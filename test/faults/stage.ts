@@ -19,10 +19,9 @@ import { TrackerApi } from '../harness/tracker-api.ts';
 import { AnswerWatch } from './answer-watch.ts';
 import type { Target } from './client-socket.ts';
 import { ClusterLoad } from './cluster-load.ts';
+import { LOAD } from './load-level.ts';
 
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
-/** The cluster counts as serving once it has acknowledged this many more announces. */
-const SOME_ANNOUNCES = 200;
 
 export interface StageOptions {
   /** The number of founding instances, 3 by default. */
@@ -118,6 +117,9 @@ export class Stage implements AsyncDisposable {
   readonly #options: StageOptions;
   readonly #place: Topology;
   readonly #folder: string;
+  /** How many lines of each log have been checked. */
+  readonly #checkedLines = new Map<StageMember, number>();
+  #warnings: RegExp | undefined;
   #watch: AnswerWatch | undefined;
   #running: AsyncDisposable | undefined;
   #firstTerm = 0;
@@ -130,6 +132,7 @@ export class Stage implements AsyncDisposable {
     this.#options = options;
     this.#place = options.place ?? LOOPBACK;
     this.#folder = folder;
+    this.#warnings = options.warnings;
     const instances = () => [...this.members.values()].map(({ host, clientPort: port }) => ({ host, port }));
     this.load = new ClusterLoad({ group: this.network.group, instances, client: this.#place.client });
   }
@@ -219,15 +222,20 @@ export class Stage implements AsyncDisposable {
 
   /** Waits until the master reports this number of living voters. */
   async voters(count: number): Promise<void> {
+    const hasAll = ({ members }: Cluster) => members.filter(({ voter, alive }) => voter && alive).length === count;
+    let master: StageMember | undefined;
     await waitFor(`${count} voters`, async () => {
-      const { members } = await (await this.master()).api.cluster();
-      return members.filter(({ voter, alive }) => voter && alive).length === count;
+      // Most attempts end here, with one request in place of one for each instance.
+      const known = master?.alive ? await master.api.cluster() : undefined;
+      if (known !== undefined && known.master === known.self && !hasAll(known)) return false;
+      master = await this.master();
+      return hasAll(await master.api.cluster());
     });
   }
 
   /** Waits until the cluster has acknowledged more announces and answered a new multicast request. */
   async serves(): Promise<void> {
-    await this.load.acknowledges(SOME_ANNOUNCES);
+    await this.load.acknowledges(LOAD.someAnnounces);
     await this.watch.answered();
   }
 
@@ -239,15 +247,17 @@ export class Stage implements AsyncDisposable {
     assert.equal(this.watch.sources.length, 1, `answers came from ${this.watch.sources.join(', ')}`);
   }
 
+  /** Checks the logs so far, and then replaces `StageOptions.warnings`. So a scene's warnings are not allowed in the others. */
+  allowWarnings(warnings: RegExp | undefined): void {
+    this.#checkLogs();
+    this.#warnings = warnings;
+  }
+
   /** Stops the instances, and checks their exit codes and logs. */
   async end(): Promise<void> {
     const ended = await Promise.all(this.alive.map(({ instance }) => instance.stop()));
     for (const { code, signal, stderr } of ended) assert.deepEqual([code, signal], [0, null], stderr);
-    for (const { name, stderr } of [...this.#replaced, ...this.members.values()]) {
-      const lines = withoutStalls(stderr).split('\n');
-      const unexpected = lines.filter((line) => line !== '' && !this.#options.warnings?.test(line));
-      assert.deepEqual(unexpected, [], `${name} has logged something unexpected`);
-    }
+    this.#checkLogs();
   }
 
   /**
@@ -293,6 +303,15 @@ export class Stage implements AsyncDisposable {
       await this.#watch?.close();
       await Promise.all([...this.members.values()].map((member) => member.kill()));
       await rm(this.#folder, { recursive: true, force: true });
+    }
+  }
+
+  #checkLogs(): void {
+    for (const member of [...this.#replaced, ...this.members.values()]) {
+      const lines = withoutStalls(member.stderr).match(/.+/g) ?? [];
+      const unexpected = lines.slice(this.#checkedLines.get(member)).filter((line) => !this.#warnings?.test(line));
+      assert.deepEqual(unexpected, [], `${member.name} has logged something unexpected`);
+      this.#checkedLines.set(member, lines.length);
     }
   }
 

@@ -2,7 +2,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { isMainThread, workerData } from 'node:worker_threads';
 
 // Loaded with `--import` into every thread of an instance. While the file SWARMKEEPER_TEST_STALL exists, the thread that answers
-// clients is stuck in a loop. All other threads keep running. It removes the file SWARMKEEPER_TEST_END when that appears, and
+// clients is blocked. All other threads keep running. It removes the file SWARMKEEPER_TEST_END when that appears, and
 // then throws an error or, with SWARMKEEPER_TEST_HANGS, hangs forever. With SWARMKEEPER_TEST_READER, all this happens to the further serve
 // threads instead.
 
@@ -13,14 +13,18 @@ const own = process.env.SWARMKEEPER_TEST_READER === undefined ? 'hosts' : 'share
 const answersClients = !isMainThread && workerData?.[own] !== undefined && workerData.intervalSeconds !== undefined;
 if (answersClients && file !== undefined) {
   setInterval(() => {
-    while (existsSync(file));
+    while (existsSync(file)) block(LOOK_MS);
   }, LOOK_MS).unref();
 }
 if (answersClients && end !== undefined) {
   setInterval(() => {
     if (!existsSync(end)) return;
     rmSync(end);
-    if (hangs !== undefined) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+    if (hangs !== undefined) block(Number.POSITIVE_INFINITY);
     throw new Error('a planted bug');
   }, LOOK_MS).unref();
+}
+
+function block(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }

@@ -15,24 +15,32 @@ import {
 import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
+import { formatGroup, testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
+import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
 import { type Stage, scenesUnderLoad } from './stage.ts';
 
 const HOST = '127.0.0.1';
 const REFUSED = 'member_messages_refused_total';
 const REFUSALS = /refused from the members' network/;
+const OTHER_CLUSTER = /another cluster with this name runs at 127\.0\.0\.1 \([0-9a-f-]+\): they never merge/;
 /** Long enough for several keepalives of every member. */
 const A_WHILE_MS = 1_000;
 const GARBAGE = 200;
+const WITH_KEY = ['--key-file', keyFile()];
 
 test('a cluster with a key', (t) =>
   scenesUnderLoad(
     t,
-    { args: ['--key-file', keyFile()], warnings: REFUSALS },
+    { args: WITH_KEY, warnings: OTHER_CLUSTER },
     {
+      'never merges with another cluster of the same name and key: each keeps its own data and reports the other':
+        meetOtherCluster,
+
       'refuses and counts garbage, replayed datagrams and connections without the key, and nothing changes': async (
         stage,
       ) => {
+        stage.allowWarnings(REFUSALS);
         const recorded: Uint8Array[] = [];
         const wire = await hear(t, stage, recorded);
         await waitFor('datagrams to record', () => recorded.length > 30);
@@ -83,6 +91,44 @@ test('a cluster with a key', (t) =>
         },
     },
   ));
+
+async function meetOtherCluster(stage: Stage): Promise<void> {
+  const dataDir = temporaryFolder();
+  const elsewhere = testNetwork();
+  assert.equal(elsewhere.cluster, stage.network.cluster);
+  const infoHash = newInfoHash();
+  const founded = await startSwarmkeeper({ dataDir, network: elsewhere, args: WITH_KEY });
+  await using client = await UdpClient.open('127.0.0.1', founded.clientPort);
+  await client.announce({ infoHash });
+  assert.equal((await founded.stop()).code, 0);
+
+  // Restart it in the multicast group of the other cluster's members.
+  await using other = await startSwarmkeeper({
+    dataDir,
+    network: elsewhere,
+    args: [...WITH_KEY, '--member-group', formatGroup(stage.network.memberGroup)],
+  });
+  const otherApi = new TrackerApi(other);
+  await waitFor('both clusters to report each other', () =>
+    [other.process, ...stage.alive].every(({ stderr }) => OTHER_CLUSTER.test(stderr)),
+  );
+  // A restarted instance must still not join the other cluster.
+  const slave = await stage.slave();
+  await slave.kill();
+  await slave.start();
+  await stage.voters(3);
+  const { master, self, members } = await otherApi.cluster();
+  assert.deepEqual([master, members.length], [self, 1]);
+  assert.deepEqual(
+    (await otherApi.contents()).map(({ sha1 }) => sha1),
+    [Buffer.from(infoHash).toString('hex')],
+  );
+  for (const { api } of stage.alive) {
+    assert.equal(await api.content(infoHash), undefined);
+    assert.equal((await api.cluster()).members.length, 3);
+  }
+  await stage.assertNoElection();
+}
 
 function keyFile(): string {
   const path = join(temporaryFolder(), 'key');

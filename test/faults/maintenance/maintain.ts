@@ -12,8 +12,12 @@ export const SEED = Number(process.env.SEED ?? 1);
 /** The limit for a test that hangs. Here, six subtests with 23 starts of instances share it. */
 export const TIMEOUT_MS = 450_000;
 
-/** Does every task of maintenance once, under load. The checks of the stage follow each task. */
-export async function maintain(t: TestContext, transport: 'udp' | 'jms'): Promise<void> {
+/** `grow` includes shrinking again. */
+export const TASKS = ['replaceDisks', 'grow', 'changeAddresses', 'delayNames', 'changeKey'] as const;
+export type Task = (typeof TASKS)[number];
+
+/** Does each of these tasks once, under load. The checks of the stage follow each task. */
+export async function maintain(t: TestContext, transport: 'udp' | 'jms', chosen: readonly Task[]): Promise<void> {
   await using folder = await temporaryFolder();
   await using lan = await Lan.open(MACHINES);
   await lan.separate({ block: 'groups' });
@@ -21,7 +25,7 @@ export async function maintain(t: TestContext, transport: 'udp' | 'jms'): Promis
   await using broker = transport === 'jms' ? await startArtemis({ host: '0.0.0.0' }) : undefined;
   const site = new Site(folder.path, lan, broker);
   const random = new Random(SEED);
-  const tasks = random.shuffled(['replaceDisks', 'grow', 'changeAddresses', 'delayNames', 'changeKey']);
+  const tasks = random.shuffled<Task | 'shrink'>([...chosen]);
   // The other tasks are harder with three voters than with five, and much cheaper.
   tasks.splice(tasks.indexOf('grow') + 1, 0, 'shrink');
 

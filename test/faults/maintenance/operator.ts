@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../src/runtime/testing/random.ts';
 import { waitFor } from '../../../src/runtime/testing/wait-for.ts';
 import { runSwarmkeeper } from '../../harness/start-swarmkeeper.ts';
+import { LOAD } from '../load-level.ts';
 import type { Stage } from '../stage.ts';
 import { INSTANCES, type Site } from './site.ts';
 
-/** More than can have been in flight when an instance stopped. */
-const NEW_ANNOUNCES = 50;
+/** Without a pause, the commands would keep a core busy. */
+const STATUS_PAUSE_MS = 500;
 
 /** Maintains a cluster. Only `/readyz` and the advice of `status` tell it when to take the next step. */
 export class Operator {
@@ -78,6 +80,7 @@ export class Operator {
       const { warnings, members } = JSON.parse(stdout);
       const advised = /`swarmkeeper (members remove .*?)`/.exec(warnings.join())?.[1];
       if (advised !== undefined) await this.#run(advised);
+      else if (warnings.length > 0) await sleep(STATUS_PAUSE_MS);
       if (warnings.length > 0) throw new Error(warnings.join('\n'));
       return members.length === running.length;
     });
@@ -96,7 +99,7 @@ export class Operator {
     for (const name of this.#running()) {
       await this.#stop(name);
       await whileStopped?.(name);
-      await this.#stage.load.acknowledges(NEW_ANNOUNCES);
+      await this.#stage.load.acknowledges(LOAD.someAnnounces);
       await this.#start([name]);
       await this.#ready([name]);
     }

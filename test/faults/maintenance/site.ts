@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatMemberKey, generateMemberKey } from '../../../src/cluster/transport/member-key.ts';
+import { scaled } from '../../../src/runtime/testing/variants.ts';
 import type { TestBroker } from '../../harness/brokers/broker.ts';
 import { SWARMKEEPER } from '../../harness/start-swarmkeeper.ts';
 import { CLIENT, type Lan } from '../../network/lan.ts';
@@ -11,7 +12,7 @@ export const INSTANCES = ['a', 'b', 'c', 'd', 'e'];
 export const MACHINES = ['m1', 'm2', 'm3', 'm4', 'm5', 'm6'];
 const FIRST_CLIENT_PORT = 7_001;
 /** Longer than an instance needs to start, so that a replacement spends some time without a vote. */
-const REPLACE_AFTER_SECONDS = 6;
+const REPLACE_AFTER_SECONDS = scaled({ usual: 4, soak: 6 });
 
 const WARNINGS = [
   /the name \S+ \(--\w+\) (cannot be looked up|works now|leads to|has moved)/,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { scaled } from '../runtime/testing/variants.ts';
 import type { LogClient } from './engine/log-client.ts';
 import { MAX_MEMBER_MESSAGE_BYTES } from './engine/message-flow.ts';
 import { until } from './raft/testing/test-cluster.ts';
@@ -112,7 +113,9 @@ export function describeReplicatedLog(name: string, start: (t: TestContext) => P
     shared('keeps a lagging subscriber within its window, however long the backlog is', async (log) => {
       const proposer = await log.connect();
       const batchBytes = 50_000;
-      for (let i = 0; i < 400; i += 50) {
+      // More than the 4 MiB that etcd returns in one reply.
+      const backlog = scaled({ usual: 100, soak: 400 });
+      for (let i = 0; i < backlog; i += 50) {
         await Promise.all(Array.from({ length: 50 }, () => proposer.propose(new Uint8Array(batchBytes))));
       }
       const slow = await log.connect();
@@ -126,7 +129,7 @@ export function describeReplicatedLog(name: string, start: (t: TestContext) => P
         {
           apply: () => {
             worst = Math.max(worst, ++outstanding);
-            if (++total === 420) done.resolve();
+            if (++total === backlog + 20) done.resolve();
           },
           delivered: (index) => {
             setImmediate(() => {

@@ -38,18 +38,48 @@ describe('instances that keep their log in etcd', { skip: missingPrograms('etcd'
       (each) => startEtcdLog({ ...each, etcd: { urls: urlsOf(each.name) } }),
     );
 
-  it('have one master, which all know and which alone may answer', async (t) => {
+  it('in one cluster', async (t) => {
     const cluster = clusterOf(t);
     const master = await cluster.form();
-    const { self } = master.client.status;
-    await until(() => cluster.alive.every(({ client }) => client.status.master === self), 'all know the master');
-    await connected(cluster);
-    assert.deepEqual(cluster.answering, [master]);
-    const [slave] = cluster.alive.filter((member) => member !== master);
-    assert.equal(slave.client.mayAnswer(), false);
-    assert.equal(slave.client.status.role, 'slave');
-    await assert.rejects(slave.client.propose(bytes('x')), { code: 'NOT_MASTER', master: self });
-    await until(() => slave.client.status.members.every(({ name }) => name !== ''), 'all have names');
+
+    await t.test('have one master, which all know and which alone may answer', async () => {
+      const { self } = master.client.status;
+      await until(() => cluster.alive.every(({ client }) => client.status.master === self), 'all know the master');
+      await connected(cluster);
+      assert.deepEqual(cluster.answering, [master]);
+      const [slave] = cluster.alive.filter((member) => member !== master);
+      assert.equal(slave.client.mayAnswer(), false);
+      assert.equal(slave.client.status.role, 'slave');
+      await assert.rejects(slave.client.propose(bytes('x')), { code: 'NOT_MASTER', master: self });
+      await until(() => slave.client.status.members.every(({ name }) => name !== ''), 'all have names');
+    });
+
+    await t.test('deliver messages to each other', async () => {
+      const [slave] = cluster.alive.filter((member) => member !== master);
+      const heard: string[] = [];
+      master.client.onMessage((from, message) => heard.push(`${from} ${Buffer.from(message)}`));
+      const { self } = slave.client.status;
+      await connected(cluster);
+      slave.client.send(master.log.identity.member, bytes('a request'));
+      await until(() => heard.length > 0, 'the message arrives');
+      assert.deepEqual(heard, [`${self} a request`]);
+    });
+
+    await t.test('remove a dead member on request, and no other', async () => {
+      const [slave, other] = cluster.alive.filter((member) => member !== master);
+      const dead = slave.log.identity.member;
+      await connected(cluster);
+      await assert.rejects(master.client.removeMember(dead), { code: 'MEMBER_ALIVE' });
+      await assert.rejects(master.client.removeMember('nobody'), { code: 'NO_MEMBER' });
+      await assert.rejects(other.client.removeMember(dead), { code: 'NOT_MASTER' });
+      await slave.close();
+      await until(() => master.client.status.members.some(({ id, alive }) => id === dead && !alive), 'it is dead');
+      await master.client.removeMember(dead);
+      await until(
+        () => [master, other].every(({ client }) => client.status.members.every(({ id }) => id !== dead)),
+        'all know that it was removed',
+      );
+    });
   });
 
   it('replace a dead master immediately and lose no acknowledged entry', async (t) => {
@@ -213,41 +243,10 @@ describe('instances that keep their log in etcd', { skip: missingPrograms('etcd'
     assert.match(b.warnings, /the watch of etcd has/, 'it had to read the log again');
   });
 
-  it('deliver messages to each other', async (t) => {
-    const cluster = clusterOf(t);
-    const master = await cluster.form();
-    const [slave] = cluster.alive.filter((member) => member !== master);
-    const heard: string[] = [];
-    master.client.onMessage((from, message) => heard.push(`${from} ${Buffer.from(message)}`));
-    const { self } = slave.client.status;
-    await connected(cluster);
-    slave.client.send(master.log.identity.member, bytes('a request'));
-    await until(() => heard.length > 0, 'the message arrives');
-    assert.deepEqual(heard, [`${self} a request`]);
-  });
-
   it('find each other through etcd where multicast does not reach', async (t) => {
     const cluster = clusterOf(t);
     for (const name of ['a', 'b', 'c']) await cluster.start(name, { network: loopbackNetwork() });
     await connected(cluster);
-  });
-
-  it('remove a dead member on request, and no other', async (t) => {
-    const cluster = clusterOf(t);
-    const master = await cluster.form();
-    const [slave, other] = cluster.alive.filter((member) => member !== master);
-    const dead = slave.log.identity.member;
-    await connected(cluster);
-    await assert.rejects(master.client.removeMember(dead), { code: 'MEMBER_ALIVE' });
-    await assert.rejects(master.client.removeMember('nobody'), { code: 'NO_MEMBER' });
-    await assert.rejects(other.client.removeMember(dead), { code: 'NOT_MASTER' });
-    await slave.close();
-    await until(() => master.client.status.members.some(({ id, alive }) => id === dead && !alive), 'it is dead');
-    await master.client.removeMember(dead);
-    await until(
-      () => [master, other].every(({ client }) => client.status.members.every(({ id }) => id !== dead)),
-      'all know that it was removed',
-    );
   });
 
   it('raise the feature level once all members support it, and refuse older programs from then on', async (t) => {

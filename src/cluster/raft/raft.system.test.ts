@@ -97,27 +97,76 @@ describe('an instance that was told of another member', () => {
 });
 
 describe('raft log of three', () => {
-  it('elects one master, which all members know and which alone may answer', async (t) => {
+  it('in one cluster', async (t) => {
     const cluster = new TestCluster(t, { expect: 3 });
     await cluster.form();
-    const master = await cluster.knownMaster();
-    const { self } = master.client.status;
-    assert.ok(cluster.alive.every((member) => member === master || !member.client.mayAnswer()));
-    const [slave] = cluster.alive.filter((member) => member !== master);
-    await assert.rejects(slave.client.propose(bytes('x')), { code: 'NOT_MASTER', master: self });
-    const ids = cluster.alive.map(({ log }) => log.identity.member).sort();
-    await until(() => slave.client.status.members.every(({ alive, name }) => alive && name !== ''), 'all are alive');
-    assert.deepEqual(
-      slave.client.status.members.map(({ id }) => id),
-      ids,
-    );
-    assert.ok(slave.client.status.members.every(({ voter }) => voter));
-    const linked = () =>
-      slave.client.status.members.filter(
-        ({ roundTripMs = 0, connection }) => roundTripMs > 0 && roundTripMs < 1_000 && connection === 'multicast',
+
+    await t.test('elects one master, which all members know and which alone may answer', async () => {
+      const master = await cluster.knownMaster();
+      const { self } = master.client.status;
+      assert.ok(cluster.alive.every((member) => member === master || !member.client.mayAnswer()));
+      const [slave] = cluster.alive.filter((member) => member !== master);
+      await assert.rejects(slave.client.propose(bytes('x')), { code: 'NOT_MASTER', master: self });
+      const ids = cluster.alive.map(({ log }) => log.identity.member).sort();
+      await until(() => slave.client.status.members.every(({ alive, name }) => alive && name !== ''), 'all are alive');
+      assert.deepEqual(
+        slave.client.status.members.map(({ id }) => id),
+        ids,
       );
-    await until(() => linked().length === 2, 'the round trips to the others are measured');
-    assert.ok(linked().every(({ id }) => id !== slave.log.identity.member));
+      assert.ok(slave.client.status.members.every(({ voter }) => voter));
+      const linked = () =>
+        slave.client.status.members.filter(
+          ({ roundTripMs = 0, connection }) => roundTripMs > 0 && roundTripMs < 1_000 && connection === 'multicast',
+        );
+      await until(() => linked().length === 2, 'the round trips to the others are measured');
+      assert.ok(linked().every(({ id }) => id !== slave.log.identity.member));
+    });
+
+    await t.test('delivers messages between instances in order to every listening client', async () => {
+      const master = await cluster.master();
+      await cluster.complete();
+      const [slave, other] = cluster.alive.filter((member) => member !== master);
+      const second = await LogClient.connect(master.log.connect());
+      const heard: string[] = [];
+      const heardBySecond: string[] = [];
+      const note = (list: string[]) => (from: string, message: Uint8Array) => {
+        assert.equal(from, slave.log.identity.member);
+        assert.equal(message.byteLength, message.buffer.byteLength, 'the bytes are its own');
+        list.push(`${message.length} ${message[0]} ${message.at(-1)}`);
+      };
+      master.client.onMessage(note(heard));
+      const stop = second.onMessage(note(heardBySecond));
+      other.client.onMessage(() => assert.fail('it was for the master'));
+      const replies: string[] = [];
+      slave.client.onMessage((from, message) => replies.push(`${from} ${Buffer.from(message)}`));
+      const sizes = [1, 64, 17_000, 65_000, MAX_MEMBER_MESSAGE_BYTES, 0, 5];
+      for (const [i, size] of sizes.entries()) {
+        slave.client.send(master.log.identity.member, new Uint8Array(size).fill(i));
+      }
+      const expected = sizes.map((size, i) => (size === 0 ? '0 undefined undefined' : `${size} ${i} ${i}`));
+      await until(() => heard.length === sizes.length && heardBySecond.length === sizes.length, 'all were heard');
+      assert.deepEqual(heard, expected);
+      assert.deepEqual(heardBySecond, expected);
+      stop();
+      slave.client.send(master.log.identity.member, bytes('more'));
+      await until(() => heard.length === sizes.length + 1, 'one still listens');
+      assert.equal(heardBySecond.length, sizes.length);
+      second.send(slave.log.identity.member, bytes('an answer'));
+      await until(() => replies.length > 0, 'the answer came');
+      assert.deepEqual(replies, [`${master.log.identity.member} an answer`]);
+    });
+
+    await t.test('hands mastership over on request and when the master stops', async () => {
+      const first = await cluster.knownMaster();
+      await first.client.transferMastership();
+      const second = await cluster.knownMaster();
+      assert.notEqual(second, first);
+      assert.equal(first.client.mayAnswer(), false);
+      await assert.rejects(first.client.transferMastership(), /not the master/);
+      await second.close();
+      const third = await cluster.master();
+      await third.client.propose(bytes('still here'));
+    });
   });
 
   it('loses no acknowledged entry with its master, elects another and readmits the old one', async (t) => {
@@ -262,20 +311,6 @@ describe('raft log of three', () => {
     }
   });
 
-  it('hands mastership over on request and when the master stops', async (t) => {
-    const cluster = new TestCluster(t, { expect: 3 });
-    await cluster.form();
-    const first = await cluster.knownMaster();
-    await first.client.transferMastership();
-    const second = await cluster.knownMaster();
-    assert.notEqual(second, first);
-    assert.equal(first.client.mayAnswer(), false);
-    await assert.rejects(first.client.transferMastership(), /not the master/);
-    await second.close();
-    const third = await cluster.master();
-    await third.client.propose(bytes('still here'));
-  });
-
   it('removes a dead member on request if another has caught up to take its place', async (t) => {
     const cluster = new TestCluster(t, { expect: 3 });
     const master = await cluster.form();
@@ -297,41 +332,6 @@ describe('raft log of three', () => {
     assert.equal(master.client.status.members.filter(({ voter }) => voter).length, 3);
     await assert.rejects(master.client.removeMember(dead), { code: 'NO_MEMBER' });
     await master.client.propose(bytes('still here'));
-  });
-
-  it('delivers messages between instances in order to every listening client', async (t) => {
-    const cluster = new TestCluster(t, { expect: 3 });
-    const master = await cluster.form();
-    await cluster.complete();
-    const [slave, other] = cluster.alive.filter((member) => member !== master);
-    const second = await LogClient.connect(master.log.connect());
-    const heard: string[] = [];
-    const heardBySecond: string[] = [];
-    const note = (list: string[]) => (from: string, message: Uint8Array) => {
-      assert.equal(from, slave.log.identity.member);
-      assert.equal(message.byteLength, message.buffer.byteLength, 'the bytes are its own');
-      list.push(`${message.length} ${message[0]} ${message.at(-1)}`);
-    };
-    master.client.onMessage(note(heard));
-    const stop = second.onMessage(note(heardBySecond));
-    other.client.onMessage(() => assert.fail('it was for the master'));
-    const replies: string[] = [];
-    slave.client.onMessage((from, message) => replies.push(`${from} ${Buffer.from(message)}`));
-    const sizes = [1, 64, 17_000, 65_000, MAX_MEMBER_MESSAGE_BYTES, 0, 5];
-    for (const [i, size] of sizes.entries()) {
-      slave.client.send(master.log.identity.member, new Uint8Array(size).fill(i));
-    }
-    const expected = sizes.map((size, i) => (size === 0 ? '0 undefined undefined' : `${size} ${i} ${i}`));
-    await until(() => heard.length === sizes.length && heardBySecond.length === sizes.length, 'all were heard');
-    assert.deepEqual(heard, expected);
-    assert.deepEqual(heardBySecond, expected);
-    stop();
-    slave.client.send(master.log.identity.member, bytes('more'));
-    await until(() => heard.length === sizes.length + 1, 'one still listens');
-    assert.equal(heardBySecond.length, sizes.length);
-    second.send(slave.log.identity.member, bytes('an answer'));
-    await until(() => replies.length > 0, 'the answer came');
-    assert.deepEqual(replies, [`${master.log.identity.member} an answer`]);
   });
 
   it('drops messages rather than delay consensus', async (t) => {

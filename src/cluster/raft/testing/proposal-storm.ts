@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { LogClient } from '../../engine/log-client.ts';
 import { startRaftLog } from '../raft.ts';
 import { printLine } from './test-processes.ts';
+import './bundled-threads.ts';
 
 // The process that tests kill. While it may answer clients, it proposes continuously and prints "index batch" for each
 // acknowledged entry. Arguments: folder, name, number of founders, host and port of the members' group.

@@ -13,6 +13,7 @@ import type { RunningLog } from '../../engine/running-log.ts';
 import type { Subscriber } from '../../engine/subscription.ts';
 import type { MemberNetwork } from '../../transport/open-transport.ts';
 import { type RaftLogOptions, startRaftLog } from '../raft.ts';
+import './bundled-threads.ts';
 
 /** A network on loopback whose group no other test uses. */
 export function loopbackNetwork(): MemberNetwork {

@@ -4,6 +4,7 @@ import rhea from 'rhea';
 import { type ArtemisBroker, STRANGER, startArtemis } from '../../../../test/harness/brokers/artemis.ts';
 import { freePorts } from '../../../../test/harness/free-ports.ts';
 import { missingArtemis } from '../../../../test/harness/programs.ts';
+import { inSoak } from '../../../runtime/testing/variants.ts';
 import { DatagramSeal } from '../datagram-seal.ts';
 import { generateMemberKey } from '../member-key.ts';
 import {
@@ -32,7 +33,10 @@ describe('members that talk through Artemis', { skip: missingArtemis() }, () => 
   after(() => broker[Symbol.asyncDispose]());
 
   describeMemberTransport('jms with a key', async () => networkAt(broker, generateMemberKey()));
-  describeMemberTransport('jms without a key, on loopback', async () => networkAt(broker, null));
+  // In CI, the members of raft-through-broker.system.test.ts have no key.
+  for (const none of inSoak(null)) {
+    describeMemberTransport('jms without a key, on loopback', async () => networkAt(broker, none));
+  }
 
   interface Member extends Heard {
     readonly transport: MemberTransport;
@@ -66,20 +70,21 @@ describe('members that talk through Artemis', { skip: missingArtemis() }, () => 
     until(() => warnings.some((warning) => text.test(warning)), `a warning like ${text}`);
 
   it('waits for a broker that is missing at the start, and reconnects when it has died', async (t) => {
-    await broker.stop();
     const startedAt = performance.now();
-    const members = [join(t, 'late'), join(t, 'late')];
-    await warned(members[0], /amqp:\/\/127\.0\.0\.1:\d+ does not run: .*keeps trying/);
-    await broker.start();
-    await connected(...members);
-    await warned(members[0], /works again/);
+    const early = [join(t, 'early'), join(t, 'early')];
+    await connected(...early);
     await broker.stop();
-    await until(() => members.every(({ transport }) => transport.peers().length === 0), 'the loss');
-    assert.deepEqual(members[0].events, ['connected peer/1', 'disconnected peer/1: unreachable']);
+    await until(() => early.every(({ transport }) => transport.peers().length === 0), 'the loss');
+    assert.deepEqual(early[0].events, ['connected peer/1', 'disconnected peer/1: unreachable']);
+    const late = [join(t, 'late'), join(t, 'late')];
+    await warned(late[0], /amqp:\/\/127\.0\.0\.1:\d+ does not run: .*keeps trying/);
     await broker.start();
-    await connected(...members);
+    await connected(...early);
+    await connected(...late);
+    await warned(late[0], /works again/);
+    const warnings = [...early[0].warnings, ...late[0].warnings];
     const most = 6 + (performance.now() - startedAt) / REPORT_MS;
-    assert.ok(members[0].warnings.length <= most, members[0].warnings.join('\n'));
+    assert.ok(warnings.length <= most, warnings.join('\n'));
   });
 
   it('turns to another broker if one is gone or has fallen silent', async (t) => {

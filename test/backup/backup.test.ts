@@ -9,8 +9,9 @@ import { after, before, test } from 'node:test';
 import { smallDisk } from '../../src/runtime/testing/storage-faults.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { restoreBackup } from '../../src/tracker/backup/restore-backup.ts';
-import { AnnounceLoad } from '../harness/announce-load.ts';
-import { startCluster } from '../harness/start-cluster.ts';
+import { ClusterLoad } from '../faults/cluster-load.ts';
+import { LOAD } from '../faults/load-level.ts';
+import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import { runSwarmkeeper, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { testNetwork } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
@@ -42,7 +43,7 @@ function restore(file: string, data: string) {
   return runSwarmkeeper(['restore', file, '--data', data]);
 }
 
-test('a backup of any instance under load has everything that was acknowledged before, and founds a new cluster', async () => {
+test('a backup of any instance under load has everything that was acknowledged before, and founds a new cluster', async (t) => {
   const sequence = new Sequence();
   const denied = newInfoHash();
   const backups: { file: string; least: number; most: number }[] = [];
@@ -50,11 +51,13 @@ test('a backup of any instance under load has everything that was acknowledged b
     await using cluster = await startCluster();
     const master = await cluster.master();
     await new TrackerApi(master).addToList('deny', denied);
-    const load = new AnnounceLoad();
-    await using _load = await load.start(master);
-    await using _sequence = sequence.run(master.clientPort);
+    const host = '127.0.0.1';
+    const instances = () => [{ host, port: master.clientPort }];
+    const load = new ClusterLoad({ group: cluster.group, instances, client: host });
+    await using running = await load.start();
+    await using announcing = sequence.run(master.clientPort);
     for (const { clientPort, dataDir } of [master, (await cluster.slaves())[0]]) {
-      await load.acknowledges(500);
+      await load.acknowledges(LOAD.someAnnounces);
       const file = join(folder.path, `live-${clientPort}`);
       const least = sequence.acknowledged;
       assert.equal((await backup(clientPort, file)).complete, true);
@@ -62,6 +65,11 @@ test('a backup of any instance under load has everything that was acknowledged b
       backups.push({ file, least, most: sequence.acknowledged + 1 });
       assert.deepEqual(await readdir(join(dataDir, 'snapshots')), []);
     }
+    await announcing[Symbol.asyncDispose]();
+    await running[Symbol.asyncDispose]();
+    await t.test('an instance that has lost the others still makes a backup, and says that it may lack changes', () =>
+      backUpSurvivor(cluster),
+    );
   }
   for (const { file, least, most } of backups) {
     const dataDir = `${file}.data`;
@@ -88,8 +96,7 @@ test('a backup of any instance under load has everything that was acknowledged b
   }
 });
 
-test('an instance that has lost the others still makes a backup, and says that it may lack changes', async () => {
-  await using cluster = await startCluster();
+async function backUpSurvivor(cluster: TestCluster): Promise<void> {
   const master = await cluster.master();
   const [survivor, other] = await cluster.slaves();
   for (const instance of [other, master]) await instance.stop('SIGKILL');
@@ -98,7 +105,7 @@ test('an instance that has lost the others still makes a backup, and says that i
   const { code, stderr } = await runSwarmkeeper(['backup', file, '--tracker', `127.0.0.1:${survivor.clientPort}`]);
   assert.equal(code, 0, stderr);
   assert.match(stderr, /the cluster has no master, so the newest changes may be missing/);
-});
+}
 
 test('a damaged or incomplete backup is refused, and no folder is created', async () => {
   const whole = await readFile(sample);

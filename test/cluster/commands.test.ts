@@ -5,22 +5,7 @@ import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import { runSwarmkeeper, startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
-import { stopAll } from './caught-up.ts';
 import { formed } from './formed.ts';
-
-test('step-down through any instance makes another one the master, and all of them keep running', async () => {
-  await using cluster = await startCluster();
-  const before = await cluster.master();
-  const [slave] = await cluster.slaves();
-  const stepDown = await runSwarmkeeper(['step-down', '--json', '--tracker', `127.0.0.1:${slave.clientPort}`]);
-  assert.equal(stepDown.code, 0, stepDown.stderr);
-  const after = await cluster.master();
-  assert.notEqual(after, before);
-  const { self } = await new TrackerApi(after).cluster();
-  assert.equal(JSON.parse(stepDown.stdout).master, self);
-  assert.equal((await formed(before, 3)).master, self);
-  await stopAll(cluster);
-});
 
 test('instances with the key form a cluster; one without it stays out, and its messages are counted', async () => {
   await using folder = await temporaryFolder();

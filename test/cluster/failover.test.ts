@@ -12,19 +12,61 @@ import {
   scrapeQuery,
 } from '../harness/http-tracker.ts';
 import { exchange, RawConnection } from '../harness/raw-connection.ts';
-import { startCluster } from '../harness/start-cluster.ts';
+import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, newTransactionId } from '../harness/udp-client.ts';
-import { caughtUp, stopAll } from './caught-up.ts';
+import { caughtUp } from './caught-up.ts';
+import { formed } from './formed.ts';
 import { OpenClient } from './open-client.ts';
+import { sharedCluster } from './shared-cluster.ts';
 
 const HOST = '127.0.0.1';
 /** Number of consecutive handovers. */
 const HANDOVERS = 6;
 
 describe('clients of a slave whose master changes', () => {
+  const shared = sharedCluster();
+
+  test('get answers after each of many handovers that a slave was asked to start', async () => {
+    const cluster = shared();
+    const infoHash = newInfoHash();
+    await using client = await OpenClient.open();
+    const { connectionId } = (await client.connect(cluster.group)).reply;
+    const { term } = await cluster.statusOf(0);
+    for (let turn = 1; turn <= HANDOVERS; turn++) {
+      const old = await cluster.master();
+      const [asked] = await cluster.slaves();
+      const reply = await new TrackerApi(asked).request('POST', '/api/v1/cluster/step-down');
+      assert.equal(reply.status, 200, reply.body.toString());
+      const shown = ClusterSchema.parse(JSON.parse(reply.body.toString()));
+      const master = await cluster.master();
+      assert.notEqual(master, old);
+      const { self } = await new TrackerApi(master).cluster();
+      assert.deepEqual([shown.master, shown.term], [self, term + turn]);
+      for (const { clientPort: port } of cluster.living) {
+        const { reply } = await client.announce({ host: HOST, port }, { connectionId, infoHash, port: turn });
+        assert.equal(reply.leechers, turn);
+      }
+    }
+    await cluster.agree();
+    assert.deepEqual(client.repeated, []);
+  });
+
+  test('can use `step-down` to make another instance the master, and all instances keep running', async () => {
+    const cluster = shared();
+    const before = await cluster.master();
+    const [slave] = await cluster.slaves();
+    const stepDown = await runSwarmkeeper(['step-down', '--json', '--tracker', `127.0.0.1:${slave.clientPort}`]);
+    assert.equal(stepDown.code, 0, stepDown.stderr);
+    const after = await cluster.master();
+    assert.notEqual(after, before);
+    const { self } = await new TrackerApi(after).cluster();
+    assert.equal(JSON.parse(stepDown.stdout).master, self);
+    assert.equal((await formed(before, 3)).master, self);
+  });
+
   test('get answers from the new master through the same slave, and keep their connection IDs', async () => {
-    await using cluster = await startCluster();
+    const cluster = shared();
     const old = await cluster.master();
     const infoHash = newInfoHash();
     const slaves = await cluster.slaves();
@@ -49,11 +91,11 @@ describe('clients of a slave whose master changes', () => {
       const content = await new TrackerApi(instance).content(infoHash);
       assert.deepEqual([content?.seeders, content?.leechers], [0, 2 * slaves.length]);
     }
-    await stopAll(cluster);
   });
 
+  // This test leaves an instance dead, so it is the last.
   test('are told to retry by HTTP, and get no reply by UDP, until there is a master again', async () => {
-    await using cluster = await startCluster();
+    const cluster = shared();
     const infoHash = newInfoHash();
     const master = await cluster.master();
     const [gone, left] = await cluster.slaves();
@@ -97,32 +139,5 @@ describe('clients of a slave whose master changes', () => {
     assert.equal(reply.leechers, 1);
     const { leechers } = await httpAnnounce(left.clientPort, announceQuery(infoHash, 1));
     assert.equal(leechers, 2);
-    await stopAll(cluster);
-  });
-
-  test('get answers after each of many handovers that a slave was asked to start', async () => {
-    await using cluster = await startCluster();
-    const infoHash = newInfoHash();
-    await using client = await OpenClient.open();
-    const { connectionId } = (await client.connect(cluster.group)).reply;
-    const { term } = await cluster.statusOf(0);
-    for (let turn = 1; turn <= HANDOVERS; turn++) {
-      const old = await cluster.master();
-      const [asked] = await cluster.slaves();
-      const reply = await new TrackerApi(asked).request('POST', '/api/v1/cluster/step-down');
-      assert.equal(reply.status, 200, reply.body.toString());
-      const shown = ClusterSchema.parse(JSON.parse(reply.body.toString()));
-      const master = await cluster.master();
-      assert.notEqual(master, old);
-      const { self } = await new TrackerApi(master).cluster();
-      assert.deepEqual([shown.master, shown.term], [self, term + turn]);
-      for (const { clientPort: port } of cluster.living) {
-        const { reply } = await client.announce({ host: HOST, port }, { connectionId, infoHash, port: turn });
-        assert.equal(reply.leechers, turn);
-      }
-    }
-    await cluster.agree();
-    assert.deepEqual(client.repeated, []);
-    await stopAll(cluster);
   });
 });

@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { Stage } from '../faults/stage.ts';
 import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
+
+/** Without a pause, the commands would keep a core busy. */
+const STATUS_PAUSE_MS = 700;
 
 const at = ({ clientPort }) => ['--tracker', `127.0.0.1:${clientPort}`];
 
@@ -11,7 +15,9 @@ const at = ({ clientPort }) => ['--tracker', `127.0.0.1:${clientPort}`];
 function advised(member, words) {
   return waitFor(`the advice to run ${words}`, async () => {
     const { stdout } = await runSwarmkeeper(['status', ...at(member)]);
-    return new RegExp(`\`swarmkeeper (${words} .*?)\``).exec(stdout)?.[1].split(' ');
+    const command = new RegExp(`\`swarmkeeper (${words} .*?)\``).exec(stdout)?.[1];
+    if (command === undefined) await sleep(STATUS_PAUSE_MS);
+    return command?.split(' ');
   });
 }
 

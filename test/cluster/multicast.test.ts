@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { after, before, describe, test } from 'node:test';
+import { describe, test } from 'node:test';
 import { EVENT_NONE, EVENT_STARTED, encodeConnectRequest } from '../../src/bittorrent/bep15.ts';
+import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { suspend } from '../harness/processes.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
@@ -10,103 +11,24 @@ import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash, newTransactionId } from '../harness/udp-client.ts';
 import { caughtUp, stopAll } from './caught-up.ts';
 import { type Answer, OpenClient } from './open-client.ts';
+import { sharedCluster } from './shared-cluster.ts';
 
 const HOST = '127.0.0.1';
 /** Number of requests for checks that at most one instance answers. */
 const REQUESTS = 20;
 
-for (const instances of [1, 3, 5]) {
-  describe(`a multicast group with ${instances === 1 ? 'one instance' : `${instances} instances`}`, {
-    concurrency: 1,
-  }, () => {
-    let started: TestCluster | undefined;
-    const cluster = () => started!;
-    before(async () => {
-      started = await startCluster({ instances });
-    });
-    after(async () => {
-      await using ending = started;
-      if (ending) await stopAll(ending);
-    });
-
-    test('the master answers a connect, an announce and a scrape exactly once, from its own socket', async () => {
-      await using client = await OpenClient.open();
-      const infoHash = newInfoHash();
-      const { group } = cluster();
-      const connected = await client.connect(group);
-      const { connectionId } = connected.reply;
-      const announced = await client.announce(group, { connectionId, infoHash, event: EVENT_STARTED, left: 0n });
-      const scraped = await client.scrape(group, connectionId, [infoHash]);
-      assert.deepEqual([announced.reply.seeders, announced.reply.leechers], [1, 0]);
-      assert.deepEqual(scraped.reply.entries, [{ seeders: 1, completed: 0, leechers: 0 }]);
-
-      await caughtUp(cluster().living);
-      assert.deepEqual(client.repeated, []);
-      await heardFromMaster(client, cluster());
-    });
-
-    test('many requests sent at the same time get exactly one answer each', async () => {
-      await using client = await OpenClient.open();
-      await askOften(client, cluster().group);
-      await waitFor('every answer', () => client.heard.length >= REQUESTS);
-      await caughtUp(cluster().living);
-      assert.equal(client.heard.length, REQUESTS);
-      assert.deepEqual(client.repeated, []);
-      await heardFromMaster(client, cluster());
-    });
-
-    test('a peer that starts complete gets seeders if the swarm has no leechers', async () => {
-      await using client = await OpenClient.open();
-      const infoHash = newInfoHash();
-      const { group } = cluster();
-      const { connectionId } = (await client.connect(group)).reply;
-      const given = async (port: number, event: number) =>
-        (await client.announce(group, { connectionId, infoHash, port, left: 0n, event })).reply.peers;
-      assert.deepEqual(await given(1, EVENT_STARTED), []);
-      assert.deepEqual(await given(2, EVENT_STARTED), [{ host: HOST, port: 1 }]);
-      assert.deepEqual(await given(2, EVENT_NONE), []);
-    });
-
-    test('every instance shows a peer that announced to the group, with the address that it sent from', async () => {
-      const infoHash = newInfoHash();
-      await using client = await OpenClient.open('127.0.0.5');
-      const { connectionId } = (await client.connect(cluster().group)).reply;
-      await client.announce(cluster().group, { connectionId, infoHash, left: 7n, port: 51_413 });
-      for (const instance of cluster().instances) {
-        const content = await waitFor('the content', () => new TrackerApi(instance).content(infoHash));
-        const peers = content.peers.map(({ host, port, left }) => ({ host, port, left }));
-        assert.deepEqual(peers, [{ host: '127.0.0.5', port: 51_413, left: 7 }]);
-      }
-    });
+for (const instances of [1, ...inSoak(5)]) {
+  describe(`a multicast group with ${instances === 1 ? 'one instance' : `${instances} instances`}`, () => {
+    testUndisturbed(sharedCluster({ instances }));
   });
 }
 
-describe('the multicast group of a cluster that loses its master', () => {
-  test('no instance answers during the election; then the new master does, and accepts connection IDs of the old one', async () => {
-    await using cluster = await startCluster();
-    await using client = await OpenClient.open();
-    const { group } = cluster;
-    const infoHash = newInfoHash();
-    const { connectionId } = (await client.connect(group)).reply;
-    const old = await cluster.master();
-    await client.announce(group, { connectionId, infoHash, left: 0n });
-    await old.stop('SIGKILL');
-    client.heard.length = 0;
-
-    await client.press(group, { connectionId, infoHash, left: 1n, port: 2 });
-    assert.notEqual(await cluster.master(), old);
-    const { reply } = await client.announce(group, { connectionId, infoHash, left: 1n, port: 2 });
-    assert.deepEqual([reply.seeders, reply.leechers], [1, 1]);
-    assert.deepEqual(reply.peers, [{ host: HOST, port: client.localPort }]);
-
-    await caughtUp(cluster.living);
-    assert.deepEqual(client.repeated, []);
-    await heardFromMaster(client, cluster);
-    await stopAll(cluster);
-  });
+describe('a multicast group with 3 instances', () => {
+  const shared = sharedCluster();
+  testUndisturbed(shared);
 
   test('a paused master does not answer when it resumes, because there is another one', async () => {
-    await using cluster = await startCluster();
+    const cluster = shared();
     await using client = await OpenClient.open();
     const { group } = cluster;
     const { connectionId } = (await client.connect(group)).reply;
@@ -120,11 +42,11 @@ describe('the multicast group of a cluster that loses its master', () => {
     assert.deepEqual(client.repeated, []);
     assert.ok(client.heard.length > 0);
     for (const { port } of client.heard) assert.notEqual(port, old.clientPort);
-    await stopAll(cluster);
   });
 
   test('no instance answers without a quorum, whether the master or the slaves are gone, until they are back', async () => {
-    await using cluster = await startCluster();
+    const cluster = shared();
+    await cluster.agree();
     const { group } = cluster;
     await using client = await OpenClient.open();
     for (const lost of ['the slaves', 'the master and a slave']) {
@@ -146,7 +68,29 @@ describe('the multicast group of a cluster that loses its master', () => {
       assert.deepEqual(client.repeated, []);
       await heardFromMaster(client, cluster);
     }
-    await stopAll(cluster);
+  });
+
+  test('no instance answers during the election; then the new master does, and accepts connection IDs of the old one', async () => {
+    const cluster = shared();
+    await using client = await OpenClient.open();
+    await cluster.agree();
+    const { group } = cluster;
+    const infoHash = newInfoHash();
+    const { connectionId } = (await client.connect(group)).reply;
+    const old = await cluster.master();
+    await client.announce(group, { connectionId, infoHash, left: 0n });
+    await old.stop('SIGKILL');
+    client.heard.length = 0;
+
+    await client.press(group, { connectionId, infoHash, left: 1n, port: 2 });
+    assert.notEqual(await cluster.master(), old);
+    const { reply } = await client.announce(group, { connectionId, infoHash, left: 1n, port: 2 });
+    assert.deepEqual([reply.seeders, reply.leechers], [1, 1]);
+    assert.deepEqual(reply.peers, [{ host: HOST, port: client.localPort }]);
+
+    await caughtUp(cluster.living);
+    assert.deepEqual(client.repeated, []);
+    await heardFromMaster(client, cluster);
   });
 });
 
@@ -188,6 +132,58 @@ describe('multicast groups on one machine', () => {
     await stopAll(cluster);
   });
 });
+
+function testUndisturbed(cluster: () => TestCluster): void {
+  test('the master answers a connect, an announce and a scrape exactly once, from its own socket', async () => {
+    await using client = await OpenClient.open();
+    const infoHash = newInfoHash();
+    const { group } = cluster();
+    const connected = await client.connect(group);
+    const { connectionId } = connected.reply;
+    const announced = await client.announce(group, { connectionId, infoHash, event: EVENT_STARTED, left: 0n });
+    const scraped = await client.scrape(group, connectionId, [infoHash]);
+    assert.deepEqual([announced.reply.seeders, announced.reply.leechers], [1, 0]);
+    assert.deepEqual(scraped.reply.entries, [{ seeders: 1, completed: 0, leechers: 0 }]);
+
+    await caughtUp(cluster().living);
+    assert.deepEqual(client.repeated, []);
+    await heardFromMaster(client, cluster());
+  });
+
+  test('many requests sent at the same time get exactly one answer each', async () => {
+    await using client = await OpenClient.open();
+    await askOften(client, cluster().group);
+    await waitFor('every answer', () => client.heard.length >= REQUESTS);
+    await caughtUp(cluster().living);
+    assert.equal(client.heard.length, REQUESTS);
+    assert.deepEqual(client.repeated, []);
+    await heardFromMaster(client, cluster());
+  });
+
+  test('a peer that starts complete gets seeders if the swarm has no leechers', async () => {
+    await using client = await OpenClient.open();
+    const infoHash = newInfoHash();
+    const { group } = cluster();
+    const { connectionId } = (await client.connect(group)).reply;
+    const given = async (port: number, event: number) =>
+      (await client.announce(group, { connectionId, infoHash, port, left: 0n, event })).reply.peers;
+    assert.deepEqual(await given(1, EVENT_STARTED), []);
+    assert.deepEqual(await given(2, EVENT_STARTED), [{ host: HOST, port: 1 }]);
+    assert.deepEqual(await given(2, EVENT_NONE), []);
+  });
+
+  test('every instance shows a peer that announced to the group, with the address that it sent from', async () => {
+    const infoHash = newInfoHash();
+    await using client = await OpenClient.open('127.0.0.5');
+    const { connectionId } = (await client.connect(cluster().group)).reply;
+    await client.announce(cluster().group, { connectionId, infoHash, left: 7n, port: 51_413 });
+    for (const instance of cluster().instances) {
+      const content = await waitFor('the content', () => new TrackerApi(instance).content(infoHash));
+      const peers = content.peers.map(({ host, port, left }) => ({ host, port, left }));
+      assert.deepEqual(peers, [{ host: '127.0.0.5', port: 51_413, left: 7 }]);
+    }
+  });
+}
 
 async function askOften(client: OpenClient, group: TestGroup): Promise<void> {
   for (let i = 0; i < REQUESTS; i++) await client.send(group, encodeConnectRequest(newTransactionId()));

@@ -11,6 +11,8 @@ import { type Instance, keyOf, type Site } from './site.ts';
 
 const FOLLOW_MS = 300;
 const MANAGE_MS = 1_000;
+/** Between two announces of a client that stays. Far less than the time after which it would depart. */
+const STAY_MS = 400;
 const TIMEOUT_MS = 1_000;
 const GUEST_PORT = 9_000;
 
@@ -72,8 +74,9 @@ export class SiteChecks {
       await this.#site.followClients(this.#anyInstance);
       copy = sorted(this.#copy).map(({ client: _, firstAnnounceAt: __, lastAnnounceAt: ___, ...rest }) => rest);
       // The last announce decides where a client is, even if it is a late copy with a former port or peer ID.
-      if (beganAt < this.#world.copiesExpireAt) return false;
-      return copy.map(({ peerId }) => peerId).join() === truth.map(({ peerId }) => peerId).join();
+      if (beganAt < this.#world.copiesExpireAt) return await pause(STAY_MS, false);
+      const isSame = copy.map(({ peerId }) => peerId).join() === truth.map(({ peerId }) => peerId).join();
+      return isSame || (await pause(STAY_MS, false));
     }).catch((error) => {
       // The difference explains more than the timeout.
       assert.deepEqual(copy, truth);

@@ -3,6 +3,7 @@ import { cp, open, readFile, rm, stat, truncate, writeFile } from 'node:fs/promi
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { after, before, describe, test } from 'node:test';
+import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { AnnounceLoad } from '../harness/announce-load.ts';
 import {
@@ -128,7 +129,7 @@ describe('damaged files', { concurrency: true }, () => {
       test('a file with a damaged page is refused, unless no data is lost', async () => {
         const pages = Math.floor((await stat(join(used.path, file))).size / PAGE_BYTES);
         const codes = new Set<string | undefined>();
-        for (const page of new Set([1, 2, Math.floor(pages / 3), Math.floor(pages / 2), pages - 1])) {
+        for (const page of new Set([1, Math.floor(pages / 2), ...inSoak(2, Math.floor(pages / 3), pages - 1)])) {
           codes.add(await outcomeOf(file, (path) => changeBytes(path, page * PAGE_BYTES, PAGE_BYTES)));
         }
         codes.delete(undefined);
@@ -137,7 +138,7 @@ describe('damaged files', { concurrency: true }, () => {
 
       test('a truncated file is refused', async () => {
         const { size } = await stat(join(used.path, file));
-        for (const rest of [100, PAGE_BYTES, Math.floor(size / 2), size - PAGE_BYTES]) {
+        for (const rest of [100, size - PAGE_BYTES, ...inSoak(PAGE_BYTES, Math.floor(size / 2))]) {
           const code = await outcomeOf(file, (path) => truncate(path, rest));
           assert.ok(['CORRUPT_FILE', 'FOREIGN_FILE'].includes(code ?? 'served'), `${rest} of ${size} bytes: ${code}`);
         }

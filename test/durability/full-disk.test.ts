@@ -3,12 +3,16 @@ import { statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { type SmallDisk, smallDisk } from '../../src/runtime/testing/storage-faults.ts';
+import { scaled } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { AnnounceLoad } from '../harness/announce-load.ts';
 import { WAYS } from '../harness/both-ways.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { assertRefusal, refusalOn } from './refusal.ts';
+
+/** Bytes of free space. They vary, so that the instance fails at a different point each time. */
+const ROOMS = [1 << 20, 256 << 10, 3 << 20];
 
 /** Fills the disk. @param leave bytes to leave free, unless an instance uses them in the meantime */
 function fill({ folder }: SmallDisk, leave: number): void {
@@ -23,15 +27,14 @@ function fill({ folder }: SmallDisk, leave: number): void {
 }
 
 describe('a full disk', { concurrency: true }, () => {
-  for (const { name, env } of WAYS) {
+  for (const [at, { name, env }] of WAYS.entries()) {
     test(`an instance stops when its disk is full, without losing acknowledged changes (${name})`, async (t) => {
       const disk = smallDisk(t, '64m');
       if (disk === undefined) return;
       const dataDir = join(disk.folder, 'data');
       const options = { dataDir, env: { ...process.env, ...env } };
       const load = new AnnounceLoad();
-      // The amount of free space varies, so that the instance fails at a different point each time.
-      for (const [round, room] of [3 << 20, 1 << 20, 256 << 10].entries()) {
+      for (const [round, room] of scaled({ usual: [ROOMS[at]], soak: ROOMS }).entries()) {
         await using tracker = await startSwarmkeeper(options);
         await load.verify(new TrackerApi(tracker));
         await using running = await load.start(tracker);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { describe, test } from 'node:test';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
+import { scaled } from '../../src/runtime/testing/variants.ts';
 import { AnnounceLoad } from '../harness/announce-load.ts';
 import { WAYS } from '../harness/both-ways.ts';
 import { rounds } from '../harness/rounds.ts';
@@ -9,7 +10,7 @@ import { startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 
-const KILLS = rounds(4);
+const KILLS = rounds(scaled({ usual: 2, soak: 4 }));
 /** Number of announces acknowledged before each kill: from the very first one up to many batches. */
 const FEWEST_ANNOUNCES = 1;
 const MOST_ANNOUNCES = 2_000;

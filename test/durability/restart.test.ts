@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EVENT_COMPLETED } from '../../src/bittorrent/bep15.ts';
+import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { AnnounceLoad } from '../harness/announce-load.ts';
 import { announceQuery, httpAnnounce } from '../harness/http-tracker.ts';
@@ -30,7 +31,7 @@ test('after SIGKILL or SIGTERM and a restart, an instance has the same ID and st
   await using folder = await temporaryFolder();
   const load = new AnnounceLoad();
   let before: { self: string; term: number; stateHash: string; signal: string } | undefined;
-  for (const signal of ['SIGKILL', 'SIGTERM', 'SIGKILL', undefined] as const) {
+  for (const signal of ['SIGKILL', 'SIGTERM', ...inSoak('SIGKILL'), undefined] as const) {
     await using tracker = await startSwarmkeeper({ dataDir: folder.path });
     const api = new TrackerApi(tracker);
     await waitFor('the instance to be the master', async () => (await api.cluster()).master !== null);

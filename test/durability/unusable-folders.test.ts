@@ -3,10 +3,14 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { smallDisk } from '../../src/runtime/testing/storage-faults.ts';
+import { scaled } from '../../src/runtime/testing/variants.ts';
 import { AnnounceLoad } from '../harness/announce-load.ts';
 import { startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { refusalOn } from './refusal.ts';
+
+/** The second one shows that the first has left the lock in place. */
+const ATTEMPTS = scaled({ usual: 2, soak: 3 });
 
 test('a file in place of the data folder, or of its parent, is refused', async () => {
   await using folder = await temporaryFolder();
@@ -35,7 +39,7 @@ test('a folder in use by another instance is refused, without harm to that insta
   const load = new AnnounceLoad();
   await using running = await load.start(tracker);
   await load.acknowledges(200);
-  for (let attempt = 0; attempt < 3; attempt++) assert.equal(await refusalOn(tracker.dataDir), 'IN_USE');
+  for (let attempt = 0; attempt < ATTEMPTS; attempt++) assert.equal(await refusalOn(tracker.dataDir), 'IN_USE');
   await load.acknowledges(200);
   await running[Symbol.asyncDispose]();
   await load.verify(new TrackerApi(tracker));

@@ -49,9 +49,11 @@ for (const release of releasesFrom('0.3.0')) {
     const second = { task: 'two', large: large() };
     write('lesson', second);
     await ask('get', 'film', ...inBackground);
+    const { apiPort } = old.jsonLines.find(({ event }) => event === 'listening');
     const before = await waitFor('both downloads to be under way', async () => {
-      const list = await ask('list');
-      return list.filter(({ state, bytesDone }) => state === 'downloading' && bytesDone > 0).length === 2 && list;
+      const { contents } = await (await fetch(`http://127.0.0.1:${apiPort}/api/v1/contents`)).json();
+      const begun = contents.filter(({ state, bytesDone }) => state === 'downloading' && bytesDone > 0);
+      return begun.length === 2 && contents;
     });
     old.kill('SIGKILL');
     await old.ended();

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
+import { scaled } from '../../src/runtime/testing/variants.ts';
 import { announceContents } from '../harness/announce-contents.ts';
 import { announceQuery, httpAnnounce } from '../harness/http-tracker.ts';
 import { startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
@@ -9,7 +10,7 @@ import { newInfoHash } from '../harness/udp-client.ts';
 import { programOf, releasesFrom } from './releases.ts';
 
 /** Set SWARMKEEPER_PEERS to change the number of peers. */
-const PEERS = Number(process.env.SWARMKEEPER_PEERS ?? 50_000);
+const PEERS = Number(process.env.SWARMKEEPER_PEERS ?? scaled({ usual: 3_000, soak: 50_000 }));
 
 for (const release of releasesFrom('0.1.0')) {
   test(`a data folder of ${release.version} with ${PEERS} peers is opened with everything in it`, async (t) => {

@@ -3,9 +3,10 @@ import { globSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { PEER_FILE, PeerDatabase } from '../../src/peer/store/database.ts';
+import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { SWARMKEEPER, SwarmkeeperProcess, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { bytesOf, doneOf, listed, Stage } from '../peer/stage.ts';
-import { programOf, type Release, releasesFrom } from './releases.ts';
+import { LAST_RELEASE, programOf, type Release, releasesFrom } from './releases.ts';
 
 const MIB = 2 ** 20;
 
@@ -53,7 +54,9 @@ function readerOf(file: string): (moved?: Record<string, string>) => Record<stri
 }
 
 for (const release of releasesFrom('0.1.0')) {
-  for (const age of ['old', 'new']) {
+  // In CI, new peers meet only the oldest tracker, which differs most.
+  const ages = release === LAST_RELEASE ? ['new', ...inSoak('old')] : ['old', 'new'];
+  for (const age of ages) {
     test(`peers of ${release.version} and new ones exchange files by name through the ${age} tracker`, async (t) => {
       const old = await programOf(release);
       const programs = { old: old, new: SWARMKEEPER };
@@ -89,8 +92,8 @@ for (const release of releasesFrom('0.1.0')) {
   test(`the database of ${release.version} opens whole, and its unfinished download resumes`, async (t) => {
     const old = await programOf(release);
     const stage = await Stage.open(t);
-    await stage.write('folder/a.iso', MIB);
-    await stage.write('folder/b.iso', 24 * MIB);
+    await stage.write('folder/a.iso', MIB / 4);
+    await stage.write('folder/b.iso', 8 * MIB);
     await stage.write('finished/task.txt', 100_000);
     const { shared } = await stage.share(stage.path('folder'), stage.path('finished'));
     const [{ sha1, port, size }, finished] = ['folder', 'finished'].map(
@@ -100,8 +103,8 @@ for (const release of releasesFrom('0.1.0')) {
     await using first = start(stage, old, 'getter', 'get', finished.sha1, ...options);
     doneOf(await first.ended());
     const args = [sha1, ...options];
-    await using begun = start(stage, old, 'getter', 'get', ...args, '--sequential', '--download-rate', '2048');
-    await begun.until('the first file and more have arrived', () => bytesOf(begun) > 3 * MIB);
+    await using begun = start(stage, old, 'getter', 'get', ...args, '--sequential', '--download-rate', '640');
+    await begun.until('the first file and more have arrived', () => bytesOf(begun) > MIB);
     begun.kill('SIGINT');
     await begun.ended();
 

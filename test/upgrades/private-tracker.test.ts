@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -107,7 +107,7 @@ class Community {
 
 test('a private cluster of 0.3.0 is upgraded one instance at a time, and no byte is lost or counted twice', async (t) => {
   const program = await programOf(RELEASE);
-  const args = ['--keep-log', '1', '--election-timeout', String(LONG_ELECTION_TIMEOUT_MS)];
+  const args = ['--keep-log', '1', '--replace-after', '2', '--election-timeout', String(LONG_ELECTION_TIMEOUT_MS)];
   await using stage = await Stage.open({ program, args });
   await stage.begin();
   const old = await stage.master();
@@ -124,11 +124,15 @@ test('a private cluster of 0.3.0 is upgraded one instance at a time, and no byte
     await stage.voters(3);
   }
 
-  /** The member misses so much of the log that the master sends it the tables. */
-  async function restartWithSnapshot(member: StageMember, next: string): Promise<void> {
+  /** @param fallBehind makes the member lack entries that have left the log, so that the master sends it the tables */
+  async function restartWithSnapshot(
+    member: StageMember,
+    next: string,
+    fallBehind: () => Promise<void>,
+  ): Promise<void> {
     const snapshots = () => readdir(join(member.dataDir, 'snapshots')).catch(() => []);
     const before = await snapshots();
-    await community.during(all, () => restart(member, next, async () => overflowLog(site, await stage.master())));
+    await community.during(all, () => restart(member, next, fallBehind));
     await stage.agreed();
     assert.ok((await snapshots()).some((name) => !before.includes(name)));
   }
@@ -152,13 +156,16 @@ test('a private cluster of 0.3.0 is upgraded one instance at a time, and no byte
   await community.assertTotals(all);
 
   t.diagnostic('an old master sends its tables to an upgraded instance');
-  await restartWithSnapshot(first, SWARMKEEPER);
+  await restartWithSnapshot(first, SWARMKEEPER, () => overflowLog(site, old));
   assert.equal(await stage.master(), old);
   await assertMixed();
 
   t.diagnostic('an upgraded master sends its tables to an old instance');
   await community.during(all, () => restart(second, SWARMKEEPER));
-  await restartWithSnapshot(old, program);
+  await restartWithSnapshot(old, program, async () => {
+    await rm(old.dataDir, { recursive: true });
+    await trimmedBeyond(await stage.master(), 1);
+  });
   assert.notEqual(await stage.master(), old);
   await site.change(old, 'users', { users: [{ id: 'cid', mayLeech: false }] });
   await assertMixed();
@@ -262,11 +269,16 @@ async function overflowLog(site: Site, master: StageMember): Promise<void> {
     while (changes-- > 0) await site.change(master, 'users', { users: [{ id, passkey: newPasskey() }] });
   };
   await Promise.all(['w', 'x', 'y', 'z'].map((letter) => change(letter.repeat(64))));
+  await trimmedBeyond(master, before);
+}
+
+/** Waits until the log of the master begins after this index. */
+async function trimmedBeyond(master: StageMember, index: number): Promise<void> {
   // A backup makes the tables durable. Otherwise the log waits for their next checkpoint.
   await (await askFile({ host: master.host, port: master.clientPort }, '/api/v1/backup', {})).toArray();
   await waitFor('the master to trim its log', async () => {
     const { commitIndex } = await master.api.cluster();
-    return commitIndex - (await master.api.metric('log_entries')) > before;
+    return commitIndex - (await master.api.metric('log_entries')) > index;
   });
 }
 

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { LOG_FILE } from '../../src/cluster/storage/log-store.ts';
+import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
 import { LOAD } from '../faults/load-level.ts';
@@ -11,9 +12,13 @@ import { type Stage, underLoad } from '../faults/stage.ts';
 import { SWARMKEEPER } from '../harness/start-swarmkeeper.ts';
 import { programOf, releasesFrom } from './releases.ts';
 
+/** A further kill follows an upgrade if this many instances still wait for theirs. */
+const KILL_WHEN_WAITING: number[] = [1, ...inSoak(2, 0)];
+
 /** Kills a random instance, of whatever release, and starts it again. Any of them may become the master. */
 async function killOne(stage: Stage): Promise<void> {
   const victim = stage.alive[randomInt(stage.alive.length)];
+  await stage.load.midCommit();
   await victim.kill();
   await stage.load.acknowledges(randomInt(LOAD.mostBetweenFaults));
   await victim.start();
@@ -39,7 +44,7 @@ for (const release of releasesFrom('0.1.0')) {
         member.program = SWARMKEEPER;
         await member.start();
         await stage.load.acknowledges(randomInt(LOAD.mostBetweenFaults));
-        await killOne(stage);
+        if (KILL_WHEN_WAITING.includes(waiting.length)) await killOne(stage);
       }
       await stage.voters(3);
       await waitFor('the newest feature level everywhere', async () => {

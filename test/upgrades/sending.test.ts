@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { entriesOf, readEntries, writeEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
+import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { DIRECTIONS, mixedPeers } from './mixed-peers.ts';
 import { releaseOf, releasesFrom } from './releases.ts';
 
@@ -14,7 +15,9 @@ for (const release of releasesFrom('0.3.0')) {
     for (const [from, to] of DIRECTIONS) {
       const onlyMirrors = isFirst && to === 'old';
       // Accepting by a code is slow, so only the release that differs most is tested without a key.
-      for (const hasKey of isFirst ? [true, false] : [true]) {
+      // In CI, it uses a key in one direction only.
+      const keysOfFirst = from === 'old' ? [false, true] : [false, ...inSoak(true)];
+      for (const hasKey of isFirst ? keysOfFirst : [true]) {
         const who =
           from === 'old' ? `${release.version} sends to a new peer` : `a new peer sends to ${release.version}`;
         test(`${who} ${hasKey ? 'with' : 'without'} a key: a file, a folder twice, and again after an upgrade`, async (t) => {

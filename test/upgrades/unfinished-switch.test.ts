@@ -16,6 +16,7 @@ import {
 } from '../../src/peer/store/stage/testing/interrupted-update.ts';
 import { readEntries } from '../../src/peer/store/stage/testing/random-trees.ts';
 import { TestPlace } from '../../src/peer/store/stage/testing/test-place.ts';
+import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { enterPrivateNetwork } from '../clients/private-network.ts';
 import { releaseOf, sourceOf } from './releases.ts';
 
@@ -35,7 +36,7 @@ for (const [release, kind] of [
   ['0.3.0', 'exchange'],
   ['0.3.0', 'links'],
   ['0.4.0', 'exchange'],
-  ['0.4.0', 'links'],
+  ...inSoak(['0.4.0', 'links']),
 ] as const) {
   test(`disk with ${kind}: a switch that ${release} left at any step is finished, and keeps the work done since`, async (t) => {
     const disk = new DiskSteps(t);

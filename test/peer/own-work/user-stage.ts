@@ -131,11 +131,17 @@ export class UserStage {
   /** Starts a program as the user. It is killed at the end of the test. */
   start(command: readonly string[], wrapper: readonly string[] = []): RunningProcess {
     const home = this.path('home');
-    const env = { PATH: '/usr/local/bin:/usr/bin:/bin', HOME: home, NODE_COMPILE_CACHE: join(checkout(), '../cache') };
+    const env = {
+      PATH: '/usr/local/bin:/usr/bin:/bin',
+      HOME: home,
+      NODE_COMPILE_CACHE: join(checkout(), '../cache'),
+      // The launcher runs the bundles only if this names the path under which it was started.
+      ...(process.env.SWARMKEEPER_BUILT_CHECKOUT === ROOT && { SWARMKEEPER_BUILT_CHECKOUT: checkout() }),
+    };
     const [program, ...args] = [...wrapper, ...AS_USER, 'env', '-C', home, ...command];
-    const process = new RunningProcess(program, args, { env, stdin: 'pipe' });
-    this.#processes.push(process);
-    return process;
+    const started = new RunningProcess(program, args, { env, stdin: 'pipe' });
+    this.#processes.push(started);
+    return started;
   }
 
   async close(): Promise<void> {

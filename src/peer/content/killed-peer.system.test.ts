@@ -5,12 +5,14 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { scaled } from '../../runtime/testing/variants.ts';
 import { GROUP_BYTES } from '../store/chunk-store.ts';
+import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { PIECE_MEMORY_BYTES } from '../swarm/download.ts';
 import { DownloadManager } from './download-manager.ts';
 
-const KILLS = Number(process.env.KILLS ?? 40);
+const KILLS = Number(process.env.KILLS ?? scaled({ usual: 10, soak: 40 }));
 /** Number of downloads to run at the same time. A single one would leave a processor idle while its process starts. */
 const WORKERS = 2;
 const PIECE = 256 * 1024;
@@ -77,7 +79,11 @@ test(`a download completes although its peer is killed ${KILLS} times, and repea
   }
   const torrent = join(seeds, 'torrent');
   writeFileSync(torrent, content.metainfo);
-  const seeder = new DownloadManager({ dataFolder: join(seeds, 'data'), uploadRate: UPLOAD_RATE });
+  const seeder = new DownloadManager({
+    dataFolder: join(seeds, 'data'),
+    uploadRate: UPLOAD_RATE,
+    scope: inProcessScope(),
+  });
   t.after(() => seeder.close());
   await seeder.listen('127.0.0.1', 0);
   await (await seeder.add({ metainfo: content.metainfo, folder: seeds })).settled();

@@ -8,6 +8,7 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 import { Peer } from '../control/peer.ts';
+import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { Candidates } from '../swarm/connecting/candidates.ts';
 import { PeerContent } from './peer-content.ts';
 
@@ -16,7 +17,15 @@ const linuxOnly = { skip: process.platform !== 'linux' && 'needs /proc' };
 
 async function openPeer(t: TestContext, dataFolder = temporaryFolder()): Promise<Peer> {
   const cluster = { group: testNetwork().group, interfaces: ['127.0.0.1'] };
-  const peer = await Peer.open({ dataFolder, cluster, host: '127.0.0.1', localDiscovery: false, remembers: true });
+  const scope = inProcessScope();
+  const peer = await Peer.open({
+    scope,
+    dataFolder,
+    cluster,
+    host: '127.0.0.1',
+    localDiscovery: false,
+    remembers: true,
+  });
   t.after(() => peer.close());
   return peer;
 }

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
-import { acceptNext, Machines, rowOf } from '../sending/testing/machines.ts';
+import { acceptNext, rowOf } from '../sending/testing/offer-steps.ts';
 import { Room } from './testing/room.ts';
 
 describe('The order of starting', { concurrency: 4 }, () => {
@@ -44,16 +44,16 @@ describe('The order of starting', { concurrency: 4 }, () => {
 
   for (const key of [generateMemberKey(), null]) {
     it(`does not matter to a machine that is asked to follow, ${key ? 'with' : 'without'} a key`, async (t) => {
-      const machines = new Machines(t);
+      const room = new Room(t);
       const name = key ? 'keyed' : 'open';
-      const save = (text: string) => writeFileSync(machines.path(name), `${machines.path()} ${text}`);
+      const save = (text: string) => writeFileSync(room.path(name), `${room.path()} ${text}`);
       const arrived = (text: string) =>
-        waitFor(text, () => readFileSync(machines.path('anna', name), 'utf8').endsWith(text));
-      const teacher = await machines.open('teacher', key);
+        waitFor(text, () => readFileSync(room.path('anna', name), 'utf8').endsWith(text));
+      const teacher = await room.machine('teacher', key);
       save('one');
-      const { sha1 } = await teacher.control.share(machines.path(name), { watch: true });
+      const { sha1 } = await teacher.control.share(room.path(name), { watch: true });
       const offer = await teacher.control.offer(sha1, ['anna'], { follow: true });
-      const anna = await machines.open('anna', key);
+      const anna = await room.machine('anna', key);
       if (!key) assert.equal((await waitFor('an offer', () => anna.service.offers[0])).isFollowed, true);
       save('second');
       await waitFor('the second version', async () => (await teacher.control.status(sha1)).following?.version === 2);
@@ -70,34 +70,34 @@ describe('The order of starting', { concurrency: 4 }, () => {
   }
 
   it('does not matter between a follower and an ordinary offer of its next version', async (t) => {
-    const machines = new Machines(t);
+    const room = new Room(t);
     const key = generateMemberKey();
-    const [teacher] = await Promise.all(['teacher', 'anna'].map((name) => machines.open(name, key)));
-    const source = machines.path('notes');
+    const [teacher] = await Promise.all(['teacher', 'anna'].map((name) => room.machine(name, key)));
+    const source = room.path('notes');
     writeFileSync(source, `${source} one`);
     const first = await teacher.control.share(source, { watch: true });
     await rowOf(await teacher.control.offer(first.sha1, ['anna'], { follow: true }), 'anna', 'done');
     await teacher.control.stopFollowing(first.sha1);
     // A messenger offers the same bytes before the publisher has signed them.
-    const messenger = await machines.open('messenger', key);
-    mkdirSync(machines.path('copy'));
-    for (const path of [source, machines.path('copy', 'notes')]) writeFileSync(path, `${source} two`);
-    const { sha1 } = await messenger.control.share(machines.path('copy', 'notes'));
+    const messenger = await room.machine('messenger', key);
+    mkdirSync(room.path('copy'));
+    for (const path of [source, room.path('copy', 'notes')]) writeFileSync(path, `${source} two`);
+    const { sha1 } = await messenger.control.share(room.path('copy', 'notes'));
     const offer = await messenger.control.offer(sha1, ['anna']);
     await rowOf(offer, 'anna', 'downloading');
     assert.equal((await teacher.control.share(source)).sha1, sha1);
     await rowOf(offer, 'anna', 'done');
-    assert.equal(readFileSync(machines.path('anna', 'notes'), 'utf8'), `${source} two`);
-    assert.equal(existsSync(machines.path('anna', 'notes (2)')), false);
+    assert.equal(readFileSync(room.path('anna', 'notes'), 'utf8'), `${source} two`);
+    assert.equal(existsSync(room.path('anna', 'notes (2)')), false);
   });
 
   it('never lets an offer to follow take over files that came from elsewhere', async (t) => {
-    const machines = new Machines(t);
+    const room = new Room(t);
     const key = generateMemberKey();
-    const [teacher, anna] = await Promise.all(['teacher', 'anna'].map((name) => machines.open(name, key)));
-    writeFileSync(machines.path('sheet'), machines.path());
-    const { sha1 } = await teacher.control.share(machines.path('sheet'), { watch: true });
-    await (await anna.control.get(sha1, { folder: machines.path('mine') })).completed();
+    const [teacher, anna] = await Promise.all(['teacher', 'anna'].map((name) => room.machine(name, key)));
+    writeFileSync(room.path('sheet'), room.path());
+    const { sha1 } = await teacher.control.share(room.path('sheet'), { watch: true });
+    await (await anna.control.get(sha1, { folder: room.path('mine') })).completed();
     const { reason } = await rowOf(await teacher.control.offer(sha1, ['anna'], { follow: true }), 'anna', 'paused');
     assert.match(reason!, /same files/);
     assert.equal((await anna.control.status(sha1)).following, undefined);

@@ -4,26 +4,18 @@ import { appendFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } f
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { queryObjects } from 'node:v8';
-import { testNetwork } from '../../../test/harness/test-network.ts';
-import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { Download } from '../swarm/download.ts';
-import { openPeer } from './open-peer.ts';
+import { HOST, Room } from './testing/room.ts';
 
-const HOST = '127.0.0.1';
 const VERSIONS = 8;
 
 test('the padding of later versions neither shows nor travels, and earlier versions leave the memory', async (t) => {
-  const folder = temporaryFolder();
-  const cluster = { group: testNetwork().group, interfaces: [HOST] };
-  const open = async (name: string) => {
-    const place = { data: join(folder, name), downloads: join(folder, name, 'in') };
-    const peer = await openPeer({ ...place, keeps: 'everything', cluster, host: HOST, key: null });
-    t.after(() => peer.close());
-    return peer;
-  };
-  const [publisher, follower, late] = await Promise.all(['publisher', 'follower', 'late'].map(open));
-  const lesson = join(folder, 'lesson');
+  const room = new Room(t);
+  const [publisher, follower, late] = await Promise.all(
+    ['publisher', 'follower', 'late'].map((name) => room.open(name)),
+  );
+  const lesson = room.path('lesson');
   mkdirSync(lesson);
   writeFileSync(join(lesson, 'a-note'), randomBytes(20_000));
   writeFileSync(join(lesson, 'video'), randomBytes(2_000_000));
@@ -45,8 +37,8 @@ test('the padding of later versions neither shows nor travels, and earlier versi
   }
   assert.equal(fetched.downloaded, size);
   for (const name of ['follower', 'late']) {
-    assert.deepEqual(readdirSync(join(folder, name, 'in', 'lesson')).sort(), ['a-note', 'video']);
-    assert.deepEqual(readFileSync(join(folder, name, 'in', 'lesson', 'a-note')), readFileSync(join(lesson, 'a-note')));
+    assert.deepEqual(readdirSync(room.path(name, 'lesson')).sort(), ['a-note', 'video']);
+    assert.deepEqual(readFileSync(room.path(name, 'lesson', 'a-note')), readFileSync(join(lesson, 'a-note')));
   }
 
   // The same files without padding are no later version.

@@ -168,11 +168,44 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
       stranger.close();
     }
   });
+
+  test('continues the list of contents at the next master if one fails', async () => {
+    await heal(cluster());
+    await using a = await open(cluster());
+    const content = new TestContent(2004, { name: 'still there', current: COMPLETE });
+    a.requester.announce(content, content);
+    await waitFor('the answer', () => content.answers.length > 0);
+    await (await cluster().master()).stop('SIGKILL');
+    const found = await a.find('still there');
+    assert.equal(found.sha1, formatInfoHash(content.infoHash));
+  });
+
+  test('loses none of hundreds of announces if the master fails meanwhile', async () => {
+    await heal(cluster());
+    await using a = await open(cluster());
+    const contents = Array.from({ length: 500 }, (_, i) => new TestContent(2100 + i, { current: COMPLETE }));
+    for (const content of contents) a.requester.announce(content, content);
+    const answered = () => contents.filter(({ answers }) => answers.length > 0).length;
+    await waitFor('some answers', () => answered() > 50);
+    const old = await cluster().master();
+    await old.stop('SIGKILL');
+    await waitFor('all answers', () => answered() === contents.length);
+    const seeded = new Set<string>();
+    const api = new TrackerApi(await cluster().master());
+    for (const { sha1, seeders } of await api.contents()) if (seeders === 1) seeded.add(sha1);
+    for (const { infoHash } of contents) assert.ok(seeded.has(formatInfoHash(infoHash)));
+  });
 });
 
 describe('a requester whose master fails', () => {
+  let cluster: TestCluster;
+  before(async () => {
+    cluster = await startCluster({ args: ['--interval', '1'] });
+  });
+  after(() => cluster?.[Symbol.asyncDispose]());
+
   test('switches to the next master without losing an announce', async () => {
-    await using cluster = await startCluster({ args: ['--interval', '1'] });
+    await heal(cluster);
     await using a = await open(cluster);
     const first = new TestContent(2001, { name: 'before', current: COMPLETE });
     const loading = new TestContent(2002);
@@ -199,44 +232,16 @@ describe('a requester whose master fails', () => {
     );
 
     // Stop a content during the next failover.
-    await cluster.restart(cluster.instances.indexOf(old));
-    await cluster.agree();
+    await heal(cluster);
     await (await cluster.master()).stop('SIGKILL');
     assert.equal(await announcing.stop(20_000), true);
     const left = await new TrackerApi(await cluster.master()).content(loading.infoHash);
     assert.deepEqual([left?.peers, left?.completed], [[], 1]);
   });
 
-  test('loses none of hundreds of announces if the master fails meanwhile', async () => {
-    await using cluster = await startCluster();
-    await using a = await open(cluster);
-    const contents = Array.from({ length: 500 }, (_, i) => new TestContent(2100 + i, { current: COMPLETE }));
-    for (const content of contents) a.requester.announce(content, content);
-    const answered = () => contents.filter(({ answers }) => answers.length > 0).length;
-    await waitFor('some answers', () => answered() > 50);
-    const old = await cluster.master();
-    await old.stop('SIGKILL');
-    await waitFor('all answers', () => answered() === contents.length);
-    const seeded = new Set<string>();
-    const api = new TrackerApi(await cluster.master());
-    for (const { sha1, seeders } of await api.contents()) if (seeders === 1) seeded.add(sha1);
-    for (const { infoHash } of contents) assert.ok(seeded.has(formatInfoHash(infoHash)));
-  });
-
-  test('continues the list of contents at the next master', async () => {
-    await using cluster = await startCluster();
-    await using a = await open(cluster);
-    const content = new TestContent(2004, { name: 'still there', current: COMPLETE });
-    a.requester.announce(content, content);
-    await waitFor('the answer', () => content.answers.length > 0);
-    await (await cluster.master()).stop('SIGKILL');
-    const found = await a.find('still there');
-    assert.equal(found.sha1, formatInfoHash(content.infoHash));
-  });
-
   test('uses the other instances if the one given by address fails', async (t) => {
     const learn = t.mock.method(ClusterLink.prototype, 'learn');
-    await using cluster = await startCluster({ args: ['--interval', '1'] });
+    await heal(cluster);
     const [slave] = await cluster.slaves();
     await using a = await open(cluster, { instances: [{ host: 'localhost', port: slave.clientPort }] });
     const content = new TestContent(2005);
@@ -252,7 +257,7 @@ describe('a requester whose master fails', () => {
   });
 });
 
-describe('a requester over time', () => {
+describe('a requester over time', { concurrency: 2 }, () => {
   test('announces at the interval that the tracker sets, never earlier', async () => {
     await using tracker = await startSwarmkeeper({ args: ['--interval', '1'] });
     const content = new TestContent(3001, { current: COMPLETE });
@@ -348,6 +353,12 @@ describe('a requester over time', () => {
     assert.equal(await announcing.stop(20_000), true);
   });
 });
+
+/** Restarts the instances that were killed, so that the cluster survives the next death. */
+async function heal(cluster: TestCluster): Promise<void> {
+  for (const [at, { process }] of cluster.instances.entries()) if (!process.running) await cluster.restart(at);
+  await cluster.agree();
+}
 
 interface Opened extends AsyncDisposable {
   readonly clock: HurriedClock;

@@ -7,8 +7,9 @@ import { dirname } from 'node:path';
 import { describe, test } from 'node:test';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
+import { Room } from '../control/testing/room.ts';
 import { folderOfSender } from './sender-folder.ts';
-import { acceptNext, Machines, rowOf } from './testing/machines.ts';
+import { acceptNext, rowOf } from './testing/offer-steps.ts';
 
 const EDITS = {
   overwritten: (path) => writeFileSync(path, 'mine', { flag: 'r+' }),
@@ -18,18 +19,18 @@ const EDITS = {
 
 /** @param file the path `work`, or a file in it */
 async function pair(t, verb, file = 'work/task', key = generateMemberKey()) {
-  const machines = new Machines(t);
-  const [boss, node] = await Promise.all(['boss', 'node'].map((name) => machines.open(name, key)));
+  const room = new Room(t);
+  const [boss, node] = await Promise.all(['boss', 'node'].map((name) => room.machine(name, key)));
   // Peers of other tests would find equal contents.
-  const mark = machines.path();
-  const there = (name = '') => machines.path('node', verb === 'send' ? folderOfSender(hostname()) : '', name);
+  const mark = room.path();
+  const there = (name = '') => room.path('node', verb === 'send' ? folderOfSender(hostname()) : '', name);
   const write = (text, name = file) => {
-    mkdirSync(dirname(machines.path(name)), { recursive: true });
-    writeFileSync(machines.path(name), text && text + mark);
+    mkdirSync(dirname(room.path(name)), { recursive: true });
+    writeFileSync(room.path(name), text && text + mark);
   };
   const begin = async (options = {}, { control } = boss) => {
-    if (verb === 'send') return await control.send(machines.path('work'), ['node'], options);
-    return await control.offer((await control.share(machines.path('work'))).sha1, ['node'], options);
+    if (verb === 'send') return await control.send(room.path('work'), ['node'], options);
+    return await control.offer((await control.share(room.path('work'))).sha1, ['node'], options);
   };
   /** Returns the first report that ends a wait, so that a false one in between fails the test. */
   const deliver = async (options = {}, expected = 'done', sender = boss) => {
@@ -41,7 +42,7 @@ async function pair(t, verb, file = 'work/task', key = generateMemberKey()) {
   };
   const read = (name = file) => readFileSync(there(name), 'utf8').replace(mark, '');
   const names = () => readdirSync(there()).filter((name) => !name.startsWith('.'));
-  return { machines, node, key, there, write, begin, deliver, read, names };
+  return { room, node, key, there, write, begin, deliver, read, names };
 }
 
 for (const [verb, exact] of [
@@ -77,12 +78,12 @@ for (const [verb, exact] of [
     }
 
     test('removes a link and an empty folder, which leaves the sha1 as it is', async (t) => {
-      const { machines, there, write, deliver } = await pair(t, verb);
+      const { room, there, write, deliver } = await pair(t, verb);
       write('first');
-      symlinkSync('task', machines.path('work/link'));
-      mkdirSync(machines.path('work/empty'));
+      symlinkSync('task', room.path('work/link'));
+      mkdirSync(room.path('work/empty'));
       await deliver(exact);
-      for (const name of ['link', 'empty']) rmSync(machines.path('work', name), { recursive: true });
+      for (const name of ['link', 'empty']) rmSync(room.path('work', name), { recursive: true });
       await deliver(exact);
       assert.deepEqual(readdirSync(there('work')), ['task']);
     });
@@ -99,8 +100,8 @@ for (const [verb, exact] of [
     });
 
     test('fails for another sender without piling up copies, and succeeds once the name is free', async (t) => {
-      const { machines, node, key, write, deliver, read, names } = await pair(t, verb);
-      const other = await machines.open('other', key);
+      const { room, node, key, write, deliver, read, names } = await pair(t, verb);
+      const other = await room.machine('other', key);
       write('first');
       await deliver(exact);
       const [first] = node.control.contents;

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { testNetwork } from '../../../test/harness/test-network.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
@@ -10,29 +9,22 @@ import { Scope } from '../../runtime/scope.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
-import { openPeer } from '../control/open-peer.ts';
+import { HOST, Room } from '../control/testing/room.ts';
 import { Network } from '../discovery/network/network.ts';
 import { ContentOffers } from './content-offers.ts';
 import { OfferListener } from './offer-listener.ts';
 import { ReceivedOffers } from './received-offers.ts';
 
-const HOST = '127.0.0.1';
-
 test('a machine that `send` names beside its label answers for both', async (t) => {
-  const folder = temporaryFolder();
-  const common = { cluster: { group: testNetwork().group, interfaces: [HOST] }, host: HOST, key: generateMemberKey() };
-  const open = async (name: string, keeps: 'nothing' | 'everything') => {
-    const peer = await openPeer({ ...common, data: join(folder, name), keeps, downloads: join(folder, name, 'in') });
-    t.after(() => peer.close());
-    return peer;
-  };
+  const room = new Room(t);
+  const key = generateMemberKey();
   for (const name of ['pc-7', 'pc-8']) {
-    const peer = await open(name, 'everything');
-    await peer.serve({ uploadFolder: join(folder, name, 'up'), machine: { name, labels: ['lab'] } });
+    const peer = await room.open(name, 'everything', { key });
+    await peer.serve({ uploadFolder: room.path(name, 'up'), machine: { name, labels: ['lab'] } });
   }
-  const sender = await open('sender', 'nothing');
-  writeFileSync(join(folder, 'exam.txt'), 'Question 1');
-  const { sha1 } = await sender.send(join(folder, 'exam.txt'), ['lab', 'pc-8', HOST]);
+  const sender = await room.open('sender', 'nothing', { key });
+  writeFileSync(room.path('exam.txt'), 'Question 1');
+  const { sha1 } = await sender.send(room.path('exam.txt'), ['lab', 'pc-8', HOST]);
   const rows = () => sender.deliveries.status(sha1).machines.map(({ name, state }) => `${name} ${state}`);
   await waitFor('only complete machines', () => rows().join() === 'pc-7 done,pc-8 done');
 });

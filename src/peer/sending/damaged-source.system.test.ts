@@ -5,21 +5,20 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
-import { openPeer } from '../control/open-peer.ts';
+import { HOST, Room } from '../control/testing/room.ts';
 import { HASHES_FOLDER, HashMemory } from '../store/create-torrent/hash-memory.ts';
 import { makeTorrent } from '../store/create-torrent/make-torrent.ts';
 import { scopeWithSettledFiles } from '../store/testing/in-process-machine.ts';
-import { HOST, Machines } from './testing/machines.ts';
 
 /** The hashes of a small file are not stored. */
 const BYTES = 2 * 1024 * 1024;
 
 /** No program can change a file and keep its times. So this changes a stored hash, which looks the same. */
 async function damagedSource(t: TestContext) {
-  const machines = new Machines(t);
+  const room = new Room(t);
   const key = generateMemberKey();
-  const path = machines.path('image.bin');
-  const data = machines.path('sender-data');
+  const path = room.path('image.bin');
+  const data = room.path('sender-data');
   const bytes = randomBytes(BYTES);
   writeFileSync(path, bytes);
   const scope = scopeWithSettledFiles();
@@ -29,26 +28,13 @@ async function damagedSource(t: TestContext) {
   hashed.hashes[0] ^= 1;
   await memory.remember(path, false, hashed, undefined);
 
-  const { control: receiver } = await machines.open('pc', key);
-  const openSender = async () => {
-    const { environment } = scope;
-    const folders = { data, downloads: machines.path('sender') };
-    const sender = await openPeer({
-      ...folders,
-      keeps: 'everything',
-      cluster: machines.lan,
-      host: HOST,
-      key,
-      environment,
-    });
-    t.after(() => sender.close());
-    return sender;
-  };
+  const { control: receiver } = await room.machine('pc', key);
+  const openSender = () => room.open('sender', 'everything', { key, environment: scope.environment });
   const hasArrived = async (sha1: string) => {
     const { folder, savedAs } = await receiver.status(sha1);
     return readFileSync(join(folder, savedAs!)).equals(bytes);
   };
-  return { machines, path, receiver, openSender, hasArrived };
+  return { room, path, receiver, openSender, hasArrived };
 }
 
 test('sending a damaged file fails with its name, and the next attempt hashes it anew', async (t) => {
@@ -62,7 +48,7 @@ test('sending a damaged file fails with its name, and the next attempt hashes it
 });
 
 test('a shared file that proves damaged is named, and a restart trusts neither its rows nor its hashes', async (t) => {
-  const { machines, path, receiver, openSender, hasArrived } = await damagedSource(t);
+  const { room, path, receiver, openSender, hasArrived } = await damagedSource(t);
   const sender = await openSender();
   const { sha1 } = await sender.share(path);
   await receiver.get(sha1, { peers: [{ host: HOST, port: sender.port }] });
@@ -75,6 +61,6 @@ test('a shared file that proves damaged is named, and a restart trusts neither i
   assert.notEqual((await restarted.status(sha1)).state, 'seeding');
   const again = await restarted.share(path);
   const peers = [{ host: HOST, port: restarted.port }];
-  await (await receiver.get(again.sha1, { peers, folder: machines.path('again') })).completed();
+  await (await receiver.get(again.sha1, { peers, folder: room.path('again') })).completed();
   assert.ok(await hasArrived(again.sha1));
 });

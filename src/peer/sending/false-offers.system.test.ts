@@ -4,15 +4,16 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { describe, type TestContext, test } from 'node:test';
 import { generateMemberKey, type MemberKey } from '../../cluster/transport/member-key.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
+import { Room } from '../control/testing/room.ts';
 import { ContentOffers, type OfferedContent } from './content-offers.ts';
 import { PrivateSender } from './private/private-sender.ts';
 import type { Recipient } from './recipients.ts';
-import { acceptNext, Machines } from './testing/machines.ts';
+import { acceptNext } from './testing/offer-steps.ts';
 
 /** Opens a sender that says in its offers whatever the test likes, and a teacher who receives them. */
 async function liar(t: TestContext, key: MemberKey | null) {
-  const machines = new Machines(t);
-  const [sender, teacher] = await Promise.all(['sender', 'teacher'].map((each) => machines.open(each, key)));
+  const room = new Room(t);
+  const [sender, teacher] = await Promise.all(['sender', 'teacher'].map((each) => room.machine(each, key)));
   const offers = await ContentOffers.open({
     scope: sender.peer.scope,
     discovery: sender.peer.discovery,
@@ -21,23 +22,23 @@ async function liar(t: TestContext, key: MemberKey | null) {
   });
   t.after(() => offers.close());
   const write = (name: string) => {
-    writeFileSync(machines.path(name), randomBytes(1_000));
-    return machines.path(name);
+    writeFileSync(room.path(name), randomBytes(1_000));
+    return room.path(name);
   };
   const offer = (said: OfferedContent, carrier?: PrivateSender) => {
     const recipients = offers.offer(said, ['teacher'], carrier);
     return (state: Recipient['state']) =>
       waitFor(state, () => recipients.at(performance.now()).find((each) => each.state === state));
   };
-  return { machines, sender, teacher, write, offer };
+  return { room, sender, teacher, write, offer };
 }
 
 describe('What the user has accepted is what arrives', { concurrency: true }, () => {
   for (const verb of ['share', 'send']) {
     test(`with ${verb}`, async (t) => {
-      const { machines, sender, teacher, write, offer } = await liar(t, null);
+      const { room, sender, teacher, write, offer } = await liar(t, null);
       const files = () =>
-        readdirSync(machines.path('teacher'), { recursive: true, withFileTypes: true }).filter((each) => each.isFile());
+        readdirSync(room.path('teacher'), { recursive: true, withFileTypes: true }).filter((each) => each.isFile());
       const sentBy = verb === 'send' ? 'sender' : undefined;
       const { content } = await sender.peer.paths.share(write('setup.run'), { sentBy });
       const accepted = async (name: string, size: number) => {
@@ -69,14 +70,14 @@ describe('What the user has accepted is what arrives', { concurrency: true }, ()
   }
 
   test('also if the peer restarts before it has the torrent', async (t) => {
-    const { machines, sender, teacher, write, offer } = await liar(t, null);
+    const { room, sender, teacher, write, offer } = await liar(t, null);
     const { content } = await sender.peer.paths.share(write('setup.run'));
     await sender.control.pause(content.sha1);
     offer({ infoHash: content.infoHash, name: 'notes.txt', size: 12 });
     await acceptNext(teacher);
     await teacher.control.close();
     await sender.control.resume(content.sha1);
-    const { control } = await machines.open('teacher');
+    const { control } = await room.machine('teacher');
     const { reason } = await waitFor('the end', () => control.contents.find(({ state }) => state !== 'metadata'));
     assert.match(String(reason), /the offer was false/);
   });

@@ -3,35 +3,29 @@ import { randomBytes } from 'node:crypto';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { testNetwork } from '../../../test/harness/test-network.ts';
 import { generateMemberKey, type MemberKey } from '../../cluster/transport/member-key.ts';
-import { smallDisk, temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { smallDisk } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
-import { openPeer } from '../control/open-peer.ts';
 import type { MachineStatus } from '../control/peer-control.ts';
-
-const HOST = '127.0.0.1';
+import { Room } from '../control/testing/room.ts';
 
 /** Opens a sender that shares a folder, and a machine to send it to. */
 async function twoPeers(t: TestContext, key: MemberKey | null, downloadFolder?: string) {
-  const folder = temporaryFolder();
-  const downloads = downloadFolder ?? join(folder, 'downloads');
-  const cluster = { group: testNetwork().group, interfaces: [HOST] };
-  const open = async (name: string, keeps: 'nothing' | 'everything') => {
-    const peer = await openPeer({ data: join(folder, name), keeps, downloads, cluster, host: HOST, key });
-    t.after(() => peer.close());
-    return peer;
-  };
-  const [sender, receiver] = await Promise.all([open('sender', 'nothing'), open('receiver', 'everything')]);
+  const room = new Room(t);
+  const downloads = downloadFolder ?? room.path('receiver');
+  const [sender, receiver] = await Promise.all([
+    room.open('sender', 'nothing', { key }),
+    room.open('receiver', 'everything', { key, downloads }),
+  ]);
   const service = await receiver.serve({
-    uploadFolder: join(folder, 'up'),
+    uploadFolder: room.path('up'),
     machine: { name: 'pc-7', labels: ['lab'] },
   });
   const original = randomBytes(3_000_000);
-  mkdirSync(join(folder, 'exam'));
-  writeFileSync(join(folder, 'exam/task.bin'), original);
-  writeFileSync(join(folder, 'exam/empty.txt'), '');
-  const { sha1 } = await sender.share(join(folder, 'exam'));
+  mkdirSync(room.path('exam'));
+  writeFileSync(room.path('exam/task.bin'), original);
+  writeFileSync(room.path('exam/empty.txt'), '');
+  const { sha1 } = await sender.share(room.path('exam'));
   const copy = join(downloads, 'exam/task.bin');
   const machines = () => sender.deliveries.status(sha1).machines;
   /** Returns the first report that is not about a download under way, and not in the given state. */

@@ -7,6 +7,7 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
+import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import { streamContent } from './content-stream.ts';
 import { TestPeer } from './testing/test-peer.ts';
@@ -17,7 +18,7 @@ const content = testContent([{ path: [], length: 8 * 1024 * 1024 }], { pieceLeng
 async function start(t: TestContext, isSeeder: boolean, uploadRate = Number.POSITIVE_INFINITY) {
   const folder = temporaryFolder();
   if (isSeeder) writeFileSync(join(folder, 'content'), content.bytes);
-  const manager = new DownloadManager({ dataFolder: join(folder, 'data'), uploadRate });
+  const manager = new DownloadManager({ dataFolder: join(folder, 'data'), uploadRate, scope: inProcessScope() });
   t.after(() => manager.close());
   await manager.listen(HOST, 0);
   const download = await manager.add({ metainfo: content.metainfo, folder });

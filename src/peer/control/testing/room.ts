@@ -1,24 +1,38 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import type { TestContext } from 'node:test';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
+import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import type { Clock } from '../../../runtime/clock.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
-import { InProcessMachine } from '../../store/testing/in-process-machine.ts';
-import type { LocalPeer } from '../local-peer.ts';
+import { PATH_KEYS_FILE, PathKeys } from '../../content/signing/path-keys.ts';
+import { InProcessMachine, inProcessScope } from '../../store/testing/in-process-machine.ts';
+import { LocalPeer } from '../local-peer.ts';
 import { type OpenPeerOptions, openPeer } from '../open-peer.ts';
+import { Peer } from '../peer.ts';
 import type { ContentStatus, PeerControl } from '../peer-control.ts';
+import type { PeerService } from '../service/peer-service.ts';
 
-export interface RoomOptions extends Pick<OpenPeerOptions, 'localDiscovery' | 'uploadRate' | 'downloadRate' | 'web'> {
+export const HOST = '127.0.0.1';
+
+export interface RoomOptions extends Partial<Omit<OpenPeerOptions, 'data' | 'keeps' | 'cluster' | 'host'>> {
   readonly clock?: Clock;
+}
+
+/** A peer that sends and receives. `peer` lets a test do what the commands never would. */
+export interface RoomMachine {
+  readonly peer: Peer;
+  readonly control: LocalPeer;
+  readonly service: PeerService;
 }
 
 /** Peers in this process that find each other without a tracker, on loopback. They are closed after the test. */
 export class Room {
   readonly #root = temporaryFolder();
   readonly network = testNetwork();
+  readonly #cluster = { group: this.network.group, interfaces: [HOST] };
   /** Begins each text. Peers of other tests would find a content with the same sha1, because all share the loopback. */
   readonly #mark = randomUUID();
   readonly #peers: LocalPeer[] = [];
@@ -27,8 +41,8 @@ export class Room {
     t.after(() => this.close());
   }
 
-  path(name: string): string {
-    return resolve(this.#root, name);
+  path(...names: string[]): string {
+    return resolve(this.#root, ...names);
   }
 
   /** Opens a peer that downloads to the folder of this name. */
@@ -37,12 +51,23 @@ export class Room {
     keeps: OpenPeerOptions['keeps'] = 'everything',
     { clock, ...options }: RoomOptions = {},
   ): Promise<LocalPeer> {
-    const cluster = { group: this.network.group, interfaces: ['127.0.0.1'] };
     const folders = { data: this.path(`${name}-data`), downloads: this.path(name) };
     const environment = { machine: new InProcessMachine(), ...(clock && { clock }) };
-    const peer = await openPeer({ ...folders, ...options, keeps, cluster, host: '127.0.0.1', environment });
+    const peer = await openPeer({ ...folders, keeps, cluster: this.#cluster, host: HOST, environment, ...options });
     this.#peers.push(peer);
     return peer;
+  }
+
+  /** Opens a peer that also receives offers under this name. It resumes what an earlier one of that name has left. */
+  async machine(name: string, key: MemberKey | null = null): Promise<RoomMachine> {
+    const dataFolder = this.path(`${name}-data`);
+    const scope = inProcessScope();
+    const pathKeys = new PathKeys(join(dataFolder, PATH_KEYS_FILE), scope);
+    const peer = await Peer.open({ scope, dataFolder, pathKeys, remembers: true, cluster: this.#cluster, host: HOST });
+    const control = new LocalPeer(peer, { key, dataFolder, userFolder: dataFolder, downloads: this.path(name) });
+    this.#peers.push(control);
+    const service = await control.serve({ uploadFolder: join(dataFolder, 'up'), machine: { name, labels: [] } });
+    return { peer, control, service };
   }
 
   /** Replaces a file in one step, so that it is one version however long the test stalls. */

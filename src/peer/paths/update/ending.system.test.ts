@@ -11,7 +11,7 @@ import { Discovery } from '../../discovery/discovery.ts';
 import { Stage } from '../../store/stage/stage.ts';
 import { Storage } from '../../store/storage.ts';
 import { VersionedPath } from '../versioned-path.ts';
-import { testMachines } from './testing/test-machines.ts';
+import { lessonUsers } from './testing/lesson-users.ts';
 
 const UPDATE = { update: true };
 const ENDS = {
@@ -23,7 +23,7 @@ const ENDS = {
 for (const [what, end] of Object.entries(ENDS)) {
   for (const step of ['claim', 'finish']) {
     test(`an update that ${what} during its ${step} reports no problem`, async (t) => {
-      const machine = testMachines(t);
+      const machine = lessonUsers(t);
       const [teacher, student] = await Promise.all([machine(), machine()]);
       await student.get(await teacher.publish({ task: 'one' }), teacher);
       const sha1 = await teacher.publish({ task: 'two' });
@@ -40,7 +40,7 @@ for (const [what, end] of Object.entries(ENDS)) {
 }
 
 test('a first download by its sha1 resumes if the peer stops just before its files are opened', async (t) => {
-  const machine = testMachines(t);
+  const machine = lessonUsers(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const sha1 = await teacher.publish({ task: 'one' });
   const stopping = Promise.withResolvers();
@@ -59,7 +59,7 @@ const LATER = { 'other bytes': { task: 'three' }, 'only another link': { task: '
 for (const [what, entries] of Object.entries(LATER)) {
   for (const atomic of [false, true]) {
     test(`a version with ${what} that comes during ${atomic ? 'an atomic' : 'a'} switch loses nothing of either`, async (t) => {
-      const machine = testMachines(t);
+      const machine = lessonUsers(t);
       const [teacher, student] = await Promise.all([machine(), machine()]);
       const sha1 = await teacher.publish({ task: 'one' });
       await student.get(sha1, teacher, { follow: true, atomic });
@@ -89,7 +89,7 @@ for (const [what, entries] of Object.entries(LATER)) {
 }
 
 test('an update that is told of another manifest just before its switch fetches that one', async (t) => {
-  const machine = testMachines(t);
+  const machine = lessonUsers(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const { version } = await student.get(await teacher.publish({ task: 'one' }), teacher);
   const told = Promise.withResolvers();
@@ -112,7 +112,7 @@ test('an update that is told of another manifest just before its switch fetches 
 });
 
 test('an update leaves nothing of the pieces that the download before it was about to write', async (t) => {
-  const machine = testMachines(t);
+  const machine = lessonUsers(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const arrived = Promise.withResolvers();
   const paused = nextCall(t, PeerContent.prototype, 'setReplaced');
@@ -130,7 +130,7 @@ test('an update leaves nothing of the pieces that the download before it was abo
 });
 
 test('a pause during a switch lets it finish, and holds across a restart', async (t) => {
-  const machine = testMachines(t);
+  const machine = lessonUsers(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   await student.get(await teacher.publish({ task: 'one' }), teacher, { follow: true });
   const problems = problemsOf(t);
@@ -148,7 +148,7 @@ test('a pause during a switch lets it finish, and holds across a restart', async
 
 for (const when of ['during', 'after']) {
   test(`a new follower lists what the former one has renamed, if that was paused ${when} its switch`, async (t) => {
-    const machine = testMachines(t);
+    const machine = lessonUsers(t);
     const [teacher, student] = await Promise.all([machine(), machine()]);
     const { sha1 } = await student.get(await teacher.publish({ task: 'one' }), teacher, { follow: true });
     const edited = join(student.lesson, 'task');
@@ -166,7 +166,7 @@ for (const when of ['during', 'after']) {
 
 for (const follow of [false, true]) {
   test(`a resume never restarts the ${follow ? 'followed' : 'plain'} download that an update replaces`, async (t) => {
-    const machine = testMachines(t);
+    const machine = lessonUsers(t);
     const [teacher, student] = await Promise.all([machine(), machine()]);
     const { sha1 } = await student.start(await torrentOf(teacher, 'one'), undefined, { follow });
     await student.start(await torrentOf(teacher, 'two'), undefined, UPDATE);
@@ -178,7 +178,7 @@ for (const follow of [false, true]) {
 }
 
 test('a resume does not move the followed download that an update replaces', async (t) => {
-  const machine = testMachines(t);
+  const machine = lessonUsers(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const { sha1 } = await student.start(await torrentOf(teacher, 'one'), undefined, { follow: true });
   await student.start(await torrentOf(teacher, 'two'), undefined, UPDATE);
@@ -188,7 +188,7 @@ test('a resume does not move the followed download that an update replaces', asy
 });
 
 test('an unfinished download continues when the update that replaces it is removed', async (t) => {
-  const machine = testMachines(t);
+  const machine = lessonUsers(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const one = await student.start(await torrentOf(teacher, 'one'));
   const two = await student.start(await torrentOf(teacher, 'two'), undefined, UPDATE);
@@ -201,7 +201,7 @@ for (const atomic of [false, true]) {
   for (const deleteFiles of [false, true]) {
     const removal = `a removal ${deleteFiles ? 'with' : 'without'} files`;
     test(`${removal} during ${atomic ? 'an atomic' : 'a'} switch applies to the new version`, async (t) => {
-      const machine = testMachines(t);
+      const machine = lessonUsers(t);
       const [teacher, student] = await Promise.all([machine(), machine()]);
       const { sha1 } = await student.get(await teacher.publish({ task: 'one' }), teacher, { ...UPDATE, atomic });
       const isHeld = hold(t, 'finish', nextCall(t, Stage.prototype, 'end'));
@@ -217,7 +217,7 @@ for (const atomic of [false, true]) {
 }
 
 test('a removal that waits for its trackers deletes no version that has arrived meanwhile', async (t) => {
-  const machine = testMachines(t);
+  const machine = lessonUsers(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const getVersion = async (task) => student.get(await teacher.publish({ task }), teacher, { ...UPDATE, atomic: true });
   const { sha1 } = await getVersion('one');
@@ -232,7 +232,7 @@ test('a removal that waits for its trackers deletes no version that has arrived 
 
 for (const [what, options] of Object.entries({ update: UPDATE, 'plain download': {} })) {
   test(`a second ${what} of the same sha1 arrives if it begins while an update locks its folder`, async (t) => {
-    const machine = testMachines(t);
+    const machine = lessonUsers(t);
     const [teacher, student] = await Promise.all([machine(), machine()]);
     await student.get(await teacher.publish({ task: 'one' }), teacher);
     const sha1 = await teacher.publish({ task: 'two' });
@@ -251,7 +251,7 @@ for (const [what, options] of Object.entries({ update: UPDATE, 'plain download':
 }
 
 test('a switch succeeds although the old version was being checked, and cannot save its last chunks', async (t) => {
-  const machine = testMachines(t);
+  const machine = lessonUsers(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const { sha1 } = await student.get(await teacher.publish({ task: 'one' }), teacher);
   const { finish } = Storage.prototype;
@@ -268,7 +268,7 @@ test('a switch succeeds although the old version was being checked, and cannot s
 
 for (const call of ['requireUpdatable', 'stage']) {
   test(`an update stays listed with its reason while ${call} fails at each start, and can be resumed`, async (t) => {
-    const machine = testMachines(t);
+    const machine = lessonUsers(t);
     const [teacher, student] = await Promise.all([machine(), machine()]);
     await student.get(await teacher.publish({ task: 'one' }), teacher, { saveAs: 'mine' });
     const { sha1 } = await student.start(await torrentOf(teacher, 'two'), undefined, { ...UPDATE, saveAs: 'mine' });
@@ -289,7 +289,7 @@ for (const call of ['requireUpdatable', 'stage']) {
 }
 
 test('an update that has failed at a start never undoes a later one', async (t) => {
-  const machine = testMachines(t);
+  const machine = lessonUsers(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   await student.get(await teacher.publish({ task: 'one' }), teacher);
   await student.start(await torrentOf(teacher, 'two'), undefined, UPDATE);
@@ -303,7 +303,7 @@ test('an update that has failed at a start never undoes a later one', async (t) 
 });
 
 test('an update resumes after a start that has ended before it got that far', async (t) => {
-  const machine = testMachines(t);
+  const machine = lessonUsers(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const { sha1 } = await student.start(await torrentOf(teacher, 'one'), undefined, { ...UPDATE, atomic: true });
   await student.peer.close();
@@ -315,7 +315,7 @@ test('an update resumes after a start that has ended before it got that far', as
 });
 
 test('a content stays listed if its removal fails, and no overlapping removal reports success', async (t) => {
-  const machine = testMachines(t);
+  const machine = lessonUsers(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const { sha1 } = await student.get(await teacher.publish({ task: 'one' }), teacher);
   t.mock.method(Storage.prototype, 'remove').mock.mockImplementationOnce(async function () {
@@ -332,7 +332,7 @@ test('a content stays listed if its removal fails, and no overlapping removal re
 });
 
 test('a peer that closes waits for a removal under way', async (t) => {
-  const teacher = await testMachines(t)();
+  const teacher = await lessonUsers(t)();
   const sha1 = await teacher.publish({ task: 'one' });
   const order = [];
   const closing = nextCall(t, ContentList.prototype, 'close');
@@ -351,7 +351,7 @@ test('a peer that closes waits for a removal under way', async (t) => {
 });
 
 test('a resumed follower with an edit runs again, even if its repair cannot begin', async (t) => {
-  const machine = testMachines(t);
+  const machine = lessonUsers(t);
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const { sha1 } = await student.get(await teacher.publish({ task: 'one' }), teacher, { follow: true });
   writeFileSync(join(student.lesson, 'task'), 'mine');

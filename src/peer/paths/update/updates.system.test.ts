@@ -16,7 +16,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { smallDisk } from '../../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { readEntries } from '../../store/stage/testing/random-trees.ts';
-import { brief, testMachines } from './testing/test-machines.ts';
+import { brief, lessonUsers } from './testing/lesson-users.ts';
 
 const UPDATE = { update: true };
 const LARGE = Array.from({ length: 60_000 }, (_, line) => `line ${line}`).join('\n');
@@ -25,7 +25,7 @@ const TWO = { 'task.txt': 'two!', 'data/large': LARGE, 'new/file': 'new', link: 
 
 describe('updates of a peer', { concurrency: true }, () => {
   test('an update replaces the download, keeps the work of its user, is passed on, and can be undone', async (t) => {
-    const machine = testMachines(t);
+    const machine = lessonUsers(t);
     const [teacher, student, other] = await Promise.all([machine(), machine(), machine()]);
     const one = await teacher.publish(ONE);
     assert.equal((await student.get(one, teacher, UPDATE)).update, undefined);
@@ -57,7 +57,7 @@ describe('updates of a peer', { concurrency: true }, () => {
   });
 
   test('a command finds the download of an earlier run, and keeps an edit even if there is no new version', async (t) => {
-    const machine = testMachines(t);
+    const machine = lessonUsers(t);
     const [teacher, student] = await Promise.all([machine(), machine('downloads')]);
     const one = await teacher.publish(ONE);
     await student.get(one, teacher);
@@ -83,7 +83,7 @@ describe('updates of a peer', { concurrency: true }, () => {
   });
 
   test('a name leads only to versions of the same publisher, also if only a mode has changed', async (t) => {
-    const machine = testMachines(t, true);
+    const machine = lessonUsers(t, true);
     const [teacher, student] = await Promise.all([machine(), machine()]);
     await student.get(await teacher.publish(ONE), teacher);
     const two = await teacher.publish(TWO);
@@ -105,7 +105,7 @@ describe('updates of a peer', { concurrency: true }, () => {
   });
 
   test('an update survives a restart of its peer, and removing it leaves the old version', async (t) => {
-    const machine = testMachines(t);
+    const machine = lessonUsers(t);
     const [teacher, student] = await Promise.all([machine(), machine()]);
     const one = await teacher.publish(ONE);
     await student.get(one, teacher);
@@ -125,7 +125,7 @@ describe('updates of a peer', { concurrency: true }, () => {
   });
 
   test('a later update supersedes one under way, and takes a file that the user edits meanwhile for what it is', async (t) => {
-    const machine = testMachines(t);
+    const machine = lessonUsers(t);
     const [teacher, student] = await Promise.all([machine(), machine()]);
     await student.get(await teacher.publish(ONE), teacher);
     const torrentOf = async (sha1: string) => ({ bytes: await teacher.peer.torrent(sha1), called: sha1 });
@@ -141,7 +141,7 @@ describe('updates of a peer', { concurrency: true }, () => {
   });
 
   test('a single file is updated too, and only the chosen files of a folder', async (t) => {
-    const machine = testMachines(t);
+    const machine = lessonUsers(t);
     const [teacher, student] = await Promise.all([machine(), machine('downloads')]);
     const files = ['task.txt'];
     await student.get(await teacher.publish(ONE), teacher, { files });
@@ -161,7 +161,7 @@ describe('updates of a peer', { concurrency: true }, () => {
   });
 
   test('an atomic download is a link to whole versions, from its first one until it is removed', async (t) => {
-    const machine = testMachines(t);
+    const machine = lessonUsers(t);
     const [teacher, student, other] = await Promise.all([machine(), machine(), machine()]);
     const one = await teacher.publish(ONE);
     const { path, update } = await student.get(one, teacher, { atomic: true, follow: true });
@@ -184,7 +184,7 @@ describe('updates of a peer', { concurrency: true }, () => {
   });
 
   test('a folder that was empty gets hidden entries in each version, and stays as the user made it', async (t) => {
-    const machine = testMachines(t);
+    const machine = lessonUsers(t);
     const [teacher, student, other] = await Promise.all([machine(), machine(), machine()]);
     for (const { lesson } of [student, other]) mkdirSync(lesson, { recursive: true, mode: 0o700 });
     writeFileSync(join(other.lesson, 'mine'), 'mine');
@@ -202,7 +202,7 @@ describe('updates of a peer', { concurrency: true }, () => {
   test('a full disk pauses an update and leaves the old version, until there is room', async (t) => {
     const disk = smallDisk(t, '1m');
     if (!disk) return;
-    const machine = testMachines(t);
+    const machine = lessonUsers(t);
     const [teacher, student] = await Promise.all([machine(), machine()]);
     const { path } = await student.get(await teacher.publish(ONE), teacher, { folder: disk.folder });
     const before = readEntries(path);

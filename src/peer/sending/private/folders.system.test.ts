@@ -8,15 +8,16 @@ import { describe, type TestContext, test } from 'node:test';
 import { generateMemberKey, type MemberKey } from '../../../cluster/transport/member-key.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { SendOptions } from '../../control/peer-control.ts';
+import { Room } from '../../control/testing/room.ts';
 import { folderOfSender } from '../sender-folder.ts';
-import { acceptNext, Machines, rowOf } from '../testing/machines.ts';
+import { acceptNext, rowOf } from '../testing/offer-steps.ts';
 import { Channel } from './channel.ts';
 import type { ChannelMessage } from './channel-messages.ts';
 
 async function office(t: TestContext, key: MemberKey | null) {
-  const machines = new Machines(t);
-  const [scanner, anna, ben] = await Promise.all(['scanner', 'anna', 'ben'].map((each) => machines.open(each, key)));
-  const source = machines.path('scans');
+  const room = new Room(t);
+  const [scanner, anna, ben] = await Promise.all(['scanner', 'anna', 'ben'].map((each) => room.machine(each, key)));
+  const source = room.path('scans');
   /** Sends the folder with only this file in it. */
   const send = (file: string, to: string, options?: SendOptions) => {
     rmSync(source, { recursive: true, force: true });
@@ -24,7 +25,7 @@ async function office(t: TestContext, key: MemberKey | null) {
     writeFileSync(`${source}/${file}`, Buffer.alloc(300_000, file + source));
     return scanner.control.send(source, [to], options);
   };
-  const inAnnas = (...names: string[]) => machines.path('anna', folderOfSender(hostname()), ...names);
+  const inAnnas = (...names: string[]) => room.path('anna', folderOfSender(hostname()), ...names);
   const live = () => readdirSync(inAnnas('scans'));
   return { scanner, anna, ben, send, inAnnas, live, visible: (file: string) => globSync(inAnnas('**', file)) };
 }

@@ -7,7 +7,8 @@ import { describe, type TestContext, test } from 'node:test';
 import { generateMemberKey } from '../../../cluster/transport/member-key.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { TlsKey } from '../../base/encryption/psk-tls.ts';
-import { acceptNext, HOST, Machines, rowOf, type TestMachine } from '../testing/machines.ts';
+import { HOST, Room, type RoomMachine } from '../../control/testing/room.ts';
+import { acceptNext, rowOf } from '../testing/offer-steps.ts';
 import { Channel, channelKey } from './channel.ts';
 import type { ChannelMessage } from './channel-messages.ts';
 import type { CodeQuestion } from './private-sender.ts';
@@ -19,35 +20,35 @@ const SIZE = 3_000_000;
 
 /** Begins to send a file to the teacher and a stranger, so slowly that both get only a part. */
 async function begunRun(t: TestContext) {
-  const machines = new Machines(t);
+  const room = new Room(t);
   const [pupil, teacher, stranger] = await Promise.all(
-    ['pupil', 'teacher', 'stranger'].map((each) => machines.open(each)),
+    ['pupil', 'teacher', 'stranger'].map((each) => room.machine(each)),
   );
-  const path = machines.path('answer.bin');
+  const path = room.path('answer.bin');
   const bytes = randomBytes(SIZE);
   writeFileSync(path, bytes);
   pupil.peer.manager.setRates({ upload: 500_000 });
   const { sha1 } = await pupil.control.send(path, ['teacher', 'stranger']);
   await Promise.all([teacher, stranger].map(acceptNext));
-  const bytesAt = ({ peer }: TestMachine) => peer.contents.get(sha1)?.download?.bytesDone ?? 0;
+  const bytesAt = ({ peer }: RoomMachine) => peer.contents.get(sha1)?.download?.bytesDone ?? 0;
   await waitFor('a part', () => bytesAt(teacher) > 0 && bytesAt(stranger) > 0);
   pupil.peer.manager.setRates({ upload: 1 });
   const content = stranger.peer.contents.get(sha1)!;
   const learned = [...stranger.peer.manager.sentKeys.keysOf(content), keyOfSecret(content.sent!.secret)];
-  const opens = ({ peer }: TestMachine, key: TlsKey) =>
+  const opens = ({ peer }: RoomMachine, key: TlsKey) =>
     stranger.peer.manager.pskTls.connect({ host: HOST, port: peer.port }, key).then(
       (link) => link.close() ?? true,
       () => false,
     );
   assert.deepEqual([await opens(pupil, learned[0]), await opens(teacher, learned[0])], [true, true]);
   /** Checks that the teacher has the file once, and that nothing the stranger has learned leads to these machines. */
-  const assertOnlyTeacher = async (...holders: TestMachine[]) => {
-    const copies = globSync(machines.path('teacher/*/*')).map((each) => readFileSync(each).equals(bytes));
+  const assertOnlyTeacher = async (...holders: RoomMachine[]) => {
+    const copies = globSync(room.path('teacher/*/*')).map((each) => readFileSync(each).equals(bytes));
     assert.deepEqual(copies, [true]);
     for (const holder of holders) for (const key of learned) assert.equal(await opens(holder, key), false);
     assert.ok(bytesAt(stranger) < SIZE);
   };
-  return { machines, pupil, teacher, stranger, path, sha1, bytesAt, assertOnlyTeacher };
+  return { room, pupil, teacher, stranger, path, sha1, bytesAt, assertOnlyTeacher };
 }
 
 /** A user of `send --confirm` whose answers the test gives. */
@@ -69,19 +70,19 @@ describe('A machine of an earlier run gets nothing more, and the others resume',
   });
 
   test('if the next run has a key', async (t) => {
-    const { machines, path, sha1, bytesAt, assertOnlyTeacher, ...first } = await begunRun(t);
+    const { room, path, sha1, bytesAt, assertOnlyTeacher, ...first } = await begunRun(t);
     await Promise.all([first.pupil.control.close(), first.teacher.control.close()]);
     const key = generateMemberKey();
-    const [pupil, teacher] = await Promise.all(['pupil', 'teacher'].map((each) => machines.open(each, key)));
+    const [pupil, teacher] = await Promise.all(['pupil', 'teacher'].map((each) => room.machine(each, key)));
     await rowOf(await pupil.control.send(path, ['teacher', 'stranger']), 'teacher', 'done');
     assert.ok((await teacher.control.status(sha1)).downloaded < SIZE);
     await assertOnlyTeacher(pupil, teacher);
   });
 
   test('if the user refuses its code', async (t) => {
-    const { machines, path, teacher, stranger, assertOnlyTeacher, ...first } = await begunRun(t);
+    const { room, path, teacher, stranger, assertOnlyTeacher, ...first } = await begunRun(t);
     await first.pupil.control.close();
-    const pupil = await machines.open('pupil');
+    const pupil = await room.machine('pupil');
     const user = confirmer();
     const again = await pupil.control.send(path, ['teacher', 'stranger'], { confirm: user.confirm });
     const { code, answer } = await user.about('teacher');
@@ -112,10 +113,10 @@ describe('A machine of an earlier run gets nothing more, and the others resume',
 });
 
 test('a machine that is not admitted learns no key and no other recipient', async (t) => {
-  const machines = new Machines(t);
-  const [pupil, guests] = await Promise.all(['pupil', 'guests'].map((each) => machines.open(each)));
-  writeFileSync(machines.path('answer.txt'), 'answer');
-  const { content } = await pupil.peer.paths.share(machines.path('answer.txt'), { sentBy: 'pupil' });
+  const room = new Room(t);
+  const [pupil, guests] = await Promise.all(['pupil', 'guests'].map((each) => room.machine(each)));
+  writeFileSync(room.path('answer.txt'), 'answer');
+  const { content } = await pupil.peer.paths.share(room.path('answer.txt'), { sentBy: 'pupil' });
   t.mock.getter(content.download!.connections, 'needsSwarm', () => true);
   const verdicts: boolean[] = [];
   const confirm = async () => verdicts.shift()!;
@@ -154,10 +155,10 @@ test('a machine that is not admitted learns no key and no other recipient', asyn
 });
 
 test('each code of a content can be accepted or declined by itself, and ends with its run', async (t) => {
-  const machines = new Machines(t);
-  const [pupil, other, teacher] = await Promise.all(['pupil', 'other', 'teacher'].map((each) => machines.open(each)));
-  writeFileSync(machines.path('answer.txt'), 'answer');
-  const { sha1, ...first } = await pupil.control.send(machines.path('answer.txt'), ['teacher', 'other']);
+  const room = new Room(t);
+  const [pupil, other, teacher] = await Promise.all(['pupil', 'other', 'teacher'].map((each) => room.machine(each)));
+  writeFileSync(room.path('answer.txt'), 'answer');
+  const { sha1, ...first } = await pupil.control.send(room.path('answer.txt'), ['teacher', 'other']);
   await rowOf(first, 'teacher', 'asked');
   await acceptNext(other);
   await rowOf(first, 'other', 'done');

@@ -1,10 +1,9 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
-import { testNetwork } from '../../../../../test/harness/test-network.ts';
-import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
 import type { LocalGetOptions, LocalPeer } from '../../../control/local-peer.ts';
-import { type OpenPeerOptions, openPeer } from '../../../control/open-peer.ts';
+import type { OpenPeerOptions } from '../../../control/open-peer.ts';
+import { HOST, Room } from '../../../control/testing/room.ts';
 import { entriesOf, readEntries, writeEntries } from '../../../store/stage/testing/random-trees.ts';
 
 /** Keeps the message of a failed comparison short. */
@@ -12,21 +11,14 @@ export function brief(text: string): string {
   return text.length > 100 ? hash('sha1', text) : text;
 }
 
-/**
- * Returns a function that adds a machine to one network on loopback. Each has a folder `lesson`, to share or to
- * download.
- */
-export function testMachines(t: TestContext, localDiscovery = false) {
-  const cluster = { group: testNetwork().group, interfaces: ['127.0.0.1'] };
+/** Returns a function that adds a user's machine to one `Room`. Each has a folder `lesson`, to share or to download. */
+export function lessonUsers(t: TestContext, localDiscovery = false) {
+  const room = new Room(t);
+  let count = 0;
   return async (keeps: OpenPeerOptions['keeps'] = 'everything') => {
-    const home = temporaryFolder();
-    const downloads = join(home, 'downloads');
-    const open = async (kept = keeps) => {
-      const data = join(home, 'data');
-      const peer = await openPeer({ data, downloads, keeps: kept, cluster, host: '127.0.0.1', localDiscovery });
-      t.after(() => peer.close());
-      return peer;
-    };
+    const name = `pc-${++count}`;
+    const downloads = room.path(name);
+    const open = (kept = keeps) => room.open(name, kept, { localDiscovery });
     const machine = {
       downloads,
       lesson: join(downloads, 'lesson'),
@@ -43,7 +35,7 @@ export function testMachines(t: TestContext, localDiscovery = false) {
         return (await machine.peer.share(machine.lesson)).sha1;
       },
       start: (what: string, from: { peer: LocalPeer } | undefined, options: LocalGetOptions = {}) =>
-        machine.peer.get(what, { peers: from ? [{ host: '127.0.0.1', port: from.peer.port }] : [], ...options }),
+        machine.peer.get(what, { peers: from ? [{ host: HOST, port: from.peer.port }] : [], ...options }),
       get: async (what: string, from: { peer: LocalPeer } | undefined, options?: LocalGetOptions) =>
         await (await machine.start(what, from, options)).completed(),
       entries: () => Object.fromEntries([...readEntries(machine.lesson)].map(([path, text]) => [path, brief(text)])),

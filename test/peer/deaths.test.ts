@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { startCluster } from '../harness/start-cluster.ts';
-import { bytesOf, doneOf, SLOWLY, Stage } from './stage.ts';
+import { bytesOf, doneOf, Stage, VERY_SLOWLY } from './stage.ts';
 
 const MIB = 1024 * 1024;
 
@@ -9,9 +9,9 @@ describe('deaths during a download', { concurrency: 3 }, () => {
   test('the master dies during a download: the download completes, and later peers find a seeder', async (t) => {
     await using cluster = await startCluster();
     const stage = await Stage.open(t, cluster);
-    await stage.write('big.iso', 24 * MIB);
+    await stage.write('big.iso', 4 * MIB);
     await stage.share(stage.path('big.iso'));
-    const get = stage.run('get', 'big.iso', '-o', stage.path('one'), '--no-seed', ...SLOWLY);
+    const get = stage.run('get', 'big.iso', '-o', stage.path('one'), '--no-seed', ...VERY_SLOWLY);
     await get.until('the download starts', () => bytesOf(get) > 0);
     const master = await cluster.master();
     await master.stop('SIGKILL');
@@ -24,8 +24,8 @@ describe('deaths during a download', { concurrency: 3 }, () => {
   test('all trackers die during a download: it continues among the peers that know each other', async (t) => {
     await using cluster = await startCluster({ instances: 1 });
     const stage = await Stage.open(t, cluster);
-    await stage.write('big.iso', 24 * MIB);
-    const { process: sharing } = await stage.share(stage.path('big.iso'), '--upload-rate', '4096');
+    await stage.write('big.iso', 4 * MIB);
+    const { process: sharing } = await stage.share(stage.path('big.iso'), '--upload-rate', '680');
     const gets = ['one', 'two'].map((name) => stage.run('get', 'big.iso', '-o', stage.path(name), '--no-seed'));
     for (const get of gets) await get.until('the download starts', () => bytesOf(get) > 0);
     await cluster.instances[0].stop('SIGKILL');

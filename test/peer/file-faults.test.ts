@@ -3,10 +3,11 @@ import { copyFile, mkdir, open, readFile, rm, stat, statfs, truncate, utimes, wr
 import { after, before, describe, test } from 'node:test';
 import { partPath } from '../../src/peer/store/testing/part-path.ts';
 import { smallDisk } from '../../src/runtime/testing/storage-faults.ts';
+import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import type { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
-import { bytesOf, doneOf, SLOWLY, Stage } from './stage.ts';
+import { bytesOf, doneOf, SLOWLY, Stage, VERY_SLOWLY } from './stage.ts';
 
 const MIB = 1024 * 1024;
 
@@ -91,12 +92,12 @@ describe('problems with files', { concurrency: 3 }, () => {
 
   test('a download stops if one of its files is deleted, and the same command downloads that file again', async (t) => {
     const stage = await Stage.open(t, cluster);
-    await stage.write('lost/big', 24 * MIB);
-    await stage.write('lost/small', 1 * MIB);
+    await stage.write('lost/big', 4 * MIB);
+    await stage.write('lost/small', MIB / 8);
     const { shared } = await stage.share(stage.path('lost'));
     const args = ['lost', '-o', stage.path('out'), '--no-seed'];
-    const get = stage.run('get', ...args, ...SLOWLY);
-    await get.until('a part is downloaded', () => bytesOf(get) > 4 * MIB);
+    const get = stage.run('get', ...args, ...VERY_SLOWLY);
+    await get.until('a part is downloaded', () => bytesOf(get) > MIB / 2);
     await rm(partPath(stage.path('out/lost/big'), shared[0].sha1));
     await assertGaveUp(
       get,
@@ -131,7 +132,7 @@ describe('problems with files', { concurrency: 3 }, () => {
     // not enough.
     await stage.write('shared-on', 40 * MIB);
     await stage.share(stage.path('shared-on'));
-    for (const signal of ['SIGKILL', 'SIGINT', 'SIGTERM'] as const) {
+    for (const signal of ['SIGKILL', 'SIGINT', ...inSoak('SIGTERM')] as const) {
       const copy = `${signal}/shared-on`;
       const get = stage.run('get', 'shared-on', '-o', stage.path(signal));
       await get.until('the download is complete', () => get.jsonLines.some(({ event }) => event === 'done'));
@@ -153,20 +154,11 @@ describe('problems with files', { concurrency: 3 }, () => {
 
   test('a download fails and keeps the edit if one of its finished files is edited meanwhile', async (t) => {
     const stage = await Stage.open(t, cluster);
-    await stage.write('lesson/a.txt', 1 * MIB);
-    await stage.write('lesson/b.bin', 12 * MIB);
+    await stage.write('lesson/a.txt', MIB / 4);
+    await stage.write('lesson/b.bin', 3 * MIB);
     await stage.share(stage.path('lesson'));
-    const get = stage.run(
-      'get',
-      'lesson',
-      '-o',
-      stage.path('out'),
-      '--no-seed',
-      '--sequential',
-      '--download-rate',
-      '2048',
-    );
-    await get.until('the first file is complete', () => bytesOf(get) > 2 * MIB);
+    const get = stage.run('get', 'lesson', '-o', stage.path('out'), '--no-seed', '--sequential', ...VERY_SLOWLY);
+    await get.until('the first file is complete', () => bytesOf(get) > MIB / 2);
     await writeFile(stage.path('out/lesson/a.txt'), 'my note', { flag: 'r+' });
     await assertGaveUp(
       get,

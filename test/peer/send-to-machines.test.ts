@@ -8,7 +8,7 @@ import { RunningProcess } from '../harness/running-process.ts';
 import { listenTo } from '../harness/server-sent-events.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import { runSwarmkeeper, SWARMKEEPER, type SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
-import { SLOWLY, Stage } from './stage.ts';
+import { Stage, VERY_SLOWLY } from './stage.ts';
 
 const MIB = 1024 * 1024;
 
@@ -105,12 +105,12 @@ test('a file of the user is never overwritten, and the sender learns why the mac
 test('a machine that is killed resumes without being told, and one that starts late catches up', async (t) => {
   const stage = await Stage.open(t, cluster);
   const key = await writeKey(stage, 'key');
-  const first = await startPeer(stage, 'one', ...key, ...SLOWLY);
-  await stage.write('big.iso', 24 * MIB);
+  const first = await startPeer(stage, 'one', ...key, ...VERY_SLOWLY);
+  await stage.write('big.iso', 4 * MIB);
   const sharing = stage.run('share', stage.path('big.iso'), '--to', 'all', ...key);
   const machines = () => sharing.jsonLines.filter(({ event }) => event === 'machine');
   const done = () => machines().filter(({ state }) => state === 'done');
-  await sharing.until('the download has begun', () => machines().some(({ bytes }) => Number(bytes) > MIB));
+  await sharing.until('the download has begun', () => machines().some(({ bytes }) => Number(bytes) > MIB / 4));
   first.process.kill('SIGKILL');
   await first.process.ended();
   await Promise.all([startPeer(stage, 'one', ...key), startPeer(stage, 'late', ...key)]);
@@ -204,7 +204,7 @@ test('the cause is also told if the machine answers only after a warning that no
 
 test('`accept --all` sorts by sender and leaves mirrors waiting, and `remove --finished` keeps the files', async (t) => {
   const stage = await Stage.open(t, cluster);
-  await startPeer(stage, 'teacher');
+  const { api } = await startPeer(stage, 'teacher');
   const tell = (...args: string[]) => runSwarmkeeper([...args, '--data', stage.path('teacher'), '--json']);
   const count = async (command: string) => (await tell(command)).stdout.split('\n').length - 1;
   for (const path of ['answer.txt', 'public.txt', 'mirror/a']) await stage.write(path, 1_000);
@@ -213,7 +213,9 @@ test('`accept --all` sorts by sender and leaves mirrors waiting, and `remove --f
     stage.run('share', stage.path('public.txt'), '--to', 'all', '--wait'),
   ];
   stage.run('send', stage.path('mirror'), '--to', 'all', '--mirror');
-  await waitFor('three offers', async () => (await count('accept')) === 3);
+  const heard = await listenTo(t, `${api}/events`);
+  await waitFor('three offers', () => heard.some(({ data }) => (data as PeerSnapshot).offers?.length === 3));
+  assert.equal(await count('accept'), 3);
   const { code, stderr } = await tell('accept', '--all', '-o', stage.path('answers'));
   assert.equal(code, 1);
   assert.match(stderr, /mirror from .* is not accepted: .*`swarmkeeper accept \d{4} \d{4}`/);

@@ -18,6 +18,9 @@ import { TrackerApi } from '../harness/tracker-api.ts';
 /** A limit in KiB/s, slow enough that a test can act during the download. */
 export const SLOWLY = ['--download-rate', '3072'];
 
+/** The same for a sixth of the size. A limited download costs CPU time for each block. */
+export const VERY_SLOWLY = ['--download-rate', '512'];
+
 /** The JSON line of `share` for a content that peers can download. */
 export interface Seeding {
   readonly event: 'seeding';
@@ -103,6 +106,15 @@ export class Stage {
   async get(what: string, target: string, ...args: string[]): Promise<Done> {
     const process = this.run('get', what, '-o', this.path(target), '--no-seed', ...args);
     return doneOf(await process.ended());
+  }
+
+  /** Like `get`, for several contents with one command. Returns their results in the order in which they ended. */
+  async getAll(wanted: readonly string[], target: string): Promise<Done[]> {
+    const process = this.run('get', ...wanted, '-o', this.path(target), '--no-seed');
+    const { code, stdout, stderr } = await process.ended();
+    const done = process.jsonLines.filter(({ event }) => event === 'done') as unknown as Done[];
+    assert.deepEqual([code, done.length], [0, wanted.length], stdout + stderr);
+    return done;
   }
 
   /** Writes a file of random bytes. */

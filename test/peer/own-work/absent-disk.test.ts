@@ -4,16 +4,20 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { describe, type TestContext, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { FollowingStatus } from '../../../src/peer/control/peer-control.ts';
 import { change, readTree } from './trees.ts';
 import { eventsOf, run, UserStage, userStageMissing } from './user-stage.ts';
 
 /** A version takes about three seconds at this rate. */
-const SLOWLY = ['--download-rate', '512'];
+const SLOWLY = ['--download-rate', '320'];
+
+/** Each `list` starts a program, so a wait must not run one after the other. */
+const LIST_PAUSE_MS = 700;
 
 /** Changes every file. There are many, so that a download creates files and folders all the time. */
 function publish(stage: UserStage): Promise<number> {
-  const paths = Array.from({ length: 100 }, (_, at) => `${['', 'media/', `media/${at}/`][at % 3]}file-${at}`);
+  const paths = Array.from({ length: 60 }, (_, at) => `${['', 'media/', `media/${at}/`][at % 3]}file-${at}`);
   const files = Object.fromEntries(paths.map((path) => [path, randomBytes(8_192).toString('hex')]));
   return stage.publish(() => change(stage.source, files));
 }
@@ -95,6 +99,7 @@ describe('a follower waits for its disk', { skip: userStageMissing, concurrency:
         peer = await stage.peer();
       };
       const listed = async () => {
+        await sleep(LIST_PAUSE_MS);
         const list = stage.command(['list', '--json']);
         await list.ended();
         return list.jsonLines.map(({ following }) => following as FollowingStatus | undefined);

@@ -19,6 +19,9 @@ export const busyFolderMissing: string | false = userStageMissing || missingProg
 const CALLS = '/^(rename|link|unlink|rmdir)';
 const SLOWED = `strace -D -f --seccomp-bpf -o /dev/null -e trace=${CALLS} -e inject=${CALLS}:delay_exit=8ms`.split(' ');
 
+/** About every second kill interrupts a switch. A short run in which none has done so continues up to this version. */
+const VERSIONS_TO_HIT_A_SWITCH = 20;
+
 const isNotPublished = (name: string) => isUsers(name) || isWorkFolder(name);
 
 /** When the follower is killed: after a time, or at a change of the publisher's entries in the followed folder. */
@@ -38,7 +41,8 @@ export async function followWhileProgramsWork(t: TestContext, seed: number, vers
   const follower = new Follower(stage, programs);
   await follower.catchesUp();
 
-  for (let number = 2; number <= versions; number++) {
+  const needsMore = (number: number) => follower.killsInSwitch === 0 && number <= VERSIONS_TO_HIT_A_SWITCH;
+  for (let number = 2; number <= versions || needsMore(number); number++) {
     const moments = randomMoments(random);
     // The next version then meets whatever the last kill has left.
     const staysDown = random.chance(0.25) && moments.length > 0 && number < versions;

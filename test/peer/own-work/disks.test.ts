@@ -109,14 +109,14 @@ describe('a followed folder', { skip: userStageMissing, concurrency: 4 }, () => 
     'the disk of a subfolder': 'out/site/media',
   };
   for (const [name, point] of Object.entries(DISKS)) {
-    for (const isRestarted of [false, true]) {
-      test(`waits for ${name}, which is away ${isRestarted ? 'at a restart' : 'for a while'}`, async (t) => {
-        const stage = await UserStage.open(t);
-        const mountPoint = stage.path(point);
-        stage.mountDisk('disk');
-        stage.bind('disk', point);
-        await publish(stage, 1);
-        let follower = await follow(stage);
+    test(`waits for ${name}, which is away for a while, and then at a restart`, async (t) => {
+      const stage = await UserStage.open(t);
+      const mountPoint = stage.path(point);
+      stage.mountDisk('disk');
+      stage.bind('disk', point);
+      await publish(stage, 1);
+      let follower = await follow(stage);
+      for (const isRestarted of [false, true]) {
         if (isRestarted) await interrupt(follower);
 
         run('umount', '--lazy', mountPoint);
@@ -138,17 +138,17 @@ describe('a followed folder', { skip: userStageMissing, concurrency: 4 }, () => 
           follower = stage.get(['--follow']);
           await reportsIt();
         }
-        await publish(stage, 2);
+        const next = await publish(stage, stage.newestVersion + 1);
         await reportsIt();
         await sleep(ONE_RETRY_MS);
         assertWaits();
 
         run('mount', '--bind', stage.path('disk'), mountPoint);
-        await follower.until('it catches up', () => news('updated').some(({ version }) => version === 2));
+        await follower.until('it catches up', () => news('updated').some(({ version }) => version === next));
         assert.deepEqual(readTree(stage.copy), readTree(stage.source));
         await follower.until('it reports that the problem is over', () => news('recovered').length > 0);
-      });
-    }
+      }
+    });
   }
 
   test('does not recover while the cause of its problem lasts', async (t) => {

@@ -4,6 +4,9 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmdirSync, rmSync } from 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
+import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
+import { Room } from '../../../src/peer/control/testing/room.ts';
+import { waitFor } from '../../../src/runtime/testing/wait-for.ts';
 import { enterPrivateNetwork } from '../../clients/private-network.ts';
 import { NOBODY, otherUserMissing } from '../../harness/other-user.ts';
 import { RunningProcess } from '../../harness/running-process.ts';
@@ -45,23 +48,28 @@ export async function interrupt(process: RunningProcess): Promise<void> {
   assert.equal(code, 0, stderr);
 }
 
-/** A publisher that watches `source`, and an ordinary user who downloads it as `copy`. */
+/** A publisher in this process that watches `source`, and an ordinary user who downloads it as `copy` with the commands. */
 export class UserStage {
   readonly source: string;
   readonly copy: string;
+  /** The number of the last version that `publish` has returned, or 0. */
+  newestVersion = 0;
   readonly #stage: Stage;
+  readonly #room: Room;
   readonly #processes: RunningProcess[] = [];
-  #publisher: RunningProcess | undefined;
+  #publisher: LocalPeer | undefined;
 
   static async open(t: TestContext): Promise<UserStage> {
     let opened: UserStage | undefined;
     // This hook must run before that of `Stage`, which deletes the folder.
     t.after(() => opened?.close());
-    opened = new UserStage(await Stage.open(t));
+    const room = new Room(t);
+    opened = new UserStage(await Stage.open(t, room.network), room);
     return opened;
   }
 
-  private constructor(stage: Stage) {
+  private constructor(stage: Stage, room: Room) {
+    this.#room = room;
     this.#stage = stage;
     this.source = stage.path('site');
     this.copy = stage.path('out/site');
@@ -98,17 +106,20 @@ export class UserStage {
   /** Changes the source, and returns the number of the version that the publisher makes of it. */
   async publish(change: () => void): Promise<number> {
     const next = this.newestVersion + 1;
-    // The publisher must not take a stall of this process for the end of the change.
-    this.#publisher?.kill('SIGSTOP');
     change();
-    this.#publisher?.kill('SIGCONT');
-    this.#publisher ??= this.#stage.run('share', this.source, '--watch');
-    await printed(this.#publisher, 'published', { version: next });
+    if (!this.#publisher) {
+      this.#publisher = await this.#room.open('publisher', 'nothing');
+      await this.#publisher.share(this.source, { watch: true });
+    }
+    const publisher = this.#publisher;
+    await waitFor(`the publisher to have version ${next}`, () => {
+      const states = publisher.contents.flatMap(({ following }) => following ?? []);
+      const problems = states.flatMap(({ problem }) => problem ?? []);
+      assert.deepEqual(problems, []);
+      return states.some(({ version }) => version === next);
+    });
+    this.newestVersion = next;
     return next;
-  }
-
-  get newestVersion(): number {
-    return Number((this.#publisher && eventsOf(this.#publisher, 'published').at(-1)?.version) ?? 0);
   }
 
   /** Starts `get` as the user. @param wrapper a command that runs it */

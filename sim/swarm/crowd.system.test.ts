@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, it } from 'node:test';
+import type { JobName, SwarmOutcome } from './crowd/swarm-options.ts';
 import { Simulator } from './simulator.ts';
 
 const hollow = new Simulator({ isHollow: true });
@@ -8,13 +9,22 @@ after(() => Promise.all([hollow, withPayload].map((each) => each[Symbol.asyncDis
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
+const IDLE_MS = 30_000;
 const small = { seed: 1, bytes: 100 * KIB, bytesPerSecond: 125_000_000 };
 /** Few pieces keep it cheap, and slow links make it a job for a swarm. */
 const large = { seed: 1, machines: 12, bytes: MIB, pieceLength: 64 * KIB, bytesPerSecond: 1_000_000 };
 
+const plainRuns = new Map<JobName, Promise<SwarmOutcome>>();
+
+/** Two tests look at the same run without faults. */
+function plainRun(job: JobName): Promise<SwarmOutcome> {
+  if (!plainRuns.has(job)) plainRuns.set(job, hollow.runSwarm({ ...large, job, idleMs: IDLE_MS }));
+  return plainRuns.get(job)!;
+}
+
 for (const job of ['share', 'send', 'get', 'follow'] as const) {
   it(`${job}: a swarm of three times the size costs each machine about the same`, async () => {
-    const few = await hollow.runSwarm({ ...large, job });
+    const few = await plainRun(job);
     const many = await hollow.runSwarm({ ...large, job, machines: 3 * large.machines });
     const costs = JSON.stringify([few.receiver, many.receiver]);
     assert.ok([...few.times, ...many.times].every(Number.isFinite));
@@ -35,7 +45,8 @@ for (const job of ['share', 'send'] as const) {
 for (const job of ['share', 'send', 'get'] as const) {
   for (const hasFirewalls of [false, true]) {
     it(`${job}: a finished crowd ${hasFirewalls ? 'with' : 'without'} firewalls keeps no connections`, async () => {
-      const { packetsByKind } = (await hollow.runSwarm({ ...large, job, hasFirewalls, idleMs: 30_000 })).idle!;
+      const run = hasFirewalls ? hollow.runSwarm({ ...large, job, hasFirewalls, idleMs: IDLE_MS }) : plainRun(job);
+      const { packetsByKind } = (await run).idle!;
       assert.equal(packetsByKind['TCP data'] + packetsByKind.uTP, 0, JSON.stringify(packetsByKind));
     });
   }

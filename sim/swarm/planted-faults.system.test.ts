@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
+import { after, it } from 'node:test';
 import { FAULTS } from './planted-faults.ts';
 import { Simulator } from './simulator.ts';
 
 /** A change of the peer may change which seeds find a fault. */
 const SEARCHED_SEEDS = 500;
+
+const sound = new Simulator();
+after(() => sound[Symbol.asyncDispose]());
 
 for (const [fault, { focus }] of Object.entries(FAULTS)) {
   it(`finds the planted fault ${fault}`, async (t) => {
@@ -13,7 +16,6 @@ for (const [fault, { focus }] of Object.entries(FAULTS)) {
       const { violation } = await faulty.runSeed(seed, focus);
       if (!violation) continue;
       t.diagnostic(`seed ${seed}: ${violation.check}: ${violation.message.split('\n')[0]}`);
-      await using sound = new Simulator();
       assert.equal((await sound.runSeed(seed, focus)).violation, undefined, `seed ${seed} fails without the fault too`);
       return;
     }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, it } from 'node:test';
+import { scaled } from '../../src/runtime/testing/variants.ts';
 import { Simulator } from './simulator.ts';
 
 const simulator = new Simulator({ isHollow: true });
@@ -9,6 +10,9 @@ after(() => Promise.all([simulator, withPayload].map((each) => each[Symbol.async
 const MIB = 1024 * 1024;
 const swarm = { seed: 1, machines: 12, bytes: 16 * MIB, pieceLength: 64 * 1024, bytesPerSecond: 1_000_000 };
 
+/** For the tests of one special machine or link. Those in which the size of the crowd is the subject keep all twelve. */
+const fewer = { machines: scaled({ usual: 8, soak: swarm.machines }) };
+
 it('hands a content to many machines little later than a single one could have it', async () => {
   const { times, seederCopies } = await simulator.runSwarm(swarm);
   assert.ok(Math.max(...times) < 1.25, `the last machine took ${Math.max(...times)} times the bound`);
@@ -16,13 +20,18 @@ it('hands a content to many machines little later than a single one could have i
 });
 
 it('does so over slow links too, where everything on offer takes seconds', async () => {
-  const { times, seederCopies } = await simulator.runSwarm({ ...swarm, bytes: 8 * MIB, bytesPerSecond: 250_000 });
+  const { times, seederCopies } = await simulator.runSwarm({
+    ...swarm,
+    ...fewer,
+    bytes: 8 * MIB,
+    bytesPerSecond: 250_000,
+  });
   assert.ok(Math.max(...times) < 1.35, `the last machine took ${Math.max(...times)} times the bound`);
   assert.ok(seederCopies < 1.35, `the seeder sent ${seederCopies} copies`);
 });
 
 it('does not let a slow machine hold up the others', async () => {
-  const { times } = await simulator.runSwarm({ ...swarm, slow: 1 });
+  const { times } = await simulator.runSwarm({ ...swarm, ...fewer, slow: 1 });
   const others = times.slice(0, -1);
   assert.ok(Math.max(...others) < 1.35, `the last of the others took ${Math.max(...others)} times the bound`);
 });
@@ -52,12 +61,12 @@ it('does so even if the pieces are long', async () => {
 });
 
 it('fills the links of machines that are far slower than the seeder', async () => {
-  const { times } = await simulator.runSwarm({ ...fast, bytesPerSecond: 1_000_000, seederShare: 100 });
+  const { times } = await simulator.runSwarm({ ...fast, ...fewer, bytesPerSecond: 1_000_000, seederShare: 100 });
   assert.ok(Math.max(...times) < 1.15, `the last machine took ${Math.max(...times)} times the bound`);
 });
 
 it('does not let the others wait for the pieces of a machine that hardly uploads', async () => {
-  const { times } = await simulator.runSwarm({ ...swarm, bytes: 8 * MIB, stingy: 1 });
+  const { times } = await simulator.runSwarm({ ...swarm, ...fewer, bytes: 8 * MIB, stingy: 1 });
   const others = times.slice(1);
   assert.ok(Math.max(...others) < 2.5, `the last of the others took ${Math.max(...others)} times the bound`);
 });

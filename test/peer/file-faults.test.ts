@@ -1,21 +1,20 @@
 import assert from 'node:assert/strict';
 import { copyFile, mkdir, open, readFile, rm, stat, statfs, truncate, utimes, writeFile } from 'node:fs/promises';
-import { after, before, describe, test } from 'node:test';
+import { after, describe, test } from 'node:test';
 import { partPath } from '../../src/peer/store/testing/part-path.ts';
 import { smallDisk } from '../../src/runtime/testing/storage-faults.ts';
 import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
+import { startCluster } from '../harness/start-cluster.ts';
 import type { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
+import { startSeeder } from './seeder.ts';
 import { bytesOf, doneOf, SLOWLY, Stage, VERY_SLOWLY } from './stage.ts';
 
 const MIB = 1024 * 1024;
 
-let cluster: TestCluster;
-before(async () => {
-  cluster = await startCluster({ instances: 1 });
-});
+const cluster = await startCluster({ instances: 1 });
 after(() => cluster[Symbol.asyncDispose]());
+const seed = await startSeeder(cluster);
 
 /** Checks that the command failed with this error code and a message that says what to do. */
 async function assertGaveUp(process: SwarmkeeperProcess, code: string, message: RegExp): Promise<void> {
@@ -32,8 +31,8 @@ describe('problems with files', { concurrency: 3 }, () => {
     if (!disk) return;
     const stage = await Stage.open(t, cluster);
     for (let i = 0; i < 40; i++) await stage.write(`too-big/${i}`, MIB / 4);
-    const { shared } = await stage.share(stage.path('too-big'));
-    const args = [shared[0].sha1, '-o', disk.folder, '--no-seed'];
+    const sha1 = await seed(stage.path('too-big'));
+    const args = [sha1, '-o', disk.folder, '--no-seed'];
     const message = /too-big is incomplete: .*ENOSPC.*free space on the disk, then resume with the same command/;
     const usedBytes = async () => {
       const { blocks, bfree, bsize } = await statfs(disk.folder);
@@ -58,8 +57,8 @@ describe('problems with files', { concurrency: 3 }, () => {
     if (!disk) return;
     const stage = await Stage.open(t, cluster);
     await stage.write('forgotten', 1 * MIB);
-    const { shared } = await stage.share(stage.path('forgotten'));
-    const args = [shared[0].sha1, '-o', stage.path('out'), '--no-seed', '--data', disk.folder];
+    const sha1 = await seed(stage.path('forgotten'));
+    const args = [sha1, '-o', stage.path('out'), '--no-seed', '--data', disk.folder];
     const ended = await stage.run('get', ...args).ended();
     assert.equal(ended.code, 1, ended.stdout);
     assert.match(ended.stderr, /peer\.db.*full.*free space/);
@@ -74,7 +73,7 @@ describe('problems with files', { concurrency: 3 }, () => {
     disk.readOnly();
     const stage = await Stage.open(t, cluster);
     await stage.write('written', 1 * MIB);
-    await stage.share(stage.path('written'));
+    await seed(stage.path('written'));
     const notAFolder = /written is not a folder; give -o the folder to download to/;
     const cases: [folder: string, code: string, message: RegExp][] = [
       [disk.folder, 'PAUSED', /read-only file system; make the folder writable for this user, or choose another/],
@@ -94,11 +93,11 @@ describe('problems with files', { concurrency: 3 }, () => {
     const stage = await Stage.open(t, cluster);
     await stage.write('lost/big', 4 * MIB);
     await stage.write('lost/small', MIB / 8);
-    const { shared } = await stage.share(stage.path('lost'));
+    const sha1 = await seed(stage.path('lost'));
     const args = ['lost', '-o', stage.path('out'), '--no-seed'];
     const get = stage.run('get', ...args, ...VERY_SLOWLY);
     await get.until('a part is downloaded', () => bytesOf(get) > MIB / 2);
-    await rm(partPath(stage.path('out/lost/big'), shared[0].sha1));
+    await rm(partPath(stage.path('out/lost/big'), sha1));
     await assertGaveUp(
       get,
       'PAUSED',
@@ -111,7 +110,7 @@ describe('problems with files', { concurrency: 3 }, () => {
   test('a download keeps existing data, and fetches only what is missing, changed or truncated', async (t) => {
     const stage = await Stage.open(t, cluster);
     for (const name of ['changed', 'cut', 'kept', 'stays']) await stage.write(`mended/${name}`, 4 * MIB);
-    await stage.share(stage.path('mended'));
+    await seed(stage.path('mended'));
     await mkdir(stage.path('out/mended'), { recursive: true });
     await copyFile(stage.path('mended/kept'), stage.path('out/mended/kept'));
     const first = await stage.get('mended', 'out');
@@ -131,7 +130,7 @@ describe('problems with files', { concurrency: 3 }, () => {
     // The file has more than one group of chunks, and the edit is in the first one. So checking only the last writes is
     // not enough.
     await stage.write('shared-on', 40 * MIB);
-    await stage.share(stage.path('shared-on'));
+    await seed(stage.path('shared-on'));
     for (const signal of ['SIGKILL', 'SIGINT', ...inSoak('SIGTERM')] as const) {
       const copy = `${signal}/shared-on`;
       const get = stage.run('get', 'shared-on', '-o', stage.path(signal));
@@ -156,7 +155,7 @@ describe('problems with files', { concurrency: 3 }, () => {
     const stage = await Stage.open(t, cluster);
     await stage.write('lesson/a.txt', MIB / 4);
     await stage.write('lesson/b.bin', 3 * MIB);
-    await stage.share(stage.path('lesson'));
+    await seed(stage.path('lesson'));
     const get = stage.run('get', 'lesson', '-o', stage.path('out'), '--no-seed', '--sequential', ...VERY_SLOWLY);
     await get.until('the first file is complete', () => bytesOf(get) > MIB / 2);
     await writeFile(stage.path('out/lesson/a.txt'), 'my note', { flag: 'r+' });
@@ -172,7 +171,7 @@ describe('problems with files', { concurrency: 3 }, () => {
     const stage = await Stage.open(t, cluster);
     await stage.write('mine', 1 * MIB);
     await stage.write('folders', 1 * MIB);
-    await stage.share(stage.path('mine'), stage.path('folders'));
+    for (const name of ['mine', 'folders']) await seed(stage.path(name));
     await stage.write('out/mine', 2 * MIB);
     await mkdir(stage.path('out/folders'));
     const get = (what: string) => stage.run('get', what, '-o', stage.path('out'), '--no-seed');

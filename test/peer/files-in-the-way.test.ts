@@ -1,21 +1,20 @@
 import assert from 'node:assert/strict';
 import { link, mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
-import { after, before, describe, test } from 'node:test';
+import { after, describe, test } from 'node:test';
 import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { announceContents } from '../harness/announce-contents.ts';
-import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
+import { startCluster } from '../harness/start-cluster.ts';
 import type { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
 import { formatGroup, testNetwork } from '../harness/test-network.ts';
+import { startSeeder } from './seeder.ts';
 import { doneOf, type Seeding, Stage } from './stage.ts';
 
 const KIB = 1024;
 const MINE = 'my own notes';
 
-let cluster: TestCluster;
-before(async () => {
-  cluster = await startCluster({ instances: 1 });
-});
+const cluster = await startCluster({ instances: 1 });
 after(() => cluster[Symbol.asyncDispose]());
+const seed = await startSeeder(cluster);
 
 const get = (stage: Stage, what: string, ...args: string[]) =>
   stage.run('get', what, '-o', stage.path('out'), '--no-seed', ...args);
@@ -33,7 +32,7 @@ describe('files in the way', { concurrency: 2 }, () => {
   test("a user's file is replaced only with --overwrite, and even then its other hard links stay unchanged", async (t) => {
     const stage = await Stage.open(t, cluster);
     await stage.write('own-notes.txt', 100 * KIB);
-    await stage.share(stage.path('own-notes.txt'));
+    await seed(stage.path('own-notes.txt'));
     await mkdir(stage.path('out'));
     await writeFile(stage.path('out/own-notes.txt'), MINE);
     await link(stage.path('out/own-notes.txt'), stage.path('backup'));
@@ -51,7 +50,7 @@ describe('files in the way', { concurrency: 2 }, () => {
     const stage = await Stage.open(t, cluster);
     await stage.write('own-project/new', 100 * KIB);
     await stage.write('own-project/src/main.c', 100);
-    await stage.share(stage.path('own-project'));
+    await seed(stage.path('own-project'));
     await mkdir(stage.path('out/own-project/src'), { recursive: true });
     await writeFile(stage.path('out/own-project/src/main.c'), MINE);
     await assertInTheWay(get(stage, 'own-project'), /own-project\/src\/main\.c already exists/);
@@ -128,7 +127,7 @@ describe('files in the way', { concurrency: 2 }, () => {
     const stage = await Stage.open(t, cluster);
     await stage.write('replaced/big', 8 * KIB * KIB);
     await stage.write('replaced/small', 100);
-    await stage.share(stage.path('replaced'));
+    await seed(stage.path('replaced'));
     const first = get(stage, 'replaced', '--download-rate', '512');
     await first.until('a part is downloaded', () => Number(first.jsonLines.at(-1)?.bytes) > 0);
     first.kill('SIGKILL');

@@ -56,7 +56,7 @@ export class Stage {
   readonly #processes: SwarmkeeperProcess[] = [];
 
   /** @param at the tracker that the commands find by multicast, or only its network. By default, there is none. */
-  static async open(t: TestContext, at: TestTracker | TestNetwork = testNetwork()): Promise<Stage> {
+  static async open(t: Pick<TestContext, 'after'>, at: TestTracker | TestNetwork = testNetwork()): Promise<Stage> {
     const folder = await temporaryFolder();
     const stage = new Stage(folder.path, at);
     // One hook for everything, because hooks run in the order in which they were added. Running commands still write to the folder.

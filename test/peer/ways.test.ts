@@ -1,20 +1,19 @@
 import assert from 'node:assert/strict';
 import { chmod, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises';
-import { after, before, describe, test } from 'node:test';
+import { after, describe, test } from 'node:test';
 import { encode } from '../../src/bittorrent/bencode.ts';
-import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
+import { startCluster } from '../harness/start-cluster.ts';
 import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { testNetwork } from '../harness/test-network.ts';
+import { startSeeder } from './seeder.ts';
 import { doneOf, listed, type Seeding, Stage } from './stage.ts';
 
 const MIB = 1024 * 1024;
 const ESCAPE = '\u001b';
 
-let cluster: TestCluster;
-before(async () => {
-  cluster = await startCluster({ instances: 1, args: ['--host', '127.0.0.1', '--host', '::1'] });
-});
+const cluster = await startCluster({ instances: 1, args: ['--host', '127.0.0.1', '--host', '::1'] });
 after(() => cluster[Symbol.asyncDispose]());
+const seed = await startSeeder(cluster);
 
 describe('ways to download', { concurrency: 2 }, () => {
   test('with --tracker, no multicast is necessary, over IPv4 or IPv6', async (t) => {
@@ -65,7 +64,7 @@ describe('ways to download', { concurrency: 2 }, () => {
     await stage.write('alone', 100_000);
     await chmod(stage.path('tools/run'), 0o755);
     await chmod(stage.path('alone'), 0o700);
-    await stage.share(stage.path('tools'), stage.path('alone'));
+    for (const name of ['tools', 'alone']) await seed(stage.path(name));
     await stage.getAll(['tools', 'alone'], 'out');
     const mayRun = async (path: string) => ((await stat(stage.path(path))).mode & 0o100) !== 0;
     assert.deepEqual(await Promise.all(['out/tools/run', 'out/tools/read', 'out/alone'].map(mayRun)), [
@@ -78,7 +77,7 @@ describe('ways to download', { concurrency: 2 }, () => {
   test('the output to a pipe or file contains only results, without a progress display', async (t) => {
     const stage = await Stage.open(t, cluster);
     await stage.write('quiet', 1 * MIB);
-    await stage.share(stage.path('quiet'));
+    await seed(stage.path('quiet'));
     const args = stage.args.filter((arg) => arg !== '--json');
     const { code, stdout, stderr } = await runSwarmkeeper([
       'get',
@@ -98,8 +97,7 @@ describe('ways to download', { concurrency: 2 }, () => {
   test('--json reports the progress and the end of each download, one object per line', async (t) => {
     const stage = await Stage.open(t, cluster);
     await stage.write('told-of', 1.5 * MIB);
-    const { shared } = await stage.share(stage.path('told-of'));
-    const [{ sha1 }] = shared;
+    const sha1 = await seed(stage.path('told-of'));
     const get = stage.run('get', 'told-of', '-o', stage.path('out'), '--no-seed', '--download-rate', '512');
     const done = doneOf(await get.ended());
     assert.deepEqual([done.sha1, done.bytes, done.fetched], [sha1, 1.5 * MIB, 1.5 * MIB]);
@@ -147,7 +145,7 @@ describe('ways to download', { concurrency: 2 }, () => {
     const stage = await Stage.open(t, cluster);
     await stage.write('linked/sub/file', 1 * MIB);
     await stage.write('single', 1 * MIB);
-    await stage.share(stage.path('linked'), stage.path('single'));
+    for (const name of ['linked', 'single']) await seed(stage.path(name));
     await stage.write('secret/sub/file', 10);
     await stage.write('precious', 1 * MIB);
     const before = await readFile(stage.path('precious'));

@@ -1,5 +1,6 @@
 // What happens to the machines of a site. Each story ends when those that still run have the file.
 
+import { scaled } from '../../../src/runtime/testing/variants.ts';
 import { Firewall } from '../world/firewall.ts';
 import { Violation } from '../world/world.ts';
 import type { Site, SiteOptions } from './site.ts';
@@ -10,6 +11,11 @@ export interface UrlStory extends SiteOptions {
   readonly mostSeconds: number;
   play(site: Site): Promise<void>;
 }
+
+/** Without the fetcher, two are left to elect the next one. */
+const FEW = scaled({ usual: 3, soak: 5 });
+/** More than a machine takes as neighbours, so that claims must be passed on. */
+const MANY = scaled({ usual: 10, soak: 25 });
 
 async function together(site: Site): Promise<void> {
   await site.get();
@@ -23,9 +29,9 @@ async function halfway(site: Site) {
 }
 
 export const URL_STORIES = {
-  '25 machines start at the same moment': { machines: 25, mostCopies: 1.1, mostSeconds: 20, play: together },
+  'many machines start at the same moment': { machines: MANY, mostCopies: 1.1, mostSeconds: 20, play: together },
   'machines start one after another, and the last one an hour later': {
-    machines: 5,
+    machines: FEW,
     mostCopies: 1.1,
     mostSeconds: 3_630,
     async play(site) {
@@ -42,7 +48,7 @@ export const URL_STORIES = {
     },
   },
   'the fetcher is killed': {
-    machines: 5,
+    machines: FEW,
     mostCopies: 1.6,
     mostSeconds: 25,
     async play(site) {
@@ -52,7 +58,7 @@ export const URL_STORIES = {
     },
   },
   'the fetcher is killed, and returns with its part': {
-    machines: 5,
+    machines: FEW,
     mostCopies: 1.5,
     mostSeconds: 25,
     async play(site) {
@@ -64,7 +70,7 @@ export const URL_STORIES = {
     },
   },
   'the disk of the fetcher freezes': {
-    machines: 5,
+    machines: FEW,
     mostCopies: 1.6,
     mostSeconds: 70,
     async play(site) {
@@ -76,7 +82,7 @@ export const URL_STORIES = {
     },
   },
   'the fetcher is cut off': {
-    machines: 5,
+    machines: FEW,
     mostCopies: 1.6,
     mostSeconds: 25,
     async play(site) {
@@ -87,7 +93,7 @@ export const URL_STORIES = {
     },
   },
   "the fetcher's connection to the server stalls": {
-    machines: 5,
+    machines: FEW,
     mostCopies: 1.6,
     mostSeconds: 25,
     async play(site) {
@@ -96,7 +102,7 @@ export const URL_STORIES = {
     },
   },
   'the holder dies during the copy': {
-    machines: 5,
+    machines: FEW,
     mostCopies: 2.1,
     mostSeconds: 35,
     async play(site) {
@@ -149,9 +155,15 @@ export const URL_STORIES = {
       await site.complete();
     },
   },
-  'the uplink has 100 kB/s': { machines: 12, uplink: 100e3, mostCopies: 1.5, mostSeconds: 75, play: together },
+  'the uplink has 100 kB/s': {
+    machines: scaled({ usual: 6, soak: 12 }),
+    uplink: 100e3,
+    mostCopies: 1.5,
+    mostSeconds: 75,
+    play: together,
+  },
   'the server is down for 90 s, and says so': {
-    machines: 8,
+    machines: scaled({ usual: 4, soak: 8 }),
     mostCopies: 1.3,
     mostSeconds: 110,
     async play(site) {
@@ -171,7 +183,7 @@ export const URL_STORIES = {
     },
   },
   'all machines have default firewalls': {
-    machines: 5,
+    machines: FEW,
     transport: 'both',
     mostCopies: 1.2,
     mostSeconds: 25,

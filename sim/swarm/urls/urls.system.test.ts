@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { scaled } from '../../../src/runtime/testing/variants.ts';
 import { Simulator } from '../simulator.ts';
 import { URL_STORIES, type UrlStoryName } from './stories.ts';
 
-const SEEDS = Number(process.env.URL_SEEDS ?? 1);
+const SEEDS = Number(process.env.URL_SEEDS ?? scaled({ usual: 1, soak: 2 }));
 
 const simulator = new Simulator();
 after(() => simulator[Symbol.asyncDispose]());

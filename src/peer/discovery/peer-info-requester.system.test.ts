@@ -115,32 +115,6 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
     for (let i = 0; i < names.length; i++) assert.ok(listed.includes(sha1(i)));
   });
 
-  test('announces more contents than fit on one page, and lists all of them', async () => {
-    await using a = await open(cluster());
-    const contents = Array.from(
-      { length: PAGE + 1 },
-      (_, i) => new TestContent(1009, { name: `many ${i}`, current: COMPLETE }),
-    );
-    for (const content of contents) a.requester.announce(content, content);
-    await waitFor('all answers', () => contents.every(({ answers }) => answers.length > 0));
-    assert.deepEqual(
-      contents.flatMap(({ failures }) => failures),
-      [],
-    );
-    const pages: number[] = [];
-    const listed = new Set<string>();
-    for (let after: string | null | undefined; after !== null; ) {
-      const { contents: page, next } = await a.requester.search({ limit: PAGE, after });
-      after = next;
-      pages.push(page.length);
-      for (const { sha1 } of page) listed.add(sha1);
-    }
-    assert.ok(pages.length > 1, `pages of ${pages}`);
-    for (const { infoHash } of contents) assert.ok(listed.has(formatInfoHash(infoHash)));
-    assert.equal((await a.find('many 1')).sha1, formatInfoHash(contents[1].infoHash));
-    await assert.rejects(a.find('many'), { code: 'AMBIGUOUS_NAME', message: /give more of the name/ });
-  });
-
   test('ignores replies from strangers and replies without a request', async () => {
     await using a = await open(cluster());
     const { group } = cluster();
@@ -169,19 +143,12 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
     }
   });
 
-  test('continues the list of contents at the next master if one fails', async () => {
-    await heal(cluster());
-    await using a = await open(cluster());
-    const content = new TestContent(2004, { name: 'still there', current: COMPLETE });
-    a.requester.announce(content, content);
-    await waitFor('the answer', () => content.answers.length > 0);
-    await (await cluster().master()).stop('SIGKILL');
-    const found = await a.find('still there');
-    assert.equal(found.sha1, formatInfoHash(content.infoHash));
-  });
-
-  test('loses none of hundreds of announces if the master fails meanwhile', async () => {
-    await heal(cluster());
+  // This must be the last test, because it kills an instance.
+  test('loses none of hundreds of announces if the master fails meanwhile, and finds names at the next master', async () => {
+    await using idle = await open(cluster());
+    const named = new TestContent(2004, { name: 'still there', current: COMPLETE });
+    idle.requester.announce(named, named);
+    await waitFor('the answer', () => named.answers.length > 0);
     await using a = await open(cluster());
     const contents = Array.from({ length: 500 }, (_, i) => new TestContent(2100 + i, { current: COMPLETE }));
     for (const content of contents) a.requester.announce(content, content);
@@ -189,6 +156,7 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
     await waitFor('some answers', () => answered() > 50);
     const old = await cluster().master();
     await old.stop('SIGKILL');
+    assert.equal((await idle.find('still there')).sha1, formatInfoHash(named.infoHash));
     await waitFor('all answers', () => answered() === contents.length);
     const seeded = new Set<string>();
     const api = new TrackerApi(await cluster().master());
@@ -257,7 +225,34 @@ describe('a requester whose master fails', () => {
   });
 });
 
-describe('a requester over time', { concurrency: 2 }, () => {
+describe('a requester with one tracker', () => {
+  test('announces more contents than fit on one page, and lists all of them', async () => {
+    await using tracker = await startSwarmkeeper();
+    await using a = await open(tracker);
+    const contents = Array.from(
+      { length: PAGE + 1 },
+      (_, i) => new TestContent(1009, { name: `many ${i}`, current: COMPLETE }),
+    );
+    for (const content of contents) a.requester.announce(content, content);
+    await waitFor('all answers', () => contents.every(({ answers }) => answers.length > 0));
+    assert.deepEqual(
+      contents.flatMap(({ failures }) => failures),
+      [],
+    );
+    const pages: number[] = [];
+    const listed = new Set<string>();
+    for (let after: string | null | undefined; after !== null; ) {
+      const { contents: page, next } = await a.requester.search({ limit: PAGE, after });
+      after = next;
+      pages.push(page.length);
+      for (const { sha1 } of page) listed.add(sha1);
+    }
+    assert.ok(pages.length > 1, `pages of ${pages}`);
+    for (const { infoHash } of contents) assert.ok(listed.has(formatInfoHash(infoHash)));
+    assert.equal((await a.find('many 1')).sha1, formatInfoHash(contents[1].infoHash));
+    await assert.rejects(a.find('many'), { code: 'AMBIGUOUS_NAME', message: /give more of the name/ });
+  });
+
   test('announces at the interval that the tracker sets, never earlier', async () => {
     await using tracker = await startSwarmkeeper({ args: ['--interval', '1'] });
     const content = new TestContent(3001, { current: COMPLETE });

@@ -6,6 +6,7 @@ import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { describe, test } from 'node:test';
 import { generateMemberKey } from '../../cluster/transport/member-key.ts';
+import { inSoak } from '../../runtime/testing/variants.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { Room } from '../control/testing/room.ts';
 import { folderOfSender } from './sender-folder.ts';
@@ -51,6 +52,11 @@ for (const [verb, exact] of [
 ]) {
   describe(`${verb} --${Object.keys(exact)}`, { concurrency: 3 }, () => {
     for (const file of ['work', 'work/task']) {
+      // Each verb, and each kind of path, meets all edits once.
+      const meetsAll = (verb === 'share') === (file === 'work');
+      const [firstEdit, ...otherEdits] = Object.entries(EDITS);
+      const edits = [firstEdit, ...(meetsAll ? otherEdits : inSoak(...otherEdits))];
+
       test(`gives ${file} the sender's bytes, changed or not, and keeps each edit`, async (t) => {
         const { there, write, deliver, read, names } = await pair(t, verb, file);
         for (const text of ['first', 'second', 'first']) {
@@ -58,7 +64,7 @@ for (const [verb, exact] of [
           assert.equal((await deliver(exact)).savedAs, 'work');
           assert.deepEqual([read(), names()], [text, ['work']]);
         }
-        for (const [how, edit] of Object.entries(EDITS)) {
+        for (const [how, edit] of edits) {
           write(how);
           for (const version of ['new', 'same']) {
             edit(there(file));

@@ -9,6 +9,9 @@ import { waitFor } from '../../runtime/testing/wait-for.ts';
 import type { MachineStatus } from '../control/peer-control.ts';
 import { Room } from '../control/testing/room.ts';
 
+/** Many pieces, and more than the full disk holds. */
+const BYTES = 600_000;
+
 /** Opens a sender that shares a folder, and a machine to send it to. */
 async function twoPeers(t: TestContext, key: MemberKey | null, downloadFolder?: string) {
   const room = new Room(t);
@@ -21,7 +24,7 @@ async function twoPeers(t: TestContext, key: MemberKey | null, downloadFolder?: 
     uploadFolder: room.path('up'),
     machine: { name: 'pc-7', labels: ['lab'] },
   });
-  const original = randomBytes(3_000_000);
+  const original = randomBytes(BYTES);
   mkdirSync(room.path('exam'));
   writeFileSync(room.path('exam/task.bin'), original);
   writeFileSync(room.path('exam/empty.txt'), '');
@@ -98,7 +101,7 @@ test('without a key, the user is asked again after a refusal or a deletion, but 
 });
 
 test('sending again tries again after a full disk', async (t) => {
-  const disk = smallDisk(t, '1m');
+  const disk = smallDisk(t, '200k');
   if (!disk) return;
   const { sender, receiver, send, delivers } = await twoPeers(t, generateMemberKey(), disk.folder);
   assert.match(String((await send()).reason), /ENOSPC/);

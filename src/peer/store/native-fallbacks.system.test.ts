@@ -6,6 +6,7 @@ import { describe, it } from 'node:test';
 import { declaredCalls, takeAway } from '../../net/linux/testing/without-calls.ts';
 import { hasBatchedCalls } from '../../net/platform.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { inSoak } from '../../runtime/testing/variants.ts';
 
 const SOURCE = join(import.meta.dirname, '../..');
 const sources = globSync('**/*.ts', { cwd: SOURCE })
@@ -43,8 +44,10 @@ describe('Native calls', { skip: !hasBatchedCalls }, () => {
     );
   });
 
+  // `nativeCall` turns each missing symbol into ENOSYS, so one name shows that for all.
+  const absent = { symbol: [names[0], ...inSoak(...names.slice(1))], ENOSYS: names };
   for (const absence of ['symbol', 'ENOSYS'] as const) {
-    for (const name of names) {
+    for (const name of absent[absence]) {
       it(`have a fallback for ${name}, ${absence === 'symbol' ? 'if the library lacks it' : 'if it fails with ENOSYS'}`, async () => {
         takeAway(name, absence);
         await useCalls(`${name}-${absence}`);

@@ -115,32 +115,6 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
     for (let i = 0; i < names.length; i++) assert.ok(listed.includes(sha1(i)));
   });
 
-  test('announces more contents than fit on one page, and lists all of them', async () => {
-    await using a = await open(cluster());
-    const contents = Array.from(
-      { length: PAGE + 1 },
-      (_, i) => new TestContent(1009, { name: `many ${i}`, current: COMPLETE }),
-    );
-    for (const content of contents) a.requester.announce(content, content);
-    await waitFor('all answers', () => contents.every(({ answers }) => answers.length > 0));
-    assert.deepEqual(
-      contents.flatMap(({ failures }) => failures),
-      [],
-    );
-    const pages: number[] = [];
-    const listed = new Set<string>();
-    for (let after: string | null | undefined; after !== null; ) {
-      const { contents: page, next } = await a.requester.search({ limit: PAGE, after });
-      after = next;
-      pages.push(page.length);
-      for (const { sha1 } of page) listed.add(sha1);
-    }
-    assert.ok(pages.length > 1, `pages of ${pages}`);
-    for (const { infoHash } of contents) assert.ok(listed.has(formatInfoHash(infoHash)));
-    assert.equal((await a.find('many 1')).sha1, formatInfoHash(contents[1].infoHash));
-    await assert.rejects(a.find('many'), { code: 'AMBIGUOUS_NAME', message: /give more of the name/ });
-  });
-
   test('ignores replies from strangers and replies without a request', async () => {
     await using a = await open(cluster());
     const { group } = cluster();
@@ -168,11 +142,38 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
       stranger.close();
     }
   });
+
+  // This must be the last test, because it kills an instance.
+  test('loses none of hundreds of announces if the master fails meanwhile, and finds names at the next master', async () => {
+    await using idle = await open(cluster());
+    const named = new TestContent(2004, { name: 'still there', current: COMPLETE });
+    idle.requester.announce(named, named);
+    await waitFor('the answer', () => named.answers.length > 0);
+    await using a = await open(cluster());
+    const contents = Array.from({ length: 500 }, (_, i) => new TestContent(2100 + i, { current: COMPLETE }));
+    for (const content of contents) a.requester.announce(content, content);
+    const answered = () => contents.filter(({ answers }) => answers.length > 0).length;
+    await waitFor('some answers', () => answered() > 50);
+    const old = await cluster().master();
+    await old.stop('SIGKILL');
+    assert.equal((await idle.find('still there')).sha1, formatInfoHash(named.infoHash));
+    await waitFor('all answers', () => answered() === contents.length);
+    const seeded = new Set<string>();
+    const api = new TrackerApi(await cluster().master());
+    for (const { sha1, seeders } of await api.contents()) if (seeders === 1) seeded.add(sha1);
+    for (const { infoHash } of contents) assert.ok(seeded.has(formatInfoHash(infoHash)));
+  });
 });
 
 describe('a requester whose master fails', () => {
+  let cluster: TestCluster;
+  before(async () => {
+    cluster = await startCluster({ args: ['--interval', '1'] });
+  });
+  after(() => cluster?.[Symbol.asyncDispose]());
+
   test('switches to the next master without losing an announce', async () => {
-    await using cluster = await startCluster({ args: ['--interval', '1'] });
+    await heal(cluster);
     await using a = await open(cluster);
     const first = new TestContent(2001, { name: 'before', current: COMPLETE });
     const loading = new TestContent(2002);
@@ -199,44 +200,16 @@ describe('a requester whose master fails', () => {
     );
 
     // Stop a content during the next failover.
-    await cluster.restart(cluster.instances.indexOf(old));
-    await cluster.agree();
+    await heal(cluster);
     await (await cluster.master()).stop('SIGKILL');
     assert.equal(await announcing.stop(20_000), true);
     const left = await new TrackerApi(await cluster.master()).content(loading.infoHash);
     assert.deepEqual([left?.peers, left?.completed], [[], 1]);
   });
 
-  test('loses none of hundreds of announces if the master fails meanwhile', async () => {
-    await using cluster = await startCluster();
-    await using a = await open(cluster);
-    const contents = Array.from({ length: 500 }, (_, i) => new TestContent(2100 + i, { current: COMPLETE }));
-    for (const content of contents) a.requester.announce(content, content);
-    const answered = () => contents.filter(({ answers }) => answers.length > 0).length;
-    await waitFor('some answers', () => answered() > 50);
-    const old = await cluster.master();
-    await old.stop('SIGKILL');
-    await waitFor('all answers', () => answered() === contents.length);
-    const seeded = new Set<string>();
-    const api = new TrackerApi(await cluster.master());
-    for (const { sha1, seeders } of await api.contents()) if (seeders === 1) seeded.add(sha1);
-    for (const { infoHash } of contents) assert.ok(seeded.has(formatInfoHash(infoHash)));
-  });
-
-  test('continues the list of contents at the next master', async () => {
-    await using cluster = await startCluster();
-    await using a = await open(cluster);
-    const content = new TestContent(2004, { name: 'still there', current: COMPLETE });
-    a.requester.announce(content, content);
-    await waitFor('the answer', () => content.answers.length > 0);
-    await (await cluster.master()).stop('SIGKILL');
-    const found = await a.find('still there');
-    assert.equal(found.sha1, formatInfoHash(content.infoHash));
-  });
-
   test('uses the other instances if the one given by address fails', async (t) => {
     const learn = t.mock.method(ClusterLink.prototype, 'learn');
-    await using cluster = await startCluster({ args: ['--interval', '1'] });
+    await heal(cluster);
     const [slave] = await cluster.slaves();
     await using a = await open(cluster, { instances: [{ host: 'localhost', port: slave.clientPort }] });
     const content = new TestContent(2005);
@@ -252,7 +225,34 @@ describe('a requester whose master fails', () => {
   });
 });
 
-describe('a requester over time', () => {
+describe('a requester with one tracker', () => {
+  test('announces more contents than fit on one page, and lists all of them', async () => {
+    await using tracker = await startSwarmkeeper();
+    await using a = await open(tracker);
+    const contents = Array.from(
+      { length: PAGE + 1 },
+      (_, i) => new TestContent(1009, { name: `many ${i}`, current: COMPLETE }),
+    );
+    for (const content of contents) a.requester.announce(content, content);
+    await waitFor('all answers', () => contents.every(({ answers }) => answers.length > 0));
+    assert.deepEqual(
+      contents.flatMap(({ failures }) => failures),
+      [],
+    );
+    const pages: number[] = [];
+    const listed = new Set<string>();
+    for (let after: string | null | undefined; after !== null; ) {
+      const { contents: page, next } = await a.requester.search({ limit: PAGE, after });
+      after = next;
+      pages.push(page.length);
+      for (const { sha1 } of page) listed.add(sha1);
+    }
+    assert.ok(pages.length > 1, `pages of ${pages}`);
+    for (const { infoHash } of contents) assert.ok(listed.has(formatInfoHash(infoHash)));
+    assert.equal((await a.find('many 1')).sha1, formatInfoHash(contents[1].infoHash));
+    await assert.rejects(a.find('many'), { code: 'AMBIGUOUS_NAME', message: /give more of the name/ });
+  });
+
   test('announces at the interval that the tracker sets, never earlier', async () => {
     await using tracker = await startSwarmkeeper({ args: ['--interval', '1'] });
     const content = new TestContent(3001, { current: COMPLETE });
@@ -348,6 +348,12 @@ describe('a requester over time', () => {
     assert.equal(await announcing.stop(20_000), true);
   });
 });
+
+/** Restarts the instances that were killed, so that the cluster survives the next death. */
+async function heal(cluster: TestCluster): Promise<void> {
+  for (const [at, { process }] of cluster.instances.entries()) if (!process.running) await cluster.restart(at);
+  await cluster.agree();
+}
 
 interface Opened extends AsyncDisposable {
   readonly clock: HurriedClock;

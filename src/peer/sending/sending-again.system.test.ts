@@ -3,35 +3,32 @@ import { randomBytes } from 'node:crypto';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { testNetwork } from '../../../test/harness/test-network.ts';
 import { generateMemberKey, type MemberKey } from '../../cluster/transport/member-key.ts';
-import { smallDisk, temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { smallDisk } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
-import { openPeer } from '../control/open-peer.ts';
 import type { MachineStatus } from '../control/peer-control.ts';
+import { Room } from '../control/testing/room.ts';
 
-const HOST = '127.0.0.1';
+/** Many pieces, and more than the full disk holds. */
+const BYTES = 600_000;
 
 /** Opens a sender that shares a folder, and a machine to send it to. */
 async function twoPeers(t: TestContext, key: MemberKey | null, downloadFolder?: string) {
-  const folder = temporaryFolder();
-  const downloads = downloadFolder ?? join(folder, 'downloads');
-  const cluster = { group: testNetwork().group, interfaces: [HOST] };
-  const open = async (name: string, keeps: 'nothing' | 'everything') => {
-    const peer = await openPeer({ data: join(folder, name), keeps, downloads, cluster, host: HOST, key });
-    t.after(() => peer.close());
-    return peer;
-  };
-  const [sender, receiver] = await Promise.all([open('sender', 'nothing'), open('receiver', 'everything')]);
+  const room = new Room(t);
+  const downloads = downloadFolder ?? room.path('receiver');
+  const [sender, receiver] = await Promise.all([
+    room.open('sender', 'nothing', { key }),
+    room.open('receiver', 'everything', { key, downloads }),
+  ]);
   const service = await receiver.serve({
-    uploadFolder: join(folder, 'up'),
+    uploadFolder: room.path('up'),
     machine: { name: 'pc-7', labels: ['lab'] },
   });
-  const original = randomBytes(3_000_000);
-  mkdirSync(join(folder, 'exam'));
-  writeFileSync(join(folder, 'exam/task.bin'), original);
-  writeFileSync(join(folder, 'exam/empty.txt'), '');
-  const { sha1 } = await sender.share(join(folder, 'exam'));
+  const original = randomBytes(BYTES);
+  mkdirSync(room.path('exam'));
+  writeFileSync(room.path('exam/task.bin'), original);
+  writeFileSync(room.path('exam/empty.txt'), '');
+  const { sha1 } = await sender.share(room.path('exam'));
   const copy = join(downloads, 'exam/task.bin');
   const machines = () => sender.deliveries.status(sha1).machines;
   /** Returns the first report that is not about a download under way, and not in the given state. */
@@ -104,7 +101,7 @@ test('without a key, the user is asked again after a refusal or a deletion, but 
 });
 
 test('sending again tries again after a full disk', async (t) => {
-  const disk = smallDisk(t, '1m');
+  const disk = smallDisk(t, '200k');
   if (!disk) return;
   const { sender, receiver, send, delivers } = await twoPeers(t, generateMemberKey(), disk.folder);
   assert.match(String((await send()).reason), /ENOSPC/);

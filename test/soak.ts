@@ -12,6 +12,7 @@ import { ROOT, type Tier, testFiles } from './tiers.ts';
 const SIMULATIONS_A_ROUND = 100;
 const FUZZ_MINUTES_A_ROUND = 0.5;
 const FAULTS_FACTOR = 2;
+const VARIANTS = { SOAK_VARIANTS: '1' };
 const FULL_LOAD = { SOAK_FULL_LOAD: '1' };
 
 // Otherwise a peer only logs an error in a connection.
@@ -40,9 +41,9 @@ const PARTS: Record<string, (seed: number) => boolean | Promise<boolean>> = {
   // These kill real processes, so no seed can repeat them exactly.
   kills: () =>
     runFiles(importing('system', '/rounds.ts'), 1, {
-      env: { ...FULL_LOAD, SOAK_ROUNDS_FACTOR: String(FAULTS_FACTOR) },
+      env: { ...FULL_LOAD, ...VARIANTS, SOAK_ROUNDS_FACTOR: String(FAULTS_FACTOR) },
     }),
-  maintenance: (seed) => runFiles(importing('system', '/maintain.ts'), 1, { env: { SEED: String(seed) } }),
+  maintenance: (seed) => runFiles(importing('system', '/maintain.ts'), 1, { env: { ...VARIANTS, SEED: String(seed) } }),
   faults: (seed) => runFiles([underLoad[seed % underLoad.length]], 1, { env: FULL_LOAD }),
 };
 
@@ -50,7 +51,7 @@ const PARTS: Record<string, (seed: number) => boolean | Promise<boolean>> = {
 const ONCE: Record<string, { files: string[]; env?: NodeJS.ProcessEnv } | undefined> = {
   platforms: { files: testFiles('soak').filter((path) => !isOfCrowd(path)) },
   crowd: { files: testFiles('soak').filter(isOfCrowd) },
-  variants: { files: withVariants, env: { SOAK_VARIANTS: '1' } },
+  variants: { files: withVariants, env: VARIANTS },
   'all-faults': { files: underLoad, env: FULL_LOAD },
 };
 

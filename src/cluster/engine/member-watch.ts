@@ -37,6 +37,8 @@ export interface MemberWatchOptions {
   /** @throws {MalformedError} */
   readonly onHealth: (from: Peer, body: Uint8Array) => void;
   readonly onConnected: (peer: Peer) => void;
+  /** Called before each message of the consensus. */
+  readonly onSpoke?: (from: Peer) => void;
   /** @throws {MalformedError} */
   readonly onLevels: (from: Peer, body: Uint8Array) => void;
   readonly events: EventRecorder;
@@ -202,6 +204,7 @@ export class MemberWatch {
       this.#options.transport.counters.messagesRefused++;
       return;
     }
+    this.#options.onSpoke?.(from);
     this.#tell({ type: 'message', message: message.type === 'append' ? detached(message) : message });
   }
 }

@@ -17,7 +17,7 @@ export interface Levels {
  */
 export class FeatureLevels {
   readonly #transport: MemberTransport;
-  readonly #peers = new WeakMap<Peer, { readonly since: number; levels?: Levels }>();
+  readonly #peers = new WeakMap<Peer, { readonly since: number; levels?: Levels; hasSpoken?: true }>();
   #own: Levels;
   #saidAt = 0;
 
@@ -49,6 +49,12 @@ export class FeatureLevels {
     this.#peers.set(from, { since: now, ...this.#peers.get(from), levels: decodeLevels(body) });
   }
 
+  /** Call it for each message of the consensus. */
+  spoke(from: Peer): void {
+    const known = this.#peers.get(from);
+    if (known) known.hasSpoken = true;
+  }
+
   /** Returns the highest level that the peer's program supports; undefined if it has not said so yet. */
   of(peer: Peer, now: number): number | undefined {
     const known = this.#peers.get(peer);
@@ -76,7 +82,9 @@ export class FeatureLevels {
 
   /** Returns the instances that want to join a cluster, but whose programs are too old for its level. */
   tooOld(cluster: ClusterId, level: number, now: number): Peer[] {
-    return this.#transport.peers().filter((peer) => peer.cluster === cluster && (this.of(peer, now) ?? level) < level);
+    // A peer that has said nothing at all may only be busy.
+    const peers = this.#transport.peers().filter((peer) => this.#peers.get(peer)?.hasSpoken);
+    return peers.filter((peer) => peer.cluster === cluster && (this.of(peer, now) ?? level) < level);
   }
 
   #tell({ incarnation }: Peer): void {

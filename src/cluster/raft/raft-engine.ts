@@ -126,6 +126,7 @@ export class RaftEngine implements LogEngine {
       onClientMessage: (from, body) => this.#hand(from, body),
       onHealth: (from, body) => this.#events.problems(from.incarnation.member, this.#health.heard(from, body), now()),
       onConnected: (peer) => this.#levels.connected(peer, now()),
+      onSpoke: (from) => this.#levels.spoke(from),
       onLevels: (from, body) => this.#levels.heard(from, body, now()),
       events: this.#events,
       graceMs: graceOf(options.electionTimeoutMs),

@@ -23,7 +23,7 @@ import type { KnownPeer } from '../swarm/connecting/candidates.ts';
 import { Handshakes } from '../swarm/connecting/handshakes.ts';
 import { IncomingHandshakes } from '../swarm/connecting/incoming-handshakes.ts';
 import type { Traffic } from '../swarm/connections.ts';
-import { Download } from '../swarm/download.ts';
+import type { Download } from '../swarm/download.ts';
 import { RateLimiter } from '../swarm/exchange/rate-limiter.ts';
 import { SpeedMeter } from '../swarm/exchange/speed-meter.ts';
 import { MetadataFetch } from '../swarm/metadata-fetch.ts';
@@ -254,6 +254,8 @@ export class DownloadManager implements ContentHost {
     const { choices } = options;
     const { storage } = this;
     const isNamed = content.search?.isManifestNamed;
+    // A tenth of the peer's code, which it does not need while it has no content.
+    const { Download } = await import('../swarm/download.ts');
     await options.beforeOpening?.(options.metainfo);
     const opened = await this.#filesQueue.run(sha1, () => this.#openFiles(content, options));
     if (!opened || content.scope.isClosed) return undefined;

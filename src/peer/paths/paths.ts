@@ -14,12 +14,12 @@ import { toStoreError } from '../store/threads/storage-messages.ts';
 import { DAMAGED } from '../swarm/damage-check.ts';
 import { Follower } from './following/follower.ts';
 import type { FollowingState, Policy, SavedFollow, SavedPolicy, SavedWatch } from './following/policy.ts';
-import { type WatchOptions, watcherOf } from './following/watcher.ts';
+import type { WatchOptions } from './following/watcher.ts';
 import { PathLoop } from './path-loop.ts';
 import type { PathParts } from './path-parts.ts';
 import { type PolicyJob, PolicyJobs } from './policy-jobs.ts';
 import { ResumedUpdates } from './resumed-updates.ts';
-import { type SharedPath, type ShareOptions, type SharingPeer, sharePath } from './share-path.ts';
+import type { SharedPath, ShareOptions, SharingPeer } from './share-path.ts';
 import { jobIn, type UpdateInOptions } from './update/update-job.ts';
 import { VersionedPath } from './versioned-path.ts';
 
@@ -101,6 +101,7 @@ export class Paths {
     const path = this.#at(resolve(typed));
     // As a task of the path, so that no update and no other watcher begins meanwhile.
     return path.enqueue(async () => {
+      const watching = await loadWatching();
       if (path.policy instanceof Follower) {
         const message = `${path.path} follows another publisher; remove it from the peer before you publish it yourself`;
         throw new CodedError('FOLLOWED', message);
@@ -112,7 +113,7 @@ export class Paths {
       const id = loop?.policy.saved.id ?? this.#newId();
       const nothingYet = { role: 'watch', sha1: '', mounts: [], isDirect: false } as const;
       const saved = { ...nothingYet, id, path: path.path, exclude, followLinks, trackers };
-      const { policy, publishFirst } = this.#watcher(saved, options);
+      const { policy, publishFirst } = this.#watcher(watching, saved, options);
       if (loop) return await loop.replace(policy, publishFirst);
       const shared = await publishFirst(this.#parts.scope);
       await this.#startLoop(policy, path, false).save();
@@ -273,7 +274,9 @@ export class Paths {
   /** @param isInTask true if a task of the path waits for this */
   #share(path: VersionedPath, typed: string, options: ShareOptions, isInTask: boolean): Promise<SharedPath> {
     const { own, scope } = this.#parts;
-    return this.#shares.run((closing) => {
+    return this.#shares.run(async (closing) => {
+      // Many peers only receive.
+      const { sharePath } = await import('./share-path.ts');
       const signal = options.signal ? AbortSignal.any([closing, options.signal]) : closing;
       const peer: SharingPeer = {
         ...this.#parts,
@@ -341,6 +344,7 @@ export class Paths {
 
   async #restorePolicy({ isPaused, ...saved }: PolicyJob): Promise<void> {
     const { contents } = this.#parts;
+    const watching = saved.role === 'watch' ? await loadWatching() : undefined;
     const named = saved.role === 'watch' ? saved.path : saved.savedAs && join(saved.folder, saved.savedAs);
     const path = named && !this.#at(named).policy ? this.#at(named) : undefined;
     // The job may lag behind the contents.
@@ -350,7 +354,7 @@ export class Paths {
     const isFirst = saved.role === 'follow' && saved.isAtomic && saved.newest && !saved.version;
     if (!content && !path?.next && !isFirst) return await this.#jobs.delete(saved.id);
     if (content && !path?.next) path?.adopt(content.sha1);
-    const policy = saved.role === 'watch' ? this.#watcher(saved, {}).policy : this.#follower(saved, path);
+    const policy = saved.role === 'watch' ? this.#watcher(watching!, saved, {}).policy : this.#follower(saved, path);
     const loop = this.#startLoop(policy, path, isPaused, saved.sha1);
     // The last run may have ended in the middle of a pause or a resume.
     const isAnyRunning = policy.sha1s.some((sha1) => contents.get(sha1)?.isPausedByHand === false);
@@ -369,7 +373,7 @@ export class Paths {
     });
   }
 
-  #watcher(saved: SavedWatch, first: WatchOptions) {
+  #watcher({ watcherOf }: Awaited<ReturnType<typeof loadWatching>>, saved: SavedWatch, first: WatchOptions) {
     const path = this.#at(saved.path);
     // `watch` waits for the first version in a task of the path.
     const share = (options: ShareOptions, isFirst: boolean) => this.#share(path, saved.path, options, isFirst);
@@ -411,4 +415,9 @@ function follows({ sha1s, state: { key } }: Policy, sha1: string, publisher: str
 function isAt(content: PeerContent, path: VersionedPath | undefined, { role }: SavedPolicy): boolean {
   const name = content.savedAs ?? (role === 'watch' && !content.saveAs ? content.name : undefined);
   return name === path?.place.savedAs && content.folder === path?.place.folder && !content.isPrivate;
+}
+
+/** Most peers watch nothing. */
+function loadWatching() {
+  return import('./following/watcher.ts');
 }

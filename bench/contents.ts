@@ -14,7 +14,7 @@ const TARGETS: Readonly<Record<string, number>> = {
   'share 1,000 files, s': 6,
   'start with 1,000, until it takes commands, s': 2,
   'start with 10,000, until it takes commands, s': 10,
-  'idle with 10,000, % of a core': 2,
+  'idle with 10,000, % of a core': 0.5,
   'idle with 10,000, MiB': 400,
   'idle with 10,000, descriptors': 200,
   'get 1,000 / get 100': 12,
@@ -24,7 +24,7 @@ const TARGETS: Readonly<Record<string, number>> = {
 const OPTIONS = {
   systems: selection(['swarmkeeper', 'libtorrent'], 'what to compare'),
   contents: option(listOf(COUNT), '1000,10000', 'small files that a peer shares, and restarts with; 0 for none'),
-  idleSeconds: option(POSITIVE, 30, 'how long to watch the peer with the most contents'),
+  idleSeconds: option(POSITIVE, 60, 'how long to watch the peer with the most contents'),
   gets: option(listOf(COUNT), '100,1000', 'contents of 100 kB that one command downloads; 0 for none'),
   listed: option(COUNT, 2_000_000, 'contents at the tracker when one is downloaded by its name; 0 for none'),
   againMib: option(COUNT, 2_048, 'size of a file that is shared twice; 0 for none'),

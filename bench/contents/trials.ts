@@ -13,8 +13,8 @@ import type { ContentsSystem, PeerSettings, RunningPeer } from './systems.ts';
 const SMALL_BYTES = 1_000;
 const DOWNLOAD_BYTES = 100_000;
 const POLL_MS = 200;
-/** Lets a peer finish what its start has set off. */
-const SETTLE_MS = 3_000;
+/** Lets a peer finish what its start has set off. V8 collects the garbage of the start for about 25 seconds. */
+const SETTLE_MS = 40_000;
 const PATIENCE_MS = 300_000;
 
 /** Figures of a peer with one number of contents. Times are processor seconds. */

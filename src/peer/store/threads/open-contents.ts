@@ -130,7 +130,7 @@ export class OpenContents {
         atOnce(saveManifest(database, { sha1, info, applied: undefined }, manifest, replaces)),
       );
     const purpose = isShared ? 'share' : isRequested ? 'get' : 'resume';
-    const carried = replaced ? database.withoutSyncs(() => replaced.store.carry(info, hashed!.states)) : installed;
+    const carried = replaced ? this.#carry(replaced.store, info, hashed!.states) : installed;
     const store = ChunkStore.open({ database, files, info, purpose, isSequential, carried, hashed: hashed?.states });
     try {
       if (hashed) store.adopt(hashed.states, hashed.areCopies);
@@ -171,6 +171,14 @@ export class OpenContents {
       doubtful: doubtful.bytes.slice(),
       isSettled: store.isSettled && applied?.isDone !== false,
     };
+  }
+
+  /**
+   * The closures of `open` share their variables, and some last as long as the content. If one of them named the
+   * earlier store, each version would keep all earlier ones in memory.
+   */
+  #carry(earlier: ChunkStore, ...next: Parameters<ChunkStore['carry']>): StateList | undefined {
+    return this.#writer.database.withoutSyncs(() => earlier.carry(...next));
   }
 
   /** Closes a content cleanly. */

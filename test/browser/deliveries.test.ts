@@ -31,7 +31,7 @@ test('the pages tell the truth about an exam', { skip: browserMissing }, async (
       await click(page, 'Send to lab');
       await click(page, 'Send exam');
       await room.accept([punctual]);
-      await see(page, 'Deliveries', /1 of 2 has it. The delivery lasts until all have it, or until \d/);
+      await see(page, 'Deliveries', /1 of 2 has it. Machines that are off get it until \d/);
       await see(page, 'Deliveries', 'pc-02: no answer');
 
       const sheet = await room.write('pc-01/Downloads/from-teacher/exam/sheet', 50);

@@ -56,6 +56,8 @@ test('a file can be shared with other machines from its page, whose users accept
     await machines.getByText('Has it', { exact: true }).waitFor();
     await page.getByText('1 of 2 has it').waitFor();
     await assertAccessibleIn(page, VIEWS);
+    await machines.getByText(/Until \d.*, it still goes to any other machine of (un)?willing/).waitFor();
+    await page.getByRole('button', { name: 'End the delivery' }).click();
     await machines.getByText('The delivery has ended').waitFor();
     await page.getByRole('button', { name: 'Share with all' }).waitFor();
   });

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
+import { scaled } from '../../src/runtime/testing/variants.ts';
 import { DEADLINE_MS } from '../../src/runtime/testing/wait-for.ts';
 import { findProgram, missingPrograms } from '../harness/programs.ts';
 
@@ -76,18 +77,43 @@ const DISABLED_FEATURES = [
   ...['DestroyProfileOnBrowserClose', 'HttpsFirstBalancedModeAutoEnable', 'HttpsUpgrades', 'PaintHolding'],
 ].join();
 
+/** The same engine without the browser around it. A visit takes half the CPU time. */
+const HEADLESS_SHELL = '/usr/bin/chromium-headless-shell';
+
+const CHEAPER = [
+  // There is no GPU, and Chromium would imitate one.
+  '--disable-gpu',
+  '--disable-software-rasterizer',
+  // A page is closed before its optimized code has paid off.
+  '--js-flags=--no-turbofan,--no-maglev',
+];
+
+export interface BrowserOptions {
+  /** Further features of Chromium to turn off. */
+  readonly without?: readonly string[];
+  /** Runs the whole browser even if the headless shell is installed. Only that loads the icon of a page, for example. */
+  readonly whole?: boolean;
+}
+
 /** Headless Chromium. `await using` closes it. */
 export class TestBrowser implements AsyncDisposable {
   readonly #browser: Browser;
 
-  /** @param without further features of Chromium to turn off */
-  static async start(without: readonly string[] = []): Promise<TestBrowser> {
+  static async start({
+    without = [],
+    whole = scaled({ usual: false, soak: true }),
+  }: BrowserOptions = {}): Promise<TestBrowser> {
     // Chromium's sandbox does not work for root. It is not necessary, because the tests open only our own pages.
     const args = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
-    const executablePath = findProgram('chromium')!;
+    const executablePath = !whole && existsSync(HEADLESS_SHELL) ? HEADLESS_SHELL : findProgram('chromium')!;
     const options = {
       executablePath,
-      args: [...args, '--disable-dev-shm-usage', `--disable-features=${[DISABLED_FEATURES, ...without].join()}`],
+      args: [
+        ...args,
+        ...CHEAPER,
+        '--disable-dev-shm-usage',
+        `--disable-features=${[DISABLED_FEATURES, ...without].join()}`,
+      ],
       timeout: DEADLINE_MS,
     };
     return new TestBrowser(await chromium.launch(options));

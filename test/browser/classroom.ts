@@ -7,6 +7,7 @@ import { type PeerApi, startPeerApi } from '../../src/api/peer/peer-server.ts';
 import type { LocalPeer } from '../../src/peer/control/local-peer.ts';
 import { openPeer } from '../../src/peer/control/open-peer.ts';
 import type { PeerService } from '../../src/peer/control/service/peer-service.ts';
+import { InProcessMachine } from '../../src/peer/store/testing/in-process-machine.ts';
 import { Logger, SILENT } from '../../src/runtime/logger.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { testNetwork } from '../harness/test-network.ts';
@@ -114,7 +115,8 @@ export class Classroom implements AsyncDisposable {
   async #start(name: string, labels: string[]): Promise<Machine> {
     const [data, homeFolder] = [this.path(`${name}-data`), this.path(name)];
     const folders = { data, downloads: join(homeFolder, 'Downloads') };
-    const peer = await openPeer({ ...folders, keeps: 'everything', cluster: this.#cluster, host: HOST });
+    const environment = { machine: new InProcessMachine() };
+    const peer = await openPeer({ ...folders, keeps: 'everything', cluster: this.#cluster, host: HOST, environment });
     this.#open.push(peer);
     const service = await peer.serve({ uploadFolder: join(data, 'uploads'), homeFolder, machine: { name, labels } });
     return { name, labels, peer, service };

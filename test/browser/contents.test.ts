@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { announceContents } from '../harness/announce-contents.ts';
-import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
+import { type SwarmkeeperInstance, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 import { browserMissing, type Page, TestBrowser } from './browser.ts';
 
@@ -9,17 +9,22 @@ const contentOf = (name: string, size = 1_000) => ({ infoHash: newInfoHash(), na
 
 describe('the contents', { skip: browserMissing }, () => {
   let browser: TestBrowser;
+  /** For the tests that have only a few contents. */
+  let instance: SwarmkeeperInstance;
   before(async () => {
     browser = await TestBrowser.start();
+    instance = await startSwarmkeeper();
   });
-  after(() => browser[Symbol.asyncDispose]());
+  after(async () => {
+    await browser?.[Symbol.asyncDispose]();
+    await instance?.[Symbol.asyncDispose]();
+  });
 
   const table = (page: Page) => page.getByRole('table', { name: 'Contents of the cluster' });
   /** The names in all rows, from top to bottom. */
   const names = (page: Page) => table(page).getByRole('rowheader').getByRole('link').allTextContents();
 
   test('appear as soon as a busy instance can list them, even if nothing changes', async () => {
-    await using instance = await startSwarmkeeper();
     await announceContents(instance.clientPort, [contentOf('the only one')]);
     await browser.visit(instance.url, { unavailable: true }, async (page) => {
       const body = '{"error":{"code":"OVERLOADED","message":"too many searches are running"}}';
@@ -59,7 +64,6 @@ describe('the contents', { skip: browserMissing }, () => {
   });
 
   test('have names that are always shown as text', async () => {
-    await using instance = await startSwarmkeeper();
     const markup = '<img src=x onerror="document.title=1"><script>document.title=2</script>&amp;';
     const rightToLeft = 'שלום עולם.mkv';
     const override = 'photo\u202egpj.exe';

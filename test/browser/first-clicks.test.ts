@@ -10,7 +10,8 @@ import { assertAccessible, browserMissing, TestBrowser } from './browser.ts';
 describe('after `npm start`, a new user', { skip: browserMissing }, () => {
   let browser: TestBrowser;
   before(async () => {
-    browser = await TestBrowser.start();
+    // This test visits the pages of both a cluster and a peer.
+    browser = await TestBrowser.start({ whole: true });
   });
   after(() => browser[Symbol.asyncDispose]());
 

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { announceContents } from '../harness/announce-contents.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 import { browserMissing, type Page, TestBrowser } from './browser.ts';
+
+const ANNOUNCE_PAUSE_MS = 100;
 
 describe('the overview', { skip: browserMissing }, () => {
   let browser: TestBrowser;
@@ -60,6 +63,7 @@ describe('the overview', { skip: browserMissing }, () => {
       const load = (async () => {
         while (!stop.signal.aborted) {
           await announceContents(master.clientPort, [{ infoHash: newInfoHash(), name: 'busy', size: 1 }]);
+          await sleep(ANNOUNCE_PAUSE_MS);
         }
       })();
       await announces

@@ -1,19 +1,27 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceContents } from '../harness/announce-contents.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import { type SwarmkeeperInstance, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { assertAccessibleIn, browserMissing, type Page, TestBrowser, waitOnPage } from './browser.ts';
+import { assertAccessibleIn, browserMissing, type Page, TestBrowser, type View, waitOnPage } from './browser.ts';
 
 /** Maximum size of everything that a page loads before it shows its content, in compressed bytes. */
 const FIRST_LOAD_BYTES = 150_000;
-/** A phone, a tablet and a desk, in both themes. */
-const VIEWS = (['light', 'dark'] as const).flatMap((colorScheme) =>
-  [390, 820, 1_440].map((width) => ({ colorScheme, width })),
-);
+/** A phone, a tablet and a desk. */
+const VIEWS: readonly View[] = [
+  { colorScheme: 'light', width: 390 },
+  { colorScheme: 'dark', width: 820 },
+  { colorScheme: 'light', width: 1_440 },
+  ...inSoak(
+    { colorScheme: 'dark', width: 390 },
+    { colorScheme: 'light', width: 820 },
+    { colorScheme: 'dark', width: 1_440 },
+  ),
+];
 
 describe('the pages of the cluster', { skip: browserMissing }, () => {
   let browser: TestBrowser;
@@ -97,7 +105,7 @@ describe('the pages of the cluster', { skip: browserMissing }, () => {
     });
   });
 
-  test('are accessible in both themes at three widths, and never wider than the window', async () => {
+  test('are accessible in both themes and at three widths, and never wider than the window', async () => {
     await using cluster = await startCluster();
     const [dead] = await cluster.slaves();
     const watched = cluster.instances.find((each) => each !== dead)!;

@@ -22,15 +22,17 @@ const VIEWS = [
 
 let cluster: TestCluster;
 let browser: TestBrowser;
+/** For the tests that do not mind the contents of other tests. */
+let commonDaemon: PeerDaemon;
+const cleanup = new AsyncDisposableStack();
 before(async () => {
   if (browserMissing) return;
-  cluster = await startCluster({ instances: 1 });
-  browser = await TestBrowser.start();
+  cluster = cleanup.use(await startCluster({ instances: 1 }));
+  browser = cleanup.use(await TestBrowser.start());
+  const stage = await Stage.open({ after: (close) => cleanup.defer(close as () => Promise<void>) }, cluster.network);
+  commonDaemon = await PeerDaemon.start(stage, 'daemon');
 });
-after(async () => {
-  await browser?.[Symbol.asyncDispose]();
-  await cluster?.[Symbol.asyncDispose]();
-});
+after(() => cleanup.disposeAsync());
 
 /** The progress of the whole content on the page, from 0 to 100. */
 async function percentOf(page: Page): Promise<number> {
@@ -216,6 +218,24 @@ test('the page says when the peer is gone or was stopped there, and continues wh
   });
 });
 
+// It comes before the other tests of the common peer, because it expects no traffic.
+test('the page can set rate limits, and shows a chart of the received data', { skip: browserMissing }, async () => {
+  await browser.visit(`${commonDaemon.url}transfer`, {}, async (page) => {
+    await page.getByRole('img', { name: /^Bytes per second\. Downloaded: now 0 B\/s/ }).waitFor();
+    const field = page.getByLabel('Download limit (MiB/s)');
+    await field.fill('much');
+    await page.getByText('Enter a number of MiB per second').waitFor();
+    await field.fill('1.5');
+    // The message disappears after a few seconds, so let the page itself look for it.
+    const applied = waitOnPage(page, "document.querySelector('[role=log]').textContent.includes('Limits applied')");
+    await page.getByRole('button', { name: 'Apply' }).click();
+    await applied;
+    await assertAccessible(page);
+  });
+  const reply = await fetch(`${commonDaemon.url}api/v1/peer`);
+  assert.deepEqual(((await reply.json()) as { rates: object }).rates, { download: 1.5 * MIB, upload: null });
+});
+
 test('downloads can be added by name or torrent file, and errors appear next to the field', {
   skip: browserMissing,
 }, async (t) => {
@@ -224,9 +244,8 @@ test('downloads can be added by name or torrent file, and errors appear next to 
   await stage.write('by-file', 100_000);
   const { shared } = await stage.share(stage.path('by-name'), stage.path('by-file'));
   const torrent = shared.find(({ name }) => name === 'by-file')!.torrent;
-  const daemon = await PeerDaemon.start(stage, 'daemon');
-  await daemon.finds('by-name');
-  await browser.visit(daemon.url, { refusals: true }, async (page) => {
+  await commonDaemon.finds('by-name');
+  await browser.visit(commonDaemon.url, { refusals: true }, async (page) => {
     const open = () => page.getByRole('button', { name: 'Add a download' }).click();
     await open();
     const dialog = page.getByRole('dialog');
@@ -292,33 +311,14 @@ test("the page names a user's file that is in the way of a download, and lets th
   });
 });
 
-test('the page can set rate limits, and shows a chart of the received data', { skip: browserMissing }, async (t) => {
-  const stage = await Stage.open(t, cluster.network);
-  const daemon = await PeerDaemon.start(stage, 'daemon');
-  await browser.visit(`${daemon.url}transfer`, {}, async (page) => {
-    await page.getByRole('img', { name: /^Bytes per second\. Downloaded: now 0 B\/s/ }).waitFor();
-    const field = page.getByLabel('Download limit (MiB/s)');
-    await field.fill('much');
-    await page.getByText('Enter a number of MiB per second').waitFor();
-    await field.fill('1.5');
-    // The message disappears after a few seconds, so let the page itself look for it.
-    const applied = waitOnPage(page, "document.querySelector('[role=log]').textContent.includes('Limits applied')");
-    await page.getByRole('button', { name: 'Apply' }).click();
-    await applied;
-    await assertAccessible(page);
-  });
-  const reply = await fetch(`${daemon.url}api/v1/peer`);
-  assert.deepEqual(((await reply.json()) as { rates: object }).rates, { download: 1.5 * MIB, upload: null });
-});
-
 test('the pages are accessible in both themes and on a phone', { skip: browserMissing }, async (t) => {
   const stage = await Stage.open(t, cluster.network);
   await stage.write('audited/a', 200_000);
   await stage.write('audited/b', 0);
   const daemon = await PeerDaemon.start(stage, 'daemon');
-  await browser.visit(daemon.url, {}, assertAccessible);
-  const sha1 = await daemon.share(stage.path('audited'), 'audited');
   await browser.visit(daemon.url, {}, async (page) => {
+    await assertAccessible(page);
+    const sha1 = await daemon.share(stage.path('audited'), 'audited');
     for (const path of ['', `downloads/${sha1}`, 'contents', 'share', 'transfer', 'nowhere']) {
       await page.goto(daemon.url + path);
       await page.getByRole('heading', { level: 1 }).waitFor();
@@ -334,9 +334,8 @@ test('on a narrow phone, the download button is on the screen, even next to a lo
   const name = `a long name ${'of a film '.repeat(10)}.mkv`;
   await stage.write(name, 1000);
   await stage.share(stage.path(name));
-  const peer = await PeerDaemon.start(stage, 'phone');
   const width = 320;
-  await browser.visit(`${peer.url}contents`, { width, height: 640 }, async (page) => {
+  await browser.visit(`${commonDaemon.url}contents`, { width, height: 640 }, async (page) => {
     const button = page.getByRole('button', { name: /^Download a long name/ });
     await button.waitFor();
     const box = await button.boundingBox();
@@ -355,10 +354,10 @@ test('the pages say what a share leaves out, and what a copy lacks', { skip: bro
     'course/<i>up -> ..',
     'b-downloads/course/<b>notes',
   );
-  const [seeder, leecher] = await Promise.all([PeerDaemon.start(stage, 'a'), PeerDaemon.start(stage, 'b')]);
-  const sha1 = await seeder.share(stage.path('course'), 'course');
+  const leecher = await PeerDaemon.start(stage, 'b');
+  const sha1 = await commonDaemon.share(stage.path('course'), 'course');
   await leecher.download('course');
-  await browser.visit(`${seeder.url}share`, {}, async (page) => {
+  await browser.visit(`${commonDaemon.url}share`, {}, async (page) => {
     await page.getByText('Not shared: <i>up; these links lead outside the folder').waitFor();
   });
   await browser.visit(`${leecher.url}downloads/${sha1}`, {}, async (page) => {

@@ -11,16 +11,10 @@ import { browserMissing, type Page, TestBrowser } from './browser.ts';
 
 describe('the settings', { skip: browserMissing }, () => {
   let browser: TestBrowser;
-  /** For the tests that leave its voters as they are. */
-  let cluster: TestCluster;
   before(async () => {
     browser = await TestBrowser.start();
-    cluster = await startCluster();
   });
-  after(async () => {
-    await browser?.[Symbol.asyncDispose]();
-    await cluster?.[Symbol.asyncDispose]();
-  });
+  after(() => browser?.[Symbol.asyncDispose]());
 
   const admission = async (url: string, list: 'allow' | 'deny') =>
     (await (await fetch(`${url}/api/v1/admission?list=${list}`)).json()) as { mode: string; sha1s: string[] };
@@ -30,91 +24,103 @@ describe('the settings', { skip: browserMissing }, () => {
     await waitFor('the mode', async () => (await admission(url, 'deny')).mode === 'deny');
   };
 
-  test('any instance can change the admission lists and the mode', async () => {
-    const [slave] = await cluster.slaves();
-    const master = await cluster.master();
-    const sha1 = Buffer.from(newInfoHash()).toString('hex');
-    const denied = async () => (await admission(master.url, 'deny')).sha1s;
-    await browser.visit(`${slave.url}/settings`, { servers: cluster.instances.map(({ url }) => url) }, async (page) => {
-      await page.getByRole('radio', { name: 'Deny-list', exact: true }).check({ force: true });
-      await page.getByRole('textbox', { name: 'Add to the deny-list' }).fill(`${sha1.toUpperCase()} nonsense`);
-      const add = page.getByRole('button', { name: 'Add', exact: true });
-      await add.click();
-      await page.getByText('“nonsense” is neither a sha1 (40 hexadecimal digits) nor a magnet link').waitFor();
-      assert.deepEqual(await denied(), []);
-      await page.getByRole('textbox', { name: 'Add to the deny-list' }).fill(sha1.toUpperCase());
-      await add.click();
-      const listed = page.getByRole('table', { name: 'The deny-list' }).getByText(sha1);
-      await listed.waitFor();
-      assert.deepEqual(await denied(), [sha1]);
+  describe('of a cluster', () => {
+    /** Each test leaves three living voters. Only the last one leaves another member. */
+    let cluster: TestCluster;
+    before(async () => {
+      cluster = await startCluster();
+    });
+    after(() => cluster?.[Symbol.asyncDispose]());
 
-      await allowAllExceptDenied(page, master.url);
-      await page.getByRole('button', { name: /^Remove .* from the deny-list$/ }).click();
-      await listed.waitFor({ state: 'detached' });
-      assert.deepEqual(await denied(), []);
-    });
-  });
+    test('any instance can change the admission lists and the mode', async () => {
+      const [slave] = await cluster.slaves();
+      const master = await cluster.master();
+      const sha1 = Buffer.from(newInfoHash()).toString('hex');
+      const denied = async () => (await admission(master.url, 'deny')).sha1s;
+      await browser.visit(
+        `${slave.url}/settings`,
+        { servers: cluster.instances.map(({ url }) => url) },
+        async (page) => {
+          await page.getByRole('radio', { name: 'Deny-list', exact: true }).check({ force: true });
+          await page.getByRole('textbox', { name: 'Add to the deny-list' }).fill(`${sha1.toUpperCase()} nonsense`);
+          const add = page.getByRole('button', { name: 'Add', exact: true });
+          await add.click();
+          await page.getByText('“nonsense” is neither a sha1 (40 hexadecimal digits) nor a magnet link').waitFor();
+          assert.deepEqual(await denied(), []);
+          await page.getByRole('textbox', { name: 'Add to the deny-list' }).fill(sha1.toUpperCase());
+          await add.click();
+          const listed = page.getByRole('table', { name: 'The deny-list' }).getByText(sha1);
+          await listed.waitFor();
+          assert.deepEqual(await denied(), [sha1]);
 
-  test('the master can step down, and a dead member can be removed once a new one has caught up', async () => {
-    await using cluster = await startCluster();
-    const [slave, dead] = await cluster.slaves();
-    const master = await cluster.master();
-    const servers = cluster.instances.map(({ url }) => url);
-    await cluster.agree();
-    await browser.visit(`${slave.url}/settings`, { servers }, async (page) => {
-      await page.getByRole('button', { name: 'Change master' }).click();
-      await page.getByRole('dialog').getByRole('button', { name: 'Change master' }).click();
-      await members(page).getByRole('row', { name: master.listening.name }).getByText('Slave').waitFor();
+          await allowAllExceptDenied(page, master.url);
+          await page.getByRole('button', { name: /^Remove .* from the deny-list$/ }).click();
+          await listed.waitFor({ state: 'detached' });
+          assert.deepEqual(await denied(), []);
+        },
+      );
     });
-    const next = await cluster.waitForMaster();
-    assert.notEqual(next, master);
-    const gone = next === dead ? master : dead;
-    const watched = cluster.instances.find((each) => each !== gone && each !== next)!;
-    const { listening: added } = await cluster.add();
-    await gone.stop('SIGKILL');
-    const api = new TrackerApi(next);
-    await waitFor('the master to see that one member is dead and the new one has caught up', async () => {
-      const { members: all, commitIndex } = await api.cluster();
-      const named = (name: string) => all.find((member) => member.name === name);
-      return named(gone.listening.name)?.alive === false && named(added.name)?.appliedIndex === commitIndex;
-    });
-    const options = { servers: cluster.instances.map(({ url }) => url), serversMayGo: true } as const;
-    await browser.visit(`${watched.url}/settings`, options, async (page) => {
-      const row = members(page).getByRole('row', { name: gone.listening.name });
-      await row.getByText('Dead', { exact: true }).waitFor();
-      await row.getByRole('button', { name: 'Remove' }).click();
-      await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
-      await row.waitFor({ state: 'detached' });
-    });
-    // Membership changes one step at a time, so the last step may follow a moment later.
-    const names = [next, watched].map(({ listening }) => listening.name).concat(added.name);
-    await waitFor('the new member to vote instead of the old one', async () => {
-      const all = (await api.cluster()).members;
-      return all.length === names.length && all.every(({ name, voter }) => voter && names.includes(name));
-    });
-  });
 
-  test('show a command that starts another instance, and it joins the cluster', async () => {
-    const [{ url }] = cluster.instances;
-    await browser.visit(`${url}/settings`, { servers: cluster.instances.map((each) => each.url) }, async (page) => {
-      await page.getByRole('button', { name: 'Add an instance' }).click();
-      const command = await page.getByRole('dialog').locator('code').textContent();
-      const words = command!.split(' ');
-      assert.deepEqual(words.slice(0, 2), ['bin/swarmkeeper', 'tracker']);
-      const value = (option: string) => words[words.indexOf(option) + 1];
-      assert.equal(value('--name'), `${cluster.cluster}-4`);
-      const { args } = cluster.network;
-      for (const option of ['--cluster', '--group', '--member-group']) {
-        assert.equal(value(option), args[args.indexOf(option) + 1]);
-      }
-      await using folder = await temporaryFolder();
-      // Run the command unchanged, except for the data folder.
-      const own = words.slice(2).filter((_, i, rest) => rest[i] !== '--data' && rest[i - 1] !== '--data');
-      await using newcomer = await startSwarmkeeper({ network: cluster.network, args: own, dataDir: folder.path });
-      await members(page)
-        .getByRole('row', { name: value('--name') })
-        .waitFor();
-      assert.equal(newcomer.listening.name, value('--name'));
+    test('the master can step down, and a dead member can be removed once a new one has caught up', async () => {
+      const [slave, dead] = await cluster.slaves();
+      const master = await cluster.master();
+      const servers = cluster.instances.map(({ url }) => url);
+      await cluster.agree();
+      await browser.visit(`${slave.url}/settings`, { servers }, async (page) => {
+        await page.getByRole('button', { name: 'Change master' }).click();
+        await page.getByRole('dialog').getByRole('button', { name: 'Change master' }).click();
+        await members(page).getByRole('row', { name: master.listening.name }).getByText('Slave').waitFor();
+      });
+      const next = await cluster.waitForMaster();
+      assert.notEqual(next, master);
+      const gone = next === dead ? master : dead;
+      const watched = cluster.instances.find((each) => each !== gone && each !== next)!;
+      const { listening: added } = await cluster.add();
+      await gone.stop('SIGKILL');
+      const api = new TrackerApi(next);
+      await waitFor('the master to see that one member is dead and the new one has caught up', async () => {
+        const { members: all, commitIndex } = await api.cluster();
+        const named = (name: string) => all.find((member) => member.name === name);
+        return named(gone.listening.name)?.alive === false && named(added.name)?.appliedIndex === commitIndex;
+      });
+      const options = { servers: cluster.instances.map(({ url }) => url), serversMayGo: true } as const;
+      await browser.visit(`${watched.url}/settings`, options, async (page) => {
+        const row = members(page).getByRole('row', { name: gone.listening.name });
+        await row.getByText('Dead', { exact: true }).waitFor();
+        await row.getByRole('button', { name: 'Remove' }).click();
+        await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
+        await row.waitFor({ state: 'detached' });
+      });
+      // Membership changes one step at a time, so the last step may follow a moment later.
+      const names = [next, watched].map(({ listening }) => listening.name).concat(added.name);
+      await waitFor('the new member to vote instead of the old one', async () => {
+        const all = (await api.cluster()).members;
+        return all.length === names.length && all.every(({ name, voter }) => voter && names.includes(name));
+      });
+    });
+
+    test('show a command that starts another instance, and it joins the cluster', async () => {
+      const [{ url }] = cluster.living;
+      await browser.visit(`${url}/settings`, { servers: cluster.instances.map((each) => each.url) }, async (page) => {
+        await page.getByRole('button', { name: 'Add an instance' }).click();
+        const command = await page.getByRole('dialog').locator('code').textContent();
+        const words = command!.split(' ');
+        assert.deepEqual(words.slice(0, 2), ['bin/swarmkeeper', 'tracker']);
+        const value = (option: string) => words[words.indexOf(option) + 1];
+        assert.equal(value('--name'), `${cluster.cluster}-4`);
+        const { args } = cluster.network;
+        for (const option of ['--cluster', '--group', '--member-group']) {
+          assert.equal(value(option), args[args.indexOf(option) + 1]);
+        }
+        await using folder = await temporaryFolder();
+        // Run the command unchanged, except for the data folder.
+        const own = words.slice(2).filter((_, i, rest) => rest[i] !== '--data' && rest[i - 1] !== '--data');
+        await using newcomer = await startSwarmkeeper({ network: cluster.network, args: own, dataDir: folder.path });
+        await members(page)
+          .getByRole('row', { name: value('--name') })
+          .waitFor();
+        assert.equal(newcomer.listening.name, value('--name'));
+      });
     });
   });
 

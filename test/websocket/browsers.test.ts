@@ -61,7 +61,7 @@ test('WebTorrent in two pages at different instances exchanges files, also after
   const url = `http://127.0.0.1:${(site.address() as AddressInfo).port}/`;
   await using cluster = await startCluster();
   // Chromium would hide its addresses behind names of multicast DNS.
-  await using browser = await TestBrowser.start(['WebRtcHideLocalIpsWithMdns']);
+  await using browser = await TestBrowser.start({ without: ['WebRtcHideLocalIpsWithMdns'] });
   const master = await cluster.master();
   const [one, two] = await cluster.slaves();
 

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { encodeConnectRequest, parseReply } from '../../src/bittorrent/bep15.ts';
+import { scaled } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { Stage, StageMember } from '../faults/stage.ts';
 import { findProgram, missingPrograms } from '../harness/programs.ts';
@@ -13,8 +15,9 @@ import { FAULT_MS, type LanScene, scenesOnLan } from './lan-place.ts';
 
 /** Longer than the lease, and much shorter than the election timeout. */
 const STALL_MS = 400;
-const STALLS = 3;
-const SOME_ANSWERS = 100;
+const STALLS = scaled({ usual: 2, soak: 3 });
+const SOME_ANSWERS = scaled({ usual: 30, soak: 100 });
+const GROUP_REQUESTS = 100;
 
 const skip = missingForLan() || missingPrograms('nft', 'ss');
 
@@ -31,6 +34,8 @@ test('clients get an answer to every request without retrying', { skip }, (t) =>
     t,
     {},
     {
+      'at the group: exactly one, from the address of the master': onlyMasterAnswersGroup,
+
       'at any instance and at the group, while the master stalls': whileAsking(
         'everyone',
         async ({ stage, master, tries }) => {
@@ -92,6 +97,29 @@ test('clients get an answer to every request without retrying', { skip }, (t) =>
     },
   ),
 );
+
+async function onlyMasterAnswersGroup(stage: Stage, lan: Lan): Promise<void> {
+  const master = await stage.master();
+  const { group } = stage.network;
+  await using socket = await lan.socket(CLIENT);
+  const sources = new Map<number, string[]>();
+  socket.on('message', (datagram, from) => {
+    const { transactionId } = parseReply(datagram, 4);
+    sources.set(transactionId, [...(sources.get(transactionId) ?? []), `${from.address}:${from.port}`]);
+  });
+  for (let id = 1; id <= GROUP_REQUESTS; id++) socket.send(encodeConnectRequest(id), group.port, group.host);
+  await waitFor('all replies', () => sources.size === GROUP_REQUESTS);
+  // An instance reads its sockets in turn. So once it has sent two more replies, it has also sent every reply to the requests
+  // above.
+  for (const [i, { name, host, clientPort }] of [...stage.alive, ...stage.alive].entries()) {
+    const id = GROUP_REQUESTS + 1 + i;
+    socket.send(encodeConnectRequest(id), clientPort, host);
+    await waitFor(`a reply from ${name}`, () => sources.has(id));
+  }
+  for (let id = 1; id <= GROUP_REQUESTS; id++) {
+    assert.deepEqual(sources.get(id), [`${master.host}:${master.clientPort}`], `request ${id}`);
+  }
+}
 
 /** @param fault starts a fault, and may return before the fault ends */
 function whileAsking(whom: 'slaves' | 'everyone', fault: (place: Scene) => Promise<void>): LanScene {

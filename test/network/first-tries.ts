@@ -1,9 +1,10 @@
 import { EVENT_STARTED, encodeAnnounceRequest, encodeConnectRequest } from '../../src/bittorrent/bep15.ts';
+import { scaled } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { ClientSocket, type Target } from '../faults/client-socket.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 
-const TURN_MS = 5;
+const TURN_MS = scaled({ usual: 20, soak: 5 });
 /** Much longer than slaves keep requests. */
 const PATIENCE_MS = 15_000;
 /** A tracker lists only a limited number of peers of one address for each content. */

@@ -1,10 +1,12 @@
 import { describe, test } from 'node:test';
+import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { LOAD } from '../faults/load-level.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { missingForLan } from './lan.ts';
 import { OneAddress } from './one-address.ts';
 
-const ANNOUNCES = 200;
+/** Half a second of the load, which is more than can be in flight. */
+const ANNOUNCES = LOAD.changesPerSecond / 2;
 
 const missing = missingForLan() || missingPrograms('keepalived', 'curl');
 
@@ -12,7 +14,7 @@ describe('clients that know a single address, which keepalived moves', { skip: m
   test('get replies again after the master or the machine with that address dies', async (t) => {
     await using cluster = await OneAddress.start(LOAD.changesPerSecond);
     const load = await cluster.load.start();
-    for (const victim of [() => cluster.holder(), () => cluster.master(), () => cluster.holder()]) {
+    for (const victim of [() => cluster.holder(), () => cluster.master(), ...inSoak(() => cluster.holder())]) {
       await cluster.load.acknowledges(ANNOUNCES);
       const name = await victim();
       await cluster.kill(name);

@@ -7,21 +7,28 @@ import { CUTS, cutOff, sourcesAfter } from './cuts.ts';
 import type { Lan } from './lan.ts';
 import { type LanScene, scenesOnLan } from './lan-place.ts';
 
+type FaultName = 'killed' | 'suspended' | 'cut off';
+
 interface Fault {
-  readonly what: string;
   begin(victim: StageMember, lan: Lan): Promise<void>;
   end(victim: StageMember, lan: Lan): Promise<void>;
 }
 
-const FAULTS: readonly Fault[] = [
-  { what: 'killed', begin: (victim) => victim.kill(), end: (victim) => victim.start() },
-  { what: 'suspended', begin: async (victim) => victim.pause(), end: async (victim) => victim.resume() },
-  {
-    what: 'cut off',
+const FAULTS: Record<FaultName, Fault> = {
+  killed: { begin: (victim) => victim.kill(), end: (victim) => victim.start() },
+  suspended: { begin: async (victim) => victim.pause(), end: async (victim) => victim.resume() },
+  'cut off': {
     begin: (victim, lan) => cutOff(lan, victim.name, lan.names, CUTS[0]),
     end: (_, lan) => lan.heal(),
   },
-];
+};
+
+export interface SiteFaults {
+  /** Between two members, one way. */
+  readonly delayMs: number;
+  readonly master: readonly FaultName[];
+  readonly slave: readonly FaultName[];
+}
 
 function replacesMaster({ begin, end }: Fault): LanScene {
   return async (stage, lan) => {
@@ -35,19 +42,18 @@ function replacesMaster({ begin, end }: Fault): LanScene {
   };
 }
 
-/**
- * Causes each fault at the master and at a slave of three members that have no multicast.
- * @param delayMs between two members, one way
- */
-export function faultsAtSites(t: TestContext, delayMs: number): Promise<void> {
+/** Causes faults at the master and at a slave of three members that have no multicast. */
+export function faultsAtSites(t: TestContext, { delayMs, master, slave }: SiteFaults): Promise<void> {
   const scenes: Record<string, LanScene> = {
     'they find each other by unicast': (stage) => connectedByUnicast(stage, 2 * delayMs),
   };
-  for (const fault of FAULTS) {
-    scenes[`a master that is ${fault.what} is replaced, and returns as a slave`] = replacesMaster(fault);
-    scenes[`a slave that is ${fault.what} does not disturb the others`] = causesNoElection(
-      ({ slave, lan }) => fault.begin(slave, lan),
-      ({ slave, lan }) => fault.end(slave, lan),
+  for (const name of master) {
+    scenes[`a master that is ${name} is replaced, and returns as a slave`] = replacesMaster(FAULTS[name]);
+  }
+  for (const name of slave) {
+    scenes[`a slave that is ${name} does not disturb the others`] = causesNoElection(
+      (cast) => FAULTS[name].begin(cast.slave, cast.lan),
+      (cast) => FAULTS[name].end(cast.slave, cast.lan),
     );
   }
   return scenesOnLan(t, { site: { delayMs } }, scenes);

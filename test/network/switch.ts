@@ -1,10 +1,13 @@
 import { spawnSync } from 'node:child_process';
+import { hash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { RunningProcess } from '../harness/running-process.ts';
-import { temporaryFolder } from '../harness/start-swarmkeeper.ts';
+import { ROOT } from '../tiers.ts';
 
 const SOURCE = join(import.meta.dirname, 'switch.c');
 const FLAGS = ['-O2', '-D_GNU_SOURCE', '-Wall', '-Wextra', '-Werror'];
+const CACHE = join(ROOT, 'node_modules/.cache/switch');
 
 /** The faults on the path from one port to another. */
 export interface Path {
@@ -54,13 +57,9 @@ export class Switch implements AsyncDisposable {
 
   /** Starts the switch in the current network namespace of this thread. Resolves when it forwards frames. */
   static async start(ports: readonly Port[], seed: number): Promise<Switch> {
-    await using folder = await temporaryFolder();
-    const program = join(folder.path, 'switch');
-    const { status, stderr } = spawnSync('cc', [...FLAGS, '-o', program, SOURCE], { encoding: 'utf8' });
-    if (status !== 0) throw new Error(`switch.c cannot be compiled: ${stderr}`);
     const named = ports.map(({ name, device, farEnd }) => `${name}=${device},${farEnd}`);
     // A real switch does not share its processors with the hosts.
-    const command = ['-n', '-20', program, String(seed), ...named];
+    const command = ['-n', '-20', compiledSwitch(), String(seed), ...named];
     const process = new RunningProcess('nice', command, { stdin: 'pipe' });
     await process.until('the switch is ready', () => process.jsonLines.some(({ event }) => event === 'ready'));
     return new Switch(process);
@@ -100,4 +99,17 @@ export class Switch implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#process[Symbol.asyncDispose]();
   }
+}
+
+/** Returns the path of the program. Each version of its source is compiled once. */
+function compiledSwitch(): string {
+  const program = join(CACHE, hash('sha1', `${FLAGS}\n${readFileSync(SOURCE, 'utf8')}`));
+  if (existsSync(program)) return program;
+  mkdirSync(CACHE, { recursive: true });
+  // Another test may compile or start it at the same time.
+  const unfinished = `${program}.${process.pid}`;
+  const { status, stderr } = spawnSync('cc', [...FLAGS, '-o', unfinished, SOURCE], { encoding: 'utf8' });
+  if (status !== 0) throw new Error(`switch.c cannot be compiled: ${stderr}`);
+  renameSync(unfinished, program);
+  return program;
 }

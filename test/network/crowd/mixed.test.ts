@@ -1,4 +1,5 @@
 import { test } from 'node:test';
+import { scaled } from '../../../src/runtime/testing/variants.ts';
 import { missingLibtorrent } from '../../harness/programs.ts';
 import { programOf, releaseOf } from '../../upgrades/releases.ts';
 import { missingForLan } from '../lan.ts';
@@ -9,8 +10,8 @@ import { Room, verifyCopies } from './room.ts';
 const skip = missingForLan() || missingLibtorrent();
 
 /** One copy takes a second, so the sender cannot serve everybody in that time. */
-const BYTES = 4 * 2 ** 20;
-const MBITS = 32;
+const MBITS = scaled({ usual: 8, soak: 32 });
+const BYTES = (MBITS / 8) * 2 ** 20;
 
 test('a crowd that includes peers of 0.4.0 finishes', { skip }, async (t) => {
   const old = await programOf(releaseOf('0.4.0'));

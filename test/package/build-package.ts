@@ -1,6 +1,18 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import {
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { packedOf } from '../../packaging/npm-packages.ts';
@@ -14,6 +26,10 @@ export const LIBRARIES = ['libstdc++6', 'libatomic1'];
 /** For the `skip` of a test that installs a package into a Debian system of its own. */
 export const cannotMakeSystems =
   process.getuid?.() === 0 ? missingPrograms('dpkg-deb', 'ip', 'systemctl') : 'must run as root';
+
+const TARBALLS = join(ROOT, 'node_modules/.cache/tarballs');
+/** The output of `npm pack`, beside the tarball. */
+const LISTING = 'packed.json';
 
 const run = promisify(execFile);
 
@@ -30,13 +46,43 @@ export async function buildPackage(
   return join(folder, name);
 }
 
-/** Packs the npm package into a folder. Returns the path of the tarball, and the paths in it. */
-export async function packTarball(folder: string): Promise<{ tarball: string; paths: string[] }> {
+/**
+ * Returns the path of the npm package's tarball, and the paths in it. Compressing takes seconds, so all tests share one tarball until
+ * a file in it changes.
+ */
+export async function packTarball(): Promise<{ tarball: string; paths: string[] }> {
   await buildProgram();
-  const { filename, files } = packedOf(
-    await npm(['pack', '--json', '--ignore-scripts', '--pack-destination', folder], ROOT),
-  );
+  const version = versionOfPackedFiles();
+  const folder = join(TARBALLS, version);
+  if (!existsSync(folder)) {
+    mkdirSync(TARBALLS, { recursive: true });
+    const old = readdirSync(TARBALLS).filter((name) => !name.startsWith(version));
+    for (const name of old) rmSync(join(TARBALLS, name), { recursive: true, force: true });
+    await packInto(folder);
+  }
+  const { filename, files } = packedOf(readFileSync(join(folder, LISTING), 'utf8'));
   return { tarball: join(folder, filename), paths: files.map(({ path }) => path) };
+}
+
+function versionOfPackedFiles(): string {
+  const { files } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { files: string[] };
+  // npm adds some files of the root folder, and the bundled dependencies, whose versions are in package.json.
+  const patterns = ['package.json', 'README.md', 'LICENSE', ...files.map((path) => join(path, '**'))];
+  const changes = globSync(patterns, { cwd: ROOT }).map((path) => `${path} ${statSync(join(ROOT, path)).ctimeMs}`);
+  return hash('sha1', changes.sort().join('\n'));
+}
+
+/** The folder appears only when it is complete. */
+async function packInto(folder: string): Promise<void> {
+  using unfinished = mkdtempDisposableSync(`${folder}-`);
+  const listing = await npm(['pack', '--json', '--ignore-scripts', '--pack-destination', unfinished.path], ROOT);
+  writeFileSync(join(unfinished.path, LISTING), listing);
+  try {
+    renameSync(unfinished.path, folder);
+  } catch (error) {
+    // Another test may have been quicker.
+    if (!existsSync(folder)) throw error;
+  }
 }
 
 /** Runs npm, and returns its output. */

@@ -6,12 +6,12 @@ import { cleanDebian } from '../harness/clean-debian.ts';
 import { buildImage } from '../harness/containerfile.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { buildPackage, cannotMakeSystems, LIBRARIES } from './build-package.ts';
-import { runEveryCommand } from './every-command.ts';
+import { runMainOrEveryCommand } from './every-command.ts';
 
-/** One test builds a system and a package and runs every command, which can take most of the usual time limit. */
+/** One test builds a system and a package and runs its commands, which can take most of the usual time limit. */
 const options = { skip: cannotMakeSystems, timeout: 420_000 };
 
-test('an image built from the Containerfile runs every command', options, async () => {
+test('an image built from the Containerfile runs its commands', options, async () => {
   // Like the image node:slim: Debian with Node and a user for it.
   await using base = await cleanDebian(['passwd', ...LIBRARIES]);
   mkdirSync(join(base.path, 'usr/local/bin'), { recursive: true });
@@ -19,7 +19,7 @@ test('an image built from the Containerfile runs every command', options, async 
   base.run('useradd', '--uid', '1000', 'node');
   const { user, env, entryPoint } = buildImage(await buildPackage('container', join(base.path, 'built')), base);
   const program = base.launcher(entryPoint.join(' '), { user, env });
-  await runEveryCommand({ program, folder: base.path });
+  await runMainOrEveryCommand({ program, folder: base.path });
 
   await using instance = await startSwarmkeeper({ program, dataDir: '/data' });
   assert.equal((await instance.stop()).code, 0);

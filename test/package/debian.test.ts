@@ -10,7 +10,7 @@ import { type CleanDebian, cleanDebian } from '../harness/clean-debian.ts';
 import { type BootedSystem, bootSystem } from '../harness/systemd.ts';
 import { ROOT } from '../tiers.ts';
 import { buildPackage, LIBRARIES, cannotMakeSystems as skip } from './build-package.ts';
-import { runEveryCommand } from './every-command.ts';
+import { runMainOrEveryCommand } from './every-command.ts';
 
 const SERVICE = 'swarmkeeper.service';
 const PEER_SERVICE = 'swarmkeeper-peer.service';
@@ -63,8 +63,8 @@ test('the package has the manual', { skip }, () => {
   accessSync(join(manual, 'postgresql/rewards.sql'));
 });
 
-test('the package runs every command', { skip }, async () => {
-  await runEveryCommand({ program: system.launcher('/usr/bin/swarmkeeper'), folder: system.path });
+test('the package runs its commands', { skip }, async () => {
+  await runMainOrEveryCommand({ program: system.launcher('/usr/bin/swarmkeeper'), folder: system.path });
 });
 
 test('the package runs the tracker as a service', { skip }, async () => {

@@ -33,7 +33,7 @@ async function outputOf(running: RunningProcess): Promise<string> {
 }
 
 before(async () => {
-  const { tarball } = await packTarball(project.path);
+  const { tarball } = await packTarball();
   await writeFile(path('package.json'), '{"private":true,"type":"module"}');
   await npm(['install', '--ignore-scripts', tarball], project.path);
   await cp(path('node_modules/swarmkeeper/docs/examples'), path('examples'), { recursive: true });

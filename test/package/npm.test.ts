@@ -6,12 +6,12 @@ import { test } from 'node:test';
 import { programVersion } from '../../src/runtime/program-version.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { packTarball } from './build-package.ts';
-import { runEveryCommand } from './every-command.ts';
+import { runMainOrEveryCommand } from './every-command.ts';
 import { npmPrefix } from './npm-prefix.ts';
 
-test("the tarball runs every command after a global installation with this machine's Node", async () => {
+test("the tarball runs its commands after a global installation with this machine's Node", async () => {
   await using prefix = await npmPrefix();
-  const { tarball, paths } = await packTarball(prefix.folder);
+  const { tarball, paths } = await packTarball();
   for (const wanted of [
     'bin/swarmkeeper',
     'dist/cli/main.js',
@@ -32,7 +32,7 @@ test("the tarball runs every command after a global installation with this machi
 
   await prefix.install(tarball);
   assert.equal(existsSync(join(prefix.root, 'runtime/node')), prefix.hasOldNode, 'it brings Node only if it must');
-  await runEveryCommand(prefix);
+  await runMainOrEveryCommand(prefix);
 
   // Without native code, everything would still work, but slower.
   await using tracker = await startSwarmkeeper({ program: prefix.program, env: prefix.env });

@@ -19,7 +19,7 @@ const OLDEST = `${major}.${minor}.${patch}`;
 // It downloads a Node, builds the package and installs it before the commands begin.
 test(`the package under Node ${OLDEST}`, { timeout: 450_000 }, async (t) => {
   await using prefix = await userWith(t, { node: OLDEST });
-  await prefix.install((await packTarball(prefix.folder)).tarball);
+  await prefix.install((await packTarball()).tarball);
   assert.ok(!existsSync(join(prefix.root, 'runtime')), 'it has fetched another Node');
   assert.equal(execFileSync('node', ['--version'], { env: prefix.env, encoding: 'utf8' }), `v${OLDEST}\n`);
 

@@ -15,7 +15,7 @@ const MAGIC = { linux: '7f454c46', darwin: 'cffaedfe', win: '4d5a' };
 test('if npm runs no scripts, the program says how to get a newer Node', async (t) => {
   await using prefix = await npmPrefix();
   if (!prefix.hasOldNode) return t.skip('the Node of this machine is new enough');
-  await prefix.install('--ignore-scripts', (await packTarball(prefix.folder)).tarball);
+  await prefix.install('--ignore-scripts', (await packTarball()).tarball);
   const { code, stderr } = await runSwarmkeeper(['--version'], prefix);
   assert.equal(code, 1);
   execSync(/ with: (.*)/.exec(stderr)?.[1] ?? assert.fail(stderr), { env: prefix.env });

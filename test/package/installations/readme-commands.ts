@@ -5,28 +5,28 @@ import { describe, test } from 'node:test';
 import { ROOT } from '../../tiers.ts';
 import { packTarball } from '../build-package.ts';
 import { runEveryCommand } from '../every-command.ts';
-import { userWith } from './user-with.ts';
+import { userWithCheckout } from './user-with.ts';
 
 /** Tests the README's commands with these releases. This takes minutes, so each release of npm has a file of its own. */
 export function testReadmeCommands(tools: { npm: string; node: string }): void {
   describe(`the README's commands with npm ${tools.npm} and Node ${tools.node}`, () => {
     test('a checkout installs over an earlier installation, and can then be deleted', async (t) => {
-      await using user = await userWith(t, tools);
-      await user.install('--ignore-scripts', (await packTarball(user.folder)).tarball);
+      await using user = await userWithCheckout(t, tools);
+      await user.install('--ignore-scripts', (await packTarball()).tarball);
       await user.type(readmeCommand(/^npm .*--install-links.* \.(?= |$)/gm), user.checkout);
       rmSync(user.checkout, { recursive: true });
       await runEveryCommand(user);
     });
 
     test('the last commit installs from git', async (t) => {
-      await using user = await userWith(t, tools);
+      await using user = await userWithCheckout(t, tools);
       await user.type(`URL="file://$PWD"; ${readmeCommand(/^npm install .*git\+.*/gm)}`, user.checkout);
       assert.ok(lstatSync(user.root).isDirectory(), 'it is a link to the deleted clone');
       await runEveryCommand(user);
     });
 
     test('a checkout starts, and builds a tarball that installs and a package for another platform', async (t) => {
-      await using user = await userWith(t, tools);
+      await using user = await userWithCheckout(t, tools);
       await user.type('npm ci', user.checkout);
       assert.match((await user.type('npm start -- --help', user.checkout)).stdout, /Usage: swarmkeeper up/);
       await user.type('npm pack', user.checkout);

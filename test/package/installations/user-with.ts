@@ -7,15 +7,25 @@ import { ROOT } from '../../tiers.ts';
 import { npm, THIS_PLATFORM } from '../build-package.ts';
 import { npmPrefix } from '../npm-prefix.ts';
 
-/** Returns a user who has these releases of npm and Node, and a clone of the last commit. */
-export async function userWith(t: TestContext, tools: { npm?: string; node: string }) {
+interface Tools {
+  readonly npm?: string;
+  readonly node: string;
+}
+
+/** Returns a user who has these releases of npm and Node. */
+export async function userWith(t: TestContext, tools: Tools) {
   const folder = await temporaryFolder();
   t.after(() => folder[Symbol.asyncDispose]());
   const { nodePackage } = PLATFORMS.find(({ name }) => name === THIS_PLATFORM)!;
   const packages = [`${nodePackage}@${tools.node}`, ...(tools.npm ? [`npm@${tools.npm}`] : [])];
   await npm(['install', '--prefix', folder.path, ...packages], folder.path);
-  const prefix = await npmPrefix(join(folder.path, 'node_modules/.bin'));
-  const checkout = join(folder.path, 'my checkout');
+  return await npmPrefix(join(folder.path, 'node_modules/.bin'));
+}
+
+/** The same user, with a clone of the last commit. */
+export async function userWithCheckout(t: TestContext, tools: Tools) {
+  const prefix = await userWith(t, tools);
+  const checkout = join(prefix.folder, 'my checkout');
   execFileSync('git', ['clone', '--quiet', ROOT, checkout]);
   return { ...prefix, checkout };
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { findProgram, missingPrograms } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { bareEnvironment, type ClientProgram, PATIENCE_MS } from './client.ts';
+import { slowly } from './slowly.ts';
 
 /** Exit code if it is stopped before the download is complete. */
 const UNFINISHED = 7;
@@ -78,7 +79,7 @@ export const aria2: ClientProgram = {
       },
       async complete() {
         const isSeeder = async () => (await status()).seeder === 'true';
-        await process.until('aria2 completes the download', isSeeder, PATIENCE_MS);
+        await process.until('aria2 completes the download', slowly(isSeeder), PATIENCE_MS);
       },
       stop,
     };

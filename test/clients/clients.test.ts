@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { EVENT_COMPLETED, EVENT_NONE, EVENT_STARTED } from '../../src/bittorrent/bep15.ts';
+import { scaled } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { UdpClient } from '../harness/udp-client.ts';
 import { aria2 } from './aria2.ts';
@@ -8,6 +9,7 @@ import type { ClientProgram, Transport } from './client.ts';
 import { handOver, shown } from './hand-over.ts';
 import { libtorrent } from './libtorrent.ts';
 import { enterPrivateNetwork, TRACKER_HOST } from './private-network.ts';
+import { slowly } from './slowly.ts';
 import { Stage } from './stage.ts';
 import { Torrent } from './torrent.ts';
 import { transmission } from './transmission.ts';
@@ -30,9 +32,11 @@ describe('real clients that find each other through the tracker', { skip, concur
   const stage = setStage();
 
   for (const transport of TRANSPORTS) {
-    for (const from of PROGRAMS) {
-      for (const to of PROGRAMS) {
-        if (from.cannot(transport) || to.cannot(transport)) continue;
+    const able = PROGRAMS.filter((program) => !program.cannot(transport));
+    for (const [i, from] of able.entries()) {
+      // In a ring, each program uploads once and downloads once.
+      const next = able[(i + 1) % able.length];
+      for (const to of scaled({ usual: [next], soak: able })) {
         if (from.ignoresPeers(transport) && to.ignoresPeers(transport)) continue;
         const title = `${to.name} downloads a file from ${from.name}, both announcing by ${nameOf(transport)}`;
         test(title, { skip: from.missing() || to.missing() }, async (t) => {
@@ -71,10 +75,13 @@ describe('a real client', { skip, concurrency: CONCURRENCY }, () => {
         const shownAt = performance.now();
         await waitFor('half an interval to pass', () => performance.now() - shownAt > INTERVAL_MS / 2);
         leecher.announceAgain();
-        await waitFor(`${program.name} to announce again`, async () => {
-          const lastSeen = await stage().lastSeen(torrent);
-          return lastSeen !== undefined && lastSeen - first > INTERVAL_MS / 4;
-        });
+        await waitFor(
+          `${program.name} to announce again`,
+          slowly(async () => {
+            const lastSeen = await stage().lastSeen(torrent);
+            return lastSeen !== undefined && lastSeen - first > INTERVAL_MS / 4;
+          }),
+        );
 
         await leecher.stop();
         await stage().shows(torrent, { seeders: 0, leechers: 0, completed: 0, peers: [] });

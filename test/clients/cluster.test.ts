@@ -7,6 +7,7 @@ import { type Client, type ClientProgram, PATIENCE_MS, type Transport } from './
 import { handOver, shown } from './hand-over.ts';
 import { libtorrent } from './libtorrent.ts';
 import { enterPrivateNetwork } from './private-network.ts';
+import { slowly } from './slowly.ts';
 import { type Role, Stage } from './stage.ts';
 import { Torrent } from './torrent.ts';
 import { transmission } from './transmission.ts';
@@ -111,7 +112,7 @@ describe('real clients of a cluster', { skip, concurrency: CONCURRENCY }, () => 
         try {
           await waitFor(
             `${nameOf(part)} to announce again`,
-            async () => ((await own.lastSeen(torrent)) ?? 0) > killedAt,
+            slowly(async () => ((await own.lastSeen(torrent)) ?? 0) > killedAt),
             PATIENCE_MS,
           );
           await leecher.fetch(torrent);

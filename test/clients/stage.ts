@@ -10,6 +10,7 @@ import type { TestGroup } from '../harness/test-network.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 import { Client, type ClientProgram, PATIENCE_MS, type Transport } from './client.ts';
 import { CLIENT_HOSTS, TRACKER_HOST, TRACKER_NAME } from './private-network.ts';
+import { slowly } from './slowly.ts';
 import type { Torrent } from './torrent.ts';
 
 export interface Counts {
@@ -126,12 +127,12 @@ export class Stage {
   async #showsContent(torrent: Torrent, expected: object, partOf: (content: Swarm) => object): Promise<void> {
     await waitFor(
       `the tracker to show ${JSON.stringify(expected)}`,
-      async () => {
+      slowly(async () => {
         const content = await this.#api.content(torrent.infoHash);
         const shown = content && partOf(content);
         if (isDeepStrictEqual(shown, expected)) return true;
         throw new Error(`it shows ${JSON.stringify(shown)}`);
-      },
+      }),
       PATIENCE_MS,
     );
   }

@@ -13,6 +13,7 @@ import {
   type Scrape,
   type Transport,
 } from './client.ts';
+import { slowly } from './slowly.ts';
 import { TransmissionRpc } from './transmission-rpc.ts';
 
 /** transmission-daemon, controlled by its RPC. Runs one process for each torrent. */
@@ -47,10 +48,17 @@ export const transmission: ClientProgram = {
       process,
       controls: controlsOf(process, rpc, task.host),
       async complete() {
-        await process.until('Transmission completes the download', () => isSeeder(rpc), PATIENCE_MS);
+        await process.until(
+          'Transmission completes the download',
+          slowly(() => isSeeder(rpc)),
+          PATIENCE_MS,
+        );
       },
       async scrape() {
-        return process.until('Transmission scrapes', async () => lastScrape(await rpc.torrent('trackerStats')));
+        return process.until(
+          'Transmission scrapes',
+          slowly(async () => lastScrape(await rpc.torrent('trackerStats'))),
+        );
       },
       // Version 3 counts the 13 bytes before each block too.
       async uploaded() {

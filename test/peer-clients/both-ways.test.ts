@@ -1,8 +1,9 @@
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { missingForLan } from '../network/lan.ts';
 import { aria2 } from './aria2.ts';
-import { newContents, writeContent } from './contents.ts';
+import { newContents, newSmallContents, writeContent } from './contents.ts';
 import { libtorrent } from './libtorrent.ts';
 import { type AdjustableProgram, TRACKERS_ONLY } from './other-client.ts';
 import { assertSame, completes, told, writes } from './outcome.ts';
@@ -22,10 +23,15 @@ interface Way {
   readonly protocol: Protocol;
 }
 
-const WAYS: readonly Way[] = [
-  { name: 'torrent files and a UDP tracker', by: 'torrent', protocol: 'udp' },
-  { name: 'magnet links and an HTTP tracker', by: 'magnet', protocol: 'http' },
-];
+const BY_TORRENT: Way = { name: 'torrent files and a UDP tracker', by: 'torrent', protocol: 'udp' };
+const BY_MAGNET: Way = { name: 'magnet links and an HTTP tracker', by: 'magnet', protocol: 'http' };
+
+/** In CI, each program has each way in one direction. every-client.test.ts has both kinds of source in both directions. */
+const TRANSFERS = [
+  { program: transmission, fromShare: BY_TORRENT, toGet: BY_MAGNET },
+  { program: aria2, fromShare: BY_MAGNET, toGet: BY_TORRENT },
+  { program: libtorrent, fromShare: BY_TORRENT, toGet: BY_MAGNET },
+].flatMap((usual) => [usual, ...inSoak({ ...usual, fromShare: usual.toGet, toGet: usual.fromShare })]);
 
 describe('files and folders of all shapes', { skip: missingForLan(), concurrency: CONCURRENCY }, () => {
   let place: Place;
@@ -34,50 +40,50 @@ describe('files and folders of all shapes', { skip: missingForLan(), concurrency
   });
   after(() => place?.[Symbol.asyncDispose]());
 
-  for (const program of PROGRAMS) {
-    for (const way of WAYS) {
-      test(`${program.name} downloads them from a share, with ${way.name}`, { skip: program.missing() }, async (t) => {
-        const room = await place.room();
-        const paths = await Promise.all(newContents().map((content) => writeContent(join(room, 'shared'), content)));
-        const sharing = await share(t, place, 'a', paths, '--announce', place.announceUrl(way.protocol));
-        const client = await program.start(await place.seat(t, 'b'), TRACKERS_ONLY);
-        const folder = join(room, 'fetched');
-        for (const { sha1, torrent, magnet } of sharing.shared) {
-          await client.add({ sha1, source: way.by === 'torrent' ? { torrent } : { magnet }, folder });
-        }
-        await completes(client, sharing.shared);
-        await writes(join(room, 'shared'), folder, program);
-        await told(place, sharing.shared, { seeders: 2, leechers: 0, completed: 1 });
-        await leave(sharing.process);
-      });
+  for (const { program, fromShare, toGet } of TRANSFERS) {
+    test(`${program.name} downloads them from a share, with ${fromShare.name}`, {
+      skip: program.missing(),
+    }, async (t) => {
+      const room = await place.room();
+      const paths = await Promise.all(newContents().map((content) => writeContent(join(room, 'shared'), content)));
+      const sharing = await share(t, place, 'a', paths, '--announce', place.announceUrl(fromShare.protocol));
+      const client = await program.start(await place.seat(t, 'b'), TRACKERS_ONLY);
+      const folder = join(room, 'fetched');
+      for (const { sha1, torrent, magnet } of sharing.shared) {
+        await client.add({ sha1, source: fromShare.by === 'torrent' ? { torrent } : { magnet }, folder });
+      }
+      await completes(client, sharing.shared);
+      await writes(join(room, 'shared'), folder, program);
+      await told(place, sharing.shared, { seeders: 2, leechers: 0, completed: 1 });
+      await leave(sharing.process);
+    });
 
-      test(`a get downloads them from ${program.name}, with ${way.name}`, {
-        skip: program.missing() || libtorrent.missing(),
-      }, async (t) => {
-        const room = await place.room();
-        const folder = join(room, 'shared');
-        const client = await program.start(await place.seat(t, 'c'), TRACKERS_ONLY);
-        const paths = await Promise.all(newContents().map((content) => writeContent(folder, content)));
-        const trackers = [place.announceUrl(way.protocol)];
-        const torrents = await makeTorrents(paths, { folder: room, trackers });
-        for (const { sha1, torrent } of torrents) await client.add({ sha1, source: { torrent }, folder });
-        await completes(client, torrents);
-        await told(place, torrents, { seeders: 1, leechers: 0, completed: 0 });
-        const target = join(room, 'got');
-        const what = torrents.map((each) => each[way.by]);
-        const getting = get(t, place, 'd', target, what, ...place.noCluster);
-        await getting.done();
-        await assertSame(folder, target, { ownFiles: program.ownFiles });
-        await told(place, torrents, { seeders: 2, leechers: 0, completed: 1 });
-        await leave(getting.process);
-      });
-    }
+    test(`a get downloads them from ${program.name}, with ${toGet.name}`, {
+      skip: program.missing() || libtorrent.missing(),
+    }, async (t) => {
+      const room = await place.room();
+      const folder = join(room, 'shared');
+      const client = await program.start(await place.seat(t, 'c'), TRACKERS_ONLY);
+      const paths = await Promise.all(newContents().map((content) => writeContent(folder, content)));
+      const trackers = [place.announceUrl(toGet.protocol)];
+      const torrents = await makeTorrents(paths, { folder: room, trackers });
+      for (const { sha1, torrent } of torrents) await client.add({ sha1, source: { torrent }, folder });
+      await completes(client, torrents);
+      await told(place, torrents, { seeders: 1, leechers: 0, completed: 0 });
+      const target = join(room, 'got');
+      const what = torrents.map((each) => each[toGet.by]);
+      const getting = get(t, place, 'd', target, what, ...place.noCluster);
+      await getting.done();
+      await assertSame(folder, target, { ownFiles: program.ownFiles });
+      await told(place, torrents, { seeders: 2, leechers: 0, completed: 1 });
+      await leave(getting.process);
+    });
   }
 
   for (const program of PROGRAMS) {
     test(`a share that starts later finds the waiting ${program.name}`, { skip: program.missing() }, async (t) => {
       const room = await place.room();
-      const paths = await Promise.all(newContents().map((content) => writeContent(join(room, 'shared'), content)));
+      const paths = await Promise.all(newSmallContents().map((content) => writeContent(join(room, 'shared'), content)));
       const url = ['--announce', place.announceUrl('udp')];
       const first = await share(t, place, 'a', paths, ...url);
       await leave(first.process);
@@ -97,11 +103,7 @@ describe('files and folders of all shapes', { skip: missingForLan(), concurrency
     skip: aria2.missing(),
   }, async (t) => {
     const room = await place.room();
-    const paths = await Promise.all(
-      newContents()
-        .filter(({ name }) => name !== 'large.bin')
-        .map((content) => writeContent(join(room, 'shared'), content)),
-    );
+    const paths = await Promise.all(newSmallContents().map((content) => writeContent(join(room, 'shared'), content)));
     const url = ['--announce', place.announceUrl('http')];
     const torrents = ['--torrents', join(room, 'torrents')];
     const first = await share(t, place, 'a', paths, ...url, ...torrents);

@@ -43,6 +43,11 @@ export function newContents(): Content[] {
   ];
 }
 
+/** The same without the large file, for tests whose subject is not the transfer. */
+export function newSmallContents(): Content[] {
+  return newContents().filter(({ name }) => name !== 'large.bin');
+}
+
 /** Writes the content with random bytes to `parent/name`. @returns that path */
 export async function writeContent(parent: string, { name, files }: Content): Promise<string> {
   for (const [path, bytes] of Object.entries(files)) {

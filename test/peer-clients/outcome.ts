@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { slowly } from '../clients/slowly.ts';
 import { digest } from './contents.ts';
 import type { OtherClient, OtherProgram } from './other-client.ts';
 import type { Counts, Place } from './place.ts';
@@ -11,16 +12,15 @@ type Named = readonly { readonly sha1: string }[];
 
 /** Waits until the client reports that all of these torrents are complete. */
 export async function completes(client: OtherClient, torrents: Named): Promise<void> {
-  await client.process.until(
-    'the client completes all torrents',
-    async () => {
-      const missing: string[] = [];
-      for (const { sha1 } of torrents) if (!(await client.isComplete(sha1))) missing.push(sha1);
-      if (missing.length > 0) throw new Error(`incomplete torrents: ${missing.join(', ')}`);
-      return true;
-    },
-    PATIENCE_MS,
-  );
+  const missing = new Set(torrents.map(({ sha1 }) => sha1));
+  const areComplete = async () => {
+    for (const sha1 of missing) {
+      if (!(await client.isComplete(sha1))) throw new Error(`not yet complete: ${[...missing].join(', ')}`);
+      missing.delete(sha1);
+    }
+    return true;
+  };
+  await client.process.until('the client completes all torrents', slowly(areComplete), PATIENCE_MS);
 }
 
 /** How another client differs: files of its own that it adds, and empty files that it does not create. */
@@ -43,11 +43,14 @@ async function filesOf(path: string, { ownFiles, makesEmptyFiles = true }: Habit
 
 /** Waits until `read` returns the expected value. */
 async function becomes<T>(what: string, read: () => Promise<T>, expected: T): Promise<void> {
-  await waitFor(what, async () => {
-    const found = await read();
-    if (isDeepStrictEqual(found, expected)) return true;
-    throw new Error(`${JSON.stringify(found)} instead of ${JSON.stringify(expected)}`);
-  });
+  await waitFor(
+    what,
+    slowly(async () => {
+      const found = await read();
+      if (isDeepStrictEqual(found, expected)) return true;
+      throw new Error(`${JSON.stringify(found)} instead of ${JSON.stringify(expected)}`);
+    }),
+  );
 }
 
 /** The SHA-256 of an empty file. */

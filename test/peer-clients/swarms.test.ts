@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { scaled } from '../../src/runtime/testing/variants.ts';
 import { missingForLan } from '../network/lan.ts';
 import { aria2 } from './aria2.ts';
 import { BLOCK_BYTES, type Content, PIECE_BYTES, writeContent } from './contents.ts';
@@ -16,10 +17,15 @@ const PROGRAMS: readonly AdjustableProgram[] = [aria2, transmission, libtorrent]
 /**
  * Upload limit of the seeder in bytes per second. If it could serve all peers at the same time, they would not exchange anything.
  */
-const SEEDER_RATE = 2 * MIB;
+const SEEDER_RATE = scaled({ usual: MIB / 2, soak: 2 * MIB });
 const CONTENT: Content = {
   name: 'shared by many',
-  files: { 'large.bin': 6 * MIB + 1, 'a/block over.bin': PIECE_BYTES + BLOCK_BYTES, 'a/empty': 0, 'ü/one byte': 1 },
+  files: {
+    'large.bin': 3 * SEEDER_RATE + 1,
+    'a/block over.bin': PIECE_BYTES + BLOCK_BYTES,
+    'a/empty': 0,
+    'ü/one byte': 1,
+  },
 };
 const missing = missingForLan() || PROGRAMS.map((program) => program.missing()).find((each) => each !== false);
 

@@ -4,8 +4,12 @@
 //
 // Reads JSON objects from stdin, one on each line: {"source": FILE or LINK, "folder": FOLDER}. Prints {"event": "ready"} when it
 // accepts them, and {"event": "complete", "sha1": HEX} for each complete torrent. Exits at the end of stdin.
+import { flushCompileCache } from 'node:module';
 import { createInterface } from 'node:readline';
 import { WebTorrent } from '../../bench/rivals/load-webtorrent.mjs';
+
+// The test kills this process, so it would save nothing at its exit.
+flushCompileCache();
 
 const [port, secure] = process.argv.slice(2).map(Number);
 const say = (line) => console.log(JSON.stringify(line));

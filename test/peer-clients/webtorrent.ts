@@ -1,8 +1,10 @@
 import { join } from 'node:path';
 import { missingWebtorrent } from '../harness/programs.ts';
+import { ROOT } from '../tiers.ts';
 import type { OtherProgram } from './other-client.ts';
 
 const SCRIPT = join(import.meta.dirname, 'webtorrent-session.mjs');
+const COMPILE_CACHE = `NODE_COMPILE_CACHE=${join(ROOT, 'node_modules/.cache/compiled')}`;
 /** Values of its option `secure`. */
 const [ENCRYPTION_ALLOWED, ENCRYPTION_REQUIRED] = [1, 2];
 
@@ -16,7 +18,7 @@ export const webtorrent: OtherProgram = {
   ownFiles: undefined,
   async start({ port, run }, { insistsOnEncryption = false } = {}) {
     const secure = insistsOnEncryption ? ENCRYPTION_REQUIRED : ENCRYPTION_ALLOWED;
-    const running = run(process.execPath, [SCRIPT, `${port}`, `${secure}`], 'pipe');
+    const running = run('env', [COMPILE_CACHE, process.execPath, SCRIPT, `${port}`, `${secure}`], 'pipe');
     await running.until('WebTorrent is ready', () => running.jsonLines.some(({ event }) => event === 'ready'));
     return {
       process: running,

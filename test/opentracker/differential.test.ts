@@ -12,6 +12,7 @@ import fc from 'fast-check';
 import type { BencodeDictionary } from '../../src/bittorrent/bencode.ts';
 import { EVENT_COMPLETED, EVENT_STARTED, EVENT_STOPPED, encodeScrapeRequest } from '../../src/bittorrent/bep15.ts';
 import { readCompactPeers } from '../../src/bittorrent/compact-peers.ts';
+import { scaled } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { bencodedBody, httpGet, scrapeQuery } from '../harness/http-tracker.ts';
@@ -23,8 +24,8 @@ import { askHttp } from './ask-http.ts';
 import { changed, formatRequest, ODDITIES, type Oddity } from './odd-requests.ts';
 import { startOpentracker } from './start-opentracker.ts';
 
-const COMBINATIONS = 250;
-const UDP_ANNOUNCES = 100;
+const COMBINATIONS = scaled({ usual: 60, soak: 250 });
+const UDP_ANNOUNCES = scaled({ usual: 50, soak: 100 });
 /** The ports of the two peers that each content has before the request. */
 const SEEDER = 11;
 const LEECHER = 12;

@@ -37,10 +37,10 @@ export function contentNamesTests(tracker: () => SwarmkeeperInstance): void {
         'é'.repeat(127),
         '0'.repeat(40),
       ];
-      for (const name of names) {
+      await atOnce(names, async (name) => {
         const query = formatContentQuery({ name, size: 7 }).slice(1);
         assert.deepEqual(await named(by, newInfoHash(), 1, query), { name, size: 7 });
-      }
+      });
     });
 
     test(`an announce by ${by} with an unprintable name is accepted without the name`, async () => {
@@ -60,9 +60,9 @@ export function contentNamesTests(tracker: () => SwarmkeeperInstance): void {
         'name=%c2%9b',
         'size=1',
       ];
-      for (const query of queries) {
+      await atOnce(queries, async (query) => {
         assert.deepEqual(await named(by, newInfoHash(), 1, query), { name: null, size: null }, query);
-      }
+      });
     });
 
     test(`a size announced by ${by} must be a whole number, and is otherwise unknown`, async () => {
@@ -77,9 +77,9 @@ export function contentNamesTests(tracker: () => SwarmkeeperInstance): void {
         ['', null],
         ['9'.repeat(30), null],
       ];
-      for (const [text, size] of sizes) {
+      await atOnce(sizes, async ([text, size]) => {
         assert.deepEqual(await named(by, newInfoHash(), 1, `name=x&size=${text}`), { name: 'x', size }, text);
-      }
+      });
     });
   }
 
@@ -97,4 +97,9 @@ export function contentNamesTests(tracker: () => SwarmkeeperInstance): void {
     assert.deepEqual(await named('http', infoHash, 1, 'x=y'), { name: null, size: null });
     assert.deepEqual(await named('http', infoHash, 1, 'name=late'), { name: 'late', size: null });
   });
+}
+
+/** The tables store a change only after a moment, so one case after the other would mostly wait. */
+async function atOnce<Case>(cases: readonly Case[], check: (each: Case) => Promise<void>): Promise<void> {
+  await Promise.all(cases.map(check));
 }

@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import type { BencodeDictionary } from '../../src/bittorrent/bencode.ts';
 import { EVENT_COMPLETED, EVENT_NONE, EVENT_STARTED, EVENT_STOPPED } from '../../src/bittorrent/bep15.ts';
 import type { PeerAddress } from '../../src/bittorrent/compact-peers.ts';
+import { scaled } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { onBothWays } from '../harness/both-ways.ts';
 import { announceQuery, bencodedBody, httpAnnounce, httpGet, scrapeQuery } from '../harness/http-tracker.ts';
@@ -15,7 +16,7 @@ import { newInfoHash, newTransactionId, UdpClient } from '../harness/udp-client.
 const HOSTS = ['127.0.0.1', '127.0.0.2', '127.3.2.1', '::1'] as const;
 const PORTS = [1, 256, 65_535] as const;
 const CONTENTS = 3;
-const RUNS = 20;
+const RUNS = scaled({ usual: 8, soak: 20 });
 const MOST_STEPS = 40;
 const EVENTS = {
   none: EVENT_NONE,

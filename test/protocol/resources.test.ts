@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes, randomInt } from 'node:crypto';
 import { test } from 'node:test';
 import { ANNOUNCE_INFO_HASH, ANNOUNCE_REQUEST_BYTES, REQUEST_ACTION } from '../../src/bittorrent/bep15.ts';
+import { scaled } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { floodWithDatagrams } from '../harness/datagram-flood.ts';
 import { announceQuery, httpAnnounce, httpGet } from '../harness/http-tracker.ts';
@@ -14,6 +15,7 @@ import { usedBytes, WITH_MEMORY_PROBE } from '../harness/used-memory.ts';
 
 const LONGEST_DATAGRAM_BYTES = 1_400;
 const ROUNDS = 5;
+const DATAGRAMS = scaled({ usual: 400_000, soak: 1_000_000 });
 const skip = process.platform === 'linux' ? false : 'reads process data from /proc';
 
 /**
@@ -35,7 +37,7 @@ async function keepsNothing(
   assert.ok(grown <= bytesPerRequest, `${grown} bytes per request; in use after each round: ${used}`);
 }
 
-test('a million garbage datagrams do not increase memory or open descriptors', { skip }, async () => {
+test('garbage datagrams do not increase memory or open descriptors', { skip }, async () => {
   await using tracker = await startSwarmkeeper({ env: WITH_MEMORY_PROBE });
   const { clientPort, pid } = tracker;
   const before = openDescriptors(pid);
@@ -43,7 +45,7 @@ test('a million garbage datagrams do not increase memory or open descriptors', {
   await using client = await UdpClient.open('127.0.0.1', clientPort);
   const connectionId = await client.connect();
   const api = new TrackerApi(tracker);
-  const requests = 1_000_000 / ROUNDS;
+  const requests = DATAGRAMS / ROUNDS;
   await keepsNothing(tracker, { requests, bytesPerRequest: 5 }, () =>
     floodWithDatagrams(clientPort, requests, (bytes, at) => {
       const length = randomInt(LONGEST_DATAGRAM_BYTES);
@@ -57,7 +59,7 @@ test('a million garbage datagrams do not increase memory or open descriptors', {
     }),
   );
   const refused = (await api.metric('udp_malformed_total')) + (await api.metric('udp_bad_connection_id_total'));
-  assert.ok(refused > 900_000, `only ${refused} arrived`);
+  assert.ok(refused > 0.9 * DATAGRAMS, `only ${refused} arrived`);
   assert.equal(await api.metric('swarms'), 0);
   await waitFor('no more descriptors than before', () => openDescriptors(pid) <= before);
   assert.deepEqual((await tracker.stop()).stderr, '');

@@ -80,6 +80,6 @@ export function udpOptionsTests(tracker: () => SwarmkeeperInstance): void {
   });
 
   test('an announce with random options is always answered', async () => {
-    for (let i = 0; i < 50; i++) await contentAfter(randomBytes(1 + i * 7));
+    await Promise.all(Array.from({ length: 50 }, (_, i) => contentAfter(randomBytes(1 + i * 7))));
   });
 }

@@ -68,7 +68,7 @@ export class Sandbox {
 
 function environment(folder: string): NodeJS.ProcessEnv {
   // These variables set options, and could lead to the user's own cluster.
-  const harmless = Object.entries(process.env).filter(([name]) => !name.startsWith('SWARMKEEPER_'));
+  const harmless = Object.entries(process.env).filter(([name]) => !/^SWARMKEEPER_(?!BUILT_CHECKOUT$)/.test(name));
   // Servers leave their tokens in TMPDIR, and a killed one cannot remove them.
   return { ...Object.fromEntries(harmless), TMPDIR: folder };
 }

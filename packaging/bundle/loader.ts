@@ -25,7 +25,7 @@ interface Opened {
 export function openProgram(dist: string, opened?: Opened): (chunk: string) => Load {
   const fs = process.getBuiltinModule('node:fs');
   const { createRequire, getCompileCacheDir } = process.getBuiltinModule('node:module');
-  const { dirname, join, posix } = process.getBuiltinModule('node:path');
+  const { dirname, join, posix, sep } = process.getBuiltinModule('node:path');
   const { getRawAsset, isSea } = process.getBuiltinModule('node:sea');
   const { pathToFileURL } = process.getBuiltinModule('node:url');
   const { Script } = process.getBuiltinModule('node:vm');
@@ -55,12 +55,22 @@ export function openProgram(dist: string, opened?: Opened): (chunk: string) => L
   return loadFor;
 
   function loadFor(chunk: string): Load {
+    const folder = chunk.slice(0, chunk.lastIndexOf('/') + 1);
+    // A start resolves a thousand imports, nearly all within one folder.
+    const nameOf = (path: string) => (path.startsWith('./') ? folder + path.slice(2) : posix.join(folder, path));
     const load = (specifier: string) => {
-      const name = specifier.startsWith('.') ? posix.join(chunk, '..', specifier) : specifier;
+      const name = specifier.startsWith('.') ? nameOf(specifier) : specifier;
       if (!modules.has(name)) modules.set(name, evaluate(name));
       return modules.get(name)!;
     };
-    return Object.assign(load, { meta: { url: distUrl + chunk, dirname: dirname(join(dist, chunk)), resolve } });
+    const meta = {
+      url: distUrl + chunk,
+      get dirname() {
+        return dirname(join(dist, chunk));
+      },
+      resolve,
+    };
+    return Object.assign(load, { meta });
   }
 
   /** Returns a URL from which a new thread can start the chunk. */
@@ -110,7 +120,7 @@ export function openProgram(dist: string, opened?: Opened): (chunk: string) => L
   }
 
   function cacheFile(name: string): string {
-    return join(cache!, name.replace('/', '.').replace(/js$/, 'v8'));
+    return `${cache}${sep}${name.replace('/', '.').replace(/js$/, 'v8')}`;
   }
 
   /** V8 would run half-written code, or that of another text of the same length. The checksum covers both code and text. */

@@ -1,5 +1,5 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
-import { CertificateFiles } from '../../api/tls/certificate-files.ts';
+import type { CertificateFiles } from '../../api/tls/certificate-files.ts';
 
 interface TlsOptions {
   readonly tlsCert?: string | undefined;
@@ -19,5 +19,7 @@ export async function certificateOf(
   if (certFile === undefined || keyFile === undefined) {
     command.error('error: --tls-cert and --tls-key belong together: give both or neither');
   }
+  // This loads Node's TLS, which most starts do not need.
+  const { CertificateFiles } = await import('../../api/tls/certificate-files.ts');
   return await CertificateFiles.open({ certFile, keyFile });
 }

@@ -1,4 +1,4 @@
-import { fstatSync, readFileSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { endianness } from 'node:os';
@@ -124,7 +124,13 @@ let waiting: Promise<string> | undefined;
 function canReadTables(): boolean {
   if (process.platform !== 'linux') return false;
   try {
-    readFileSync(TABLES[0]);
+    // The whole table would delay each start by milliseconds.
+    const fd = openSync(TABLES[0], 'r');
+    try {
+      readSync(fd, Buffer.alloc(1));
+    } finally {
+      closeSync(fd);
+    }
     // In some user namespaces, all unmapped users share one id. If it is ours too, we cannot tell them from ourselves.
     return process.geteuid?.() !== UNKNOWN_USER || !isAmongSomeUsers();
   } catch {

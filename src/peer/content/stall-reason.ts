@@ -8,7 +8,7 @@ import type { Candidates } from '../swarm/connecting/candidates.ts';
 import type { Download } from '../swarm/download.ts';
 import type { DownloadState } from '../swarm/download-status.ts';
 import type { MetadataFetch } from '../swarm/metadata-fetch.ts';
-import { CLOSED_BEFORE_HANDSHAKE } from '../swarm/session/peer-session.ts';
+import { CLOSED_BEFORE_HANDSHAKE } from '../swarm/session/session-ends.ts';
 
 /** docs/reference/stalls.md explains each. */
 export type StallCode =

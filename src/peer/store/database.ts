@@ -12,8 +12,6 @@ import { type EntryKeys, FileEntries, type PackedEntries } from './versions/file
 import type { FileRun } from './versions/file-runs.ts';
 import { PatchedBlobs, type StoredBlob } from './versions/patched-blobs.ts';
 
-export const PEER_FILE = 'peer.db';
-
 export interface Content {
   /** The info-hash, 40 lowercase hexadecimal digits. */
   readonly sha1: string;

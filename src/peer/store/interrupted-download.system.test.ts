@@ -13,7 +13,8 @@ import { asOrdinaryUser } from '../disk/tree/testing/disk-tree.ts';
 import { AppliedManifest } from './applied-manifest.ts';
 import { LostChunksError } from './chunk-rows.ts';
 import { ChunkStore } from './chunk-store.ts';
-import { PEER_FILE, PeerDatabase } from './database.ts';
+import { PeerDatabase } from './database.ts';
+import { PEER_FILE } from './database-format.ts';
 import { hashOfPiece } from './piece-hash.ts';
 
 const PIECE = 32 * 1024;

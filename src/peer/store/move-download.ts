@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { closeQuietly, storageError } from '../../runtime/files/sqlite-file.ts';
 import { importJobs } from './compat/json-jobs.ts';
-import { PEER_FILE, PeerDatabase } from './database.ts';
-import { BUSY_MS, CONTENT_TABLES, FILE_TABLES, NEW_KEY } from './database-format.ts';
+import { PeerDatabase } from './database.ts';
+import { BUSY_MS, CONTENT_TABLES, FILE_TABLES, NEW_KEY, PEER_FILE } from './database-format.ts';
 import { keyOfEntries, type StoredDownload } from './stored-downloads.ts';
 
 /**

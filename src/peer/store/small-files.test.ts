@@ -6,7 +6,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { DiskFiles } from '../disk/disk-files.ts';
 import { ChunkStore } from './chunk-store.ts';
-import { PEER_FILE, PeerDatabase } from './database.ts';
+import { PeerDatabase } from './database.ts';
+import { PEER_FILE } from './database-format.ts';
 import { listStates, stateIn } from './ownership/state-list.ts';
 import { statesOf, testContent } from './testing/test-content.ts';
 

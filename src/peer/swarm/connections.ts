@@ -29,7 +29,8 @@ import { type ExchangeParts, PieceExchange } from './piece-exchange.ts';
 import type { PieceIntake } from './piece-intake.ts';
 import { ReceiveBrake } from './rate-queue.ts';
 import type { RequestPlanner } from './request-planner.ts';
-import { type EndCause, PeerSession, type SessionOwner } from './session/peer-session.ts';
+import { PeerSession, type SessionOwner } from './session/peer-session.ts';
+import type { EndCause } from './session/session-ends.ts';
 import type { WebSeedProblem } from './web/web-seed.ts';
 import { WebSeeds } from './web/web-seeds.ts';
 

@@ -25,7 +25,8 @@ import { MAX_INCOMING_HANDSHAKES, MAX_INCOMING_HANDSHAKES_PER_SOURCE } from './c
 import { MAX_SESSIONS } from './connections.ts';
 import type { DownloadEvent } from './download.ts';
 import { FIRST_PIPELINE_BYTES } from './exchange/request-pipeline.ts';
-import { HANDSHAKE_MS, MAX_UNREAD_BYTES, MAX_UNWANTED_BYTES } from './session/peer-session.ts';
+import { MAX_UNREAD_BYTES, MAX_UNWANTED_BYTES } from './session/peer-session.ts';
+import { HANDSHAKE_MS } from './session/session-ends.ts';
 import { content, hello, scene, until } from './testing/test-download.ts';
 import { TestPeer } from './testing/test-peer.ts';
 

@@ -36,7 +36,7 @@ import { IntroductionReceiver, PEER_IS_FULL } from './neighbours/introduction-re
 import { CLIENT_NAME, OUR_NUMBERS } from './session/extension-numbers.ts';
 import { HEARTBEAT_TICKS, Liveness } from './session/liveness.ts';
 import { MessageWriter } from './session/message-writer.ts';
-import { CLOSED_BEFORE_HANDSHAKE, CLOSED_BY_PEER, type EndCause } from './session/peer-session.ts';
+import { CLOSED_BEFORE_HANDSHAKE, CLOSED_BY_PEER, type EndCause } from './session/session-ends.ts';
 
 /** A peer that has not sent all of the metadata within this time is replaced by another. */
 export const METADATA_MS = 30_000;

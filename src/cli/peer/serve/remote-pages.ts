@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { StoredPassword } from '../../../api/peer/remote/password.ts';
 import type { RemoteOptions } from '../../../api/peer/remote/remote-listener.ts';
-import { ownCertificate } from '../../../api/tls/own-certificate.ts';
 import { isLoopback } from '../../../net/address.ts';
 import { expandWildcards } from '../../../net/wildcard-hosts.ts';
 import { settingsFolder } from '../../../peer/control/peer-folder.ts';
@@ -51,6 +50,7 @@ export async function remotePagesOf(
   const addresses = expandWildcards(apiHost).filter((host) => !isLoopback(host));
   const names = [...allowHost, hostname(), `${label}.local`, ...addresses];
   return async () => {
+    const { ownCertificate } = await import('../../../api/tls/own-certificate.ts');
     const certificate = given ?? (await ownCertificate(folder, [...new Set(names)]));
     return { hosts: apiHost.filter((host) => !isLoopback(host)), certificate, password };
   };

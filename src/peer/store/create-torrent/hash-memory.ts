@@ -6,7 +6,6 @@ import { hash } from 'node:crypto';
 import { readdir, readFile, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { DefaultSerializer, deserialize } from 'node:v8';
 import { indexesIn } from '../../../bittorrent/next-layout.ts';
 import { padFile, withNamedPads } from '../../../bittorrent/pad-files.ts';
 import type { Timer } from '../../../runtime/clock.ts';
@@ -165,7 +164,7 @@ function recordOf({ batches, entries, pieceLength, chunkScale, hashes, chunks }:
   const padNames = entries.filter(({ isPad }) => isPad).map(({ path }) => path[1]);
   const record: HashRecord = { batches: [...batches.keys()], order, padNames, pieceLength, chunkScale, hashes, chunks };
   // Leave room for the checksum, which saves a copy of many megabytes.
-  const serializer = new DefaultSerializer();
+  const serializer = new (v8().DefaultSerializer)();
   serializer.writeRawBytes(new Uint8Array(CHECKSUM_BYTES));
   serializer.writeHeader();
   serializer.writeValue(record);
@@ -179,10 +178,15 @@ async function read(file: string, now: Date): Promise<Hashed | undefined> {
   const bytes = whole.subarray(CHECKSUM_BYTES);
   if (!hash('sha1', bytes, 'buffer').equals(whole.subarray(0, CHECKSUM_BYTES))) return undefined;
   await utimes(file, now, now).catch(() => {});
-  const { order, padNames = [], ...record } = deserialize(bytes) as HashRecord;
+  const { order, padNames = [], ...record } = v8().deserialize(bytes) as HashRecord;
   const batches = unpack(record.batches);
   const files = filesOf(batches);
   const names = padNames.values();
   const entries = Array.from(order, (index) => (index < 0 ? padFile(-index, names.next().value) : files[index]));
   return { ...record, batches, entries: withNamedPads(entries) };
+}
+
+/** Loading it takes milliseconds, and many peers share nothing. */
+function v8(): typeof import('node:v8') {
+  return process.getBuiltinModule('node:v8');
 }

@@ -1,7 +1,7 @@
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { PeerLink, PeerTransport } from '../../base/transport/peer-transport.ts';
 import type { Liveness } from '../session/liveness.ts';
-import type { EndCause } from '../session/peer-session.ts';
+import type { EndCause } from '../session/session-ends.ts';
 import type { Candidates } from './candidates.ts';
 
 /** See `mayRestart`. */

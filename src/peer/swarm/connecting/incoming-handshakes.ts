@@ -5,7 +5,7 @@ import type { Timer } from '../../../runtime/clock.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { type PskTls, TLS_START } from '../../base/encryption/psk-tls.ts';
 import { describeLink, type PeerLink, type PeerLinkEvents } from '../../base/transport/peer-transport.ts';
-import { HANDSHAKE_MS } from '../session/peer-session.ts';
+import { HANDSHAKE_MS } from '../session/session-ends.ts';
 
 /** Links that may wait for their handshake. One more closes the oldest link of the address that has the most. */
 export const MAX_INCOMING_HANDSHAKES = boundByDescriptors(100, 1 / 10);

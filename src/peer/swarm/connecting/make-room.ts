@@ -1,5 +1,6 @@
 import { sourceNetwork } from '../../../net/source-network.ts';
-import { HANDSHAKE_MS, type PeerSession } from '../session/peer-session.ts';
+import type { PeerSession } from '../session/peer-session.ts';
+import { HANDSHAKE_MS } from '../session/session-ends.ts';
 
 export const MAX_SESSIONS = 80;
 /** A seeder stops opening connections at this number, to leave room for incoming ones. */

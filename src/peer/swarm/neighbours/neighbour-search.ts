@@ -1,7 +1,8 @@
 import { SK_NEIGHBOURS } from '../../../bittorrent/introductions.ts';
 import { Backoff } from '../../../runtime/backoff.ts';
 import { ENOUGH_TO_SEED } from '../connecting/make-room.ts';
-import { HANDSHAKE_MS, type PeerSession } from '../session/peer-session.ts';
+import type { PeerSession } from '../session/peer-session.ts';
+import { HANDSHAKE_MS } from '../session/session-ends.ts';
 import type { DialLimits } from './dial-choice.ts';
 import { isPublisher, type NeighboursOwner, tell } from './neighbour.ts';
 import { FIRST_NEIGHBOURS, WANTED_NEIGHBOURS } from './neighbour-graph.ts';

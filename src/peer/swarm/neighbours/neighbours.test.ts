@@ -10,7 +10,7 @@ import { testContent } from '../../store/testing/test-content.ts';
 import { share } from '../blobs/testing/test-machines.ts';
 import { MAX_SESSIONS } from '../connecting/make-room.ts';
 import type { Download } from '../download.ts';
-import { HANDSHAKE_MS } from '../session/peer-session.ts';
+import { HANDSHAKE_MS } from '../session/session-ends.ts';
 import { hello } from '../testing/test-download.ts';
 import { TestPeer } from '../testing/test-peer.ts';
 import { testRoom } from '../testing/test-room.ts';

@@ -41,6 +41,7 @@ import { type ArrivalOwner, BlockArrival } from './block-arrival.ts';
 import { BlockRequests } from './block-requests.ts';
 import { BlockUploads } from './block-uploads.ts';
 import { MessageWriter } from './message-writer.ts';
+import { CLOSED_BEFORE_HANDSHAKE, CLOSED_BY_PEER, type EndCause, HANDSHAKE_MS } from './session-ends.ts';
 import type { SessionExchange } from './session-exchange.ts';
 import { type ExtensionsOwner, LARGE_REQUEST_BYTES, SessionExtensions } from './session-extensions.ts';
 import { SessionHealth } from './session-health.ts';
@@ -53,16 +54,8 @@ export const HUGE_FROM_BYTES_PER_SECOND = 50_000_000;
 export const MAX_UNWANTED_BYTES = 16 * 1024 * 1024;
 /** A peer with this much unread data that still sends requests is not just slow. */
 export const MAX_UNREAD_BYTES = 4 * WANTED_UNSENT_BYTES;
-/** A peer must send its handshake within this time after connecting. */
-export const HANDSHAKE_MS = 10_000;
-
-export const CLOSED_BY_PEER = 'the peer closed the connection';
-export const CLOSED_BEFORE_HANDSHAKE = 'the peer closed the connection before its handshake';
 
 const OUR_FEATURES: PeerFeatures = { extended: true, fast: true, dht: false };
-
-/** Why a connection ended: we chose so, the peer left or broke a rule, the link broke, or nothing arrived. */
-export type EndCause = 'us' | 'peer' | 'broken' | 'silence';
 
 /** What a session needs from its download. Each event goes to the part that handles it. */
 export interface SessionOwner extends ExtensionsOwner, ArrivalOwner {

@@ -21,7 +21,7 @@ test('credentials follow redirects only while these stay at their origin', async
   const cdn = await TestSite.start(t);
   const next: Record<string, string> = { '/a': '/b', '/b': home.url('c'), '/c': cdn.url() };
   home.answer = (request, response) =>
-    request.url! in next ? response.writeHead(302, { location: next[request.url!] }).end() : response.end('file');
+    request.url! in next ? response.writeHead(302, { location: next[request.url!] }).end() : response.end(home.bytes);
   cdn.answer = (_request, response) => response.writeHead(302, { location: home.url('back') }).end();
   const user = await UrlUser.open(t);
   await user.get(home.url('a').replace('//', '//ann:p%40ss%@'), { headers: { 'X-Key': 'key' } });

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { connectPeer } from '../../../index.ts';
 import { peerControlConformance } from '../../../peer/control/peer-control.conformance.ts';
 import { lastingFolder } from '../../../peer/control/peer-folder.ts';
 import { Logger, SILENT } from '../../../runtime/logger.ts';
 import { type PeerApi, startPeerApi } from '../peer-server.ts';
 import { TestPeerApi } from '../testing/test-peer-api.ts';
-import { connectPeer } from './find-peer.ts';
 import { leaveNote } from './peer-note.ts';
 
 const TOKEN = 'secret';
@@ -21,12 +21,12 @@ peerControlConformance('A peer behind its API', async (peer, data) => {
   const service = await peer.serve({ uploadFolder: join(data, 'uploads') });
   api = await startPeerApi(peer, service, { port: 0, token: TOKEN, logger: new Logger(SILENT) });
   await note(data, api);
-  return await connectPeer(data);
+  return await connectPeer({ data });
 });
 
 test('only the peer that left a note counts as running, and its end ends every wait', async (t) => {
   const { api, folder } = await TestPeerApi.start(t, { token: TOKEN });
-  const noPeer = () => assert.rejects(connectPeer(folder), { code: 'NO_PEER' });
+  const noPeer = () => assert.rejects(connectPeer({ data: folder }), { code: 'NO_PEER' });
   await noPeer();
   await mkdir(lastingFolder(folder));
   await writeFile(join(lastingFolder(folder), 'api.json'), '{"version":');
@@ -35,7 +35,7 @@ test('only the peer that left a note counts as running, and its end ends every w
   await noPeer();
 
   await note(folder, api);
-  await using peer = await connectPeer(folder);
+  await using peer = await connectPeer({ data: folder });
   const download = await peer.get('7'.repeat(40));
   await assert.rejects(download.completed({ onProgress: () => void api.close() }), { code: 'CLOSED' });
   await noPeer();

@@ -43,7 +43,7 @@ function filesIn(stderr: string): string[] {
 }
 
 const commandsIn = (files: readonly string[]) =>
-  files.flatMap((file) => /\/src\/cli\/(?!help\/).*\/([\w-]+)-commands?\.ts$/.exec(file)?.[1] ?? []);
+  files.flatMap((file) => /\/src\/cli\/(?!help\/|terminal\/).*\/([\w-]+)-commands?\.ts$/.exec(file)?.[1] ?? []);
 
 test('the version, the top help and a mistyped command load no command', async () => {
   for (const [line, exitCode] of Object.entries({ '--version': 0, '--help': 0, '': 2, shaer: 2 })) {
@@ -94,6 +94,11 @@ test('without a peer, `list` and `status` load no schemas and nothing of a peer'
 /** No route of ours needs these, and only the pages and the OpenAPI document need the last three. */
 const RARE_LIBRARIES = /\/node_modules\/(?:ajv|pino|ws|yaml|@fastify\/swagger|@fastify\/static)\//;
 
+/** A peer without contents needs none of these. */
+const FOR_CONTENTS = /\/(?:swarm\/download|peer-session|share-path|watcher)\.ts$/;
+/** In both threads. Each file costs time at the start, and memory for as long as the peer runs. */
+const MOST_OF_IDLE_PEER = 700;
+
 /** Asks a server for these paths, stops it, and returns the files that it has loaded. */
 async function filesOfServer(server: SwarmkeeperProcess, url: string, paths: readonly string[]): Promise<string[]> {
   for (const path of paths) assert.equal((await fetch(new URL(path, url))).status, 200, path);
@@ -111,6 +116,8 @@ test('a peer has one more thread, loads its routes for the first request, and th
   };
   const idle = await filesAfter();
   assertNone(idle, SERVER_OR_SCHEMAS, RARE_LIBRARIES, /\/link-server\.ts$/, /\/background-peer\.ts$/);
+  assertNone(idle, FOR_CONTENTS, /\/node_modules\/socks\//);
+  assert.ok(idle.length <= MOST_OF_IDLE_PEER, `an idle peer loads ${idle.length} files:\n${idle.join('\n')}`);
   const threads = idle.flatMap((file) => /\/(writing|reading|pool)-thread\.ts$/.exec(file)?.[1] ?? []);
   assert.deepEqual(threads, ['writing']);
   assertNone(await filesAfter('/api/v1/identity', '/api/v1/contents'), RARE_LIBRARIES, /\/src\/api\/tracker\//);

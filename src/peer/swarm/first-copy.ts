@@ -16,6 +16,11 @@ const FAST_WINDOW_BYTES = 4 * 1024 * 1024;
 const ABANDONED_MS = 10_000;
 /** After the last offer, the peers have this long to confirm theirs. */
 const CONFIRMING_MS = 500;
+/**
+ * A peer that comes this soon after the others have had all pieces is part of their crowd. Complete peers disconnect,
+ * so we no longer see who has which piece, and would offer it pieces that its neighbours have.
+ */
+const SAME_CROWD_MS = 3_000;
 
 /**
  * The seeder's rule: pieces that no peer has leave first. It hides our pieces from a new peer and announces only what
@@ -33,8 +38,8 @@ export class FirstCopy {
   #planned: Timer | undefined;
   /** Runs for CONFIRMING_MS after the last offer. */
   #confirming: Timer | undefined;
-  /** True once peers have had all pieces. From then on, only peers that ask for offers get them. */
-  #hasSpread = false;
+  /** When peers last had all pieces. Once they have, only peers that ask for offers get them. */
+  #spreadMs: number | undefined;
   #isOver = false;
 
   constructor(download: DownloadStatus, job: JobSize) {
@@ -54,7 +59,7 @@ export class FirstCopy {
     // For a tiny content, offers would only cost round trips.
     if (info.pieceCount > MOST_PIECES || info.size <= LEAST_MEASURED_BYTES) return false;
     // The next crowd needs a first copy from the publisher again.
-    return !this.#hasSpread || (isOrigin && isSwarmkeeper(peerId));
+    return this.#spreadMs === undefined || (isOrigin && isSwarmkeeper(peerId));
   }
 
   /** Stops hiding permanently. Call this also when we receive data, because then others have the content too. */
@@ -66,7 +71,7 @@ export class FirstCopy {
 
   /** Other peers have all pieces. Call this for a complete peer: it disconnects, and its pieces would seem lost. */
   spread(): void {
-    this.#hasSpread = true;
+    this.#spreadMs = this.#download.now();
     for (const session of this.#takers) this.#reveal(session);
   }
 
@@ -83,8 +88,8 @@ export class FirstCopy {
 
   demanded(session: PeerSession, demand: Demand): void {
     if (!this.#hidden.has(session)) return;
-    if (demand === 'everything') this.#reveal(session);
-    else if (demand === 'nothing') this.#stopOffering(session);
+    if (demand === 'nothing') this.#stopOffering(session);
+    else if (demand === 'everything' || this.#hasJustSpread) this.#reveal(session);
     else this.#startOffering(session);
     this.#plan();
   }
@@ -121,6 +126,10 @@ export class FirstCopy {
     this.#plan();
   }
 
+  get #hasJustSpread(): boolean {
+    return this.#spreadMs !== undefined && this.#download.now() - this.#spreadMs < SAME_CROWD_MS;
+  }
+
   #startOffering(session: PeerSession): void {
     const { info, picker } = this.#download;
     this.#takers.add(session);
@@ -154,7 +163,7 @@ export class FirstCopy {
   }
 
   #offer(offers: Offers<PeerSession>): void {
-    if (this.#hasSpread || offers.window >= FAST_WINDOW_BYTES) {
+    if (this.#spreadMs !== undefined || offers.window >= FAST_WINDOW_BYTES) {
       for (const session of this.#takers) if (!asksForOffers(session)) this.#reveal(session);
     }
     const now = this.#download.now();

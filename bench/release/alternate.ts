@@ -3,32 +3,39 @@ import type { Figure } from './jobs.ts';
 
 export type Side = 'before' | 'now';
 
-/** The medians of the same figures for both versions. */
-export interface Paired extends Record<Side, Figure[]> {
-  /** For each figure: the median of now / before in runs that directly followed each other. */
-  readonly ratios: number[];
+/** One figure of both versions. Each has its median. */
+export interface Compared extends Omit<Figure, 'value'>, Record<Side, number> {
+  /** now / before, for each pair of runs that directly followed each other. */
+  readonly ratios: readonly number[];
+}
+
+const ALLOWED_RATIO = 1.1;
+/** Single pairs differ by more than a tenth. The median of so many hardly ever does by chance. */
+const PAIRS_FOR_ALARM = 25;
+
+export function hasGrown({ ratios }: Compared): boolean {
+  return median(ratios) > ALLOWED_RATIO;
 }
 
 /**
  * Lets the versions take turns at single runs of a job. The speed of a machine changes from second to second, so a
- * whole series of one version would measure that instead.
- * @param round decides which version begins
+ * whole series of one version would measure that instead. While a figure seems to have grown, more pairs follow.
  */
-export async function alternate(
-  runs: number,
-  round: number,
-  runOnce: (side: Side) => Promise<Figure[]>,
-): Promise<Paired> {
-  const results: Record<Side, Figure[][]> = { before: [], now: [] };
-  for (let run = 0; run < runs; run++) {
-    const sides: Side[] = (round + run) % 2 === 0 ? ['before', 'now'] : ['now', 'before'];
-    for (const side of sides) results[side].push(await runOnce(side));
+export async function alternate(leastPairs: number, runOnce: (side: Side) => Promise<Figure[]>): Promise<Compared[]> {
+  const runs: Record<Side, Figure[][]> = { before: [], now: [] };
+  for (let pairs = 1; ; pairs++) {
+    const sides: Side[] = pairs % 2 === 1 ? ['before', 'now'] : ['now', 'before'];
+    for (const side of sides) runs[side].push(await runOnce(side));
+    if (pairs < leastPairs) continue;
+    const figures = compared(runs);
+    if (pairs >= PAIRS_FOR_ALARM || !figures.some(hasGrown)) return figures;
   }
-  const { before, now } = results;
-  const ratioOf = (index: number) => median(now.map((figures, run) => figures[index].value / before[run][index].value));
-  return { before: medians(before), now: medians(now), ratios: now[0].map((_, index) => ratioOf(index)) };
 }
 
-function medians(runs: readonly Figure[][]): Figure[] {
-  return runs[0].map((figure, index) => ({ ...figure, value: median(runs.map((run) => run[index].value)) }));
+function compared(runs: Readonly<Record<Side, Figure[][]>>): Compared[] {
+  return runs.now[0].map(({ value: _, ...figure }, index) => {
+    const [before, now] = [runs.before, runs.now].map((side) => side.map((run) => run[index].value));
+    const ratios = now.map((value, pair) => value / before[pair]);
+    return { ...figure, before: median(before), now: median(now), ratios };
+  });
 }

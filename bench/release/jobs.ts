@@ -15,8 +15,6 @@ import { type ProgramOptions, startProgram } from '../program.ts';
 import { announced } from '../transfer/events.ts';
 
 export interface Sizes {
-  /** How often the short jobs run in a round, by their names. Their single runs differ by a third. */
-  readonly runs: Readonly<Partial<Record<string, number>>>;
   readonly idleSeconds: number;
   readonly mib: number;
   readonly files: number;

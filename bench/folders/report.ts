@@ -29,7 +29,7 @@ const MOST: Figures = {
   idle: 0.5,
   moreMemory: 10,
   moreResident: 5,
-  crowd: 1.5,
+  crowd: 1.1,
 };
 const MOST_TIMES: Readonly<Record<string, Figures>> = {
   rsync: { firstSeconds: 2, oneChanged: 1 },

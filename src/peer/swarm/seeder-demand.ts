@@ -18,6 +18,12 @@ const BUSY_LOAD = 0.08;
  * to switch an update in. A seeder that is needed once supplies most of the rest, so one quiet period must not decide.
  */
 const LOAD_DECAY = 0.5;
+/**
+ * Each source beyond these adds a quiet period before the seeder is needed, up to a limit. The larger the crowd, the less
+ * the seeder can give each machine, and the more machines lose their patience in the same moment.
+ */
+const FEW_SOURCES = 4;
+const MOST_QUIET_PERIODS = 16;
 
 /** What `SeederDemand` needs from the connections of its download. */
 export interface DemandOwner {
@@ -129,20 +135,23 @@ export class SeederDemand {
   }
 
   #watch(seeder: Seeder): Seeder['watch'] {
-    const { download, downMeter, planner } = this.#owner;
+    const { download, downMeter, planner, sources } = this.#owner;
     const { session } = seeder;
     const load = new IntakeLoad(download.now());
     load.record(download.now(), download.picker.arrivedCount, download.picker.activeCount);
     let allBefore = downMeter.total;
     let seederBefore = session.downMeter.total;
     let recentLoad = 0;
+    let quietPeriods = 0;
     const timer = download.scope.every(PERIOD_MS, () => {
       const seederShare = (session.downMeter.total - seederBefore) / Math.max(1, downMeter.total - allBefore);
       allBefore = downMeter.total;
       seederBefore = session.downMeter.total;
       const loadByOthers = load.take(download.now(), PERIOD_MS) * Math.max(0, 1 - seederShare);
       recentLoad = Math.max(loadByOthers, recentLoad * LOAD_DECAY);
-      const isNeeded = recentLoad < BUSY_LOAD;
+      quietPeriods = recentLoad < BUSY_LOAD ? quietPeriods + 1 : 0;
+      const patience = Math.min(Math.max(0, sources.size - FEW_SOURCES), MOST_QUIET_PERIODS);
+      const isNeeded = quietPeriods > patience;
       if (isNeeded !== seeder.isNeeded) {
         download.scope.logger.debug(`${download.info.name}: the seeder is ${isNeeded ? 'needed' : 'spared'}`);
       }

@@ -100,7 +100,7 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
       url: '/api/v1/contents/:sha1/machines',
       schema: {
         operationId: 'sendToMachines',
-        summary: 'Offer a complete content to other machines where a peer runs, until all have it, for at most 8 days',
+        summary: 'Offer a complete content to other machines where a peer runs, for at most 8 days',
         params: Sha1ParamsSchema,
         body: OfferToSchema,
         response: { 200: MachinesSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema },

@@ -48,7 +48,7 @@ export interface PeerControl extends AsyncDisposable {
   /**
    * Asks other machines that run `swarmkeeper peer` to download a complete content. Each call makes them check again
    * that they have it. A peer of `openPeer` asks for as long as it has the content and runs. `swarmkeeper peer` stores
-   * the delivery, and asks until all machines have it, for at most 8 days.
+   * the delivery, and machines that are off get it within 8 days.
    * @param to names of machines, their labels or IP addresses, or `all`
    */
   offer(sha1: string, to: readonly string[], options?: OfferOptions): Promise<Delivery>;

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { AdminAccess } from '../../src/cli/admin/admin-access.ts';
+import { removeMember } from '../../src/cli/admin/remove-member.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { Stage } from '../faults/stage.ts';
 import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
@@ -19,6 +21,20 @@ function advised(member, words) {
     if (command === undefined) await sleep(STATUS_PAUSE_MS);
     return command?.split(' ');
   });
+}
+
+/** Returns an administrator's access whose first change waits for `other`. */
+async function overtakenBy(other, { clientPort }) {
+  const access = await AdminAccess.open({ tracker: { host: '127.0.0.1', port: clientPort } });
+  let done: Promise<void> | undefined;
+  return {
+    tracker: access.tracker,
+    async ask(request) {
+      done ??= other();
+      await done;
+      return await access.ask(request);
+    },
+  };
 }
 
 async function refusalOf(member, name) {
@@ -50,8 +66,12 @@ test('the commands that status names repair a lost disk, and a majority that is 
       assert.notEqual(states[2], 'ok');
       return states.join() === 'ok,ok,NOT_VOTING';
     });
-    const removal = await runSwarmkeeper(await advised(slave, 'members remove'));
-    assert.deepEqual([removal.code, removal.stdout], [0, `Removed ${victim.name} from the cluster.\n`]);
+    const removeAsAdvised = async () => {
+      const removal = await runSwarmkeeper(await advised(slave, 'members remove'));
+      assert.deepEqual([removal.code, removal.stdout], [0, `Removed ${victim.name} from the cluster.\n`]);
+    };
+    // A second removal has found the member in the list, but comes too late. It succeeds too.
+    await removeMember(await overtakenBy(removeAsAdvised, slave), victim.name);
     await victim.api.ready();
     const { stdout } = await runSwarmkeeper(['members', '--json', ...at(victim)]);
     const listed = stdout

@@ -14,6 +14,8 @@ import { RETRY_MS, repeated } from './repeated.ts';
  * needs a moment to catch up. So a script that has just stopped or started an instance would be refused by chance.
  */
 const MORE_TRIES = 8;
+/** Refusals that may end soon. After NOT_FOUND, a slave may still list the member. */
+const PASSING: ReadonlySet<string> = new Set(['MEMBER_ALIVE', 'MEMBER_NEEDED', 'NOT_FOUND']);
 /** Longer than the master waits for the members to agree. */
 const REMOVAL_MS = 15_000;
 
@@ -23,7 +25,8 @@ const REMOVAL_MS = 15_000;
  */
 export async function removeMember(access: AdminAccess, name: string): Promise<Member> {
   const { tracker } = access;
-  const cluster = await askApi(tracker, '/api/v1/cluster', ClusterSchema);
+  const askCluster = () => askApi(tracker, '/api/v1/cluster', ClusterSchema);
+  const cluster = await askCluster();
   const member = findMember(cluster, name);
   const lost = warningsOf(cluster, authority(tracker.host, tracker.port)).find(({ kind }) => kind === 'no-quorum');
   if (lost !== undefined) {
@@ -39,8 +42,8 @@ export async function removeMember(access: AdminAccess, name: string): Promise<M
     } catch (cause) {
       const { code, message } = cause as CommandError;
       // An earlier try with an unknown outcome has removed it, or the cluster itself has.
-      if (code === 'NO_MEMBER' && !member.alive) return member;
-      if (code !== 'MEMBER_ALIVE' && code !== 'MEMBER_NEEDED') throw cause;
+      if (code === 'NOT_FOUND' && !(await askCluster()).members.some(({ id }) => id === member.id)) return member;
+      if (!PASSING.has(code)) throw cause;
       if (tries === MORE_TRIES) throw new CommandError(code, message.split(member.id).join(nameOf(member)), { cause });
     }
     await pause(RETRY_MS);

@@ -9,8 +9,8 @@ import { programOf, RELEASES } from './upgrades/releases.ts';
 export async function preparePrograms(files: readonly string[]): Promise<void> {
   await useBuiltProgram();
   if (!files.some((file) => readFileSync(join(ROOT, file), 'utf8').includes("/releases.ts';"))) return;
-  for (const release of RELEASES) {
-    const dist = join(await programOf(release), '../../dist');
+  for (const program of await Promise.all(RELEASES.map(programOf))) {
+    const dist = join(program, '../../dist');
     // Those without bundles have many modules, and a killed process saves none of their compiled code.
     if (globSync('program.js', { cwd: dist }).length === 0) fillCompileCache(globSync(join(dist, '**/*.js')));
   }

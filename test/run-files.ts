@@ -9,7 +9,7 @@ import { groupFiles } from './harness/file-groups.ts';
 import { ROOT } from './tiers.ts';
 
 /** Many tests mostly wait, so more files run than there are processors. */
-export const FILES_AT_A_TIME = Number(process.env.FILES_AT_A_TIME ?? Math.min(availableParallelism() + 1, 8));
+export const FILES_AT_A_TIME = Number(process.env.FILES_AT_A_TIME ?? Math.min(2 * availableParallelism(), 8));
 /** A single test that takes this long hangs. */
 const TEST_TIMEOUT_MS = 300_000;
 const PRELOADED = ['./harness/file-cost.ts', './harness/file-deadline.ts', './harness/same-inputs.ts'];
@@ -85,7 +85,8 @@ export async function runFiles(
   events.on('test:fail', ({ name, file = '', details: { error } }) => {
     if (error.failureType === 'subtestsFailed') return;
     console.error(`FAILED ${name}: ${error.cause?.stack ?? error.message}`);
-    onFailure?.(relative(root, file), name);
+    // A file that fails as a whole is named by its path.
+    onFailure?.(files.includes(name) ? name : relative(root, file), name);
   });
   await pipeline(events, new spec(), process.stdout, { end: false });
   printCosts(readFileSync(TEST_COSTS_FILE, 'utf8'), times, root);

@@ -11,5 +11,12 @@ export interface Difference {
 
 /** By the release whose tests they are. */
 export const DIFFERENCES: Readonly<Record<string, readonly Difference[] | undefined>> = {
-  '0.5.0': [],
+  '0.5.0': [
+    {
+      file: 'test/network/late-addresses.test.ts',
+      name: 'members find each other by multicast, and a slave forwards requests after hundreds of other addresses',
+      wrongResult:
+        '/readyz never returned 200 at the second of two instances, although it served clients. In 0.4.0 it did.',
+    },
+  ],
 };

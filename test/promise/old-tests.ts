@@ -1,10 +1,14 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { cp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { testFiles } from '../tiers.ts';
+import { ROOT, testFiles } from '../tiers.ts';
 import { type Release, sourceOf } from '../upgrades/releases.ts';
 
 /** What a package consists of, apart from its manual. The old examples must keep working too. */
 const PROGRAM = ['bin', 'dist', 'package.json'];
+
+const LIBRARIES = ['node_modules', 'bench/rivals/node_modules'];
 
 /** The tests in `test/` that are about something else than what commands, routes and the library do. */
 const NOT_PROMISES = [
@@ -29,7 +33,13 @@ export async function testsWithProgram(release: Release, installed: string): Pro
   const source = await sourceOf(release);
   const root = source.replace(/-source$/, '-promise');
   await rm(root, { recursive: true, force: true });
-  await cp(source, root, { recursive: true, verbatimSymlinks: true });
+  // The tests take earlier releases from the history.
+  execFileSync('git', ['clone', '--quiet', '--shared', '--no-checkout', ROOT, root]);
+  await cp(source, root, { recursive: true, filter: (path) => path !== join(source, 'node_modules') });
+  // Some tests mount the folder elsewhere, where a symbolic link would lead nowhere.
+  for (const folder of LIBRARIES.filter((each) => existsSync(join(ROOT, each)))) {
+    execFileSync('cp', ['--archive', '--link', join(ROOT, folder), join(root, folder)]);
+  }
   for (const part of PROGRAM) {
     await rm(join(root, part), { recursive: true, force: true });
     await cp(join(installed, part), join(root, part), { recursive: true });

@@ -49,8 +49,7 @@ export function countText({ done, total, mode }: DeliveryView): string {
 /** Says whether more machines can still get it. */
 export function outlookText({ state, until, awaited }: DeliveryView): string {
   if (awaited && until !== null) {
-    const labels = awaited.labels.map((label) => `any other machine of ${shownName(label)}`);
-    const who = [...awaited.names.map(shownName), ...labels].join(', ');
+    const who = [...awaited.names.map(shownName), ...othersOf(awaited.labels)].join(', ');
     return `Until ${formatMinute(until)}, it still goes to ${who}.`;
   }
   switch (state) {
@@ -82,4 +81,9 @@ export function byReason(notes: readonly MachineNote[]): { names: string; reason
 
 export function namesOf(machines: readonly { readonly name: string }[]): string {
   return machines.map(({ name }) => shownName(name)).join(', ');
+}
+
+function othersOf(labels: readonly string[]): string[] {
+  if (labels.includes('all')) return ['any other machine'];
+  return labels.length === 0 ? [] : [`any other machine of ${labels.map(shownName).join(' or ')}`];
 }

@@ -9,7 +9,7 @@ import { groupFiles } from './harness/file-groups.ts';
 import { ROOT } from './tiers.ts';
 
 /** Many tests mostly wait, so more files run than there are processors. */
-export const FILES_AT_A_TIME = Number(process.env.FILES_AT_A_TIME ?? Math.min(2 * availableParallelism(), 8));
+export const FILES_AT_A_TIME = Number(process.env.FILES_AT_A_TIME ?? Math.min(availableParallelism() + 1, 8));
 /** A single test that takes this long hangs. */
 const TEST_TIMEOUT_MS = 300_000;
 const PRELOADED = ['./harness/file-cost.ts', './harness/file-deadline.ts', './harness/same-inputs.ts'];

@@ -112,6 +112,18 @@ describe('After the first copy, a receiver takes further pieces from the seeder'
     assert.equal(clock.pendingTimers, 0);
   });
 
+  it('the later the more neighbours it has, but within five seconds', () => {
+    const periodsWith = (neighbours: number) => {
+      const { clock, demand, meet, afterFirstCopy } = receiver();
+      for (let each = 0; each < neighbours; each++) meet('leecher');
+      const seeder = afterFirstCopy();
+      let periods = 0;
+      for (; !demand.askable(seeder).isFull && periods < 100; periods++) clock.tick(PERIOD_MS);
+      return periods;
+    };
+    assert.deepEqual([1, 5, 12, 50].map(periodsWith), [1, 1, 8, 17]);
+  });
+
   it('not if busy neighbours pause for half a second, but if they stay silent', () => {
     const { clock, picker, demand, meet, afterFirstCopy } = receiver();
     meet('leecher');

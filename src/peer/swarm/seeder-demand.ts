@@ -22,7 +22,7 @@ const LOAD_DECAY = 0.5;
  * Each source beyond these adds a quiet period before the seeder is needed, up to a limit. The larger the crowd, the less
  * the seeder can give each machine, and the more machines lose their patience in the same moment.
  */
-const FEW_SOURCES = 4;
+const FEW_SOURCES = 6;
 const MOST_QUIET_PERIODS = 16;
 
 /** What `SeederDemand` needs from the connections of its download. */

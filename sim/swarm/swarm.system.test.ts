@@ -91,10 +91,12 @@ it('needs few writes for each piece that it sends to thirty machines', async () 
   assert.ok(writesEach < 7, `each machine wrote ${writesEach} times for each piece`);
 });
 
-it('sends thirty followers about one copy', async () => {
-  const followers = { seed: 1, job: 'follow', machines: 30, spreadMs: 100 } as const;
-  const { seederCopies } = await simulator.runSwarm({ ...followers, bytes: 16 * MIB, bytesPerSecond: 25_000_000 });
-  assert.ok(seederCopies < 1.1, `the publisher sent ${seederCopies} copies`);
+it('sends thirty followers about one copy, even if some of them begin late', async () => {
+  const followers = { seed: 1, job: 'follow', machines: 30, bytes: 16 * MIB, bytesPerSecond: 25_000_000 } as const;
+  for (const spreadMs of [100, 300]) {
+    const { seederCopies } = await simulator.runSwarm({ ...followers, spreadMs });
+    assert.ok(seederCopies < 1.1, `within ${spreadMs} ms: the publisher sent ${seederCopies} copies`);
+  }
 });
 
 const update = { ...swarm, changedOneIn: 16, bytesPerSecond: 10_000_000 };

@@ -49,6 +49,18 @@ function receiver() {
   return { clock, picker, planner, demand, told, meet, afterFirstCopy };
 }
 
+/** `share` is the fraction of the received bytes that came from the seeder. */
+function periodsUntilAsked({ neighbours, share }: { neighbours: number; share: number }) {
+  const { clock, demand, meet, afterFirstCopy } = receiver();
+  const [supplier] = Array.from({ length: neighbours }, () => meet('leecher'));
+  const seeder = afterFirstCopy();
+  supplier.downMeter.add(0, (1 - share) * 1024);
+  seeder.downMeter.add(0, share * 1024);
+  let periods = 0;
+  for (; !demand.askable(seeder).isFull && periods < 100; periods++) clock.tick(PERIOD_MS);
+  return periods;
+}
+
 describe('A receiver asks a seeder that hides its pieces', () => {
   it('for offers, as soon as it may request them', () => {
     const { planner, demand, told, meet } = receiver();
@@ -112,16 +124,27 @@ describe('After the first copy, a receiver takes further pieces from the seeder'
     assert.equal(clock.pendingTimers, 0);
   });
 
-  it('the later the more neighbours it has, but within five seconds', () => {
-    const periodsWith = (neighbours: number) => {
-      const { clock, demand, meet, afterFirstCopy } = receiver();
-      for (let each = 0; each < neighbours; each++) meet('leecher');
-      const seeder = afterFirstCopy();
-      let periods = 0;
-      for (; !demand.askable(seeder).isFull && periods < 100; periods++) clock.tick(PERIOD_MS);
-      return periods;
-    };
-    assert.deepEqual([1, 5, 12, 50].map(periodsWith), [1, 1, 8, 17]);
+  it('the later the smaller its share of the first copy was, but within five seconds', () => {
+    const periodsWith = (machines: number) => periodsUntilAsked({ neighbours: 1, share: 1 / machines });
+    assert.deepEqual([1, 4, 6, 8, 64].map(periodsWith), [1, 1, 1, 5, 17]);
+  });
+
+  it('the later the more neighbours it has', () => {
+    const periodsWith = (neighbours: number) => periodsUntilAsked({ neighbours, share: 1 / 4 });
+    assert.deepEqual([1, 5, 8, 50].map(periodsWith), [1, 1, 7, 17]);
+  });
+
+  it('later still if it came too late for a share', () => {
+    const periodsWith = (neighbours: number) => periodsUntilAsked({ neighbours, share: 0 });
+    assert.deepEqual([1, 2, 4, 8].map(periodsWith), [1, 1, 9, 17]);
+  });
+
+  it('soon if it came too late for a share, but its only neighbour has stopped sending', () => {
+    const { clock, demand, meet, afterFirstCopy } = receiver();
+    meet('leecher').downMeter.add(0, 500_000);
+    const seeder = afterFirstCopy();
+    clock.tick(PERIOD_MS);
+    assert.ok(demand.askable(seeder).isFull);
   });
 
   it('not if busy neighbours pause for half a second, but if they stay silent', () => {

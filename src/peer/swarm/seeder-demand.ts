@@ -19,10 +19,11 @@ const BUSY_LOAD = 0.08;
  */
 const LOAD_DECAY = 0.5;
 /**
- * Each source beyond these adds a quiet period before the seeder is needed, up to a limit. The larger the crowd, the less
- * the seeder can give each machine, and the more machines lose their patience in the same moment.
+ * In a crowd larger than this, each further machine makes a receiver wait longer before it needs the seeder. The larger
+ * the crowd, the less the seeder can give each machine, and the more machines lose their patience at the same moment.
  */
-const FEW_SOURCES = 6;
+const SMALL_CROWD = 6;
+const QUIET_PERIODS_PER_MACHINE = 2;
 const MOST_QUIET_PERIODS = 16;
 
 /** What `SeederDemand` needs from the connections of its download. */
@@ -135,7 +136,7 @@ export class SeederDemand {
   }
 
   #watch(seeder: Seeder): Seeder['watch'] {
-    const { download, downMeter, planner, sources } = this.#owner;
+    const { download, downMeter, planner } = this.#owner;
     const { session } = seeder;
     const load = new IntakeLoad(download.now());
     load.record(download.now(), download.picker.arrivedCount, download.picker.activeCount);
@@ -150,8 +151,7 @@ export class SeederDemand {
       const loadByOthers = load.take(download.now(), PERIOD_MS) * Math.max(0, 1 - seederShare);
       recentLoad = Math.max(loadByOthers, recentLoad * LOAD_DECAY);
       quietPeriods = recentLoad < BUSY_LOAD ? quietPeriods + 1 : 0;
-      const patience = Math.min(Math.max(0, sources.size - FEW_SOURCES), MOST_QUIET_PERIODS);
-      const isNeeded = quietPeriods > patience;
+      const isNeeded = quietPeriods > patienceIn(crowdSize(this.#owner, session));
       if (isNeeded !== seeder.isNeeded) {
         download.scope.logger.debug(`${download.info.name}: the seeder is ${isNeeded ? 'needed' : 'spared'}`);
       }
@@ -163,4 +163,18 @@ export class SeederDemand {
     });
     return { load, timer };
   }
+}
+
+/** Estimates how many machines download together. A receiver has only a few neighbours in a crowd of any size. */
+function crowdSize({ sources, downMeter }: DemandOwner, seeder: PeerSession): number {
+  const fromSeeder = seeder.downMeter.total;
+  // Others took the whole first copy, so the crowd is probably larger than we can see. Twice as large is a guess.
+  if (fromSeeder === 0) return 2 * sources.size;
+  // The seeder divides the first copy among all that ask in time.
+  return Math.max(sources.size, downMeter.total / fromSeeder);
+}
+
+/** Returns the quiet periods that a receiver waits before it needs the seeder. */
+function patienceIn(crowd: number): number {
+  return Math.min(Math.max(0, crowd - SMALL_CROWD) * QUIET_PERIODS_PER_MACHINE, MOST_QUIET_PERIODS);
 }

@@ -83,6 +83,17 @@ test('nothing is loaded after a stop', async (t) => {
   assert.deepEqual([status, body.error.code, seen.loads.length], [503, 'CLOSED', 0]);
 });
 
+test('a request during a stop is refused in the same way if the routes are loaded', async (t) => {
+  const { lazy, seen, post } = await serve(t);
+  const first = post({});
+  await waitFor('the load', () => seen.loads.length === 1);
+  seen.loads[0].resolve();
+  await first;
+  await lazy.close();
+  const { status, body } = await post({});
+  assert.deepEqual([status, body.error.code], [503, 'CLOSED']);
+});
+
 test('a load that fails is reported to the client, and tried again for the next', async (t) => {
   const { seen, post } = await serve(t);
   const refused = post({});

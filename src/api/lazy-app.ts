@@ -28,8 +28,8 @@ export class LazyApp {
   }
 
   readonly answer = (request: IncomingMessage, response: ServerResponse): void => {
-    if (this.#app) this.#app.routing(request, response);
-    else if (this.#isClosed) refuse(response, 'CLOSED', 'this server is stopping');
+    if (this.#isClosed) refuse(response, 'CLOSED', 'this server is stopping');
+    else if (this.#app) this.#app.routing(request, response);
     else {
       this.#waiting.push(response);
       this.#loading ??= this.#load()

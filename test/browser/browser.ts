@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
+import { type Browser, type BrowserContext, chromium, type Page, type Response } from 'playwright-core';
 import { scaled } from '../../src/runtime/testing/variants.ts';
 import { DEADLINE_MS } from '../../src/runtime/testing/wait-for.ts';
 import { findProgram, missingPrograms } from '../harness/programs.ts';
@@ -39,7 +39,7 @@ export interface VisitOptions {
   readonly unavailable?: true;
   /** Ignores console messages about scripts and requests that the browser blocked, because the test tries them. */
   readonly blocked?: true;
-  /** Ignores console messages about unreachable servers, because the test stops them. */
+  /** Ignores console messages about servers that are stopping or unreachable, because the test stops them. */
   readonly serversMayGo?: true;
   /** Accepts certificates that the browser does not know, as a user can after a warning. */
   readonly anyCertificate?: true;
@@ -158,9 +158,18 @@ export class TestBrowser implements AsyncDisposable {
 const SERVER_GONE =
   /net::ERR_(CONNECTION_\w+|SOCKET_NOT_CONNECTED|EMPTY_RESPONSE|INCOMPLETE_CHUNKED_ENCODING|FAILED|ABORTED)/;
 
+const UNAVAILABLE = /status of 503/;
+
+/** The API closes the connection with a 503 only when its server stops, or cannot load any routes (`LazyApp`). */
+function isFromStoppingServer(response: Response): boolean {
+  return response.status() === 503 && response.headers().connection === 'close';
+}
+
 /** Collects errors of all pages in a browser context. */
 class PageWatch {
   readonly #faults: string[] = [];
+  /** One URL for each request that a stopping server refused. The reply arrives before the console message about it. */
+  readonly #refusedAtStop: string[] = [];
 
   constructor(context: BrowserContext, url: string, options: VisitOptions) {
     const { servers = [], serversMayGo, refusals, unavailable, blocked } = options;
@@ -170,11 +179,15 @@ class PageWatch {
       if (/^https?:$/.test(protocol) && !known.has(origin))
         this.#faults.push(`contacted another server: ${request.url()}`);
     });
+    context.on('response', (response) => {
+      if (isFromStoppingServer(response)) this.#refusedAtStop.push(response.url());
+    });
     context.on('console', (message) => {
       if (message.type() !== 'error' && message.type() !== 'warning') return;
       if (serversMayGo && SERVER_GONE.test(message.text())) return;
+      if (serversMayGo && UNAVAILABLE.test(message.text()) && this.#takeRefusal(message.location().url)) return;
       if (blocked && /^Blocked |Content Security Policy|CORS policy|net::ERR_FAILED/.test(message.text())) return;
-      if (unavailable && /status of 503/.test(message.text())) return;
+      if (unavailable && UNAVAILABLE.test(message.text())) return;
       if (refusals && /status of (401|403|404|409)/.test(message.text())) return;
       this.#faults.push(`${message.type()} on the console: ${message.text()} (${message.location().url})`);
     });
@@ -183,6 +196,13 @@ class PageWatch {
 
   assertClean(): void {
     assert.deepEqual(this.#faults, []);
+  }
+
+  /** Each refusal excuses one message, so a 503 from the restarted server is still a fault. */
+  #takeRefusal(url: string): boolean {
+    const index = this.#refusedAtStop.indexOf(url);
+    if (index >= 0) this.#refusedAtStop.splice(index, 1);
+    return index >= 0;
   }
 }
 

@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import { after, before, describe, test } from 'node:test';
+import type { Locator, Request, Route } from 'playwright-core';
 import { TestPeerApi } from '../../src/api/peer/testing/test-peer-api.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { browserMissing, type Page, TestBrowser } from './browser.ts';
+import { Classroom } from './classroom.ts';
 
 /** Double-clicks a folder, as in other programs, before the peer has replied to the first click. */
 async function doubleClick(page: Page, name: string): Promise<void> {
@@ -16,6 +19,23 @@ async function doubleClick(page: Page, name: string): Promise<void> {
   });
   await button.dblclick();
   clicked.resolve();
+}
+
+/** Holds back the page's requests about a content. Returns a function that counts those that the page still waits for. */
+async function holdRequests(page: Page, sha1: string): Promise<() => number> {
+  // Otherwise the page's time limit would end them too.
+  await page.evaluate('void (AbortSignal.timeout = () => new AbortController().signal)');
+  const held: Request[] = [];
+  await page.route(`**/api/v1/contents/${sha1}/*`, (route) => void held.push(route.request()));
+  return () => held.filter((request) => request.failure() === null).length;
+}
+
+/** Clicks, and returns the route of the request that the click causes. The peer has not received it yet. */
+async function clickAndHold(page: Page, button: Locator, url: string): Promise<Route> {
+  const held = Promise.withResolvers<Route>();
+  await page.route(url, held.resolve, { times: 1 });
+  await button.click();
+  return await held.promise;
 }
 
 describe('while a reply of the peer takes a moment', { skip: browserMissing }, () => {
@@ -69,6 +89,47 @@ describe('while a reply of the peer takes a moment', { skip: browserMissing }, (
       await page.route('**/deletable', () => {});
       await ask('two');
       assert.equal(await files.count(), 0);
+    });
+  });
+
+  test('a page that removes a content stops asking about it', async (t) => {
+    const peer = await TestPeerApi.start(t);
+    const { sha1 } = (await peer.peer.paths.share(await peer.write('one', 1_000))).content;
+    await browser.visit(`http://127.0.0.1:${peer.api.port}/`, {}, async (page) => {
+      const pending = await holdRequests(page, sha1);
+      await page.getByRole('checkbox', { name: 'Select one' }).click();
+      await page.getByRole('button', { name: 'Remove' }).click();
+      await waitFor('the request for its files', () => pending() > 0);
+      const confirm = page.getByRole('dialog').getByRole('button', { name: 'Remove' });
+      const removal = await clickAndHold(page, confirm, '**/*?deleteFiles=*');
+      await waitFor('the page to cancel its requests', () => pending() === 0);
+      await removal.continue();
+      await waitFor('the removal', () => !peer.control.has(sha1));
+    });
+  });
+
+  test('a page that sends a correction does not ask about the old version, or say that it is gone', async () => {
+    await using room = await Classroom.open(['lab']);
+    const { peer } = room.teacher;
+    const { sha1 } = await peer.send(await room.write('teacher/exam', 100), ['lab'], { keepEdits: true });
+    await browser.visit(await room.pagesOf(room.teacher), {}, async (page) => {
+      const pending = await holdRequests(page, sha1);
+      const deliveries = page.getByRole('region', { name: 'Deliveries' });
+      await deliveries.getByRole('link', { name: 'exam' }).click();
+      await waitFor('requests about the content', () => pending() > 0);
+      await page.getByText('Send a correction').click();
+      await room.write('teacher/exam', 200);
+      const correction = await clickAndHold(page, page.getByRole('button', { name: 'Send exam' }), '**/api/v1/shares');
+      await waitFor('the page to cancel its requests', () => pending() === 0);
+      const response = await correction.fetch();
+      await waitFor('the correction', () => !peer.has(sha1));
+      // Events arrive in order. Once the page counts this second content, it has heard of the correction too.
+      await peer.share(await room.write('teacher/other', 10));
+      await page.getByRole('link', { name: /^Home\s*2$/ }).waitFor();
+      assert.equal(await page.getByRole('heading', { level: 1 }).textContent(), 'Send a correction');
+      assert.equal(await page.getByText(/may have been (corrected or )?removed/).count(), 0);
+      await correction.fulfill({ response });
+      await deliveries.getByText('200 B').waitFor();
     });
   });
 });

@@ -70,6 +70,7 @@ test('one machine fetches a URL, another waits for it, and its page follows to t
       assert.equal(await button(fetcher, 'Re-check').count(), 0);
     });
     await add(page);
+    await page.waitForURL('**/downloads/*');
     await page.getByText(/fetches it: [1-9]/).waitFor();
     await page.goBack();
     await page

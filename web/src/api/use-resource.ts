@@ -11,6 +11,8 @@ export interface Resource<T> {
   readonly busy: boolean;
   /** Loads the same resource again. */
   readonly reload: () => void;
+  /** Ends a load in progress, for example before a request that deletes the resource. */
+  readonly cancel: () => void;
 }
 
 /** Minimum time between two loads of the same resource, so that a busy cluster does not keep the page loading. */
@@ -88,6 +90,7 @@ export function useResource<T>(
     error,
     busy: key !== undefined && loaded?.key !== key && error === undefined,
     reload: start,
+    cancel: () => abort.current?.abort(),
   };
 }
 

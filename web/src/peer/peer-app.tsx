@@ -12,6 +12,7 @@ import { formatCompact } from '../formatting/numbers.ts';
 import { useSignInAgain } from '../live/sign-in-again.ts';
 import { path } from '../routing/router.ts';
 import { ContentsPage } from './contents/contents-page.tsx';
+import { CorrectionPage } from './deliveries/correction.tsx';
 import { ContentPage } from './downloads/content-page.tsx';
 import { HomePage } from './home-page.tsx';
 import { connection, isKnown, peer } from './live/peer-live.ts';
@@ -75,7 +76,10 @@ function CurrentPage() {
     if (first === 'share') return <SharePage />;
     if (first === 'transfer') return <TransferPage />;
   }
-  if (rest.length === 0 && first === 'downloads' && second !== undefined) return <ContentPage sha1={second} />;
+  if (first === 'downloads' && second !== undefined) {
+    if (rest.length === 0) return <ContentPage sha1={second} />;
+    if (rest.join('/') === 'correction') return <CorrectionPage key={second} sha1={second} />;
+  }
   return (
     <Page title="Page not found">
       <EmptyState

@@ -34,7 +34,7 @@ function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
   // The peer can delete the data of these, but cannot list it.
   const unlisted = contents.filter(lacksTorrent);
   const listed = contents.filter((content) => !lacksTorrent(content));
-  const { data } = useResource(sha1s.join(), (signal) =>
+  const { data, cancel } = useResource(sha1s.join(), (signal) =>
     Promise.all(listed.map(({ sha1 }) => getJson<DeletableFilesView>(`/api/v1/contents/${sha1}/deletable`, signal))),
   );
   const total = data?.reduce((sum, each) => sum + each.total, 0) ?? 0;
@@ -49,6 +49,7 @@ function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
       confirm={deletesFiles ? 'Remove and delete' : 'Remove'}
       danger
       onConfirm={async () => {
+        cancel();
         onRemove?.();
         for (const sha1 of sha1s) await remove(sha1, deletesFiles).catch(toastError);
       }}

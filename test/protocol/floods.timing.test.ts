@@ -5,6 +5,7 @@ import { encodeConnectRequest, type TrackerReply } from '../../src/bittorrent/be
 import { hasBatchedCalls } from '../../src/net/platform.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { Flood } from '../harness/flood-process.ts';
+import { suspend } from '../harness/processes.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { newInfoHash, newTransactionId, UdpClient } from '../harness/udp-client.ts';
@@ -13,8 +14,8 @@ const FLOOD = join(import.meta.dirname, '../harness/flood-process.ts');
 const FLOODING_ADDRESS = '127.0.0.2';
 const VISITORS = 200;
 const VISITORS_AT_ONCE = 20;
-/** Wait for this many dots. Each one stands for 5,120 datagrams of the flood, and a socket buffer holds about 20,000. */
-const DOTS_BEFORE = 8;
+/** Each dot stands for 5,120 datagrams of the flood, and a socket buffer holds about 20,000. */
+const DOTS_TO_FILL = 8;
 const ANSWERED_SHARE = 0.95;
 const skip = hasBatchedCalls ? false : 'only Linux drops a flood before it fills the socket';
 
@@ -29,7 +30,9 @@ describe('while one client floods the tracker, others get a reply without retryi
         visitors.push(open.use(await UdpClient.open('127.0.0.1', clientPort, { localAddress: `127.0.1.${i}` })));
       }
       await using flood = new RunningProcess(process.execPath, [FLOOD, FLOODING_ADDRESS, String(clientPort), kind]);
-      await waitFor('the flood to fill any buffer', () => flood.stdout.length > DOTS_BEFORE);
+      await fillBuffer(tracker.pid, flood);
+      // The reply shows that the tracker has read the full buffer.
+      await open.use(await UdpClient.open('127.0.0.1', clientPort, { retransmits: true })).connect();
 
       const connected = await firstTries(flood, visitors, (_visitor, transactionId) =>
         encodeConnectRequest(transactionId),
@@ -44,6 +47,21 @@ describe('while one client floods the tracker, others get a reply without retryi
     });
   }
 });
+
+/**
+ * Suspends the tracker until the flood has filled its buffer. The tracker restricts a source only after it has fallen
+ * behind. Otherwise that would happen at a random moment, and the full buffer would drop the visitors' requests too.
+ */
+async function fillBuffer(pid: number, flood: RunningProcess): Promise<void> {
+  await waitFor('the flood to begin', () => flood.stdout.length > 0);
+  try {
+    await suspend(pid);
+    const dots = flood.stdout.length;
+    await waitFor('the flood to fill the buffer', () => flood.stdout.length > dots + DOTS_TO_FILL);
+  } finally {
+    process.kill(pid, 'SIGCONT');
+  }
+}
 
 type Request = (visitor: UdpClient, transactionId: number) => Uint8Array;
 

@@ -12,6 +12,7 @@ import {
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { copyPaths } from './copy-paths.ts';
 
 /** Links of every Debian since it merged /bin into /usr/bin. No package contains them. */
 const LINKS = ['bin', 'sbin', 'lib', 'lib64'];
@@ -52,7 +53,7 @@ export async function cleanDebian(extra: readonly string[]): Promise<CleanDebian
     mkdirSync(join(path, target), { recursive: true });
     symlinkSync(target, join(path, link));
   }
-  copyFiles(filesOf(packages), path);
+  copyPaths('/', filesOf(packages), path);
   for (const device of DEVICES) execFileSync('cp', ['--archive', `/dev/${device}`, join(path, 'dev')]);
   // The rest is what the packages do when they are installed.
   for (const name of ['passwd', 'group']) {
@@ -134,13 +135,4 @@ function filesOf(packages: readonly string[]): string[] {
     .filter((name) => name.endsWith('.list') && packages.includes(name.replace(/(:.*)?\.list$/, '')))
     .map((name) => `var/lib/dpkg/info/${name}`);
   return [...new Set([...files, ...awk, ...lists])].filter((file) => existsSync(`/${file}`));
-}
-
-function copyFiles(files: readonly string[], target: string): void {
-  const archive = execFileSync('tar', ['--create', '--directory=/', '--no-recursion', '--files-from=-'], {
-    input: files.join('\n'),
-    maxBuffer: BYTES_PER_GIB,
-  });
-  const options = ['--extract', '--preserve-permissions', '--keep-directory-symlink', '--directory', target];
-  execFileSync('tar', options, { input: archive });
 }

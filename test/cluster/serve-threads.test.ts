@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
 import { after, before, describe, test } from 'node:test';
 import { EVENT_STARTED, EVENT_STOPPED } from '../../src/bittorrent/bep15.ts';
 import { SOCKET_BUFFER_BYTES } from '../../src/net/udp/udp-socket.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { underLoad } from '../faults/stage.ts';
 import { announceQuery, httpAnnounce } from '../harness/http-tracker.ts';
+import { suspend } from '../harness/processes.ts';
+import { missingPrograms } from '../harness/programs.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import {
   runSwarmkeeper,
@@ -104,12 +106,14 @@ describe('an instance with three serve threads', { skip, concurrency: 1 }, () =>
   });
 });
 
-test('requests that the kernel drops are counted once, for the sockets of all threads', { skip }, async () => {
+test('requests that the kernel drops are counted once, for the sockets of all threads', {
+  skip: skip || missingPrograms('ss'),
+}, async () => {
   await using instance = await startSwarmkeeper({ args: THREE });
   const large = new Uint8Array(60_000);
   // The kernel grants twice the size that a socket asks for.
   const overflowing = (2.5 * SOCKET_BUFFER_BYTES) / large.length;
-  instance.process.kill('SIGSTOP');
+  await suspend(instance.process.pid!);
   for (const localAddress of ADDRESSES) {
     await using client = await UdpClient.open('127.0.0.1', instance.clientPort, { localAddress });
     for (let sent = 0; sent < overflowing; sent++) await client.send(large);
@@ -122,12 +126,14 @@ test('requests that the kernel drops are counted once, for the sockets of all th
   await waitFor(`${total} drops`, async () => (await api.metric('udp_dropped_by_kernel_total')) === total);
 });
 
-/** Returns the kernel's own count for each socket on this port of 127.0.0.1. */
+/**
+ * Returns the kernel's own count for each socket on this port of 127.0.0.1. `/proc/net/udp` would lose or repeat rows
+ * while other programs open sockets.
+ */
 function kernelDropsAt(port: number): number[] {
-  const local = `0100007F:${port.toString(16).toUpperCase().padStart(4, '0')}`;
-  const lines = readFileSync('/proc/net/udp', 'latin1').split('\n');
-  const sockets = lines.map((line) => line.trim().split(/\s+/));
-  return sockets.filter((fields) => fields[1] === local).map((fields) => Number(fields.at(-1)));
+  const args = ['--udp', '--all', '--numeric', '--memory', 'src', `127.0.0.1:${port}`];
+  const sockets = execFileSync('ss', args, { encoding: 'utf8' });
+  return [...sockets.matchAll(/,d(\d+)\)/g)].map(([, drops]) => Number(drops));
 }
 
 test('members with one, two and three serve threads lose nothing when masters stop, die and pause', { skip }, (t) => {

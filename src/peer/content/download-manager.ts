@@ -8,6 +8,7 @@ import { EncryptingTransport, type EncryptionMode } from '../base/encryption/enc
 import { PskTls } from '../base/encryption/psk-tls.ts';
 import { SentKeys } from '../base/encryption/sent-keys.ts';
 import { unwantedFiles } from '../base/file-choice.ts';
+import { FILE_POLICIES, type OnEdit } from '../base/file-policy.ts';
 import { newPeerId } from '../base/new-peer-id.ts';
 import type { PeerLink, PeerLinkEvents, PeerListener, PeerTransport } from '../base/transport/peer-transport.ts';
 import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
@@ -57,11 +58,8 @@ export interface DownloadManagerOptions {
   readonly encryption?: EncryptionMode | undefined;
   /** Peers of one content that receive data at the same time. */
   readonly uploadSlots?: number;
-  /**
-   * Pauses a download if the user has edited one of its files since. By default it is restored at the start, which the
-   * user of a single command expects, but not the user of a peer that resumes everything by itself.
-   */
-  readonly keepsEdits?: boolean | undefined;
+  /** True for a peer that resumes everything by itself. It never restores an edited file unasked. */
+  readonly remembers?: boolean | undefined;
   /** Bytes per second. Default: no limit. */
   readonly uploadRate?: number;
   readonly downloadRate?: number;
@@ -259,7 +257,7 @@ export class DownloadManager implements ContentHost {
     await options.beforeOpening?.(options.metainfo);
     const opened = await this.#filesQueue.run(sha1, () => this.#openFiles(content, options));
     if (!opened || content.scope.isClosed) return undefined;
-    const { uploadSlots, keepsEdits } = this.#options;
+    const { uploadSlots } = this.#options;
     versions.opened(opened.version, opened.have.isFull);
     return new Download({
       info: infoSavedAs(info, opened.savedAs, opened.renamed),
@@ -279,7 +277,7 @@ export class DownloadManager implements ContentHost {
         addPeers: (peers) => content.addPeers(peers.map((peer) => ({ ...peer, isHearsay: true, isWaiting: true }))),
       },
       webSeeds,
-      keepsEdits,
+      onEdit: choices?.onEdit ?? this.#defaultOnEdit(choices !== undefined),
       candidates,
       meet: (peers) => this.#meet(content, peers),
       interfaces: this.#options.localInterfaces,
@@ -363,6 +361,11 @@ export class DownloadManager implements ContentHost {
     await Promise.all(this.contents.all.map((content) => content.stopped()));
     await this.#filesQueue.drained();
     await this.storage.close().finally(() => this.scope.close());
+  }
+
+  #defaultOnEdit(isRequested: boolean): OnEdit {
+    if (!this.#options.remembers) return FILE_POLICIES.get.onEdit;
+    return FILE_POLICIES[isRequested ? 'get --background' : 'peer'].onEdit;
   }
 
   async #openFiles({ sha1, scope, versions }: PeerContent, options: AddOptions): Promise<OpenContent | undefined> {

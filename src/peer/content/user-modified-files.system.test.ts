@@ -21,7 +21,7 @@ const content = testContent(
 /** Downloads the content with a peer that resumes by itself. The seeder stays within reach. */
 async function finished(t: TestContext) {
   const source = await seeder(t, content);
-  let { manager, folder } = await peer(t, { keepsEdits: true });
+  let { manager, folder } = await peer(t, { remembers: true });
   const options = { metainfo: content.metainfo, folder, peers: [source.manager.address!] };
   const download = await manager.add({ ...options, choices: {} });
   await reached(download, 'seeding');
@@ -32,7 +32,7 @@ async function finished(t: TestContext) {
     path: (...names: string[]) => join(folder, 'content', ...names),
     async restart(): Promise<Download> {
       await manager.close();
-      ({ manager } = await peer(t, { folder, keepsEdits: true }));
+      ({ manager } = await peer(t, { folder, remembers: true }));
       const again = await manager.add(options);
       await again.settled();
       return again;

@@ -1,5 +1,3 @@
-import { hostname } from 'node:os';
-import { formatMagnet } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { PeerContent } from '../content/peer-content.ts';
@@ -35,6 +33,7 @@ import { closedError, PeerError, unknownContent } from './peer-error.ts';
 import type { PeerService, ServiceOptions } from './service/peer-service.ts';
 import type { Hash } from './service/shares.ts';
 import { type LocalGetOptions, startDownload, type TorrentBytes } from './start-download.ts';
+import { startShare } from './start-share.ts';
 import { StatusList, type StatusWatch } from './status-list.ts';
 import { isWebUrl } from './torrent-path.ts';
 import { type Asked, UserMemory, type UserMemoryOptions } from './user-memory.ts';
@@ -396,44 +395,8 @@ export class LocalPeer implements PeerControl {
     return this.#web?.sha1Of(id) ?? id;
   }
 
-  readonly #hash: Hash = async (path, options) => {
-    const { trackers = [], isPrivate = false, areCopies = false, exclude, followLinks, to, confirm, mirror } = options;
-    const { paths } = this.#peer;
-    const signal = this.#signal(options.signal);
-    const isPublic = !isPrivate && !to;
-    if (options.watch && !isPublic) throw new PeerError('BAD_REQUEST', 'a private content cannot be watched');
-    if (to?.length === 0) throw new PeerError('BAD_REQUEST', 'name at least one machine to send to');
-    if (to && trackers.length > 0) throw new PeerError('BAD_REQUEST', 'what is sent privately can have no trackers');
-    if (mirror && !to) throw new PeerError('BAD_REQUEST', 'only what is sent privately can be mirrored; give `to`');
-    if (options.keepEdits && !to)
-      throw new PeerError('BAD_REQUEST', 'only what is sent privately keeps edits; give `to`');
-    const mode = modeFrom({ mirror, keepEdits: options.keepEdits });
-    signal.throwIfAborted();
-    const known = to && this.deliveries.knownBefore();
-    const { onProgress } = options;
-    const onSecrets = to ? undefined : options.onSecrets;
-    const common = { exclude, followLinks, onSecrets, signal, ...(onProgress && { onProgress }) };
-    // Otherwise the next change would be published with the old options, and with files that the user has just
-    // excluded.
-    const isWatched = options.watch || (isPublic && paths.isWatched(path));
-    const { content, skipped, leftOut } = await (isWatched
-      ? paths.watch(path, { ...common, trackers })
-      : paths.share(path, {
-          ...common,
-          trackers: trackers.length > 0 ? [trackers] : [],
-          isPrivate,
-          areCopies,
-          sentBy: to && hostname(),
-        }));
-    const { infoHash, sha1, name = '', size = 0, tiers } = content;
-    if (to) await this.deliveries.deliver(content, to, mode, { confirm }, known);
-    return {
-      sha1,
-      skipped,
-      leftOut,
-      magnet: formatMagnet({ infoHash, name, size, trackers: tiers.flat(), peers: [] }),
-    };
-  };
+  readonly #hash: Hash = (path, options) =>
+    startShare(this.#peer, this.deliveries, path, { ...options, signal: this.#signal(options.signal) });
 
   async #shown(sha1: string): Promise<PeerContent> {
     return this.#existing((await this.#peer.paths.shown(sha1))?.sha1 ?? sha1);

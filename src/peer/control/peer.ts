@@ -34,7 +34,7 @@ export type PeerEvent =
 
 export interface PeerOptions
   extends DiscoveryOptions,
-    Omit<DownloadManagerOptions, 'transport' | 'keepsEdits' | 'isOwnAddress' | 'localInterfaces'> {
+    Omit<DownloadManagerOptions, 'transport' | 'isOwnAddress' | 'localInterfaces'> {
   /** Default: 0, which picks a free port. */
   readonly port?: number | undefined;
   /** Default: `both`. */
@@ -91,7 +91,6 @@ export class Peer {
     const manager = new DownloadManager({
       ...options,
       transport: discovery.transport,
-      keepsEdits: options.remembers,
       isOwnAddress: (host) => discovery.network.isOwnAddress(host),
       localInterfaces: () => discovery.network.interfaces.listening,
     });

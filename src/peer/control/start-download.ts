@@ -7,6 +7,7 @@ import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { fileFilter } from '../base/file-filter.ts';
+import { FILE_POLICIES, type OnEdit } from '../base/file-policy.ts';
 import { withAdvice, withGuesses } from '../content/missing-name.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { checkedName, findWanted, type WantedContent, wantedTorrent } from '../content/wanted-content.ts';
@@ -112,13 +113,13 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   };
   const lookUp = () => lookUpIn(peer.discovery.directory);
   const guessing = withGuesses(peer.discovery, isUpdate ? undefined : request.onWaiting);
-  let keepsEdits: true | undefined;
+  let onEdit: OnEdit | undefined;
   const find = async () => {
     const found = await (request.isRepeated ? lookUp() : lookUpIn(guessing));
     const name = saveAs ?? found.saveAs ?? (found.metainfo && visibleName(found.name!));
     const sha1 = formatInfoHash(found.infoHash);
     const isTaken = await request.take({ folder, sha1, savedAs: isUpdate ? name : undefined });
-    if (isTaken || (await wasFollowed(peer, sha1))) keepsEdits = true;
+    if (isTaken || (await wasFollowed(peer, sha1))) onEdit = FILE_POLICIES['get --background'].onEdit;
     return found;
   };
   const asked = { text, find, folder, peers, publisher, isAtomic, isFollowed, saveAs, signal };
@@ -129,16 +130,17 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   // Without patterns, also download the files that an earlier run left out.
   const choices = {
     ...choicesOf(request),
-    keepsEdits,
+    onEdit,
     wants: files ? fileFilter(files) : () => true,
   };
   const start = request.paused ? 'paused' : request.preview ? 'preview' : 'run';
   const isKnown = peer.contents.get(formatInfoHash(found.infoHash)) !== undefined;
+  const policy = FILE_POLICIES[isFollowed ? 'get --follow' : 'get --update'];
   const content = update
     ? await startUpdate(
         peer,
         { ...update, wanted },
-        { peers, choices, start, publisher, isAtomic, leavesEdits: isFollowed, onPlace: request.take },
+        { peers, choices, start, publisher, isAtomic, ...policy, onPlace: request.take },
         signal,
       )
     : await peer.contents.download(wanted, { folder, peers, choices, start, publisher });
@@ -217,7 +219,7 @@ async function continued(peer: Peer, request: Request, text: string, id: string)
     choices,
     start: paused ? 'paused' : 'run',
     isAtomic,
-    leavesEdits: true,
+    ...FILE_POLICIES['get --follow'],
   });
 }
 

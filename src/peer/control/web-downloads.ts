@@ -4,6 +4,7 @@
 import { resolve } from 'node:path';
 import type { Scope } from '../../runtime/scope.ts';
 import { Watchdog } from '../../runtime/watchdog.ts';
+import { FILE_POLICIES } from '../base/file-policy.ts';
 import { withoutSecrets } from '../base/web-url.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { STALL_MS } from '../content/stall.ts';
@@ -80,7 +81,8 @@ export class WebDownloads {
     if (asked instanceof Uint8Array) return { bytes: asked, called: shownUrl(url) };
     const folder = resolve(request.folder ?? this.#downloads);
     const paused = request.paused || request.preview;
-    const download = await this.#urls.add(asked, { ...request, folder, paused, keepsEarlier: request.givesUp });
+    const { onReplaced } = FILE_POLICIES[request.givesUp ? 'get URL' : 'get URL --background'];
+    const download = await this.#urls.add(asked, { ...request, folder, paused, onReplaced });
     return download.id;
   }
 

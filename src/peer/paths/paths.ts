@@ -2,6 +2,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { FILE_POLICIES } from '../base/file-policy.ts';
 import type { ResumeOptions } from '../content/content-list.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { WantedContent } from '../content/wanted-content.ts';
@@ -137,7 +138,7 @@ export class Paths {
       await updates.save(join(folder, sha1), undefined);
     };
     try {
-      const choices = { ...options.choices, keepsEdits: true };
+      const choices = { ...options.choices, onEdit: FILE_POLICIES['get --background'].onEdit };
       const content = await contents.download(wanted, { ...options, folder, choices, beforeOpening });
       // If the list had it already, nothing else would end the job, which would bring it back after a removal.
       const isBegun = !content.isStaged || content.download !== undefined || this.#updating(sha1) !== undefined;

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { Queue } from '../../runtime/queue.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
+import { FILE_POLICIES } from '../base/file-policy.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { WantedContent } from '../content/wanted-content.ts';
 import { unmountedError } from '../disk/mount-points.ts';
@@ -293,15 +294,15 @@ export class VersionedPath {
   }
 
   #nextVersion(sha1: string, stage: Stage, options: UpdateOptions): NextVersion {
-    const { choices, version, publisher, isAtomic, keepsReplaced, leavesEdits, trustsRecords } = options;
+    const { choices, version, publisher, isAtomic, onReplaced, onEdit, trustsRecords } = options;
     const { contents } = this.#parts;
     const from = this.#present;
     return {
       sha1,
       from,
       isAtomic,
-      keepsReplaced,
-      leavesEdits,
+      onReplaced,
+      onEdit,
       trustsRecords,
       onOpen: () => this.#stopWriting(),
       userModified: () => this.#listed(from)?.download?.userModified.map(({ index }) => index),
@@ -344,7 +345,7 @@ export class VersionedPath {
       const { infoHash, metainfo } = repaired.wanted;
       await this.#download(
         { infoHash, metainfo: metainfo!, trackers: [], peers: [] },
-        { choices: { leavesUserModified: true } },
+        { choices: { onEdit: FILE_POLICIES.peer.onEdit } },
       );
     }
     if (sha1 !== undefined) contents.tell(sha1);
@@ -441,7 +442,7 @@ export class VersionedPath {
 
   #download(wanted: WantedContent, options: Partial<UpdateOptions> = {}): Promise<PeerContent> {
     const { folder, savedAs: saveAs } = this.place;
-    const choices = { ...options.choices, keepsEdits: true };
+    const choices = { ...options.choices, onEdit: options.choices?.onEdit ?? FILE_POLICIES['get --background'].onEdit };
     return this.#parts.contents.download({ ...wanted, saveAs }, { ...options, folder, choices });
   }
 

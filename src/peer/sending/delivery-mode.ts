@@ -1,9 +1,18 @@
 // What a delivery does about an earlier one of the same path. README.md has the table.
 
+import { FILE_POLICIES } from '../base/file-policy.ts';
 import type { UpdateStyle } from '../store/stage/staged-update.ts';
 import type { Offer } from './offer-messages.ts';
 
 export type DeliveryMode = 'plain' | 'update' | 'mirror' | 'keep-edits' | 'follow';
+
+const COMMANDS = {
+  plain: 'send',
+  update: 'share --update',
+  mirror: 'send --mirror',
+  'keep-edits': 'send --keep-edits',
+  follow: 'get --follow',
+} as const;
 
 /** @param isPrivate true if the offer came through a channel. The fields of the other kind of offer do not count */
 export function modeOf({ follow, update, isMirror, keepsEdits }: Offer, isPrivate: boolean): DeliveryMode {
@@ -19,5 +28,5 @@ export function isExact(mode: DeliveryMode): boolean {
 }
 
 export function styleOf(mode: DeliveryMode): UpdateStyle {
-  return { keepsReplaced: !isExact(mode), leavesEdits: mode === 'keep-edits' };
+  return FILE_POLICIES[COMMANDS[mode]];
 }

@@ -3,6 +3,7 @@ import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
+import type { OnEdit } from '../base/file-policy.ts';
 import { type FileLayer, isSameState } from '../disk/file-layer.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import { ChunkRows } from './chunk-rows.ts';
@@ -203,21 +204,21 @@ export class ChunkStore {
    * Changes nothing if a file is in the way. `PossibleCopies` are judged later, by `put`.
    * @param overwrite allows replacing the user's files. Each one stays until its replacement is complete, and its
    *   correct chunks are copied
-   * @param keepsEdits whether files that the user has edited since they were downloaded count as the user's
+   * @param onEdit unless it is `restore`, edited files count as the user's
    * @returns chunks that are lost with the replaced files
    * @throws {FileError} as `surveyFiles`; {@link LostChunksError}
    */
-  claim(overwrite = false, keepsEdits = false): number[] {
+  claim(overwrite = false, onEdit: OnEdit = 'restore'): number[] {
     const { rows, own, edits, finalNames, isSequential, isWanted } = this.#parts;
     // The user may still restore a shared file that was changed. It is in the way only once a chunk for it arrives.
     if (own.isShared && !overwrite) return [];
-    const { ours, restored, replaced, dropped } = surveyFiles(this.#parts, this.#wanted, overwrite, keepsEdits);
+    const { ours, restored, replaced, dropped } = surveyFiles(this.#parts, this.#wanted, overwrite, onEdit);
     edits.unfinish();
     if (overwrite) own.mayCreate = true;
     const lost = replaceFiles(this.#parts, this.#writer, replaced, dropped);
     for (const index of ours) {
       if (overwrite && isWanted(index)) edits.forget(index);
-      edits.overrule(index, keepsEdits);
+      edits.overrule(index, onEdit);
       this.#writer.makeReady(index);
       const isNamedNow = isSequential && isWanted(index) && this.names.isPart(index) && !finalNames.isGivenUp(index);
       if (isNamedNow && !edits.lookAt(index)) finalNames.take(index);

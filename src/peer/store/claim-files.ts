@@ -1,5 +1,6 @@
 import { piecesOf } from '../../bittorrent/content-layout.ts';
 import type { Bitfield } from '../base/bitfield.ts';
+import type { OnEdit } from '../base/file-policy.ts';
 import { knownZeros } from '../base/zeros.ts';
 import { type FilePath, isSameState } from '../disk/file-layer.ts';
 import { LostChunksError } from './chunk-rows.ts';
@@ -31,7 +32,7 @@ export interface Survey {
  * @throws {FileError} FILE_EXISTS or FOLDER_EXISTS, for the first of the user's files that is in the way; CHANGED for a file
  * that was edited while the store was open, because nobody has asked to restore it
  */
-export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: boolean, keepsEdits: boolean): Survey {
+export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: boolean, onEdit: OnEdit): Survey {
   const { info, files, names, rows, own, edits, finalNames, possibleCopies } = store;
   const survey: Survey = { ours: [], restored: [], replaced: [], dropped: [] };
   possibleCopies.clear();
@@ -53,10 +54,10 @@ export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: bool
     }
     edits.lookAtNumbered(index);
     // Unverified bytes in a part are usually from a write that was cut off. The arriving chunk will tell.
-    const isLeftToGuard = isPart && keepsEdits && !overwrite && edits.isGuarded(index);
+    const isLeftToGuard = isPart && onEdit !== 'restore' && !overwrite && edits.isGuarded(index);
     const hasEdit = isLeftToGuard ? edits.isSpoiled(index) : edits.hasOtherBytes(index);
     const mayReplace = isWanted && (overwrite || (!isPart && finalNames.isGivenUp(index)));
-    if (hasEdit && (keepsEdits || (mayReplace && !isPart))) own.giveBack(index);
+    if (hasEdit && (onEdit !== 'restore' || (mayReplace && !isPart))) own.giveBack(index);
     const found = own.survey(index, mayReplace, isWanted, () => possibleCopies.admit(index));
     if (found === 'free') missing.push(path);
     else if (found === 'possible copy') unverified ??= index;

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ContentFile } from '../../bittorrent/content-layout.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
+import type { OnEdit } from '../base/file-policy.ts';
 import type { Storage } from '../store/storage.ts';
 import type { StoreError, UserModified } from '../store/threads/storage-messages.ts';
 import type { DownloadOptions } from './download-options.ts';
@@ -22,7 +23,7 @@ export interface FilesOwner extends Pick<DownloadStatus, 'info' | 'picker' | 'is
 export class DownloadFiles {
   readonly #owner: FilesOwner;
   readonly #storage: Storage;
-  readonly #keepsEdits: boolean;
+  readonly #onEdit: OnEdit;
   #unwanted: Bitfield;
   /** The choice that the store has. */
   #savedUnwanted: Bitfield;
@@ -38,11 +39,11 @@ export class DownloadFiles {
    */
   #hasRechecked = false;
 
-  constructor(owner: FilesOwner, { storage, choices, keepsEdits, unwanted }: DownloadOptions) {
+  constructor(owner: FilesOwner, { storage, choices, onEdit, unwanted }: DownloadOptions) {
     this.#owner = owner;
     this.#storage = storage;
-    this.#keepsEdits = choices?.keepsEdits ?? keepsEdits ?? false;
-    this.#isAsked = choices ? !choices.leavesUserModified : !this.#keepsEdits;
+    this.#onEdit = onEdit;
+    this.#isAsked = onEdit !== 'keep';
     this.#overwrite = choices?.overwrite ?? false;
     this.#unwanted = unwanted;
     this.#savedUnwanted = unwanted;
@@ -123,11 +124,11 @@ export class DownloadFiles {
   /** Makes sure that missing pieces can be written without damaging a user's file. */
   async claim(): Promise<void> {
     const { sha1, info, picker } = this.#owner;
-    const choices = { overwrite: this.#overwrite, keepsEdits: this.#keepsEdits, leavesUserModified: !this.#isAsked };
+    const choices = { overwrite: this.#overwrite, onEdit: this.#onEdit, isAsked: this.#isAsked };
     try {
       const { lost, restored, userModified } = await this.#storage.claim(sha1, choices);
       // An update that leaves edits does so whoever has asked for it.
-      if (userModified && !choices.leavesUserModified) this.#isAsked = false;
+      if (userModified && choices.isAsked) this.#isAsked = false;
       this.#setUserModified(userModified);
       this.#restored = restored.map((index) => info.files[index]);
       // The user agreed to replace these files only, not any that appear later.

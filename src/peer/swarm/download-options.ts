@@ -1,5 +1,6 @@
 import type { ContentFile } from '../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import type { OnEdit } from '../base/file-policy.ts';
 import type { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import type { Storage } from '../store/storage.ts';
 import type { OpenContent } from '../store/threads/storage-messages.ts';
@@ -21,10 +22,8 @@ export interface DownloadChoices {
    * run, or all files.
    */
   readonly wants?: ((file: ContentFile, index: number, all: readonly ContentFile[]) => boolean) | undefined;
-  /** See `DownloadManagerOptions`, which has the default. */
-  readonly keepsEdits?: boolean | undefined;
-  /** Does not ask for the files that the user has moved, deleted or edited in a finished download. */
-  readonly leavesUserModified?: boolean | undefined;
+  /** With `keep`, a finished download does not ask for moved or deleted files either. Default: that of `get`. */
+  readonly onEdit?: OnEdit | undefined;
 }
 
 /** What a `Download` starts with. The Download Manager gathers it, mostly from the storage. */
@@ -35,8 +34,7 @@ export interface DownloadOptions extends ConnectionsOptions, Omit<OpenContent, '
   readonly isOrigin: boolean;
   readonly storage: Storage;
   readonly choices?: DownloadChoices | undefined;
-  /** See `DownloadManagerOptions`. */
-  readonly keepsEdits?: boolean | undefined;
+  readonly onEdit: OnEdit;
   /** Versions on this disk that may have some of the missing bytes. */
   readonly earlier?: EarlierVersions | undefined;
   readonly manifestSetting: ManifestSetting;

@@ -133,7 +133,7 @@ describe('An edit to a file of an incomplete download', { concurrency: 8 }, () =
   });
 
   it('is not sent if an editor replaced the file during a pause, and stays until the user decides', async (t) => {
-    const at = await begun(t, content, { keepsEdits: true });
+    const at = await begun(t, content, { remembers: true });
     at.download.content.pause();
     await edit(at, 'a', 0, 'saved');
     await at.download.content.resume();
@@ -171,12 +171,12 @@ describe('An edit to a file of an incomplete download', { concurrency: 8 }, () =
     await assertStopped(at, 'CHANGED', 'a');
   });
 
-  for (const [keepsEdits, code] of [
+  for (const [remembers, code] of [
     [false, 'CHANGED'],
     [true, 'FILE_EXISTS'],
   ] as const) {
     it(`is found at the end if nobody reads it, and not overwritten: ${code}`, async (t) => {
-      const at = await begun(t, content, { keepsEdits });
+      const at = await begun(t, content, { remembers });
       await edit(at, 'a', 0);
       await offerAll(at);
       await assertStopped(at, code, 'a');
@@ -211,12 +211,12 @@ describe('An edit to a file of an incomplete download', { concurrency: 8 }, () =
   });
 
   it('is kept by the next run if that keeps edits, and otherwise restored with a report', async (t) => {
-    for (const keepsEdits of [true, false]) {
+    for (const remembers of [true, false]) {
       const first = await begun(t);
       await edit(first, 'a', 2 * PIECE);
       await first.manager.close();
-      const at = await scene(t, content, { folder: first.folder, keepsEdits });
-      if (keepsEdits) {
+      const at = await scene(t, content, { folder: first.folder, remembers });
+      if (remembers) {
         await offerAll(at);
         await assertStopped(at, 'FILE_EXISTS', 'a');
         assert.ok(hasNote(at, 'a'));

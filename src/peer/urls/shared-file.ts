@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { FILE_POLICIES } from '../base/file-policy.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { FileState } from '../disk/file-layer.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
@@ -65,7 +66,7 @@ export async function shareFile(parts: UrlParts, file: FileToShare, scope: Scope
     isDownload: true,
     areCopies: isOurs,
     isOrigin,
-    choices: { keepsEdits: true, leavesUserModified: true },
+    choices: { onEdit: FILE_POLICIES['get URL'].onEdit },
   });
   while (content.state === 'checking' && !content.scope.isClosed) await scope.sleep(OPENING_MS);
   // A peer has each content only once.

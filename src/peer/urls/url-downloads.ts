@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { Emitter } from '../../runtime/emitter.ts';
+import type { OnReplaced } from '../base/file-policy.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { checkedName } from '../content/wanted-content.ts';
 import { storableName } from '../disk/disk-names.ts';
@@ -51,8 +52,7 @@ export interface AddOptions {
   readonly overwrite?: boolean | undefined;
   readonly paused?: boolean | undefined;
   readonly isUnattended?: boolean | undefined;
-  /** True if the earlier downloads of this peer belong to the same command, so that none may be replaced. */
-  readonly keepsEarlier?: boolean | undefined;
+  readonly onReplaced?: OnReplaced | undefined;
 }
 
 /** The downloads of a peer from URLs. Each path has at most one. See the README. */
@@ -151,7 +151,7 @@ export class UrlDownloads {
       const name = usableName(folder, saveAs ?? fileNameOf(new URL(address.url)));
       const request = { address, sha256, isShared: share === true || !isPrivate(address), peers, isUnattended };
       const job = { folder, name, shownUrl: shownUrl(address.url), addedMs: scope.clock.unixMs(), request, isPaused };
-      const download = this.#at(join(folder, name), request, options.keepsEarlier) ?? this.#enterNew(job);
+      const download = this.#at(join(folder, name), request, options.onReplaced) ?? this.#enterNew(job);
       // Without ranges, a new start would lose all bytes.
       const isRepeated = download.state.name === 'running' && isDeepStrictEqual(download.job.request, request);
       if (isRepeated && !overwrite) reply.close();
@@ -175,9 +175,9 @@ export class UrlDownloads {
   }
 
   /** @throws {UrlError} IN_USE if it is busy with another file */
-  #at(path: string, { address, sha256 }: UrlRequest, keepsEarlier = false): UrlDownload | undefined {
+  #at(path: string, { address, sha256 }: UrlRequest, onReplaced?: OnReplaced): UrlDownload | undefined {
     const download = this.#byId.values().find((each) => each.path === path);
-    if (download && keepsEarlier) throw inUse(path);
+    if (download && onReplaced === 'refuse') throw inUse(path);
     const { request, isPaused } = download?.job ?? {};
     const isBusy = request && !isPaused && download?.state.name !== 'failed';
     if (isBusy && request.address.url !== address.url && (!sha256 || sha256 !== request.sha256)) throw inUse(path);

@@ -6,6 +6,7 @@ import { Emitter } from '../../../runtime/emitter.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { fileFilter } from '../../base/file-filter.ts';
+import { FILE_POLICIES } from '../../base/file-policy.ts';
 import type { Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { DAMAGED } from '../../swarm/damage-check.ts';
@@ -46,7 +47,7 @@ export interface FollowerParts extends FallbackParts {
 type Progress =
   | { readonly name: 'fetching' }
   /** The next step brings the files back to their version. */
-  | { readonly name: 'repairing'; readonly leavesEdits: boolean }
+  | { readonly name: 'repairing'; readonly command: 'resume' | 'get --follow' }
   /** `content` is undefined if the version arrived in an earlier run. */
   | { readonly name: 'whole'; readonly content: PeerContent | undefined };
 
@@ -125,7 +126,7 @@ export class Follower implements Policy {
   async restore(signal: AbortSignal): Promise<boolean> {
     await this.#lookAtFiles(signal, true);
     if (!this.#isStopped && !(this.#isThere && this.#content?.download?.userModified.length)) return false;
-    this.#progress = { name: 'repairing', leavesEdits: false };
+    this.#progress = { name: 'repairing', command: 'resume' };
     return true;
   }
 
@@ -258,7 +259,7 @@ export class Follower implements Policy {
     if (!this.#path || (this.#checked && this.#checked.reason === reason && !problem)) return;
     await this.#path.requireUpdatable(this.#saved.isAtomic);
     const wasAway = problem !== undefined || this.#content?.download === undefined;
-    if (wasAway && this.#isStopped) this.#progress = { name: 'repairing', leavesEdits: true };
+    if (wasAway && this.#isStopped) this.#progress = { name: 'repairing', command: 'get --follow' };
     this.#checked = { reason };
   }
 
@@ -356,10 +357,10 @@ export class Follower implements Policy {
     const trackers = first?.tiers.flat() ?? [];
     const neighbours = this.#swarm?.hints ?? [];
     const wanted = { infoHash: parseInfoHash(target.sha1), name, trackers, peers: [], neighbours };
-    const choices = { keepsEdits: true, ...(files && { wants: fileFilter(files) }) };
-    const leavesEdits = this.#progress.name !== 'repairing' || this.#progress.leavesEdits;
+    const choices = { wants: files && fileFilter(files) };
+    const policy = FILE_POLICIES[this.#progress.name === 'repairing' ? this.#progress.command : 'get --follow'];
     const publisher = version ? undefined : key;
-    const options: UpdateOptions = { peers, version, publisher, choices, isAtomic, leavesEdits };
+    const options: UpdateOptions = { peers, version, publisher, choices, isAtomic, ...policy };
     const isUpdate = path && (isAtomic || (await path.record()));
     signal.throwIfAborted();
     if (isUpdate) {

@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
+import { FILE_POLICIES } from '../../base/file-policy.ts';
 import { succession, type Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import type { WantedContent } from '../../content/wanted-content.ts';
@@ -93,7 +94,7 @@ export async function startUpdate(
     return await peer.contents.download(wanted, {
       ...options,
       folder,
-      choices: { ...options.choices, keepsEdits: true },
+      choices: { ...options.choices, onEdit: FILE_POLICIES['get --background'].onEdit },
     });
   const content = await (path === 'unknown'
     ? peer.paths.updateIn(folder, wanted, options)

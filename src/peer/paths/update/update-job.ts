@@ -36,7 +36,7 @@ export interface UpdateJob extends Omit<UpdateStyle, 'trustsRecords'> {
 /** As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead. */
 export function toResume(wanted: WantedContent, options: UpdateOptions): Omit<UpdateJob, 'folder'> {
   const { infoHash, name, trackers, metainfo } = wanted;
-  const { sent, version, publisher, isAtomic, leavesEdits } = options;
+  const { sent, version, publisher, isAtomic, onEdit } = options;
   if (sent) return {};
   return {
     magnet: formatMagnet({ infoHash, trackers, peers: [], ...(name !== undefined && { name }) }),
@@ -44,7 +44,7 @@ export function toResume(wanted: WantedContent, options: UpdateOptions): Omit<Up
     version: version && Buffer.from(encodeVersion(version)).toString('base64'),
     publisher,
     isAtomic,
-    leavesEdits,
+    onEdit,
   };
 }
 

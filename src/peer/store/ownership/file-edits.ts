@@ -2,6 +2,7 @@ import { piecesOf } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { LazySet } from '../../../runtime/lazy-collections.ts';
 import { Bitfield } from '../../base/bitfield.ts';
+import type { OnEdit } from '../../base/file-policy.ts';
 import type { FileLayer } from '../../disk/file-layer.ts';
 import type { ChunkRows, DoubtedChunks } from '../chunk-rows.ts';
 import type { KnownFiles } from '../database.ts';
@@ -196,9 +197,9 @@ export class FileEdits {
     if (!this.#store.rows.hasSuspects) this.#store.verified.setEdited(index, false);
   }
 
-  /** The missing chunks of a file will be written. Unless `keepsEdits`, they replace edits from before this run. */
-  overrule(index: number, keepsEdits: boolean): void {
-    if (!keepsEdits && !this.isFromThisRun(index)) this.#guarded.delete(index);
+  /** The missing chunks of a file will be written. With `restore`, they replace edits from before this run. */
+  overrule(index: number, onEdit: OnEdit): void {
+    if (onEdit === 'restore' && !this.isFromThisRun(index)) this.#guarded.delete(index);
     this.#spoiled.delete(index);
     this.#editedMeanwhile.delete(index);
     // The mark is saved, so the next run guards the file too.

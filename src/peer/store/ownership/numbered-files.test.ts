@@ -103,7 +103,7 @@ describe('On a disk that numbers its files anew', () => {
           disk.mount++;
           if (isTouched) for (const name of ['a', 'a-small', 'b']) touch(download, `content/${name}`);
           download.restart();
-          download.store.claim(false, run === 1);
+          download.store.claim(false, run === 1 ? 'pause' : 'restore');
           assert.deepEqual([...download.store.have], [2, 5]);
           stop(download, how);
         }

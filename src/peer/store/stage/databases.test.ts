@@ -59,9 +59,9 @@ for (const staysOpen of [false, true]) {
   describe(`A database that is published ${staysOpen ? 'with' : 'without'} its log`, () => {
     const [first, second] = published(staysOpen);
 
-    async function begin(leavesEdits = true) {
+    async function begin(onEdit = 'keep') {
       const place = new TestPlace(() => ({}));
-      place.style = { leavesEdits };
+      place.style = { onEdit };
       await place.update(lesson(first));
       place.suspects = [];
       return place;
@@ -75,10 +75,10 @@ for (const staysOpen of [false, true]) {
       assert.deepEqual([databasesIn(place.top), place.kept], [{ 'shop.db': 'ok 10 0' }, []]);
     });
 
-    for (const leavesEdits of [true, false]) {
+    for (const onEdit of ['keep', 'rename']) {
       for (const when of ['open', 'closed', 'opened in the last moment']) {
-        it(`keeps the rows of a student who has it ${when}, ${leavesEdits ? 'followed' : 'updated'}`, async () => {
-          const place = await begin(leavesEdits);
+        it(`keeps the rows of a student who has it ${when}, ${onEdit === 'keep' ? 'followed' : 'updated'}`, async () => {
+          const place = await begin(onEdit);
           let database = when === 'opened in the last moment' ? undefined : student(place);
           if (when === 'closed') database!.close();
           place.beforeSwitch = () => {
@@ -121,7 +121,7 @@ for (const staysOpen of [false, true]) {
       const disk = new DiskSteps(t);
       for (let [step, isHit] = [0, true]; isHit; step++) {
         const place = new TestPlace(() => disk.calls);
-        place.style = { leavesEdits: true };
+        place.style = { onEdit: 'keep' };
         await place.update(lesson(first));
         using _ = student(place);
         isHit = await disk.withMishap(step, 'kill', () => place.update(lesson(second)));
@@ -146,7 +146,7 @@ it('a log that the user has left behind is not taken for that of a new database'
 
 it('a journal of the user is no part of a text with the same name', async () => {
   const place = new TestPlace(() => ({}));
-  place.style = { leavesEdits: true };
+  place.style = { onEdit: 'keep' };
   await place.update(lesson({ lab: 'one', 'lab-journal': 'empty', travel: 'one' }));
   for (const name of ['lab-journal', 'travel-journal']) fs.writeFileSync(join(place.top, name), 'my notes');
   await place.update(lesson({ lab: 'two', 'lab-journal': 'empty', travel: 'two' }));

@@ -19,7 +19,7 @@ const many = (count: number): Files =>
 
 async function following(first: Files) {
   const place = new TestPlace(() => ({}));
-  place.style = { leavesEdits: true };
+  place.style = { onEdit: 'keep' };
   const folder = {
     place,
     publish: (files: Files) => place.update(versionOf(entriesOf(files))),
@@ -85,7 +85,7 @@ describe('An update that trusts its records', () => {
     const locked = new place.Locked(place.place, {});
     await locked.recover();
     const next = { sha1: formatInfoHash(info.infoHash), metainfo, manifest: undefined, unwanted: undefined };
-    const { have } = await locked.open(place.liveRecord(), { ...next, leavesEdits: true });
+    const { have } = await locked.open(place.liveRecord(), { ...next, onEdit: 'keep' });
     assert.equal(have[0], 0b1100_0000);
     const into = Buffer.alloc(PIECE_LENGTH);
     assert.throws(() => locked.read(0, into), { code: 'LOST_PIECES', pieces: [0] });
@@ -159,10 +159,10 @@ describe('A folder that was restored from a copy', () => {
 
 describe('A cache leaves no copy', () => {
   for (const cache of ['.DS_Store', 'sub/Thumbs.db', '__pycache__/a.cpython-311.pyc', 'a.pyc']) {
-    for (const leavesEdits of [true, false]) {
-      it(`${cache}, ${leavesEdits ? 'followed' : 'updated'}: if the user's programs have made it first, or rewritten it`, async () => {
+    for (const onEdit of ['keep', 'rename']) {
+      it(`${cache}, ${onEdit === 'keep' ? 'followed' : 'updated'}: if the user's programs have made it first, or rewritten it`, async () => {
         const { place, publish, write, files } = await following({ 'sub/a': 'a', '__pycache__/b.pyc': 'b' });
-        place.style = { leavesEdits };
+        place.style = { onEdit };
         for (const published of ['one', 'two']) {
           write(cache, 'by a program');
           await publish({ 'sub/a': 'a', '__pycache__/b.pyc': 'b', [cache]: published });

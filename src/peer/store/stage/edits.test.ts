@@ -9,7 +9,7 @@ type Files = Record<string, string>;
 
 async function following(first: Files) {
   const place = new TestPlace(() => ({}));
-  place.style = { leavesEdits: true };
+  place.style = { onEdit: 'keep' };
   const folder = {
     place,
     publish: (files: Files) => place.update(versionOf(entriesOf(files))),

@@ -57,7 +57,7 @@ for (const kind of DISK_KINDS) {
   }
 }
 
-for (const style of [{ isAtomic: true }, { keepsReplaced: true }]) {
+for (const style of [{ isAtomic: true }, { onReplaced: 'keep' }]) {
   test(`${Object.keys(style)}, kill at each step: the old version stays whole, and can come back`, async (t) => {
     const disk = new DiskSteps(t);
     for (let [step, isHit] = [0, true]; isHit; step++) {
@@ -74,7 +74,7 @@ for (const style of [{ isAtomic: true }, { keepsReplaced: true }]) {
       const published = new Set(NEW.values());
       const replaced = [...OLD].filter(([, text]) => text !== FOLDER && !published.has(text));
       const kept = new Map(visible.flatMap(filesIn).filter(([, text]) => text !== FOLDER));
-      assert.deepEqual(kept, new Map(style.keepsReplaced ? replaced : []));
+      assert.deepEqual(kept, new Map(style.onReplaced === 'keep' ? replaced : []));
       await place.revert();
       assert.deepEqual([readEntries(place.top), place.kept], [OLD, []]);
       deleteTree(place.place.folder);

@@ -167,14 +167,14 @@ export class Stage {
   /** @returns also the manifest, which a repair has from the start */
   async open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent & Pick<VersionRecord, 'manifest'>> {
     const { sha1, metainfo } = wanted;
-    const { from, onOpen, wants, isAtomic, keepsReplaced, leavesEdits, trustsRecords, userModified } = this.#next!;
+    const { from, onOpen, wants, isAtomic, onReplaced, onEdit, trustsRecords, userModified } = this.#next!;
     await onOpen?.();
     const suspects = trustsRecords ? userModified() : undefined;
     const old = from === undefined ? undefined : await this.#options.writing.call('liveRecord', from, suspects);
     const same = from === sha1 ? old : undefined;
     const unwanted = wants && unwantedFiles(readMetainfo(metainfo).info, wants).bytes;
     const next = { sha1, metainfo, manifest: same?.manifest, renamed: same?.renamed, unwanted };
-    const style = { isAtomic, keepsReplaced, leavesEdits };
+    const style = { isAtomic, onReplaced, onEdit };
     const opened = await this.#call(
       'open',
       moving([old, { ...next, ...style }], ...(old && !same ? bytesIn(old) : [])),
@@ -199,9 +199,9 @@ export class Stage {
 
   /** Nothing is in the way of an update, because it keeps the user's files under other names. */
   async claim(): Promise<ClaimedFiles> {
-    const { requireReady, leavesEdits } = this.#next!;
+    const { requireReady, onEdit } = this.#next!;
     await requireReady();
-    return { lost: [], restored: [], userModified: leavesEdits ? await this.call('userModified') : undefined };
+    return { lost: [], restored: [], userModified: onEdit === 'keep' ? await this.call('userModified') : undefined };
   }
 
   /** Finishes a switch that has failed. @returns as `isStaged` */

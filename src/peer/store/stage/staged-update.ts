@@ -3,6 +3,7 @@ import { dirname, join, relative } from 'node:path';
 import { piecesOf } from '../../../bittorrent/content-layout.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { wantedPieces } from '../../base/file-choice.ts';
+import type { OnEdit, OnReplaced } from '../../base/file-policy.ts';
 import { applyAttributes } from '../../disk/disk-attributes.ts';
 import { type AttributeName, FileError } from '../../disk/file-layer.ts';
 import type { IsHole, PunchHole } from '../../disk/holes.ts';
@@ -42,16 +43,13 @@ export interface UpdateStyle {
    * stays one.
    */
   readonly isAtomic?: boolean | undefined;
-  /** Moves the files that it replaces or deletes to a visible folder, where they stay. */
-  readonly keepsReplaced?: boolean | undefined;
-  /**
-   * Leaves the user's edits in the files that the publisher has not changed. A version of `isAtomic` is whole all the
-   * same.
-   */
-  readonly leavesEdits?: boolean | undefined;
+  /** Default: `rename`. A version of `isAtomic` is whole even with `keep`. */
+  readonly onEdit?: Extract<OnEdit, 'rename' | 'keep'> | undefined;
+  /** Default: `discard`. */
+  readonly onReplaced?: Extract<OnReplaced, 'keep' | 'discard'> | undefined;
   /**
    * The caller hears when files of the open version change, and has them verified. So the update looks only at the
-   * files that differ between the versions, or are known to be edited. It counts only with `leavesEdits`.
+   * files that differ between the versions, or are known to be edited. It counts only if edits are kept.
    */
   readonly trustsRecords?: boolean | undefined;
 }
@@ -90,7 +88,7 @@ export class StagedUpdate {
     this.#live = new LiveFiles(this.liveFolder, calls.isHole);
     ({ old: this.old, next: this.next } = bothVersions(place, options.old, next, this.#live));
     // Without the old modes and times, nothing would show which files keep theirs.
-    const mayTrust = this.#leavesEdits && this.old.record.isApplied && this.old.manifestBytes !== undefined;
+    const mayTrust = this.#editsStay && this.old.record.isApplied && this.old.manifestBytes !== undefined;
     this.#delta = new Delta(this.old, this.next, mayTrust ? options.old?.suspects : undefined);
     // A version of `--atomic` has a folder of its own, where no file of another one is.
     const companions = this.#isAtomic ? [] : this.#delta.companions;
@@ -148,7 +146,7 @@ export class StagedUpdate {
     const { next, files } = this;
     const canTell = next.manifestBytes !== undefined || next.sha1 === this.old.sha1;
     const left =
-      this.#leavesEdits && canTell
+      this.#editsStay && canTell
         ? this.#delta.indexes.filter(
             (index) => this.#databases.hasOnlyOwnEdit(index) ?? this.old.hasOnlyOwnEdit(next, index),
           )
@@ -272,8 +270,8 @@ export class StagedUpdate {
     return disks.folderFor(origin) === disks.folderFor(path) && isPublishers(old.ownerOf(oldIndex, seen));
   }
 
-  get #leavesEdits(): boolean {
-    return this.#options.next.leavesEdits === true && !this.#isAtomic;
+  get #editsStay(): boolean {
+    return this.#options.next.onEdit === 'keep' && !this.#isAtomic;
   }
 
   #plan(): ChangePlan {
@@ -332,7 +330,7 @@ export class StagedUpdate {
     const isNewFolder = this.#isAtomic && (!isRepair || changedPaths(planned).length > 0);
     const retired = former === undefined ? retiredBy(change) : (versions.marksOf(former) ?? []);
     const keptIn =
-      this.#options.next.keepsReplaced && retiredBy(change).length > 0
+      this.#options.next.onReplaced === 'keep' && retiredBy(change).length > 0
         ? work.visiblePath(old.info.isFolder)
         : undefined;
     const foreign = indexesThat((where) => where === 'live').filter((at) => !plan.isMade(at));

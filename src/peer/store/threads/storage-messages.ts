@@ -1,6 +1,7 @@
 import { CodedError } from '../../../runtime/coded-error.ts';
 import type { LogSettings } from '../../../runtime/logger.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
+import type { OnEdit } from '../../base/file-policy.ts';
 import type { SentBytes } from '../../base/zeros.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
 import type { FileCopies } from '../../disk/file-layer.ts';
@@ -182,10 +183,10 @@ export interface UserModified {
 export interface ClaimChoices {
   /** Allows replacing the user's files that are in the way. */
   readonly overwrite?: boolean;
-  /** Whether files that the user has edited since they were downloaded are in the way too. */
-  readonly keepsEdits?: boolean;
-  /** Leaves a finished download as the user has made it. Otherwise its missing chunks are wanted again. */
-  readonly leavesUserModified?: boolean;
+  /** Default: `restore`. With any other, an edited file is in the way too. */
+  readonly onEdit?: OnEdit;
+  /** False leaves a finished download as the user has made it. By default, its missing chunks are wanted again. */
+  readonly isAsked?: boolean;
 }
 
 export interface ClaimedFiles {

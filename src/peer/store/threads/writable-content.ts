@@ -162,17 +162,17 @@ export class WritableContent {
     this.parts.files.close();
   }
 
-  *#claim({ overwrite, keepsEdits, leavesUserModified }: ClaimChoices): Steps<ReturnType<WritingCalls['claim']>> {
+  *#claim({ overwrite, onEdit, isAsked = true }: ClaimChoices): Steps<ReturnType<WritingCalls['claim']>> {
     const { store, applied, requireDisks } = this.parts;
     requireDisks();
-    const userModified = leavesUserModified ? store.userModified() : undefined;
+    const userModified = isAsked ? undefined : store.userModified();
     if (userModified) return { lost: [], restored: [], userModified, news: store.takeNews() };
     this.#mustCheckSpace = applied !== undefined && !store.have.isFull;
     // Only the manifest shows all holes of a sparse file. Without one, the first write checks: it may have come by
     // then.
     if (this.#mustCheckSpace && (yield* applied!.chunks())) yield* this.#checkSpace();
     if (applied) yield* applied.prepare();
-    return { lost: store.claim(overwrite, keepsEdits), restored: store.restored, news: store.takeNews() };
+    return { lost: store.claim(overwrite, onEdit), restored: store.restored, news: store.takeNews() };
   }
 
   *#checkSpace(): Steps {

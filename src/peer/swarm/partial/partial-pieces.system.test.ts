@@ -112,7 +112,7 @@ describe('A follower with a user-modified file passes on the other files of its 
     await notice(holder, held, 1);
     await holder.manager.close();
     edit(holder, 'd');
-    const again = await peer(t, { folder: holder.folder, keepsEdits: true });
+    const again = await peer(t, { folder: holder.folder, remembers: true });
     await reached(await again.manager.add({ metainfo: version.metainfo, folder: holder.folder }), 'seeding');
     await assertPassedOn(await beginLate(again));
   });

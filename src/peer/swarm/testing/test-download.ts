@@ -57,7 +57,7 @@ export interface SceneOptions {
   readonly folder?: string;
   /** Default: the system's clock, and a store without threads. */
   readonly scope?: Scope;
-  readonly keepsEdits?: boolean;
+  readonly remembers?: boolean;
   readonly choices?: DownloadChoices;
   /** Bytes per second. */
   readonly downloadRate?: number;
@@ -66,12 +66,12 @@ export interface SceneOptions {
 /** Starts a download in a network of test peers, and waits until it has hashed its files. */
 export async function scene(t: TestContext, given: TestContent = content, options: SceneOptions = {}): Promise<Scene> {
   const network = new MemoryPeerNetwork();
-  const { folder = temporaryFolder(), keepsEdits, choices, downloadRate = Number.POSITIVE_INFINITY } = options;
+  const { folder = temporaryFolder(), remembers, choices, downloadRate = Number.POSITIVE_INFINITY } = options;
   const manager = new DownloadManager({
     dataFolder: join(folder, 'data'),
     transport: network.transport('us'),
     scope: options.scope ?? inProcessScope(),
-    keepsEdits,
+    remembers,
     downloadRate,
   });
   t.after(() => manager.close());

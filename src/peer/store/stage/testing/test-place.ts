@@ -75,7 +75,7 @@ export class TestPlace {
       if (manifest) locked.saveManifest(manifest);
       const have = Bitfield.fromWire(opened.have, info.pieceCount);
       const doubtful = Bitfield.fromWire(opened.doubtful, info.pieceCount);
-      const spared = new Set(this.style.leavesEdits ? locked.userModified().pieces : []);
+      const spared = new Set(this.style.onEdit === 'keep' ? locked.userModified().pieces : []);
       this.work = { hashed: doubtful.count, fetched: 0 };
       for (let pieces = [...Bitfield.full(info.pieceCount)].filter((piece) => !have.has(piece)); ; ) {
         for (const piece of pieces) {

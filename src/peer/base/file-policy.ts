@@ -1,0 +1,45 @@
+// Users work in the files that they have downloaded. Each command therefore answers two questions: what happens to a
+// file that the user has edited, and what happens to a file that a new version replaces or deletes. All answers are in
+// the table below. Only `--overwrite` overrules them.
+
+export type OnEdit =
+  /** The published bytes replace an edit from before this run, and the command names the file. */
+  | 'restore'
+  /** The download pauses until the user decides. */
+  | 'pause'
+  /** The edited file gets another name, and the published one takes its place. */
+  | 'rename'
+  /** The edit stays where it is. It is renamed only if a new version changes that file too. */
+  | 'keep';
+
+export type OnReplaced =
+  /** Nothing of an earlier download is replaced. */
+  | 'refuse'
+  /** The files move to a visible folder, where they stay. */
+  | 'keep'
+  /** The files are given up. After an update, `get --previous` can bring them back until the next one. */
+  | 'discard';
+
+export interface FilePolicy {
+  readonly onEdit: OnEdit;
+  readonly onReplaced: OnReplaced;
+}
+
+export const FILE_POLICIES = {
+  get: { onEdit: 'restore', onReplaced: 'refuse' },
+  /** Also for an update or a delivery that finds no earlier version, and for a folder that was followed. */
+  'get --background': { onEdit: 'pause', onReplaced: 'refuse' },
+  'get --update': { onEdit: 'rename', onReplaced: 'discard' },
+  'get --follow': { onEdit: 'keep', onReplaced: 'discard' },
+  /** Two URLs of one command must not end at the same path. */
+  'get URL': { onEdit: 'keep', onReplaced: 'refuse' },
+  'get URL --background': { onEdit: 'keep', onReplaced: 'discard' },
+  /** For a followed path. */
+  resume: { onEdit: 'rename', onReplaced: 'discard' },
+  /** For a download that the peer opens again by itself. */
+  peer: { onEdit: 'keep', onReplaced: 'refuse' },
+  send: { onEdit: 'rename', onReplaced: 'keep' },
+  'send --keep-edits': { onEdit: 'keep', onReplaced: 'keep' },
+  'send --mirror': { onEdit: 'rename', onReplaced: 'discard' },
+  'share --update': { onEdit: 'rename', onReplaced: 'discard' },
+} as const satisfies Record<string, FilePolicy>;

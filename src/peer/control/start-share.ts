@@ -1,0 +1,52 @@
+// What `share` and `send` start: the next version of a local path, and perhaps its watching or its delivery.
+
+import { hostname } from 'node:os';
+import { formatMagnet } from '../../bittorrent/magnet.ts';
+import type { Deliveries } from './deliveries/deliveries.ts';
+import { modeFrom } from './deliveries/delivery-request.ts';
+import type { Peer } from './peer.ts';
+import type { ShareOptions } from './peer-control.ts';
+import { PeerError } from './peer-error.ts';
+import type { Hash, TorrentChoices } from './service/shares.ts';
+
+type Request = ShareOptions & TorrentChoices & { readonly signal: AbortSignal };
+
+/** @throws {PeerError} BAD_REQUEST; as `Paths.share` and `Deliveries.deliver` */
+export async function startShare(peer: Peer, deliveries: Deliveries, path: string, options: Request): ReturnType<Hash> {
+  const { trackers = [], isPrivate = false, areCopies = false, exclude, followLinks, to, confirm, mirror } = options;
+  const { paths } = peer;
+  const { signal } = options;
+  const isPublic = !isPrivate && !to;
+  if (options.watch && !isPublic) throw new PeerError('BAD_REQUEST', 'a private content cannot be watched');
+  if (to?.length === 0) throw new PeerError('BAD_REQUEST', 'name at least one machine to send to');
+  if (to && trackers.length > 0) throw new PeerError('BAD_REQUEST', 'what is sent privately can have no trackers');
+  if (mirror && !to) throw new PeerError('BAD_REQUEST', 'only what is sent privately can be mirrored; give `to`');
+  if (options.keepEdits && !to)
+    throw new PeerError('BAD_REQUEST', 'only what is sent privately keeps edits; give `to`');
+  const mode = modeFrom({ mirror, keepEdits: options.keepEdits });
+  signal.throwIfAborted();
+  const known = to && deliveries.knownBefore();
+  const { onProgress } = options;
+  const onSecrets = to ? undefined : options.onSecrets;
+  const common = { exclude, followLinks, onSecrets, signal, ...(onProgress && { onProgress }) };
+  // Otherwise the next change would be published with the old options, and with files that the user has just
+  // excluded.
+  const isWatched = options.watch || (isPublic && paths.isWatched(path));
+  const { content, skipped, leftOut } = await (isWatched
+    ? paths.watch(path, { ...common, trackers })
+    : paths.share(path, {
+        ...common,
+        trackers: trackers.length > 0 ? [trackers] : [],
+        isPrivate,
+        areCopies,
+        sentBy: to && hostname(),
+      }));
+  const { infoHash, sha1, name = '', size = 0, tiers } = content;
+  if (to) await deliveries.deliver(content, to, mode, { confirm }, known);
+  return {
+    sha1,
+    skipped,
+    leftOut,
+    magnet: formatMagnet({ infoHash, name, size, trackers: tiers.flat(), peers: [] }),
+  };
+}

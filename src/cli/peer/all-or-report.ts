@@ -1,5 +1,8 @@
+// A command may name several items. One that fails does not stop the others, and the exit code reports it.
+
 import { CommandError } from '../command-error.ts';
-import { printError, printJson } from '../terminal/output.ts';
+import { errorLines, printError, printJson } from '../terminal/output.ts';
+import type { TransferView } from './view/transfer-view.ts';
 
 /**
  * Runs all jobs and waits for them. If one of several fails, its error is reported immediately and the others continue.
@@ -30,4 +33,11 @@ export async function allOrReport(
 export function printFailure({ code = 'INTERNAL', message }: Error & { code?: string }, json: boolean): void {
   printError(`swarmkeeper: ${message}`);
   if (json) printJson({ event: 'error', code, message });
+}
+
+/** The same for a command that shows transfers. */
+export function tellFailure(error: Error & { code?: string }, view: TransferView): void {
+  const [first, ...more] = errorLines(error);
+  view.warn(first, ...more);
+  view.say([], { event: 'error', code: error.code ?? 'INTERNAL', message: error.message });
 }

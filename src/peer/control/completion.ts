@@ -1,6 +1,6 @@
 // What "done" means for a download and for a share. Both implementations of `PeerControl` use it.
 
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { NEEDS_THE_USER } from '../paths/following/policy.ts';
@@ -16,11 +16,10 @@ import type {
   WaitOptions,
 } from './peer-control.ts';
 import { closedError, PausedError, PeerError } from './peer-error.ts';
+import { realFolder } from './peer-folder.ts';
 import { ProgressTimeout, type StallAfter } from './progress-timeout.ts';
 
 const PROGRESS_MS = 250;
-/** A peer nearby sends its list of files within this time. */
-const FILE_LIST_MS = 5_000;
 /** Between two searches for a publisher. */
 export const RETRY_MS = 2_000;
 const CANNOT_FOLLOW = new Set(['NO_VERSIONS', 'DISPUTED', 'OTHER_PUBLISHER']);
@@ -49,8 +48,7 @@ export function contentHandle(peer: PeerControl, download: StartedDownload, scop
     async completed(options = {}): Promise<CompleteContent> {
       const content = await seeding(peer, download, options, scope);
       if (files && !(await peer.files(content.sha1)).some(({ isWanted }) => isWanted)) {
-        const message = `${content.name} has no file that matches ${files.join(' or ')}; check --files`;
-        throw new PeerError('NO_SUCH_FILE', message);
+        throw noMatch(content.name, files);
       }
       const path = pathOf(content);
       if (publisher !== undefined && content.version?.key !== publisher) {
@@ -93,18 +91,20 @@ export async function isFromPublisher(download: ContentHandle, key: string, pare
 }
 
 /**
- * Waits until the patterns of a download are seen to match a file.
+ * Waits until a download has passed the checks of its start: nothing is in its way, and its patterns match a file.
  * @returns false if its list of files has not arrived in time. The download then keeps waiting
  * @throws as `ContentHandle.completed`
  */
-export async function checkFilePatterns(download: ContentHandle, parent: Scope): Promise<boolean> {
+export async function hasBegun(download: ContentHandle, patienceMs: number, parent: Scope): Promise<boolean> {
   const scope = parent.child();
   const end = () => void scope.close();
-  scope.after(FILE_LIST_MS, end);
+  scope.after(patienceMs, end);
   let isKnown = false;
-  const onProgress = ({ bytesLeft }: ContentStatus) => {
+  const onProgress = ({ state, bytesLeft, following, web }: ContentStatus) => {
     isKnown = bytesLeft !== null;
-    if (bytesLeft) end();
+    if (state === 'downloading' && bytesLeft !== 0 && web?.step !== 'asking') end();
+    // A later version may have files that match.
+    if (state === 'seeding' && following) end();
   };
   try {
     await download.completed({ signal: scope.signal, onProgress });
@@ -124,6 +124,21 @@ export function wantsNothing({ state, size, bytesDone, taken }: ContentStatus): 
 /** Returns where the file or folder of a content is, or will probably be. */
 export function pathOf({ folder, savedAs, name, sha1 }: ContentStatus): string {
   return join(folder, savedAs ?? name ?? sha1);
+}
+
+/** A peer has each content only once. @throws {PeerError} ELSEWHERE unless it has this one in the folder */
+export function requireInFolder(
+  content: { readonly sha1: string; readonly name: string | null | undefined; readonly folder: string },
+  folder: string,
+): void {
+  if (realFolder(content.folder) === realFolder(resolve(folder))) return;
+  const { sha1, name } = content;
+  const advice = `use it there, or first run \`swarmkeeper remove ${sha1}\``;
+  throw new PeerError('ELSEWHERE', `the peer already has ${name ?? sha1} in ${content.folder}; ${advice}`);
+}
+
+export function noMatch(name: string | null, patterns: readonly string[]): PeerError {
+  return new PeerError('NO_SUCH_FILE', `${name} has no file that matches ${patterns.join(' or ')}; check --files`);
 }
 
 /** Returns whether an error only means that nobody shares a content now. */
@@ -168,6 +183,15 @@ export async function sharedContent(
 ): Promise<SharedContent> {
   const { sha1 } = hashed;
   const first = await peer.status(sha1);
+  // A peer has each content once, so it would serve only what that download has.
+  const isPartial = !first.isShared && first.bytesDone !== first.size;
+  if (isPartial && realFolder(pathOf(first)) !== realFolder(resolve(path))) {
+    const problem = `the peer has an incomplete download of the same files in ${first.folder}`;
+    throw new PeerError(
+      'CANNOT_SHARE',
+      `${path} cannot be shared: ${problem}; first run \`swarmkeeper remove ${sha1}\``,
+    );
+  }
   const isPausedByUser = first.state === 'paused' && first.reason === null;
   if (isPausedByUser) await peer.resume(sha1);
   const { name, size, reason } = isPausedByUser ? await peer.status(sha1) : first;

@@ -1,21 +1,24 @@
-// `get` through the user's background peer.
+// `get` through the user's background peer. With --background, the command stays until the download has begun, so that
+// it fails for the same reasons as in the foreground.
 
-import { resolve } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
-import { checkFilePatterns, hasFailed, isFromPublisher, isUnshared } from '../../../peer/control/completion.ts';
+import { hasBegun, hasFailed, isFromPublisher, isUnshared, requireInFolder } from '../../../peer/control/completion.ts';
 import type { CompleteContent, ContentHandle, ContentStatus } from '../../../peer/control/peer-control.ts';
-import { realFolder } from '../../../peer/control/peer-folder.ts';
+import { PausedError } from '../../../peer/control/peer-error.ts';
 import { withoutSecrets } from '../../../peer/control/torrent-path.ts';
 import { Scope } from '../../../runtime/scope.ts';
-import { CommandError } from '../../command-error.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { peerSettings } from '../peer-settings.ts';
 import { stillPaused } from '../running/chosen-contents.ts';
-import { missingManifest } from '../view/missing-manifest.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { choicesOf, type GetOptions } from './get-choices.ts';
-import { tellDone, tellGuess, tellKept, tellWaiting } from './get-lines.ts';
+import { tellDone, tellGuess, tellKept, tellPaused, tellRemarks, tellWaiting } from './get-lines.ts';
+
+/** A peer nearby sends its list of files within this time. */
+const FILE_LIST_MS = 5_000;
+/** Nobody may have a sha1 or a magnet link now, and scripts add many of them. */
+const UNKNOWN_SOURCE_MS = 1_000;
 
 /**
  * Lets the running background peer do the work on a path that it has, and waits for it.
@@ -35,14 +38,13 @@ export async function getInBackground(
   await withBackgroundPeer(options, peerSettings(command, null, 'given'), async (peer) => {
     const startedMs = performance.now();
     const before = await peer.list();
-    const { download } = await handOver(peer, text, options, view);
+    const download = await handOver(peer, text, options, view);
     const onProgress = (status: ContentStatus) => view.stalls.update(status);
     const content = await download.completed({ signal, onProgress, timeoutMs: options.timeout });
     // That peer also remembers what it did for earlier commands.
     const earlier = before.find(({ sha1, state }) => sha1 === content.sha1 && state === 'seeding');
     const news = earlier ? since(earlier, content) : content;
-    if (news.isManifestMissing) view.warn(missingManifest(shownPath(news.path)));
-    tellKept(news, view);
+    tellRemarks(news, view);
     tellDone(news, performance.now() - startedMs, options, view);
   });
 }
@@ -56,26 +58,22 @@ function since(earlier: ContentStatus, content: CompleteContent): CompleteConten
 
 /** `get --background`. @throws as `handOver` */
 export async function addInBackground(peer: ConnectedPeer, text: string, options: GetOptions, view: TransferView) {
-  const added = await handOver(peer, text, options, view).catch((error) => {
+  const content = await begin(peer, text, options, view).catch((error) => {
+    if (error instanceof PausedError) throw reportPause(error.content, view);
     if (!options.follow || !isUnshared(error)) throw error;
     tellGuess(error, view);
   });
-  if (!added) {
+  if (!content) {
     await peer.awaitName({ ...choicesOf(options), name: text });
     const line = `Nobody shares ${text} yet; your peer waits for its publisher. See \`swarmkeeper list\``;
     return tellWaiting(line, text, options.output, view);
   }
-  const { download, content } = added;
   const { sha1, state, folder } = content;
-  // A later version of a followed folder may have such files.
-  if (options.files && !options.follow && !(await checkFilePatterns(download, Scope.root()))) {
-    view.warn(`no peer has sent the list of files of ${content.name ?? sha1} yet, so --files is not checked`);
-  }
   if (options.update || options.previous || options.atomic) tellKept(content, view);
   const job = options.follow ? 'keep its newest version in' : 'download it to';
   const outcome = state === 'seeding' && !options.follow ? 'is complete in' : `is added; your peer will try to ${job}`;
   const what = options.previous ? 'has its previous version again in' : outcome;
-  view.say([`${content.name ?? sha1} ${what} ${shownPath(folder)}; see \`swarmkeeper list\``], {
+  view.say([`${content.savedAs ?? content.name ?? sha1} ${what} ${shownPath(folder)}; see \`swarmkeeper list\``], {
     event: 'added',
     sha1,
     name: content.name,
@@ -84,23 +82,36 @@ export async function addInBackground(peer: ConnectedPeer, text: string, options
   });
 }
 
-/** Lets the user's peer download a content. @throws {CommandError} ELSEWHERE, PAUSED; {PeerError} OTHER_PUBLISHER */
+/** Hands a download over, and returns its status once it has begun. @throws as `handOver` and `hasBegun` */
+async function begin(
+  peer: ConnectedPeer,
+  text: string,
+  options: GetOptions,
+  view: TransferView,
+): Promise<ContentStatus> {
+  const download = await handOver(peer, text, options, view);
+  const isHash = /^(?:magnet:|[0-9a-f]{40}$)/i.test(text);
+  const patienceMs = isHash && !options.peer && !options.files ? UNKNOWN_SOURCE_MS : FILE_LIST_MS;
+  const isChecked = await hasBegun(download, patienceMs, Scope.root());
+  const content = await peer.status(download.sha1);
+  if (!isChecked && options.files && !options.follow) {
+    view.warn(`no peer has sent the list of files of ${content.name ?? content.sha1} yet, so --files is not checked`);
+  }
+  return content;
+}
+
+/** Lets the user's peer download a content. @throws {CommandError} PAUSED; {PeerError} ELSEWHERE, OTHER_PUBLISHER */
 async function handOver(
   peer: ConnectedPeer,
   text: string,
   options: GetOptions,
   view: TransferView,
-): Promise<{ readonly download: ContentHandle; readonly content: ContentStatus }> {
+): Promise<ContentHandle> {
   const download = await peer.get(text, choicesOf(options));
   const { sha1, warnings } = download;
   for (const warning of warnings) view.warn(warning);
   let content = await peer.status(sha1);
-  const name = content.name ?? sha1;
-  // A peer has each content only once.
-  if (realFolder(content.folder) !== realFolder(resolve(options.output))) {
-    const message = `the peer already has ${name} in ${content.folder}; use it there, or first run \`swarmkeeper remove ${sha1}\``;
-    throw new CommandError('ELSEWHERE', message);
-  }
+  requireInFolder(content, options.output);
   const { size, bytesDone, bytesLeft } = content;
   const isPartlyWanted = size !== null && bytesLeft !== null && bytesDone + bytesLeft < size;
   if (isPartlyWanted && !options.files && !options.previous && !options.follow) await peer.choose(sha1, [''], true);
@@ -108,10 +119,17 @@ async function handOver(
   const isUnchecked =
     options.publisher !== undefined && !(await isFromPublisher(download, options.publisher, Scope.root()));
   content = await peer.status(sha1);
-  if (hasFailed(content)) throw stillPaused(content);
+  if (hasFailed(content)) throw reportPause(content, view);
   if (isUnchecked)
-    view.warn(`no peer has ${name} yet, so its publisher is not checked; nothing is written before that`);
+    view.warn(
+      `no peer has ${content.name ?? sha1} yet, so its publisher is not checked; nothing is written before that`,
+    );
   // A download is also over if --files matches nothing.
   if (content.state === 'seeding') await download.completed();
-  return { download, content };
+  return download;
+}
+
+function reportPause(content: ContentStatus, view: TransferView): Error {
+  tellPaused(content, view);
+  return stillPaused(content);
 }

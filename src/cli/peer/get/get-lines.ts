@@ -5,6 +5,8 @@ import type { CompleteContent, ContentStatus } from '../../../peer/control/peer-
 import { shownPath } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { keptNews } from '../view/kept-lines.ts';
+import { missingManifest } from '../view/missing-manifest.ts';
+import { notCopiedLines } from '../view/not-copied-lines.ts';
 import { averageRate } from '../view/transfer-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import type { GetOptions } from './get-choices.ts';
@@ -59,4 +61,17 @@ export function tellDone(content: CompleteContent, ms: number, options: GetOptio
 
 export function tellKept({ update }: ContentStatus, view: TransferView): void {
   for (const { line, event } of update?.kept.map(keptNews) ?? []) view.say([line], event);
+}
+
+/** Names what a complete download lacks, and the user's files that it has renamed. */
+export function tellRemarks(content: CompleteContent, view: TransferView): void {
+  const path = shownPath(content.path);
+  if (content.isManifestMissing) view.warn(missingManifest(path));
+  for (const line of notCopiedLines(path, content.notCopied)) view.warn(line);
+  tellKept(content, view);
+}
+
+/** Tells programs that a problem has stopped a download. */
+export function tellPaused({ sha1, reason, reasonCode }: ContentStatus, view: TransferView): void {
+  view.say([], { event: 'paused', sha1, reason, code: reasonCode ?? undefined });
 }

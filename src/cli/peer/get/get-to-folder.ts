@@ -1,3 +1,6 @@
+// `get` with a peer in its own process. The command does what the background peer would do by itself: it waits for a
+// publisher or a disk, and shares the result. It also changes to a later version if the first one disappears.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { isUnshared, RETRY_MS } from '../../../peer/control/completion.ts';
@@ -8,18 +11,16 @@ import { SupersededError } from '../../../peer/control/superseded.ts';
 import { isWebUrl, withoutSecrets } from '../../../peer/control/torrent-path.ts';
 import { CommandError } from '../../command-error.ts';
 import { stopSignal } from '../../stop-signal.ts';
-import { errorLines, printJson, shownPath, watchedTerminal } from '../../terminal/output.ts';
-import { allOrReport } from '../all-or-report.ts';
+import { watchedTerminal } from '../../terminal/output.ts';
+import { allOrReport, tellFailure } from '../all-or-report.ts';
 import type { FollowingView } from '../following/following-view.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { peerSettings } from '../peer-settings.ts';
-import { missingManifest } from '../view/missing-manifest.ts';
-import { notCopiedLines } from '../view/not-copied-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
 import { choicesOf, type GetOptions } from './get-choices.ts';
 import { addInBackground, getInBackground } from './get-in-background.ts';
-import { tellDone, tellGuess, tellKept, tellWaiting } from './get-lines.ts';
+import { tellDone, tellGuess, tellPaused, tellRemarks, tellWaiting } from './get-lines.ts';
 import { checkTargetFolder } from './target-folder.ts';
 import { serveWaiting, tellOthersHow, UrlNews } from './url-news.ts';
 import { waitForTurn } from './wait-for-turn.ts';
@@ -36,7 +37,7 @@ export async function getToFolder(
   if (options.background) {
     const { withBackgroundPeer } = await import('../running/background-peer.ts');
     await withBackgroundPeer(options, peerSettings(command, null, 'given'), (peer, view) =>
-      forEach(wanted, options, view, (text) => addInBackground(peer, text, options, view)),
+      forEach(wanted, view, (text) => addInBackground(peer, text, options, view)),
     );
     return;
   }
@@ -73,7 +74,7 @@ async function getAll(
       else endTurn();
     }
   };
-  await forEach(wanted, options, view, (text) =>
+  await forEach(wanted, view, (text) =>
     getInTurn(text)
       .catch(async (error) => {
         if (error.code !== 'IN_BACKGROUND') throw error;
@@ -99,18 +100,9 @@ async function getAll(
 }
 
 /** @throws as `allOrReport` */
-function forEach(
-  wanted: readonly string[],
-  { json }: GetOptions,
-  view: TransferView,
-  get: (text: string) => Promise<void>,
-): Promise<void> {
+function forEach(wanted: readonly string[], view: TransferView, get: (text: string) => Promise<void>): Promise<void> {
   const jobs = wanted.map((text) => () => get(text));
-  return allOrReport(jobs, (error) => {
-    const [first, ...more] = errorLines(error);
-    view.warn(first, ...more);
-    if (json) printJson({ event: 'error', code: error.code ?? 'INTERNAL', message: error.message });
-  });
+  return allOrReport(jobs, (error) => tellFailure(error, view));
 }
 
 async function getOne(
@@ -154,16 +146,14 @@ async function getOne(
       request = await requestForSuccessor(peer, download.sha1, request, error);
     }
   }
-  const { sha1, name, path, isManifestMissing } = content;
+  const { sha1, name } = content;
   if (!versions) {
-    if (isManifestMissing) view.warn(missingManifest(shownPath(path)));
-    for (const line of notCopiedLines(shownPath(path), content.notCopied)) view.warn(line);
     for (const pattern of options.files ? peer.content(sha1).unmatched(options.files) : []) {
       view.warn(
         `${name} has no file that matches ${pattern}; --files cannot choose a link or an empty folder by itself`,
       );
     }
-    tellKept(content, view);
+    tellRemarks(content, view);
   }
   if (content.web?.isShared) view.show(peer.content(sha1));
   if (options.seed) view.watch(sha1);
@@ -230,8 +220,9 @@ const ADVICE: Readonly<Record<string, string>> = {
 };
 
 /** Tells programs that a problem has stopped a download, and returns the error for the user. */
-function reportPause({ sha1, name, reason, reasonCode, web }: ContentStatus, view: TransferView): CommandError {
-  view.say([], { event: 'paused', sha1, reason, code: reasonCode ?? undefined });
+function reportPause(content: ContentStatus, view: TransferView): CommandError {
+  const { sha1, name, reason, reasonCode, web } = content;
+  tellPaused(content, view);
   const again = reason?.endsWith('then resume') ? ' with the same command' : '; run the same command again to resume';
   const advice = ADVICE[reasonCode ?? ''] ?? again;
   // These reasons name the file or its URL, and nothing of it is left to resume.

@@ -1,17 +1,17 @@
-import { basename, dirname, join, resolve } from 'node:path';
+// The work of `share`: hashes each path, writes its torrent file, and adds the link and the offer that the user asked for.
+// If one of these steps fails, a path that was not shared before is withdrawn. Without --background, the command then
+// stays to serve the others.
+
+import { accessSync, constants, existsSync } from 'node:fs';
+import { basename, dirname, join, resolve, sep } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { LinkView } from '../../../api/peer/links/link-schemas.ts';
 import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { formatMagnet, parseMagnet } from '../../../bittorrent/magnet.ts';
+import { pathOf } from '../../../peer/control/completion.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
-import type {
-  ContentStatus,
-  Delivery,
-  PeerControl,
-  SharedContent,
-  ShareOptions as TorrentOptions,
-} from '../../../peer/control/peer-control.ts';
-import { peerFolder } from '../../../peer/control/peer-folder.ts';
+import type { ContentStatus, Delivery, SharedContent } from '../../../peer/control/peer-control.ts';
+import { peerFolder, realFolder } from '../../../peer/control/peer-folder.ts';
 import { withWebSeed } from '../../../peer/control/served-content.ts';
 import { systemReason } from '../../../runtime/files/file-problem.ts';
 import { makeFolder } from '../../../runtime/files/make-folder.ts';
@@ -19,30 +19,33 @@ import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import { CommandError } from '../../command-error.ts';
-import { stopSignal } from '../../stop-signal.ts';
 import { formatCommand } from '../../terminal/format-command.ts';
-import { printJson, shownPath } from '../../terminal/output.ts';
+import { shownPath } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
-import { allOrReport } from '../all-or-report.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
-import { peerSettings } from '../peer-settings.ts';
 import { PIPE } from '../pipe.ts';
 import { withPrivateFolder } from '../private-folder.ts';
-import { warningOfReplaced } from '../send/replaced-deliveries.ts';
 import { interrupted, SendToMachines } from '../send/send-to-machines.ts';
 import { tellHandedOver } from '../send/silent-machines.ts';
 import { sendingKey } from '../sending-key.ts';
+import { forEachPath, type SourcePeer, withSourcePeer } from '../source-peer.ts';
 import { saveStandardInput } from '../standard-input.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
-import { withPeer } from '../with-peer.ts';
 import { secretsWarning } from './secret-lines.ts';
 import type { ShareOptions } from './share-options.ts';
 
-/** Shares that the user's peer is asked for at the same time. It hashes fewer, and refuses a thousand. */
-const HANDED_OVER_TOGETHER = 8;
+/** What all paths of one command have in common. */
+type Sharing = SourcePeer & {
+  readonly options: ShareOptions;
+  /** The temporary file that stands for `-`, if any. */
+  readonly piped: string | undefined;
+  /** Undefined without --link. */
+  readonly link: ((sha1: string) => Promise<LinkView>) | undefined;
+  /** Shows the machines of --to. Undefined with --background. */
+  readonly machines?: SendToMachines | undefined;
+};
 
-/** The work of `share`, once its options are checked. */
 export async function sharePaths(
   paths: readonly string[],
   options: ShareOptions,
@@ -60,49 +63,23 @@ async function run(
   command: CommandUnknownOpts,
 ): Promise<void> {
   const key = options.to === undefined ? null : await sendingKey(options);
-  const signalled = stopSignal();
   const resolved = [...new Set(paths.map((path) => (path === PIPE ? piped! : resolve(path))))];
-  const stop = new AbortController();
-  void signalled.then(() => stop.abort());
-  const common = { options, piped, signal: stop.signal };
-  if (options.background) {
-    const { withBackgroundPeer } = await import('../running/background-peer.ts');
-    const settings = peerSettings(command, key, 'given');
-    await withBackgroundPeer({ ...options, signal: stop.signal }, settings, async (peer, view, port) => {
-      if (piped) await saveStandardInput(piped, stop.signal);
-      const sharing: Sharing = {
-        ...common,
-        peer,
-        view,
-        port,
-        // The temporary file ends with this command, so the peer needs a copy.
-        share: (path, choices) => (path === piped ? peer.upload(path, choices) : peer.share(path, choices)),
-        link: options.link && ((sha1) => peer.link(sha1, options.linkPort)),
-      };
-      await warningOfReplaced(peer, view, () => handOver(resolved, sharing));
-    });
-    return;
-  }
-  // Torrents are created anew each time, so the peer keeps nothing about them.
-  await withPeer(options, { command: 'share', keeps: 'nothing', downloads: '.', key }, async (peer, view) => {
-    if (piped) await saveStandardInput(piped, stop.signal);
+  if (options.torrents !== undefined) checkTorrentsFolder(resolve(options.torrents));
+  await withSourcePeer(options, command, key, async (source) => {
+    const { isOwn, peer, view, signal } = source;
+    if (piped) await saveStandardInput(piped, signal);
+    if (!isOwn) {
+      const link = options.link && ((sha1: string) => peer.link(sha1, options.linkPort));
+      return await shareAll(resolved, { ...source, options, piped, link });
+    }
     const { Links } = options.link ? await import('../../../api/peer/links/links.ts') : {};
-    const links =
-      Links &&
-      new Links(peer, { host: options.host, port: options.linkPort, onWarning: (message) => view.warn(message) });
-    const share = peer.share.bind(peer);
-    const link = links?.create.bind(links);
-    const machines =
-      options.to &&
-      new SendToMachines(
-        peer,
-        options.to,
-        view,
-        options.json === true,
-        options.watch ? 'follow' : options.wait ? 'wait' : 'offer',
-      );
+    const onWarning = (message: string) => view.warn(message);
+    const links = Links && new Links(peer, { host: options.host, port: options.linkPort, onWarning });
+    const purpose = options.watch ? 'follow' : options.wait ? 'wait' : 'offer';
+    const machines = options.to && new SendToMachines(peer, options.to, view, options.json === true, purpose);
+    if (!options.private) void warnOfNobody(peer, view, options);
     try {
-      await shareAll(resolved, { ...common, peer, view, port: peer.port, share, link }, machines, signalled);
+      await shareAll(resolved, { ...source, options, piped, link: links?.create.bind(links), machines });
     } finally {
       machines?.close();
       await links?.close();
@@ -110,102 +87,64 @@ async function run(
   });
 }
 
-/** What all paths of one command have in common. */
-interface Sharing<Peer extends PeerControl = PeerControl> {
-  readonly peer: Peer;
-  /** The peer's port for other peers. */
-  readonly port: number;
-  readonly view: TransferView;
-  readonly options: ShareOptions;
-  /** The temporary file that stands for `-`, if any. */
-  readonly piped: string | undefined;
-  readonly share: (path: string, options: TorrentOptions) => Promise<SharedContent>;
-  /** Undefined without --link. */
-  readonly link: ((sha1: string) => Promise<LinkView>) | undefined;
-  /** Cancels hashing. */
-  readonly signal: AbortSignal;
-}
-
-/** Shares the paths until the signal arrives. @param machines undefined if nothing is sent to other machines */
-async function shareAll(
-  paths: readonly string[],
-  sharing: Sharing<LocalPeer>,
-  machines: SendToMachines | undefined,
-  signalled: Promise<undefined>,
-): Promise<void> {
-  const { peer, view, options, signal } = sharing;
-  if (!options.private) void warnOfNobody(peer, view, options);
-  const shared = new Map<string, SharedContent>();
-  const versions = options.watch ? await showVersions(peer, view, options) : undefined;
-  const jobs = paths.map((path) => async () => {
+/** @throws {CommandError} INTERRUPTED; as `allOrReport` and `SendToMachines.everywhere` */
+async function shareAll(paths: readonly string[], sharing: Sharing): Promise<void> {
+  const { isOwn, peer, view, options, machines, signal, signalled } = sharing;
+  const versions = isOwn && options.watch ? await showVersions(peer, view, options) : undefined;
+  const before = await peer.list();
+  let first: SharedContent | undefined;
+  let delivery: Delivery | undefined;
+  const failure = await forEachPath(paths, sharing, async (path) => {
     const content = await hash(path, sharing);
-    await publish(path, content, sharing).catch(async (error) => {
-      await peer.remove(content.sha1);
+    const { sha1 } = content;
+    try {
+      await publishPresent(path, content, sharing);
+      if (versions) await versions.add(sha1);
+      else if (isOwn) {
+        view.show(peer.content(sha1));
+        view.watch(sha1);
+      }
+      if (options.to) delivery = await peer.offer(sha1, options.to, { follow: options.watch, update: options.update });
+    } catch (error) {
+      await withdrawIfNew(path, sha1, before, sharing);
       throw error;
-    });
-    shared.set(content.sha1, content);
-    if (versions) await versions.add(content.sha1);
-    else {
-      view.show(peer.content(content.sha1));
-      view.watch(content.sha1);
     }
-    await machines?.send(content, options.update);
-  });
-  let failure: Error | undefined;
-  await allOrReport(jobs, (error) => report(error, sharing)).catch((error: Error) => {
-    failure = error;
+    machines?.follow(content);
+    first ??= content;
   });
   if (signal.aborted && options.wait) throw interrupted();
-  if (signal.aborted) return;
-  // Keep sharing what succeeded; the exit code reports the failures.
-  const [first] = shared.values();
-  if (first) {
-    // Machines named by --to need no command.
-    if (!options.private && !machines) tellHowToGet(first, sharing);
-    if (machines) view.hint(PUBLIC_HINT);
-    await Promise.race([
-      options.wait ? machines!.everywhere(signalled, options.timeout) : signalled,
-      nothingIsShared(peer),
-    ]);
+  if (signal.aborted && isOwn) return;
+  if (signal.aborted && failure) {
+    throw new CommandError('INTERRUPTED', 'not everything is shared; `swarmkeeper list` shows what is');
+  }
+  if (!first) throw failure;
+  if (delivery && !isOwn) await tellHandedOver(delivery, view);
+  if (options.to) view.hint(PUBLIC_HINT);
+  else if (!options.private) tellHowToGet(first, sharing);
+  if (isOwn) {
+    const ended = options.wait ? machines!.everywhere(signalled, options.timeout) : signalled;
+    await Promise.race([ended, nothingIsShared(peer)]);
   }
   if (failure) throw failure;
 }
 
-/**
- * Lets the user's peer share the paths, and resolves once it does.
- * @throws {CommandError} INTERRUPTED; as `allOrReport`
- */
-async function handOver(paths: readonly string[], sharing: Sharing): Promise<void> {
-  const { peer, view, options, signal } = sharing;
-  let delivery: Delivery | undefined;
-  let first: SharedContent | undefined;
-  const jobs = paths.map((path) => async () => {
-    const content = await hash(path, sharing);
-    await publishPresent(path, content, sharing);
-    const { trackers } = parseMagnet(content.magnet);
-    if (options.announce?.some((url) => !trackers.includes(url))) {
-      view.warn(
-        `the peer already had ${content.name} without the trackers of --announce; remove it first to change them`,
-      );
-    }
-    if (options.to)
-      delivery = await peer.offer(content.sha1, options.to, { follow: options.watch, update: options.update });
-    first ??= content;
-  });
-  await allOrReport(jobs, (error) => report(error, sharing), HANDED_OVER_TOGETHER).catch((error) => {
-    if (!signal.aborted) throw error;
-    throw new CommandError('INTERRUPTED', 'not everything is shared; `swarmkeeper list` shows what is');
-  });
-  if (delivery) await tellHandedOver(delivery, view);
-  if (!first || options.private) return;
-  if (options.to) view.hint(PUBLIC_HINT);
-  else tellHowToGet(first, sharing);
-}
-
-function report(error: Error & { code?: string }, { view, options, signal }: Sharing): void {
-  if (signal.aborted) return;
-  view.warn(error.message);
-  if (options.json) printJson({ event: 'error', code: error.code ?? 'INTERNAL', message: error.message });
+/** @param before the peer's contents before this command */
+async function withdrawIfNew(
+  path: string,
+  sha1: string,
+  before: readonly ContentStatus[],
+  { peer, view, piped }: Sharing,
+): Promise<void> {
+  try {
+    const content = await peer.status(sha1);
+    const isEarlier = (each: ContentStatus) =>
+      pathOf(each) === pathOf(content) && each.sentBy === undefined && each.isPrivate === content.isPrivate;
+    if (before.some(isEarlier)) view.warn(`${shownPath(path)} was in your peer's list before, so it stays shared`);
+    // The running peer has its own copy of the standard input.
+    else await peer.remove(sha1, { deleteFiles: path === piped });
+  } catch (error) {
+    view.warn(`cannot withdraw ${shownPath(path)}: ${(error as Error).message}`);
+  }
 }
 
 const PUBLIC_HINT =
@@ -218,13 +157,22 @@ function tellHowToGet({ name }: SharedContent, { view, piped, options: { watch, 
   view.hint(`Next: run \`${get}\` on another machine`);
 }
 
-async function hash(path: string, { share, view, options, signal }: Sharing): Promise<SharedContent> {
+async function hash(path: string, { isOwn, peer, view, options, piped, signal }: Sharing): Promise<SharedContent> {
   const row = view.hashing(basename(path));
   const { exclude, followLinks, watch } = options;
   const choices = { trackers: options.announce, isPrivate: options.private, exclude, followLinks, watch };
   const onSecrets = secretsWarning(path, exclude ?? [], view);
-  const content = await share(path, { ...choices, onSecrets, onProgress: row.progress, signal }).finally(row.end);
+  const request = { ...choices, onSecrets, onProgress: row.progress, signal };
+  // The temporary file ends with this command, so the running peer needs a copy.
+  const shared = path === piped && !isOwn ? peer.upload(path, request) : peer.share(path, request);
+  const content = await shared.finally(row.end);
   tellLeftOut(path, content, view);
+  const { trackers } = parseMagnet(content.magnet);
+  if (!isOwn && options.announce?.some((url) => !trackers.includes(url))) {
+    view.warn(
+      `the peer already had ${content.name} without the trackers of --announce; remove it first to change them`,
+    );
+  }
   return content;
 }
 
@@ -237,7 +185,11 @@ async function publish(path: string, content: SharedContent, sharing: Sharing): 
   const { sha1, name, size, magnet } = content;
   const { torrents } = options;
   const torrent = torrentPath(sha1, options);
-  const { number: version, key } = (await peer.status(sha1)).version ?? {};
+  const status = await peer.status(sha1);
+  const { number: version, key } = status.version ?? {};
+  if (path !== piped && realFolder(pathOf(status)) !== realFolder(path)) {
+    view.warn(`${shownPath(path)} equals ${shownPath(pathOf(status))}, so the peer lists and serves only that copy`);
+  }
   const link = await sharing.link?.(sha1);
   const lines = link && (await import('./link-lines.ts'));
   const bytes = await peer.torrent(sha1);
@@ -256,7 +208,7 @@ async function publish(path: string, content: SharedContent, sharing: Sharing): 
 }
 
 /**
- * As `publish`, but if the user's peer watches the path and has already replaced this version, it publishes the present
+ * As `publish`, but if the peer watches the path and has already replaced this version, it publishes the present
  * one.
  */
 async function publishPresent(path: string, content: SharedContent, sharing: Sharing): Promise<void> {
@@ -330,10 +282,23 @@ function writeWhole(path: string, bytes: Uint8Array, isPrivate: boolean): void {
     makeFolder(dirname(path), isPrivate ? PRIVATE_FOLDER : undefined);
     replaceFileSync(path, bytes, { isPrivate, isSynced: false, hasOtherWriters: true });
   } catch (cause) {
-    throw new CommandError(
-      'UNWRITABLE',
-      `cannot write the torrent file ${path}: ${systemReason(cause as Error)}; choose another folder with --torrents`,
-      { cause },
-    );
+    throw unwritable(`the torrent file ${path}`, cause);
   }
+}
+
+/** Fails before anything is hashed or shared. It creates nothing. @throws {CommandError} UNWRITABLE */
+function checkTorrentsFolder(folder: string): void {
+  let existing = folder;
+  while (!existsSync(existing) && dirname(existing) !== existing) existing = dirname(existing);
+  try {
+    // With the separator, a file fails too.
+    accessSync(join(existing, sep), constants.W_OK | constants.X_OK);
+  } catch (cause) {
+    throw unwritable(`torrent files to ${folder}`, cause);
+  }
+}
+
+function unwritable(what: string, cause: unknown): CommandError {
+  const message = `cannot write ${what}: ${systemReason(cause as Error)}; choose another folder with --torrents`;
+  return new CommandError('UNWRITABLE', message, { cause });
 }

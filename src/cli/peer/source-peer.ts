@@ -1,0 +1,72 @@
+// `share` and `send` do the same work on either peer: one in their own process, or with --background the user's running
+// peer. Only a command with its own peer stays afterwards, because that peer ends with it.
+
+import type { CommandUnknownOpts } from '@commander-js/extra-typings';
+import type { ConnectedPeer } from '../../api/peer/client/connected-peer.ts';
+import type { MemberKey } from '../../cluster/transport/member-key.ts';
+import type { LocalPeer } from '../../peer/control/local-peer.ts';
+import { stopSignal } from '../stop-signal.ts';
+import { allOrReport, tellFailure } from './all-or-report.ts';
+import { peerSettings } from './peer-settings.ts';
+import type { SendOptions } from './send/send-options.ts';
+import type { ShareOptions } from './share/share-options.ts';
+import type { TransferView } from './view/transfer-view.ts';
+
+/** Paths that the running peer is asked for at the same time. It hashes fewer, and refuses a thousand. */
+const HANDED_OVER_TOGETHER = 8;
+
+type EitherPeer =
+  | { readonly isOwn: true; readonly peer: LocalPeer }
+  | { readonly isOwn: false; readonly peer: ConnectedPeer };
+
+export type SourcePeer = EitherPeer & {
+  /** The peer's port for other peers. */
+  readonly port: number;
+  readonly view: TransferView;
+  /** Both report Ctrl-C. */
+  readonly signal: AbortSignal;
+  readonly signalled: Promise<undefined>;
+};
+
+/** @throws as `withPeer`, `withBackgroundPeer` and `work` */
+export async function withSourcePeer(
+  options: ShareOptions | SendOptions,
+  command: CommandUnknownOpts,
+  key: MemberKey | null,
+  work: (source: SourcePeer) => Promise<void>,
+): Promise<void> {
+  const signalled = stopSignal();
+  const stop = new AbortController();
+  const { signal } = stop;
+  void signalled.then(() => stop.abort());
+  if (options.background) {
+    const { withBackgroundPeer } = await import('./running/background-peer.ts');
+    const { warningOfReplaced } = await import('./send/replaced-deliveries.ts');
+    return await withBackgroundPeer({ ...options, signal }, peerSettings(command, key, 'given'), (peer, view, port) =>
+      warningOfReplaced(peer, view, () => work({ isOwn: false, peer, port, view, signal, signalled })),
+    );
+  }
+  const { withPeer } = await import('./with-peer.ts');
+  // Torrents are created anew each time, so the peer keeps nothing about them.
+  await withPeer(options, { command: command.name(), keeps: 'nothing', downloads: '.', key }, (peer, view) =>
+    work({ isOwn: true, peer, port: peer.port, view, signal, signalled }),
+  );
+}
+
+/** @returns the error of `allOrReport`, which the command throws after it has served the other paths */
+export async function forEachPath(
+  paths: readonly string[],
+  { isOwn, view, signal }: SourcePeer,
+  work: (path: string) => Promise<void>,
+): Promise<Error | undefined> {
+  const jobs = paths.map((path) => () => work(path));
+  const report = (error: Error) => {
+    if (!signal.aborted) tellFailure(error, view);
+  };
+  try {
+    await allOrReport(jobs, report, isOwn ? jobs.length : HANDED_OVER_TOGETHER);
+    return undefined;
+  } catch (error) {
+    return error as Error;
+  }
+}

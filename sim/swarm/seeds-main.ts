@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util';
 import { FAULTS, type FaultName } from './planted-faults.ts';
 import type { SeedOutcome } from './scenario/run-seed.ts';
+import { STORIES } from './scenario/story-names.ts';
 import { Simulator } from './simulator.ts';
 
 const USAGE = `Run whole peers through the commands and faults that seeds choose, and check what they promise.
@@ -11,6 +12,7 @@ const USAGE = `Run whole peers through the commands and faults that seeds choose
   --seeds N      run this many seeds (default 100)
   --from N       the first of them (default 1)
   --seed N       run only this seed; may be repeated
+  --story NAME   give every seed this story: ${STORIES.join(', ')}
   --trace        print the commands, the faults and the debug log of each peer
   --fault NAME   plant a fault, and stop when it is found: ${Object.keys(FAULTS).join(', ')}
   --focus NAME   use only the story and the actions in which the test searches for that fault
@@ -25,6 +27,7 @@ const { values } = parseArgs({
     from: { type: 'string', default: '1' },
     seed: { type: 'string', multiple: true },
     trace: { type: 'boolean', default: false },
+    story: { type: 'string' },
     fault: { type: 'string' },
     focus: { type: 'string' },
     help: { type: 'boolean', default: false },
@@ -33,12 +36,13 @@ const { values } = parseArgs({
 const seeds =
   values.seed?.map(Number) ?? Array.from({ length: Number(values.seeds) }, (_, at) => Number(values.from) + at);
 const fault = values.fault as FaultName | undefined;
-const focus = FAULTS[values.focus as FaultName]?.focus;
+const story = STORIES.find((name) => name === values.story);
+const focus = story ? { story } : FAULTS[values.focus as FaultName]?.focus;
 const areKnown = [fault, values.focus].every((name) => name === undefined || Object.hasOwn(FAULTS, name));
 const isValid = seeds.length > 0 && seeds.every((seed) => Number.isInteger(seed) && seed >= 0);
 
 if (values.help) console.log(USAGE);
-else if (!isValid || !areKnown) {
+else if (!isValid || !areKnown || story !== values.story) {
   console.error(USAGE);
   process.exitCode = 2;
 } else await run();

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { FAULTS, faultyModules } from './planted-faults.ts';
+import { STORIES } from './scenario/story-names.ts';
 import { Simulator } from './simulator.ts';
 
 /** One for each story. */
-const SEEDS = [1, 2, 3, 4, 5, 6];
+const SEEDS = STORIES.map((_, at) => at + 1);
 
 it('finds no fault in whole peers, and gives each seed the same trace whatever has run before', async () => {
   await using simulator = new Simulator();

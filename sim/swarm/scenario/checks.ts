@@ -22,6 +22,7 @@ export async function checkRest(world: World, story: Story): Promise<void> {
       const { name } = user.machine;
       user.checkOrders();
       if (user.lostAddition) yield ['last-command', `after "${user.lostAddition}", ${name} has nothing`];
+      if (user.entries.lost) yield ['lost-entry', `${name} no longer lists ${user.entries.lost}`];
       if (user.unreportedEdit) yield ['lost-edit', `${name} has renamed ${user.unreportedEdit} in silence`];
       for (const content of user.program.contents) {
         const check = faultAtRest(story, user, content);
@@ -128,12 +129,13 @@ async function resumeAll(user: User): Promise<void> {
   for (const content of user.program.contents) if (content.state === 'paused') await user.order('resume', content);
 }
 
-async function eventually(world: World, complaints: () => Iterable<Complaint>): Promise<void> {
+/** Waits until there is no complaint. @throws {Violation} with the first that stays */
+export async function eventually(world: World, complaints: () => Iterable<Complaint>): Promise<void> {
   if (await world.until(() => [...complaints()].length === 0, PATIENCE_MS)) return;
   for (const complaint of complaints()) throw new Violation(...complaint);
 }
 
-function isWorking({ state }: ContentStatus): boolean {
+export function isWorking({ state }: ContentStatus): boolean {
   return state !== 'seeding' && state !== 'paused';
 }
 
@@ -145,7 +147,7 @@ function hasProblem({ reason, following }: ContentStatus): boolean {
   return Boolean(reason ?? following?.problem);
 }
 
-function listed(tree: ReadonlyMap<string, Buffer>): string {
+export function listed(tree: ReadonlyMap<string, Buffer>): string {
   return Array.from(tree, ([path, { length }]) => `${path} (${length})`)
     .sort()
     .join(', ');

@@ -27,6 +27,8 @@ export class Program {
   readonly chunks: ChunkCheck;
   /** Emits each line of the peer's log, and each `Access` to its disk. Races are near these moments. */
   readonly activity = new Emitter<string>();
+  /** Emits after a start, and after each moment in which the peer has reported news about its list. */
+  readonly listChanged = new Emitter();
   /** Returns the code of an error if an access must fail. */
   diskFault: ((access: Access) => string | undefined) | undefined;
   hadDiskError = false;
@@ -38,6 +40,7 @@ export class Program {
   settings: PeerSettings;
   #state: State = { name: 'down' };
   #hasCommitted = false;
+  #hasNews = false;
 
   constructor(machine: Machine, settings: PeerSettings, labels: readonly string[] = []) {
     this.labels = labels;
@@ -90,7 +93,7 @@ export class Program {
     this.changes++;
     this.starts++;
     machine.log('starts');
-    process.settled.on(() => this.#checkCommits());
+    process.settled.on(() => this.#afterEvent());
     process.logged.on((line) => this.activity.emit(line));
     try {
       const peer = await openPeerIn(process, this.settings);
@@ -99,11 +102,13 @@ export class Program {
       );
       process.requireAlive();
       peer.on((event) => {
+        this.#hasNews = true;
         if (event.type !== 'state' || !process.isAlive) return;
         machine.log(`shows ${describe(event.content)}`);
         this.changes++;
       });
       this.#state = { name: 'running', process, peer, service };
+      this.#hasNews = true;
     } catch (error) {
       if (!process.isAlive) return;
       if (!this.hadDiskError) process.crashed(error);
@@ -159,7 +164,9 @@ export class Program {
     return code;
   }
 
-  #checkCommits(): void {
+  #afterEvent(): void {
+    if (this.#hasNews) this.listChanged.emit();
+    this.#hasNews = false;
     if (this.#hasCommitted) this.chunks.check();
     this.#hasCommitted = false;
   }

@@ -5,8 +5,18 @@
  * - `update`, `follow`: `get --update`; `share --watch` with `get --follow`.
  * - `offer`, `send`: `share --to`; `send`.
  */
-const STORIES = ['get', 'copies', 'update', 'follow', 'offer', 'send'] as const;
-export type StoryName = (typeof STORIES)[number];
+const TRANSFER_STORIES = ['get', 'copies', 'update', 'follow', 'offer', 'send'] as const;
+/** See `../entries/`. */
+const ENTRY_STORIES = ['nightly', 'twins', 'original', 'url'] as const;
+export const STORIES = [...TRANSFER_STORIES, ...ENTRY_STORIES];
+
+export type TransferStoryName = (typeof TRANSFER_STORIES)[number];
+export type EntryStoryName = (typeof ENTRY_STORIES)[number];
+export type StoryName = TransferStoryName | EntryStoryName;
+
+export function isEntryStory(name: StoryName): name is EntryStoryName {
+  return ENTRY_STORIES.some((each) => each === name);
+}
 
 export function storyOf(seed: number): StoryName {
   return STORIES[seed % STORIES.length];

@@ -2,12 +2,12 @@ import type { GetOptions } from '../../../src/peer/control/peer-control.ts';
 import type { Random } from '../../../src/runtime/testing/random.ts';
 import { DOWNLOADS } from '../peer-process.ts';
 import { NAME, SOURCE_PATH, Source } from './source.ts';
-import type { StoryName } from './story-names.ts';
+import type { TransferStoryName } from './story-names.ts';
 import type { User } from './user.ts';
 
 /** What the users of one run want to achieve. */
 export class Story {
-  readonly name: StoryName;
+  readonly name: TransferStoryName;
   readonly publisher: User;
   readonly receivers: readonly User[];
   readonly users: readonly User[];
@@ -16,7 +16,7 @@ export class Story {
   readonly #options = new Map<User, GetOptions>();
   #sha1: string | undefined;
 
-  constructor(name: StoryName, publisher: User, receivers: readonly User[]) {
+  constructor(name: TransferStoryName, publisher: User, receivers: readonly User[]) {
     const { random } = publisher.machine.world;
     this.name = name;
     this.publisher = publisher;

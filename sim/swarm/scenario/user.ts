@@ -1,14 +1,17 @@
 import { inspect } from 'node:util';
 import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
 import type { ContentStatus } from '../../../src/peer/control/peer-control.ts';
+import type { PeerService } from '../../../src/peer/control/service/peer-service.ts';
 import type { Random } from '../../../src/runtime/testing/random.ts';
 import { DOWNLOADS } from '../peer-process.ts';
 import type { Inode } from '../world/inode.ts';
 import type { Machine } from '../world/machine.ts';
 import { Violation } from '../world/world.ts';
+import { EntryCheck } from './entry-check.ts';
 import { describe, type Program } from './program.ts';
 
 type Order = 'pause' | 'resume' | 'remove';
+type Act<Result> = (peer: LocalPeer, service: PeerService) => Promise<Result>;
 
 interface Command {
   readonly text: string;
@@ -30,6 +33,7 @@ interface Edit {
 export class User {
   readonly program: Program;
   readonly machine: Machine;
+  readonly entries: EntryCheck;
   readonly pending = new Set<Command>();
   /** True once the peer may find files in its way, or miss some, through no fault of its own. */
   hasOwnFiles = false;
@@ -48,11 +52,12 @@ export class User {
   constructor(program: Program) {
     this.program = program;
     this.machine = program.machine;
+    this.entries = new EntryCheck(program);
     this.#random = program.machine.world.random;
   }
 
   /** Gives a command that may add a content. @returns undefined if it fails */
-  add<Result>(text: string, act: (peer: LocalPeer) => Promise<Result>): Promise<Result | undefined> {
+  add<Result>(text: string, act: Act<Result>): Promise<Result | undefined> {
     const command: Command = { text, kind: 'add', hasSucceeded: false };
     this.forgetOrders();
     if (!this.#isPending('remove')) this.#addition = command;
@@ -63,12 +68,13 @@ export class User {
     this.#orders.clear();
   }
 
-  async order(kind: Order, content = this.#anyContent()): Promise<void> {
+  /** @param by what the command calls the content */
+  async order(kind: Order, content = this.#anyContent(), by: 'sha1' | 'id' = 'sha1'): Promise<void> {
     if (!content) return;
     const { sha1 } = content;
     const deleteFiles = kind === 'remove' && this.#random.chance(0.7);
     const command = {
-      text: `${kind} ${sha1.slice(0, 8)}${deleteFiles ? ' with its files' : ''}`,
+      text: `${kind} ${content[by].slice(0, 8)}${deleteFiles ? ' with its files' : ''}`,
       kind,
       key: keyOf(content),
       hasSucceeded: false,
@@ -86,7 +92,9 @@ export class User {
       this.hasOwnFiles = true;
     }
     if (deleteFiles) this.program.chunks.unfinishedRemovals++;
-    await this.#run(command, (peer) => (kind === 'remove' ? peer.remove(sha1, { deleteFiles }) : peer[kind](sha1)));
+    const what = content[by];
+    if (kind !== 'remove') await this.#run(command, (peer) => peer[kind](what));
+    else await this.entries.removing(content, () => this.#run(command, (peer) => peer.remove(what, { deleteFiles })));
     if (deleteFiles && command.hasSucceeded) this.program.chunks.unfinishedRemovals--;
   }
 
@@ -107,7 +115,7 @@ export class User {
   }
 
   /** Gives a command that neither adds, pauses nor removes. @returns undefined if it fails */
-  give<Result>(text: string, act: (peer: LocalPeer) => Promise<Result>): Promise<Result | undefined> {
+  give<Result>(text: string, act: Act<Result>): Promise<Result | undefined> {
     return this.#run({ text, kind: 'other', hasSucceeded: false }, act);
   }
 
@@ -190,7 +198,7 @@ export class User {
     return this.#random.pick(this.program.contents);
   }
 
-  async #run<Result>(command: Command, act: (peer: LocalPeer) => Promise<Result>): Promise<Result | undefined> {
+  async #run<Result>(command: Command, act: Act<Result>): Promise<Result | undefined> {
     const { machine } = this;
     machine.log(`user: ${command.text}`);
     this.pending.add(command);

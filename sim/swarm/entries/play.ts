@@ -1,0 +1,46 @@
+// Plays a story about entries. Its users take one step after the other, so the story always knows what they may expect.
+// The peers' work overlaps these steps, and any peer may be closed or killed in the middle of one.
+
+import { eventually } from '../scenario/checks.ts';
+import type { Room } from '../scenario/room.ts';
+import type { EntryStoryName } from '../scenario/story-names.ts';
+import { Nightly } from './nightly.ts';
+import { Original } from './original.ts';
+import { RepeatedUrl } from './repeated-url.ts';
+import { type EntryStory, Steps } from './steps.ts';
+import { Twins } from './twins.ts';
+
+const STORIES = { nightly: Nightly, twins: Twins, original: Original, url: RepeatedUrl };
+
+export type EntryActionName = keyof (Nightly['actions'] &
+  Twins['actions'] &
+  Original['actions'] &
+  RepeatedUrl['actions']);
+
+/** @param only the names of the actions to use; by default the seed chooses some @throws {Violation} */
+export async function playEntryStory(room: Room, name: EntryStoryName, only?: readonly string[]): Promise<void> {
+  const { world } = room;
+  const { random } = world;
+  const steps = new Steps(room);
+  const story: EntryStory = new STORIES[name](room, steps);
+  const all = random.shuffled(Object.keys(story.actions));
+  // With only some kinds in each run, rare combinations of them become likely.
+  const actions = only ?? all.slice(0, random.integer(2, all.length));
+  const restartChance = random.pick([0, 0.3, 0.6]);
+  await room.startAll();
+  await story.begin();
+  for (let left = random.pick([2, 3, 5, 8]); left > 0; left--) {
+    const action = random.pick(actions);
+    world.log('---', action);
+    await (random.chance(restartChance) ? steps.withRestart(story.actions[action]) : story.actions[action]());
+    story.check();
+  }
+  world.log('---', 'the faults are over');
+  await story.end();
+  story.check();
+  await eventually(world, function* () {
+    for (const { entries, machine } of room.users) {
+      if (entries.lost) yield ['lost-entry', `${machine.name} no longer lists ${entries.lost}`];
+    }
+  });
+}

@@ -1,0 +1,81 @@
+// A path has at most one entry, which keeps its ID until the user removes it. This check reads a peer's list whenever
+// the peer reports news, and remembers the IDs across restarts.
+
+import type { ContentStatus } from '../../../src/peer/control/peer-control.ts';
+import { Violation } from '../world/world.ts';
+import type { Program } from './program.ts';
+
+interface Sighting {
+  readonly path: string;
+  /** A new entry is listed before it is stored, so a restart may lose it. One that was complete must survive. */
+  readonly wasComplete: boolean;
+}
+
+/** Returns undefined while the peer does not know the name. */
+export function pathOf({ folder, savedAs }: ContentStatus): string | undefined {
+  return savedAs === null ? undefined : `${folder}/${savedAs}`;
+}
+
+export function rowsAt({ contents }: Program, path: string): ContentStatus[] {
+  return contents.filter((row) => pathOf(row) === path);
+}
+
+export class EntryCheck {
+  readonly #program: Program;
+  /** By the IDs. */
+  readonly #seen = new Map<string, Sighting>();
+  /** The rows whose removal is under way. */
+  readonly #removals = new Set<ContentStatus>();
+  #run = 0;
+
+  constructor(program: Program) {
+    this.#program = program;
+    program.listChanged.on(() => this.#check());
+  }
+
+  /** The path of an entry that has vanished by itself. An update may hide one for a moment, so ask at rest. */
+  get lost(): string | undefined {
+    const listed = new Set(this.#program.contents.map(({ id }) => id));
+    for (const [id, { path, wasComplete }] of this.#seen) if (wasComplete && !listed.has(id)) return path;
+    return undefined;
+  }
+
+  /** Runs a command after which the entry of this row may be gone. */
+  async removing(row: ContentStatus, command: () => Promise<unknown>): Promise<void> {
+    this.#removals.add(row);
+    this.#seen.delete(row.id);
+    await command().finally(() => this.#removals.delete(row));
+  }
+
+  #check(): void {
+    const { contents, starts } = this.#program;
+    if (starts !== this.#run) this.#forgetUnstored(contents);
+    this.#run = starts;
+    const rows = contents.filter((row) => pathOf(row) && !this.#removals.values().some(({ id }) => id === row.id));
+    for (const row of rows) {
+      const wasComplete = row.state === 'seeding' || this.#seen.get(row.id)?.wasComplete === true;
+      this.#seen.set(row.id, { path: pathOf(row)!, wasComplete });
+    }
+    for (const row of rows) this.#checkRow(row, rows);
+  }
+
+  #forgetUnstored(rows: readonly ContentStatus[]): void {
+    const listed = new Set(rows.map(pathOf));
+    for (const [id, { path, wasComplete }] of this.#seen) if (!wasComplete && !listed.has(path)) this.#seen.delete(id);
+  }
+
+  #checkRow(row: ContentStatus, rows: readonly ContentStatus[]): void {
+    const shown = `${pathOf(row)} as ${row.id.slice(0, 8)}`;
+    for (const [id, { path }] of this.#seen) {
+      if ((id === row.id) === (path === pathOf(row))) continue;
+      const other = `${path} as ${id.slice(0, 8)}`;
+      if (rows.some((each) => each.id === id)) this.#fail('two-entries', `lists ${shown}, and ${other}`);
+      else this.#fail('changed-id', `lists ${shown}, but has listed ${other}`);
+    }
+  }
+
+  #fail(check: string, message: string): void {
+    const { world, name } = this.#program.machine;
+    world.fail(new Violation(check, `${name} ${message}`));
+  }
+}

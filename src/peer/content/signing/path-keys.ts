@@ -1,3 +1,7 @@
+// Each shared path has a key, which follows from that path and a secret of the user. The key signs the versions that the
+// path publishes. It also signs deliveries that update the same name from another folder. Those are counted apart, so
+// that the followers of the path are not told of them.
+
 import { createHmac } from 'node:crypto';
 import { linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -9,22 +13,25 @@ import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/files/private-fil
 import { ownPartOf } from '../../../runtime/files/replace-file.ts';
 import type { Logger } from '../../../runtime/logger.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import type { Version, VersionedContent } from '../../base/versions/version.ts';
+import { Lineages } from './lineages.ts';
 import { VERSIONS_FOLDER, VersionCounter } from './version-counter.ts';
 
 /** The file in the folder of the user's peers. All of them use it. */
 export const PATH_KEYS_FILE = 'places.key';
 const SECRET_BYTES = 32;
+/** In `VERSIONS_FOLDER`. */
+const DELIVERED_FOLDER = 'delivered';
 
 /** Who may get a content. A path has a key for each, so that public versions reveal nothing of the others. */
 export type Audience = 'public' | 'private' | 'sent';
 
-/**
- * Signs publications and versions. The key of a shared path follows from that path and a secret of the user, so that it
- * is the same in every run.
- */
 export class PathKeys {
-  /** The numbers of the versions. They are kept beside the secret, because they belong to its keys. */
+  /** The numbers of the published versions. They are kept beside the secret, because they belong to its keys. */
   readonly counter: VersionCounter;
+  readonly lineages: Lineages;
+  /** The versions that only deliveries carry. Each counter continues above the other. */
+  readonly #delivered: VersionCounter;
   readonly #path: string;
   readonly #scope: Scope;
   #secret: Uint8Array | undefined;
@@ -33,7 +40,28 @@ export class PathKeys {
   constructor(path: string, scope: Scope) {
     this.#path = path;
     this.#scope = scope;
-    this.counter = new VersionCounter(join(dirname(path), VERSIONS_FOLDER), scope);
+    const versions = join(dirname(path), VERSIONS_FOLDER);
+    this.counter = new VersionCounter(versions, scope);
+    this.lineages = new Lineages(join(versions, DELIVERED_FOLDER), scope);
+    this.#delivered = new VersionCounter(join(versions, DELIVERED_FOLDER), scope);
+  }
+
+  /** Returns the version of what a path has now. See `VersionCounter.next`. */
+  async versionToPublish(signer: SigningKey, content: VersionedContent, known?: Version): Promise<Version> {
+    const [delivered] = await Promise.all([lastOf(this.#delivered, signer), this.lineages.begin()]);
+    return await this.counter.next(signer, content, known, delivered?.number);
+  }
+
+  /**
+   * Returns a version of a content that replaces the earlier deliveries with a key.
+   * @param own the version that the content's path has published
+   */
+  async versionToDeliver(signer: SigningKey, own: Version): Promise<Version> {
+    if (own.key === hexOf(signer) && !(await this.#delivered.later(own))) return own;
+    const { sha1, manifest, isPrivate } = own;
+    const published = await lastOf(this.counter, signer);
+    // A power failure may have taken a first version, which is not synced.
+    return await this.#delivered.next(signer, { sha1, manifest, isPrivate }, published, 1);
   }
 
   /** @param path of a file or folder */
@@ -68,6 +96,14 @@ export class PathKeys {
     // No path begins with a zero byte, so no path has the same key.
     return { from, secret: createHmac('sha256', this.#secret).update(`\0${from}\0`).update(info).digest() };
   }
+}
+
+function hexOf({ publicKey }: SigningKey): string {
+  return Buffer.from(publicKey).toString('hex');
+}
+
+function lastOf(counter: VersionCounter, signer: SigningKey): Promise<Version | undefined> {
+  return counter.later({ key: hexOf(signer), number: 0 });
 }
 
 function readOrCreate(path: string, { logger, random }: Scope): Uint8Array {

@@ -50,8 +50,9 @@ export class VersionCounter {
    * Returns the path's last version if it has this content, and otherwise the next one. If the disk fails, the number
    * is only kept in memory, and the log says so.
    * @param known a genuine version of the path from elsewhere, in case the files were lost or restored from a backup
+   * @param taken a new version gets a number above this one
    */
-  async next(signer: SigningKey, content: VersionedContent, known?: Version): Promise<Version> {
+  async next(signer: SigningKey, content: VersionedContent, known?: Version, taken = 0): Promise<Version> {
     const key = Buffer.from(signer.publicKey).toString('hex');
     for (let attempt = 1; ; attempt++) {
       const { number, version: last } = await this.#last(key);
@@ -62,7 +63,7 @@ export class VersionCounter {
         ? known
         : signVersion(signer, {
             ...content,
-            number: Math.min(MAX_VERSION_NUMBER, Math.max(number, known?.number ?? 0) + 1),
+            number: Math.min(MAX_VERSION_NUMBER, Math.max(number, known?.number ?? 0, taken) + 1),
             epochMs:
               Math.max(last?.epochMs ?? 0, known?.epochMs ?? 0) ||
               Math.max(1, this.#scope.clock.unixMs() + EPOCH_LEAD_MS),

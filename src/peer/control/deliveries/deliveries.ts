@@ -12,6 +12,7 @@ import type { Jobs } from '../../store/jobs.ts';
 import type { Peer } from '../peer.ts';
 import type { DeliverySummary, NearbyMachine } from '../peer-control.ts';
 import { closedError, PeerError, unknownContent } from '../peer-error.ts';
+import { signDelivery, supersedes } from './delivered-version.ts';
 import type { Command, DeliveryLoop } from './delivery-loop.ts';
 import { type DeliveryRecord, RECORD_FORMAT } from './delivery-record.ts';
 import { requireDeliverable } from './delivery-request.ts';
@@ -110,12 +111,14 @@ export class Deliveries {
     };
     await this.#enqueue(id, async () => {
       await this.#opened();
-      await this.#replace(record, command);
+      const signed = await signDelivery(this.#peer, content, record, this.#seen?.readAll() ?? []);
+      await this.#replace({ ...record, signed }, command);
       if (this.#loops.get(id)!.isOrphan) {
         await this.#drop(id);
         throw unknownContent(content.sha1);
       }
     });
+    await this.#withdrawSuperseded(id);
     this.#lastCommand = { known, atMs: this.#scope.clock.now() };
   }
 
@@ -179,6 +182,15 @@ export class Deliveries {
 
   get #circle(): string {
     return circleOf(this.#peer.discovery.network.settings.group, this.#options.key);
+  }
+
+  /** A machine that returns must not get last night's build from another folder first. */
+  async #withdrawSuperseded(id: string): Promise<void> {
+    const later = this.#loops.get(id)?.record;
+    for (const [other, { record, summary }] of this.#loops) {
+      const mayOffer = record.end === undefined || summary.awaited !== undefined;
+      if (later && mayOffer && supersedes(later, record)) await this.withdraw(other);
+    }
   }
 
   async #enqueue(id: string, command: () => Promise<unknown>): Promise<void> {

@@ -2,6 +2,7 @@
 
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import type { DeliverySummary } from '../peer-control.ts';
+import type { DeliveredVersion } from './delivered-version.ts';
 import type { Latecomers } from './latecomers.ts';
 import type { LedgerEntry } from './ledger.ts';
 
@@ -19,6 +20,8 @@ export interface DeliveryRecord {
   readonly path?: string | undefined;
   readonly to: readonly string[];
   readonly mode: DeliveryMode;
+  /** Without it, the offers carry the content's own version. */
+  readonly signed?: DeliveredVersion | undefined;
   /** Stands for the key for sending and the group. With others, the same targets would mean other machines. */
   readonly circle: string;
   /** True if the sender's user confirms each code. */

@@ -10,6 +10,7 @@ import { PrivateSender, type PrivateSenderOptions } from '../../sending/private/
 import type { Recipients } from '../../sending/recipients.ts';
 import type { SendingPeer } from '../../sending/sending-peer.ts';
 import { asUpdate } from '../../sending/update-proof.ts';
+import { offeredVersion, outcomeNoter, signerOf } from './delivered-version.ts';
 import type { DeliveryRecord } from './delivery-record.ts';
 
 export interface RunOptions
@@ -29,15 +30,27 @@ export function startRun(offers: ContentOffers, options: RunOptions): Recipients
   const { size, isFolder } = content.download!.info;
   const common = { infoHash: parseInfoHash(id), name: content.name!, size, settled, isResumed };
   if (mode === 'follow') return offers.offer({ ...common, isFollowed: true, complete: withLatest(options) }, to);
-  const demand = { mode, isFolder, isPrivate: content.isPrivate, hasEarlier: content.version?.number !== 1 };
-  const signer = mode === 'update' ? peer.keys?.keyOf(content.sharedPath!, 'public') : undefined;
+  const demand = {
+    mode,
+    isFolder,
+    isPrivate: content.isPrivate,
+    hasEarlier: (record.signed ?? content).version?.number !== 1,
+  };
+  const signer = signerOf(peer, content, record);
+  const version = () => offeredVersion(content, record);
+  const note = outcomeNoter(peer, record);
   const offered: OfferedContent = {
     ...common,
-    complete: signer && ((offer) => asUpdate(offer, content.encodedVersion!, signer)),
-    judge: (report) => judged(report, demand),
+    complete: signer && mode === 'update' ? (offer) => asUpdate(offer, version()!, signer) : undefined,
+    judge: (report) => {
+      note(report);
+      return judged(report, demand);
+    },
     expect: (receivers) => content.download?.connections.expect(receivers),
   };
-  return offers.offer(offered, to, content.sent && new PrivateSender({ peer, key, content, to, mode, confirm }));
+  const carrier =
+    content.sent && new PrivateSender({ peer, key, content, to, mode, confirm, signer, version: version() });
+  return offers.offer(offered, to, carrier);
 }
 
 /** Returns the content that a delivery offers now. */

@@ -19,8 +19,9 @@ interface Claimed {
   readonly names: Set<string>;
   /** The highest version for each key. */
   readonly byKey: Map<string, Version>;
+  /** The same, of those that a publisher has named itself. */
+  readonly sharedByKey: Map<string, Version>;
   hasSeeder: boolean;
-  isShared: boolean;
   /** A peer has it without a version that counts here. */
   isUnsigned: boolean;
 }
@@ -39,8 +40,8 @@ export class ClaimedVersions {
     const claimed = known ?? {
       names: new Set(),
       byKey: new Map(),
+      sharedByKey: new Map(),
       hasSeeder: false,
-      isShared: false,
       isUnsigned: false,
     };
     this.#bySha1.set(sha1, claimed);
@@ -52,8 +53,9 @@ export class ClaimedVersions {
       return;
     }
     claimed.hasSeeder ||= isComplete;
-    claimed.isShared ||= isShared;
-    if (version.number > (claimed.byKey.get(version.key)?.number ?? 0)) claimed.byKey.set(version.key, version);
+    for (const byKey of isShared ? [claimed.byKey, claimed.sharedByKey] : [claimed.byKey]) {
+      if (version.number > (byKey.get(version.key)?.number ?? 0)) byKey.set(version.key, version);
+    }
   }
 
   /** Returns one version for each key that has signed the content. */
@@ -66,11 +68,11 @@ export class ClaimedVersions {
     const claimed = this.#bySha1.get(sha1);
     const versions = this.of(sha1);
     if (!claimed || claimed.isUnsigned || versions.length === 0) return false;
-    // Copies do not replace what the publisher still shares: it may have lost its counter.
-    const seeded = [...this.#bySha1.values()].filter(
-      ({ hasSeeder, isShared, names }) => hasSeeder && names.has(name ?? '') && (isShared || !claimed.isShared),
-    );
-    return versions.every(({ key, number }) => seeded.some(({ byKey }) => (byKey.get(key)?.number ?? 0) > number));
+    const seeded = [...this.#bySha1.values()].filter(({ hasSeeder, names }) => hasSeeder && names.has(name ?? ''));
+    // Copies do not replace what the publisher still shares. It may have lost its counter, or have updated their
+    // machines from another folder.
+    const rivals = seeded.map((each) => (claimed.sharedByKey.size > 0 ? each.sharedByKey : each.byKey));
+    return versions.every(({ key, number }) => rivals.some((byKey) => (byKey.get(key)?.number ?? 0) > number));
   }
 
   #check(bytes: Uint8Array): Version | undefined {

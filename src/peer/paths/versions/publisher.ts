@@ -52,7 +52,7 @@ export class Publisher {
     const [known] = earlier
       .flatMap(({ version }) => (version?.key === key ? version : []))
       .sort((a, b) => b.number - a.number);
-    return await this.#pathKeys.counter.next(
+    return await this.#pathKeys.versionToPublish(
       signer,
       { sha1, manifest, isPrivate: hashed.audience !== 'public' },
       known,
@@ -90,14 +90,13 @@ export class Publisher {
     by: Version,
     count: number,
   ): Promise<void> {
-    const { counter } = this.#pathKeys;
-    if (await counter.later(own)) return;
+    if (await this.#pathKeys.counter.later(own)) return;
     if (count >= MAX_RENUMBERINGS) {
       const message = `another machine publishes ${hashed.path} with the same key, and its followers have that one's version ${by.number}; if this machine is a copy of the other, delete its places.key and share again`;
       return this.#warn({ type: 'outdone', sha1: own.sha1, message });
     }
     const { sha1, manifest, isPrivate } = own;
-    const version = await counter.next(this.#signer(hashed), { sha1, manifest, isPrivate }, by);
+    const version = await this.#pathKeys.versionToPublish(this.#signer(hashed), { sha1, manifest, isPrivate }, by);
     if (this.#network.isPublishing(own)) this.publish(hashed, version, content, count + 1);
   }
 

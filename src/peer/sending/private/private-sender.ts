@@ -2,6 +2,7 @@ import { INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
+import type { SigningKey } from '../../../runtime/ed25519.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import type { TlsKey } from '../../base/encryption/psk-tls.ts';
@@ -42,6 +43,10 @@ export interface PrivateSenderOptions {
   /** The machines and labels that the user named. */
   readonly to: readonly string[];
   readonly mode: DeliveryMode;
+  /** From `encodeVersion`. A machine updates its earlier delivery with the same key. */
+  readonly version: Uint8Array | undefined;
+  /** The key of that version; undefined if this peer only passes the content on. */
+  readonly signer: SigningKey | undefined;
   /** Without a key: a machine is admitted only if this resolves to true. By default it is admitted when it accepts. */
   readonly confirm?: ((question: CodeQuestion) => Promise<boolean>) | undefined;
 }
@@ -132,7 +137,7 @@ export class PrivateSender {
   }
 
   async #greet(channel: Channel): Promise<void> {
-    const { peer, key, to, content, confirm } = this.#options;
+    const { key, to, content, confirm, signer } = this.#options;
     const {
       calledAs,
       port,
@@ -148,7 +153,6 @@ export class PrivateSender {
     const guest: Guest = { ...about, ...NEWCOMER, canKeepEdits, verdict: confirms ? 'unasked' : 'yes' };
     this.#guests.add(guest);
     channel.send({ kind: 'proof', bytes: channel.proofOf(content.sent!.secret) });
-    const signer = content.sharedPath === undefined ? undefined : peer.keys?.keyOf(content.sharedPath, 'sent');
     const signed = signer && { signature: signChannel(channel, signer) };
     channel.send({ kind: 'terms', proof: proofOfKey(channel, 'sender', this.#key), confirms, ...signed });
     if (this.#mayUpdate(guest)) this.#sendVersion(guest);
@@ -245,7 +249,7 @@ export class PrivateSender {
   }
 
   #sendVersion({ channel }: Guest): void {
-    const bytes = this.#options.content.encodedVersion;
+    const bytes = this.#options.version;
     if (bytes) channel.send({ kind: 'version', bytes });
   }
 

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { Scope } from '../../../runtime/scope.ts';
+import { Lineages, MAX_LINEAGES } from './lineages.ts';
+
+const APP = { name: 'app', audience: 'sent' } as const;
+
+function open(t: TestContext) {
+  const folder = mkdtempSync(join(tmpdir(), 'swarmkeeper-lineages-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const scope = Scope.root();
+  const lineages = new Lineages(folder, scope);
+  const deliver = (origin: string) =>
+    lineages.noteDelivery(APP, { origin, source: origin, to: ['anna'], isExact: true });
+  return { folder, scope, lineages, deliver };
+}
+
+test('another process finds the lineage that a machine holds, however many follow it', async (t) => {
+  const { folder, scope, lineages, deliver } = open(t);
+  await deliver('/first/app');
+  await lineages.noteOutcome(APP, '/first/app', 'anna', true);
+  await Promise.all(Array.from({ length: MAX_LINEAGES }, (_, index) => deliver(`/${index}/app`)));
+  const all = await new Lineages(folder, scope).of(APP);
+  assert.deepEqual([all.length, all[0].origin, all[0].heldBy], [MAX_LINEAGES, '/first/app', ['anna']]);
+});
+
+test('damaged notes are reported and replaced', async (t) => {
+  const { folder, scope, lineages, deliver } = open(t);
+  const warn = t.mock.method(scope.logger, 'warn');
+  await deliver('/first/app');
+  const damages = ['', '{}', '[null]', '[{"origin":1}]'];
+  for (const text of damages) {
+    writeFileSync(join(folder, readdirSync(folder)[0]), text);
+    await deliver('/second/app');
+    assert.equal((await lineages.of(APP)).length, 1);
+  }
+  assert.equal(warn.mock.callCount(), damages.length);
+});

@@ -3,6 +3,7 @@ import type { FileIdentity, FileState } from './file-layer.ts';
 import { orNothing } from './system-errors.ts';
 
 const NUMBER = 'inode ';
+const BORN = 'born ';
 /** FAT and exFAT store times in steps of 10 ms, HFS+ in seconds. */
 const COARSE_NS = 10_000_000n;
 
@@ -17,7 +18,7 @@ export function identityOf({ ino, birthtimeNs, ctimeNs, size, nlink }: Stats, te
   const isExact = birthtimeNs % COARSE_NS !== 0n;
   // Windows passes the time on to a file that takes the name of a deleted one, and Wine reports the time of the last write.
   const isBorn = isExact && process.platform !== 'win32' && (birthtimeNs !== ctimeNs || tellsBirth());
-  return { identity: isBorn ? `born ${birthtimeNs}` : NUMBER + ino, bytes: Number(size), links: Number(nlink) };
+  return { identity: isBorn ? BORN + birthtimeNs : NUMBER + ino, bytes: Number(size), links: Number(nlink) };
 }
 
 /**
@@ -26,6 +27,11 @@ export function identityOf({ ino, birthtimeNs, ctimeNs, size, nlink }: Stats, te
  */
 export function isNumber(identity: string): boolean {
   return identity.startsWith(NUMBER);
+}
+
+/** Returns the time of birth in an identity, as a Unix time in whole milliseconds; undefined if it has none. */
+export function birthMsOf(identity: string): number | undefined {
+  return identity.startsWith(BORN) ? Math.floor(Number(identity.slice(BORN.length)) / 1e6) : undefined;
 }
 
 let isStatxThere: boolean | undefined;

@@ -127,6 +127,7 @@ async function replaceVersion(
   }
   // A download keeps the manifest of its publisher.
   if (!isNew && content.download?.isShared) await manager.storage.saveManifest(sha1, manifest);
+  if (content.download?.isShared === false) await manager.storage.keepAsOriginals(sha1);
   if (options.source) await peer.keys?.lineages.noteWatched(hashed.path);
   if (version) publisher?.publish(hashed, version, content);
   peer.adopt(content);

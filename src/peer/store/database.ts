@@ -1,3 +1,4 @@
+import { join, relative, sep } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { closeQuietly, openSqliteFile } from '../../runtime/files/sqlite-file.ts';
@@ -32,6 +33,12 @@ export interface Saved {
   readonly isShared: boolean;
   readonly follows?: FollowedLinks | undefined;
 }
+
+/** What the user has shared: files that removal must leave, or copies that were uploaded for it. */
+export type SharedAs = 'originals' | 'copies';
+
+/** The bits of `SAVED.shared`. */
+const SHARED_BITS = { source: 1, originals: 2, copies: 4 } as const;
 
 /** These count only for a content that has no row yet. */
 export interface NewContent {
@@ -179,7 +186,32 @@ export class PeerDatabase {
   /** Returns undefined if the content is new, or if only release 0.1.0 has opened it. */
   saved(sha1: string): Saved | undefined {
     const { name, shared, follows } = this.#row(sha1);
-    return name === null ? undefined : { name, isShared: shared === 1, ...(follows && { follows }) };
+    const isShared = ((shared ?? 0) & SHARED_BITS.source) !== 0;
+    return name === null ? undefined : { name, isShared, ...(follows && { follows }) };
+  }
+
+  /** Returns undefined if the user has not shared the files of a content, or did so with release 0.5.0 or older. */
+  sharedAs(sha1: string): SharedAs | undefined {
+    const bits = this.#row(sha1).shared ?? 0;
+    return (['originals', 'copies'] as const).find((kind) => bits & SHARED_BITS[kind]);
+  }
+
+  /** Marks a content, and the downloads in the same place. The mark lasts as long as each stays there. */
+  saveSharedAs(sha1: string, kind: SharedAs): void {
+    const { folder, name } = this.#row(sha1);
+    const isThere = 'shared = 0 AND (SELECT folder FROM CONTENT WHERE CONTENT.sha1 = SAVED.sha1) = ?';
+    const mark = `UPDATE SAVED SET shared = shared | ? WHERE name = ? AND (sha1 = ? OR ${isThere})`;
+    this.#sql.run(mark, SHARED_BITS[kind], name, sha1, folder);
+  }
+
+  /** Returns the shared paths at or below that of a content. Like those of its files, they begin with its name. */
+  sharedWithin(sha1: string): string[][] {
+    const { folder, name } = this.#row(sha1);
+    if (folder === null || name === null) return [];
+    const sql = `SELECT folder, name FROM SAVED JOIN CONTENT USING (sha1)
+      WHERE shared & ${SHARED_BITS.source} AND (folder = ? AND name = ? OR instr(folder || ?, ?) = 1)`;
+    const rows = this.#sql.all<{ folder: string; name: string }>(sql, folder, name, sep, join(folder, name, sep));
+    return rows.map((row) => relative(folder, join(row.folder, row.name)).split(sep));
   }
 
   /** Returns the contents saved in a folder, with their names. */
@@ -291,11 +323,14 @@ export class PeerDatabase {
     const paths = renamed && JSON.stringify([...renamed]);
     const stored = this.metainfo(sha1);
     const hasTorrent = stored !== undefined && withBytes(stored, (bytes) => Buffer.compare(bytes, metainfo) === 0);
+    const row = this.#row(sha1);
+    const isSamePlace = row.folder === folder && row.name === saved?.name;
+    const marks = isSamePlace ? (row.shared ?? 0) & ~SHARED_BITS.source : 0;
+    const shared = marks | (saved?.isShared ? SHARED_BITS.source : 0);
     // At a start, hardly any content has changed, and none of them should wait for the disk.
     if (saved && paths && hasTorrent) {
-      const row = this.#row(sha1);
-      const isSameKind = row.shared === Number(saved.isShared) && row.follows === (saved.follows ?? null);
-      if (isSameKind && row.folder === folder && row.renamed === paths && row.name === saved.name) return;
+      const isSameKind = row.shared === shared && row.follows === (saved.follows ?? null);
+      if (isSameKind && isSamePlace && row.renamed === paths) return;
     }
     this.#sql.transaction(() => {
       const add = `INSERT INTO CONTENT (sha1, folder, clean, added, version, owner) VALUES (?, ?, 0, ?, ?, ${NEW_KEY})
@@ -310,7 +345,7 @@ export class PeerDatabase {
       if (!saved) return;
       // Files that this peer created under the former name do not exist under the new one.
       if ((this.#row(sha1).name ?? saved.name) !== saved.name) this.removeMade(sha1);
-      const values = [sha1, saved.name, Number(saved.isShared), saved.follows ?? null];
+      const values = [sha1, saved.name, shared, saved.follows ?? null];
       this.#sql.run('INSERT OR REPLACE INTO SAVED VALUES (?, ?, ?, ?)', ...values);
     });
   }

@@ -160,6 +160,11 @@ export class Storage implements ContentCalls {
     await this.#writing.call('saveVersion', sha1, stored);
   }
 
+  /** Takes note that the user has shared a download, so that its removal leaves the files. */
+  async keepAsOriginals(sha1: string): Promise<void> {
+    await this.#writing.call('keepAsOriginals', sha1);
+  }
+
   /** Remembers for later runs what a download lacks. */
   async saveNotCopied(sha1: string, notCopied: OpenedContent['notCopied']): Promise<void> {
     await this.#writing.call('saveNotCopied', sha1, notCopied);

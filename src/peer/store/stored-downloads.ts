@@ -18,7 +18,7 @@ export interface StoredDownload {
   readonly isShared: number;
 }
 
-const downloads = (key: string) => `SELECT sha1, folder, name, ifnull(added, 0) AS added, shared AS isShared,
+const downloads = (key: string) => `SELECT sha1, folder, name, ifnull(added, 0) AS added, shared & 1 AS isShared,
   EXISTS (SELECT 1 FROM MADE WHERE MADE.${key} = CONTENT.${key}) AS isMade
   FROM CONTENT JOIN SAVED USING (sha1) WHERE name = ? OR sha1 = ? ORDER BY added DESC`;
 

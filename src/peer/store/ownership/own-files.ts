@@ -10,6 +10,7 @@ import type { PartNames } from '../part-names.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 import { differsOnlyInGaps, FileEvidence } from './file-evidence.ts';
 import { filledAs, formatRecord, GIVEN_BACK, type MadeRecord, madeAs, parseRecord, TOP_FOLDER } from './made-record.ts';
+import { originalsOf } from './originals.ts';
 import { type FolderOwner, folderRecord, isRecordedFile, ownerOf, ownerOfFolder, recognized } from './owner.ts';
 
 export const NOT_OURS = 'already exists and is not part of this download';
@@ -154,10 +155,11 @@ export class OwnFiles {
    * @param isEdited returns whether another program has changed a file
    */
   deletable(isEdited: (index: number) => boolean): number[] {
-    // The originals in a shared folder stay the user's, even after this peer has restored them.
-    const isSource = this.isShared && this.#info.isFolder && unlessFileError(() => this.folderOwner()) !== 'peer';
-    const indexes = [...this.#info.files.keys()].filter((index) => !isSource || this.#names.isPart(index));
-    return indexes.filter((index) => unlessFileError(() => this.isCreated(index, isEdited)));
+    const isOriginal = originalsOf(this.#database, this.#sha1);
+    const isCreated = (index: number) => unlessFileError(() => this.isCreated(index, isEdited));
+    const isKept = (index: number) =>
+      !this.#names.isPart(index) && isOriginal(this.#path(index), this.identityOf(index) ?? '');
+    return [...this.#info.files.keys()].filter((index) => isCreated(index) && !isKept(index));
   }
 
   /** Records that this peer created all existing files: they are copies of what the user uploaded. @throws {FileError} */

@@ -115,7 +115,13 @@ export class OpenContents {
     const replaced = earlierShare?.fullPath === fullPath ? earlierShare : undefined;
     const replaces = replaced?.sha1;
     const how = { name, isShared: isOfUser, follows };
-    const save = () => database.saveContent({ sha1, folder, metainfo, renamed }, how, { version, replaces });
+    // A share whose files were deleted becomes a download when the user gets them again.
+    const isRestored =
+      !isOfUser && saved?.isShared && !database.sharedAs(sha1) && database.savedAs(folder, name).includes(sha1);
+    const save = () => {
+      database.saveContent({ sha1, folder, metainfo, renamed }, how, { version, replaces });
+      if (isShared || isRestored) database.saveSharedAs(sha1, hashed?.areCopies ? 'copies' : 'originals');
+    };
     // Opening the store of a new content syncs the database.
     if (former) save();
     else database.withoutSyncs(save);

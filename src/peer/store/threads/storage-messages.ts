@@ -34,6 +34,7 @@ export interface WritingCalls extends JobCalls {
   open(wanted: ContentToOpen): OpenedContent;
   version(sha1: string): Uint8Array | undefined;
   saveVersion(sha1: string, stored: Uint8Array | undefined): void;
+  keepAsOriginals(sha1: string): void;
   manifestBytes(sha1: string): Uint8Array | undefined;
   earlierBlob(query: EarlierQuery, part: 'torrent' | 'manifest'): Uint8Array | undefined;
   /** Checks a manifest against the torrent, and stores it. Returns its hash. */

@@ -150,9 +150,10 @@ export class WritableContent {
   }
 
   async deleteFiles(): Promise<void> {
-    const { store, applied, isAtomic } = this.parts;
+    const { sha1, store, applied, isAtomic } = this.parts;
     this.#cancelTimer();
-    if (applied) await this.#inTurns(applied.deleteAll());
+    // The links and empty folders of a download that the user has shared stay too.
+    if (applied && this.#writer.database.sharedAs(sha1) !== 'originals') await this.#inTurns(applied.deleteAll());
     else if (!isAtomic) store.deleteFiles();
   }
 

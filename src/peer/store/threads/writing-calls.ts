@@ -35,6 +35,7 @@ export async function writingCalls(scope: Scope, dataFolder: string): Promise<An
     version: (sha1) => database.version(sha1),
     // A download syncs before it is done, and a share gets its version again from the counter.
     saveVersion: (sha1, stored) => database.withoutSyncs(() => database.saveVersion(sha1, stored)),
+    keepAsOriginals: (sha1) => database.saveSharedAs(sha1, 'originals'),
     manifestBytes: (sha1) => moved(database.manifest(sha1)),
     earlierBlob: (query, part) => moved(earlierBlob(database, query, part)),
     saveManifest: (sha1, bytes) => contents.get(sha1).saveManifest(bytes),

@@ -92,6 +92,10 @@ const WebSchema = z
 
 export const PeerContentSchema = z
   .object({
+    id: Sha1Schema.optional().meta({
+      description:
+        'Names the file or folder through all its versions, until it is removed. Routes take it in place of a sha1',
+    }),
     sha1: Sha1Schema,
     name: z.string().nullable(),
     size: bytes.nullable().meta({ description: 'Bytes; null until the metadata is known' }),

@@ -1,12 +1,15 @@
+// Higher layers add, pause and remove contents here. The list announces them, and tells their entries and the listeners.
+
 import { resolve } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
-import { formatMagnet, parseMagnet } from '../../bittorrent/magnet.ts';
+import { parseMagnet } from '../../bittorrent/magnet.ts';
 import { Emitter } from '../../runtime/emitter.ts';
 import { KeyedQueue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import type { Jobs } from '../store/jobs.ts';
+import type { Content as StoredContent } from '../store/database.ts';
 import { toStoreError } from '../store/threads/storage-messages.ts';
 import { ContentVersion } from '../swarm/versions/content-version.ts';
+import { type ContentOwner, jobOf } from './content-job.ts';
 import type { PeerContentOptions, StartMode } from './content-options.ts';
 import type { DownloadManager } from './download-manager.ts';
 import type { GetOptions } from './get-options.ts';
@@ -31,21 +34,7 @@ export interface ResumeOptions {
   readonly saveAs?: string | undefined;
 }
 
-/** What the next run needs of a content, besides its files. */
-interface ContentJob {
-  readonly isPaused: boolean;
-  /** The key that the user has named for an unfinished download. */
-  readonly publisher?: string | undefined;
-  /** A paused content of `send` may have nothing but this job, until its sender offers it again. */
-  readonly isSent?: boolean | undefined;
-  /** Until it has a torrent file. */
-  readonly link?: (Pick<PeerContentOptions, 'folder' | 'saveAs' | 'offered'> & { readonly magnet: string }) | undefined;
-}
-
-/**
- * The contents as the user sees them: announced, with listeners, and the same after a restart. Methods throw
- * `StoreError`.
- */
+/** Methods throw `StoreError`. */
 export class ContentList {
   readonly #manager: DownloadManager;
   readonly #sources: PeerSources;
@@ -60,13 +49,19 @@ export class ContentList {
   readonly #pausedDeliveries = new Set<string>();
   /** Owns removals, and the farewells of retired contents. */
   readonly #scope: Scope;
-  /** Undefined unless contents resume automatically. `saved` has the JSON of each job. */
-  #stored: { readonly jobs: Jobs<ContentJob>; readonly saved: Map<string, string> } | undefined;
+  #owner: ContentOwner | undefined;
+  /** True once the contents of earlier runs are resumed. */
+  #savesJobs = false;
 
   constructor(manager: DownloadManager, sources: PeerSources) {
     this.#manager = manager;
     this.#scope = manager.scope.child();
     this.#sources = sources;
+  }
+
+  /** Call this before any content is added. */
+  setOwner(owner: ContentOwner): void {
+    this.#owner = owner;
   }
 
   get all(): readonly PeerContent[] {
@@ -90,13 +85,13 @@ export class ContentList {
    * start.
    * @param resume starts what belongs to a higher layer, before any complete content is announced
    */
-  async restore(resume: (isPaused: (sha1: string) => boolean) => Promise<void>): Promise<void> {
-    const jobs = this.#manager.storage.jobs<ContentJob>('content');
-    const [savedJobs, stored] = await Promise.all([jobs.all(), this.#manager.storage.contents()]);
+  async restore(resume: () => Promise<void>): Promise<void> {
+    const savedJobs = this.#owner!.contentJobs();
+    const stored = await this.#manager.storage.contents();
     const isPaused = (sha1: string) => savedJobs.get(sha1)?.isPaused === true;
     // A link may have been saved before its metadata arrived. It then comes second, and changes nothing.
     const all: Iterable<PeerContentOptions> = [
-      ...stored.map(({ sha1, folder, metainfo }) => ({ infoHash: parseInfoHash(sha1), folder, metainfo })),
+      ...stored.map(optionsOf),
       ...savedJobs.values().flatMap(({ link }) => (link ? [{ ...parseMagnet(link.magnet), ...link }] : [])),
     ].values();
     const restored = Promise.withResolvers<void>();
@@ -113,8 +108,8 @@ export class ContentList {
       }
     };
     await Promise.all(Array.from({ length: RESTORED_TOGETHER }, startNext));
-    await resume(isPaused);
-    this.#stored = { jobs, saved: new Map(savedJobs.entries().map(([sha1, job]) => [sha1, JSON.stringify(job)])) };
+    await resume();
+    this.#savesJobs = true;
     for (const [sha1, { isSent }] of savedJobs) if (isSent && !this.get(sha1)) this.#pausedDeliveries.add(sha1);
     const others = savedJobs.keys().filter((sha1) => !this.#pausedDeliveries.has(sha1));
     await Promise.all(others.map((sha1) => this.#save(sha1).catch(() => {})));
@@ -124,10 +119,18 @@ export class ContentList {
   /** Starts a content, or returns the existing one. */
   async add(options: PeerContentOptions, start?: StartMode, onFailure?: 'pause'): Promise<PeerContent> {
     if (this.#scope.isClosed) throw toStoreError();
-    const wasPaused = this.#pausedDeliveries.delete(formatInfoHash(options.infoHash));
-    const content = await this.#manager.enter(options, this.#sources, wasPaused ? 'paused' : start, onFailure);
-    await this.#save(content.sha1).finally(() => this.tell(content.sha1));
-    return content;
+    const sha1 = formatInfoHash(options.infoHash);
+    const wasPaused = this.#pausedDeliveries.delete(sha1);
+    const entering = this.#manager.enter(options, this.#sources, wasPaused ? 'paused' : start, onFailure);
+    // So the row of its entry is written before its own rows.
+    this.#owner?.contentChanged(sha1);
+    try {
+      const content = await entering;
+      await this.#save(sha1);
+      return content;
+    } finally {
+      this.tell(sha1);
+    }
   }
 
   /**
@@ -208,7 +211,8 @@ export class ContentList {
     }
     if (saveAs !== undefined) checkedName(saveAs);
     // Start over in the new place. Data downloaded so far stays in the old one.
-    const { wanted, download } = content;
+    const { download } = content;
+    const wanted = { ...content.wanted, place: undefined, pendingUpdate: undefined };
     const unwanted = download?.unwanted;
     const wants = unwanted && ((_: unknown, index: number) => !unwanted.has(index));
     const choices = { ...wanted.choices, overwrite, wants };
@@ -228,6 +232,10 @@ export class ContentList {
     return this.#replacing.run(sha1, task).finally(() => this.tell(sha1));
   }
 
+  isReplacing(sha1: string): boolean {
+    return !this.#replacing.isIdle(sha1);
+  }
+
   /** Like `get`, but waits for `replacing`. */
   async settled(sha1: string): Promise<PeerContent | undefined> {
     await this.#replacing.drained(sha1);
@@ -237,7 +245,10 @@ export class ContentList {
   /** Tells the listeners that the status of a content may have changed. */
   tell(sha1: string): void {
     const content = this.get(sha1);
-    if (!this.#replacing.isIdle(sha1) || !(content ?? this.#reported.has(sha1))) return;
+    if (this.isReplacing(sha1)) return;
+    // The job of a paused content must outlast its rows.
+    if (content || !this.#removals.has(sha1)) this.#owner?.contentChanged(sha1);
+    if (!content && !this.#reported.has(sha1)) return;
     if (!content) this.#reported.delete(sha1);
     else if (content !== this.#reported.get(sha1)) {
       this.#reported.set(sha1, content);
@@ -245,7 +256,7 @@ export class ContentList {
         if (type === 'stall' && this.get(sha1) === content) this.tell(sha1);
         if ((type !== 'state' && type !== 'user-modified') || this.get(sha1) !== content) return;
         // A job that stays too long does no harm, and the next run deletes it.
-        if (this.#stored?.saved.has(sha1)) this.#save(sha1).catch(() => {});
+        if (this.#owner?.contentJob(sha1)) this.#save(sha1).catch(() => {});
         this.tell(sha1);
       });
     }
@@ -276,31 +287,21 @@ export class ContentList {
   async #listAgain(sha1: string): Promise<void> {
     const stored = await this.#manager.storage.storedVersion(sha1);
     if (!stored) return await this.#save(sha1);
-    const { folder, metainfo } = stored;
-    await this.add({ infoHash: parseInfoHash(sha1), folder, metainfo }, 'paused', 'pause');
+    await this.add(optionsOf({ ...stored, sha1 }), 'paused', 'pause');
   }
 
   /** @param isForced also waits for a write of the same state that is under way, and repeats one that has failed */
   async #save(sha1: string, isForced = false): Promise<void> {
-    if (!this.#stored) return;
-    const { jobs, saved } = this.#stored;
+    const owner = this.#owner;
+    if (!owner || !this.#savesJobs) return;
     const content = this.get(sha1);
     const job = content && jobOf(content);
-    if (!isForced && JSON.stringify(job) === saved.get(sha1)) return;
-    if (job) saved.set(sha1, JSON.stringify(job));
-    else saved.delete(sha1);
-    await jobs.save(sha1, job);
+    if (isForced || JSON.stringify(job) !== JSON.stringify(owner.contentJob(sha1)))
+      await owner.saveContentJob(sha1, job);
   }
 }
 
-/** Returns undefined if the database has all there is to know. */
-function jobOf(content: PeerContent): ContentJob | undefined {
-  const { infoHash, name, tiers, folder, saveAs, offered, isPausedByHand: isPaused } = content;
-  const publisher = content.state === 'seeding' ? undefined : content.versions.namedKey;
-  if (isPaused && content.sent) return { isPaused, publisher, isSent: true };
-  // As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead.
-  if (content.download || content.sent || content.isStaged || content.wanted.metainfo)
-    return isPaused || publisher !== undefined ? { isPaused, publisher } : undefined;
-  const magnet = formatMagnet({ infoHash, trackers: tiers.flat(), peers: [], ...(name !== undefined && { name }) });
-  return { isPaused, publisher, link: { magnet, folder, saveAs, offered } };
+function optionsOf({ sha1, folder, metainfo, savedAs }: StoredContent): PeerContentOptions {
+  const place = savedAs === undefined ? undefined : { folder, savedAs };
+  return { infoHash: parseInfoHash(sha1), folder, metainfo, place };
 }

@@ -1,5 +1,6 @@
 import type { Sent } from '../../bittorrent/metainfo.ts';
 import type { FileCopies, FollowedLinks } from '../disk/file-layer.ts';
+import type { Place } from '../disk/work-folders/place.ts';
 import type { StateList } from '../store/ownership/state-list.ts';
 import type { KnownPeer } from '../swarm/connecting/candidates.ts';
 import type { DownloadChoices } from '../swarm/download-options.ts';
@@ -49,6 +50,10 @@ export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, Versio
   readonly infoHash: Uint8Array;
   /** A torrent file. If omitted, it is fetched from peers. */
   readonly metainfo?: Uint8Array | undefined;
+  /** That of its entry, if its open files would not tell it, or may fail to open. */
+  readonly place?: Place | undefined;
+  /** With `beforeOpening`: how the next run begins the update again, if the files are not open by then. */
+  readonly pendingUpdate?: object | undefined;
   /** Its name and its size in bytes, if known without a torrent file. */
   readonly name?: string | undefined;
   readonly size?: number | undefined;

@@ -2,10 +2,12 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Sent } from '../../bittorrent/metainfo.ts';
 import type { DownloadChoices } from '../swarm/download.ts';
 import type { VersionOptions } from '../swarm/versions/content-version.ts';
-import type { AddOptions, StartMode } from './peer-content.ts';
+import type { PeerContentOptions, StartMode } from './peer-content.ts';
 
 /** The options of `ContentList.download`. */
-export interface GetOptions extends Pick<VersionOptions, 'version' | 'publisher'>, Pick<AddOptions, 'beforeOpening'> {
+export interface GetOptions
+  extends Pick<VersionOptions, 'version' | 'publisher'>,
+    Pick<PeerContentOptions, 'beforeOpening' | 'pendingUpdate' | 'place'> {
   /** The folder for its files. */
   readonly folder: string;
   /** Peers to connect to, in addition to those from trackers. */

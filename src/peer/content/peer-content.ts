@@ -11,6 +11,7 @@ import type { Scope } from '../../runtime/scope.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { AnnouncedContent, AnnouncingStatus, Progress } from '../discovery/announcement.ts';
+import type { Place } from '../disk/work-folders/place.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import type { UpdateStatus } from '../store/stage/update-status.ts';
 import { CHANGES, type Storage } from '../store/storage.ts';
@@ -243,6 +244,16 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   /** The name of its file or folder; undefined until the metadata is known. */
   get savedAs(): string | undefined {
     return this.#download?.savedAs;
+  }
+
+  /** That of its entry. A plain download has none until its files are open, because its name may be taken. */
+  get place(): Place | undefined {
+    const { folder } = this;
+    const { place, saveAs, hashedStates } = this.#options;
+    if (place && (place.folder !== folder || !this.#download)) return place;
+    const certain = hashedStates ? (saveAs ?? this.name) : this.isStaged ? saveAs : undefined;
+    const savedAs = this.savedAs ?? certain;
+    return savedAs === undefined ? undefined : { folder, savedAs };
   }
 
   /** The name that the user asked for. */

@@ -1,12 +1,15 @@
-import { hash } from 'node:crypto';
-import { join } from 'node:path';
+// An entry can wait for a name that nobody shares yet. The peer repeats `get --follow` for it, also after a restart.
+
 import { KeyedQueue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
-import type { Jobs } from '../store/jobs.ts';
+import type { Entries } from '../paths/entries.ts';
+import type { Entry } from '../paths/entry.ts';
+import type { NameRequest } from '../paths/entry-record.ts';
 import { isUnshared, RETRY_MS } from './completion.ts';
-import type { GetOptions } from './peer-control.ts';
 import { PeerError } from './peer-error.ts';
 import type { LocalGetOptions } from './start-download.ts';
+
+export type { NameRequest };
 
 const MAX_AWAITED = 100;
 
@@ -14,84 +17,82 @@ interface Getter {
   get(name: string, options: LocalGetOptions): Promise<unknown>;
 }
 
-/** A request to follow a name, with an absolute folder. */
-export interface Awaited extends Pick<GetOptions, 'peers' | 'files' | 'sequential' | 'atomic' | 'publisher'> {
-  readonly name: string;
-  readonly folder: string;
-}
-
 /** `AwaitedNameSchema` describes the fields. */
-export interface AwaitedName extends Pick<Awaited, 'name' | 'folder'> {
+export interface AwaitedName extends Pick<NameRequest, 'name' | 'folder'> {
   readonly id: string;
   problem: string | null;
 }
 
-/**
- * The names that the peer will follow once somebody shares them, also after a restart. They have no sha1, so they are
- * no contents.
- */
 export class AwaitedNames {
   readonly #peer: Getter;
-  readonly #jobs: Jobs<Awaited>;
+  readonly #entries: Entries;
   readonly #scope: Scope;
-  /** Adding and removing take turns for each ID. */
-  readonly #changes = new KeyedQueue<string>();
-  readonly #waits = new Map<string, { readonly view: AwaitedName; readonly scope: Scope }>();
+  /** Adding and removing take turns for each entry. */
+  readonly #changes = new KeyedQueue<Entry>();
+  readonly #waits = new Map<Entry, { readonly view: AwaitedName; readonly scope: Scope }>();
 
-  constructor(peer: Getter, jobs: Jobs<Awaited>, scope: Scope) {
+  constructor(peer: Getter, entries: Entries, scope: Scope) {
     this.#scope = scope;
     this.#peer = peer;
-    this.#jobs = jobs;
+    this.#entries = entries;
   }
 
   get all(): AwaitedName[] {
     return [...this.#waits.values()].map(({ view }) => view);
   }
 
-  /** Continues the waits of earlier runs. @throws {StoreError} */
-  async restore(): Promise<void> {
-    for (const [id, request] of await this.#jobs.all()) this.#begin(id, request);
+  /** Continues the waits of earlier runs. */
+  restore(): void {
+    for (const entry of this.#entries.all) if (entry.saved?.awaited) this.#begin(entry, entry.saved.awaited);
   }
 
   /** Replaces an earlier request for the same path. @throws {PeerError} TOO_MANY; {@link StoreError} */
-  async add(request: Awaited): Promise<AwaitedName> {
-    const id = hash('sha1', join(request.folder, request.name));
-    return await this.#changes.run(id, async () => {
-      await this.#stop(id);
+  async add(request: NameRequest): Promise<AwaitedName> {
+    const entry = this.#entries.at({ folder: request.folder, savedAs: request.name });
+    return await this.#changes.run(entry, async () => {
+      await this.#stop(entry);
       if (this.#waits.size >= MAX_AWAITED) {
         throw new PeerError('TOO_MANY', `the peer already waits for ${MAX_AWAITED} names; remove some of them`);
       }
-      await this.#jobs.save(id, request);
-      return this.#begin(id, request);
+      await entry.save({ awaited: request });
+      return this.#begin(entry, request);
     });
   }
 
   /** @throws {StoreError} */
   async remove(id: string): Promise<void> {
-    await this.#changes.run(id, async () => {
-      await this.#stop(id);
-      await this.#jobs.save(id, undefined);
+    const entry = this.#entries.get(id);
+    if (!entry?.saved?.awaited) return;
+    await this.#changes.run(entry, async () => {
+      await this.#stop(entry);
+      await entry.save({ awaited: undefined });
+      this.#entries.endIfEmpty(entry);
     });
   }
 
-  #begin(id: string, request: Awaited): AwaitedName {
-    const view = { id, name: request.name, folder: request.folder, problem: null };
+  #begin(entry: Entry, request: NameRequest): AwaitedName {
+    const view = { id: entry.id, name: request.name, folder: request.folder, problem: null };
     const scope = this.#scope.child();
-    this.#waits.set(id, { view, scope });
+    this.#waits.set(entry, { view, scope });
     scope.logger.debug(`waiting until somebody shares ${request.name}`);
     scope.spawn(async (signal) => {
-      while (!(await this.#tryToFollow(view, request, signal))) await scope.sleep(RETRY_MS);
+      while (!(await this.#tryToFollow(entry, view, request, signal))) await scope.sleep(RETRY_MS);
       scope.logger.debug(`${request.name} is shared now`);
-      this.#waits.delete(id);
+      this.#waits.delete(entry);
       void scope.close();
     });
     return view;
   }
 
-  async #tryToFollow(view: AwaitedName, { name, ...options }: Awaited, signal: AbortSignal): Promise<boolean> {
+  async #tryToFollow(
+    entry: Entry,
+    view: AwaitedName,
+    { name, ...options }: NameRequest,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     try {
       await this.#peer.get(name, { ...options, follow: true, isRepeated: true, signal });
-      await this.#jobs.save(view.id, undefined);
+      await entry.save({ awaited: undefined });
       return true;
     } catch (error) {
       view.problem = isUnshared(error) ? null : (error as Error).message;
@@ -99,8 +100,8 @@ export class AwaitedNames {
     }
   }
 
-  async #stop(id: string): Promise<void> {
-    await this.#waits.get(id)?.scope.close();
-    this.#waits.delete(id);
+  async #stop(entry: Entry): Promise<void> {
+    await this.#waits.get(entry)?.scope.close();
+    this.#waits.delete(entry);
   }
 }

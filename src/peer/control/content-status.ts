@@ -40,6 +40,7 @@ export interface ConnectedPeer {
 
 export function contentStatus(
   content: PeerContent,
+  id: string | undefined,
   following: FollowingStatus | undefined,
   delivery?: DeliverySummary,
 ): ContentStatus {
@@ -50,6 +51,7 @@ export function contentStatus(
   const filled = download?.filler.meter;
   const webSeeds = download?.connections.webSeeds?.statuses();
   return {
+    id,
     sha1,
     name: name ?? null,
     size: size ?? null,

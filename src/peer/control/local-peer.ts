@@ -8,6 +8,7 @@ import { ContentEvents } from './content-events.ts';
 import { Deliveries } from './deliveries/deliveries.ts';
 import { modeFrom } from './deliveries/delivery-request.ts';
 import { delivery } from './deliveries/delivery-wait.ts';
+import { rowsOf } from './entry-rows.ts';
 import { LocalContent } from './local-content.ts';
 import type { Peer, PeerEvent as PeerNotice } from './peer.ts';
 import type {
@@ -82,16 +83,17 @@ export class LocalPeer implements PeerControl {
     this.#scope = peer.scope.child();
     this.deliveries = new Deliveries(peer, options);
     this.#statuses = new StatusList(peer, this.deliveries, () => this.#web);
-    this.awaited = new AwaitedNames(this, peer.manager.storage.jobs('awaited'), this.#scope);
-    this.#memory = options.user && new UserMemory(options.user, () => this.watchStatuses(), this.#scope);
+    this.awaited = new AwaitedNames(this, peer.paths.entries, this.#scope);
+    this.#memory =
+      options.user && new UserMemory(options.user, peer.paths.entries, () => this.watchStatuses(), this.#scope);
     peer.contents.on(this.#tell);
     for (const { sha1 } of peer.contents.all) this.#tell(sha1);
   }
 
   /** Resumes what belongs to this layer. Only for a peer that remembers. @throws {StoreError} */
   async restore(): Promise<void> {
-    await this.awaited.restore();
-    if ((await this.#peer.manager.storage.jobs('url').all()).size > 0) await this.#loadWeb();
+    this.awaited.restore();
+    if (this.#peer.paths.entries.all.some(({ saved }) => saved?.url)) await this.#loadWeb();
   }
 
   async share(path: string, options: ShareOptions = {}): Promise<SharedContent> {
@@ -176,21 +178,16 @@ export class LocalPeer implements PeerControl {
   }
 
   async pause(id: string): Promise<void> {
-    if (this.#webStatus(id)) return await this.#web!.pause(id);
-    const sha1 = this.#sha1Of(id);
-    this.#known(sha1);
-    await this.#peer.paths.pause(sha1);
+    await Promise.all(this.#rowsOf(id).map((sha1) => this.#pause(sha1)));
   }
 
   async resume(id: string, options: ResumeOptions = {}): Promise<void> {
-    if (this.#webStatus(id)) return await this.#web!.resume(id, options);
-    const sha1 = this.#sha1Of(id);
-    const following = this.#known(sha1);
-    if ((options.folder ?? options.saveAs) !== undefined && following && following.version !== null) {
-      const message = `${pathOf(await this.status(sha1))} cannot move while it gets new versions; remove it, and add it again`;
-      throw new PeerError('BAD_REQUEST', message);
-    }
-    await this.#peer.paths.resume(sha1, options);
+    const [first, ...others] = this.#rowsOf(id);
+    const isPaused = (sha1: string) => {
+      const { state, reason, following } = this.#statuses.get(sha1) ?? {};
+      return state === 'paused' && reason === null && !following && !this.#peer.contents.get(sha1)?.isHeldByUpdate;
+    };
+    await Promise.all([this.#resume(first, options), ...others.filter(isPaused).map((sha1) => this.#resume(sha1, {}))]);
   }
 
   async files(sha1: string): Promise<FileStatus[]> {
@@ -218,17 +215,23 @@ export class LocalPeer implements PeerControl {
   }
 
   async remove(id: string, { deleteFiles = false }: RemoveOptions = {}): Promise<void> {
-    if (this.#webStatus(id)) return await this.#web!.remove(id, deleteFiles);
-    const sha1 = this.#sha1Of(id);
-    this.#known(sha1);
-    await this.#peer.paths.remove(sha1, deleteFiles);
-    await this.deliveries.drained(sha1);
+    this.#scope.signal.throwIfAborted();
+    const entry = this.#peer.paths.entries.get(id);
+    if (!entry) {
+      const sha1 = this.#sha1Of(id);
+      if (!this.#webStatus(sha1)) this.#known(sha1);
+      return await this.#remove(sha1, deleteFiles);
+    }
+    await this.awaited.remove(id);
+    // The present version comes before its update, so that a switch under way is removed with it.
+    for (const sha1 of rowsOf(entry, this.#statuses).reverse()) await this.#remove(sha1, deleteFiles);
   }
 
-  async stopFollowing(sha1: string): Promise<void> {
-    if (this.#webStatus(sha1)) return;
+  async stopFollowing(id: string): Promise<void> {
+    if (this.#webStatus(id)) return;
+    const sha1 = this.#sha1Of(id);
     this.#known(sha1);
-    await this.#peer.paths.endPolicy(sha1);
+    await this.#peer.paths.endSource(sha1);
   }
 
   async followers(sha1: string): Promise<FollowerStatus[]> {
@@ -266,7 +269,7 @@ export class LocalPeer implements PeerControl {
 
   /** Like `ContentStatus.stall`, for any time without progress. @throws {PeerError} NOT_FOUND */
   readonly stallAfter = async (sha1: string, ms: number): Promise<Stall | undefined> =>
-    this.#webStatus(sha1) ? this.#web!.stallAfter(sha1, ms) : (await this.#shown(sha1)).stalls.after(ms);
+    this.#webStatus(sha1) ? this.#web!.stallAfter(this.#sha1Of(sha1), ms) : (await this.#shown(sha1)).stalls.after(ms);
 
   /**
    * Resolves when the machines that wait for files that this peer has fetched from URLs have them, or after a limited
@@ -283,7 +286,7 @@ export class LocalPeer implements PeerControl {
   }
 
   has(sha1: string): boolean {
-    return this.#peer.contents.get(sha1) !== undefined;
+    return this.#peer.contents.get(this.#sha1Of(sha1)) !== undefined;
   }
 
   /** Returns whether any peer of this user has since shared other files from the path of a content. Never rejects. */
@@ -348,6 +351,28 @@ export class LocalPeer implements PeerControl {
     return this.#service;
   }
 
+  async #pause(sha1: string): Promise<void> {
+    if (this.#webStatus(sha1)) return await this.#web!.pause(sha1);
+    this.#known(sha1);
+    await this.#peer.paths.pause(sha1);
+  }
+
+  async #resume(sha1: string, options: ResumeOptions): Promise<void> {
+    if (this.#webStatus(sha1)) return await this.#web!.resume(sha1, options);
+    const following = this.#known(sha1);
+    if ((options.folder ?? options.saveAs) !== undefined && following && following.version !== null) {
+      const message = `${pathOf(await this.status(sha1))} cannot move while it gets new versions; remove it, and add it again`;
+      throw new PeerError('BAD_REQUEST', message);
+    }
+    await this.#peer.paths.resume(sha1, options);
+  }
+
+  async #remove(sha1: string, deletesFiles: boolean): Promise<void> {
+    if (this.#webStatus(sha1)) return await this.#web!.remove(sha1, deletesFiles);
+    await this.#peer.paths.remove(sha1, deletesFiles);
+    await this.deliveries.drained(sha1);
+  }
+
   async #share(path: string, options: Parameters<Hash>[1]): Promise<SharedContent> {
     const hashed = await this.#hash(path, options).catch((error) => {
       this.#signal(options.signal).throwIfAborted();
@@ -388,18 +413,25 @@ export class LocalPeer implements PeerControl {
 
   #webStatus(id: string): ContentStatus | undefined {
     this.#scope.signal.throwIfAborted();
-    return this.#web?.statusOf(id);
+    return this.#web && this.#statuses.ofUrl(this.#sha1Of(id));
   }
 
   #sha1Of(id: string): string {
-    return this.#web?.sha1Of(id) ?? id;
+    return this.#rowsOf(id)[0];
+  }
+
+  /** Resolves the ID of an entry, a sha1 or `WebStatus.id`. Returns at least one sha1, which may be unknown. */
+  #rowsOf(id: string): string[] {
+    const entry = this.#peer.paths.entries.get(id);
+    const rows = entry ? rowsOf(entry, this.#statuses) : [];
+    return rows.length > 0 ? rows : [this.#web?.sha1Of(id) ?? id];
   }
 
   readonly #hash: Hash = (path, options) =>
     startShare(this.#peer, this.deliveries, path, { ...options, signal: this.#signal(options.signal) });
 
   async #shown(sha1: string): Promise<PeerContent> {
-    return this.#existing((await this.#peer.paths.shown(sha1))?.sha1 ?? sha1);
+    return this.#existing((await this.#peer.paths.shown(this.#sha1Of(sha1)))?.sha1 ?? sha1);
   }
 
   /**

@@ -81,6 +81,11 @@ export type ContentState = 'metadata' | 'checking' | 'downloading' | 'seeding' |
 
 /** A content at one moment. Amounts are in bytes, speeds in bytes per second. */
 export interface ContentStatus {
+  /**
+   * Names the file or folder through all its versions, failures and restarts, until it is removed. All contents of one
+   * path have the same. Peers of releases up to 0.5.0 have none.
+   */
+  readonly id?: string | undefined;
   readonly sha1: string;
   readonly name: string | null;
   /** null until the metadata is known, like `savedAs` and `bytesLeft`. */

@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
 import { DownloadManager } from '../content/download-manager.ts';
-import { VersionedPath } from '../paths/versioned-path.ts';
+import { EntryLoop } from '../paths/entry-loop.ts';
 import { sha1 } from '../store/local-metainfo.ts';
 import { Storage } from '../store/storage.ts';
 import { inProcessScope } from '../store/testing/in-process-machine.ts';
@@ -174,7 +174,7 @@ describe('A peer', () => {
 
   it('ends a second share of a path only when the first one has opened the files', async (t) => {
     const { peer, path, gate, shared } = await sharingHeldUp(t);
-    const tasks = t.mock.method(VersionedPath.prototype, 'enqueue');
+    const tasks = t.mock.method(EntryLoop.prototype, 'run');
     const second = peer.paths.share(path).then(({ content }) => content.sharedPath);
     await waitFor('the second share to wait for the first', () => tasks.mock.callCount() > 0);
     gate.resolve();

@@ -12,7 +12,6 @@ import { withAdvice, withGuesses } from '../content/missing-name.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { checkedName, findWanted, type WantedContent, wantedTorrent } from '../content/wanted-content.ts';
 import { type Directory, nobodyHas } from '../discovery/directory.ts';
-import type { FollowedRequest } from '../paths/path-parts.ts';
 import { findUpdate, startUpdate } from '../paths/update/find-update.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
 import type { StartedDownload } from './completion.ts';
@@ -183,7 +182,7 @@ async function startFollowing(peer: Peer, request: Request): Promise<Started> {
   const known = text && id ? (peer.contents.get(text) ?? (await continued(peer, request, text, id))) : undefined;
   if (known) requireOwnDownload(known, request.folder);
   if (known?.savedAs !== undefined)
-    await peer.paths.at({ folder: known.folder, savedAs: known.savedAs }).requireUpdatable(isAtomic);
+    await peer.paths.at({ folder: known.folder, savedAs: known.savedAs }).versions.requireUpdatable(isAtomic);
   // A download of another publisher takes an update, which ends with an error unless a peer proves the new key.
   const isUsable =
     publisher === undefined || known?.versions.has(publisher) || known?.versions.awaitedKey !== undefined;
@@ -203,17 +202,19 @@ async function startFollowing(peer: Peer, request: Request): Promise<Started> {
 
 /** Returns the content of the folder that the same request has followed before. */
 async function continued(peer: Peer, request: Request, text: string, id: string): Promise<PeerContent | undefined> {
-  const outcome = await peer.paths.recall(id);
-  const savedAs = outcome?.savedAs ?? request.saveAs ?? text;
-  const path = peer.paths.at({ folder: folderOf(request), savedAs });
-  if (path.policy) return await peer.paths.shown(path.policy.state.sha1);
-  const earlier = outcome && (await path.record());
+  const folder = folderOf(request);
+  const asked = peer.paths.entries.all.find(({ place, saved }) => place?.folder === folder && saved?.requests?.[id]);
+  const key = asked?.saved?.requests?.[id];
+  const savedAs = asked?.place?.savedAs ?? request.saveAs ?? text;
+  const entry = peer.paths.at({ folder, savedAs });
+  if (entry.source) return await peer.paths.shown(entry.source.state.sha1);
+  const earlier = asked && (await entry.record());
   const { version } = earlier ? await peer.contents.versionOf(earlier.sha1) : {};
-  if (!version || version.key !== outcome?.key || version.key !== (request.publisher ?? version.key)) return undefined;
+  if (!version || version.key !== key || version.key !== (request.publisher ?? version.key)) return undefined;
   const { peers = [], files, paused, atomic: isAtomic } = request;
   const wanted = { infoHash: parseInfoHash(version.sha1), name: savedAs, trackers: [], peers: [] };
   const choices = { ...choicesOf(request), ...(files && { wants: fileFilter(files) }) };
-  return await path.update(wanted, {
+  return await entry.update(wanted, {
     peers,
     version,
     choices,
@@ -224,10 +225,9 @@ async function continued(peer: Peer, request: Request, text: string, id: string)
 }
 
 /** Users work in a followed folder, so a plain `get` must not restore its published bytes. */
-async function wasFollowed({ manager: { storage } }: Peer, sha1: string): Promise<boolean> {
-  const requests = [...(await storage.jobs<FollowedRequest>('request').all()).values()];
-  const stored = requests.length > 0 ? await storage.storedVersion(sha1) : undefined;
-  return requests.some(({ savedAs }) => savedAs === stored?.savedAs);
+async function wasFollowed({ manager, paths }: Peer, sha1: string): Promise<boolean> {
+  const { folder, savedAs } = (await manager.storage.storedVersion(sha1)) ?? {};
+  return folder !== undefined && savedAs !== undefined && paths.at({ folder, savedAs }).saved?.requests !== undefined;
 }
 
 /** A peer has each content only once. @throws {PeerError} SHARED, ELSEWHERE */

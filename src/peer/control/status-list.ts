@@ -38,13 +38,29 @@ export class StatusList {
 
   get(sha1: string): ContentStatus | undefined {
     const content = this.#peer.contents.get(sha1);
-    if (!content) return this.#web()?.statusOf(sha1);
+    if (!content) return this.ofUrl(sha1);
     return this.#web()?.isHidden(content) ? undefined : this.of(content);
+  }
+
+  /** Returns undefined unless this is the ID of a file from a URL that is no content. */
+  ofUrl(sha1: string): ContentStatus | undefined {
+    const status = this.#web()?.statusOf(sha1);
+    const entry = status && this.#peer.paths.entries.withSha1(sha1);
+    if (!entry) return status;
+    // The user may have shared the file with another command.
+    const isPrivate = status.isPrivate && entry.contents.every((content) => content.isPrivate);
+    return { ...status, id: entry.id, isPrivate };
   }
 
   readonly of = (content: PeerContent): ContentStatus => {
     const { sha1 } = content;
-    const status = contentStatus(content, this.#peer.paths.statusOf(sha1), this.#deliveries.summary(sha1));
+    const { paths } = this.#peer;
+    const status = contentStatus(
+      content,
+      paths.entries.of(content)?.id,
+      paths.statusOf(sha1),
+      this.#deliveries.summary(sha1),
+    );
     return this.#web()?.describe(content, status) ?? status;
   };
 

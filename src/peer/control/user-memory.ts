@@ -1,8 +1,9 @@
 import { join } from 'node:path';
 import type { Scope } from '../../runtime/scope.ts';
 import { FolderInUseError, lockFolder } from '../disk/folder-lock.ts';
+import type { Entries } from '../paths/entries.ts';
 import type { moveDownload as MoveDownload } from '../store/move-download.ts';
-import { isBetter, type StoredDownload, storedDownloads } from '../store/stored-downloads.ts';
+import { isBetter, type StoredDownload, storedDownloads, storedRequests } from '../store/stored-downloads.ts';
 import type { ContentStatus } from './peer-control.ts';
 import { PeerError } from './peer-error.ts';
 import { downloadsFolder, lastingFolder, realFolder } from './peer-folder.ts';
@@ -41,6 +42,7 @@ type Watch = Record<'take' | 'takeNews', () => Map<string, ContentStatus | undef
  */
 export class UserMemory {
   readonly #options: UserMemoryOptions;
+  readonly #entries: Entries;
   readonly #watch: () => Watch;
   readonly #isBackground: boolean;
   readonly #scope: Scope;
@@ -51,7 +53,8 @@ export class UserMemory {
   #entry: CommandEntry | undefined;
   #requests = 0;
 
-  constructor(options: UserMemoryOptions, watch: () => Watch, scope: Scope) {
+  constructor(options: UserMemoryOptions, entries: Entries, watch: () => Watch, scope: Scope) {
+    this.#entries = entries;
     this.#scope = scope;
     this.#options = options;
     this.#watch = watch;
@@ -111,6 +114,7 @@ export class UserMemory {
       // It may have moved before the claim.
       const download = look(from);
       const isTaken = download !== undefined && this.#move(moveDownload, download, from, asked, other !== undefined);
+      if (isTaken) await this.#takeRequests(download, from, asked.folder);
       if (!isTaken || !lock) return false;
       warn(`${path} leaves your background peer; \`get --background\` hands it back`);
       return true;
@@ -188,6 +192,14 @@ export class UserMemory {
       isInUse && this.#isBackground,
     );
     return true;
+  }
+
+  /** So the same `get --follow` continues here. */
+  async #takeRequests(download: StoredDownload, from: string, folder: string): Promise<void> {
+    const requests = storedRequests(from, download);
+    if (Object.keys(requests).length === 0) return;
+    const entry = this.#entries.at({ folder, savedAs: download.name });
+    await entry.save({ requests: { ...entry.saved?.requests, ...requests } });
   }
 
   #itemOf(status: ContentStatus): Item {

@@ -8,6 +8,7 @@ import { FILE_POLICIES } from '../base/file-policy.ts';
 import { withoutSecrets } from '../base/web-url.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { STALL_MS } from '../content/stall.ts';
+import { urlEntries } from '../paths/entry-jobs.ts';
 import { shownUrl } from '../swarm/web/web-error.ts';
 import { Meetings } from '../urls/meetings.ts';
 import type { UrlDownload } from '../urls/url-download.ts';
@@ -53,7 +54,8 @@ export class WebDownloads {
     manager.sharePort(meetings);
     network.onMoved(() => meetings.moved());
     const web = options.web ?? realWeb();
-    this.#urls = new UrlDownloads({ scope, manager, contents, meetings, web }, options.remembers ?? false);
+    const entries = urlEntries(peer.paths.entries);
+    this.#urls = new UrlDownloads({ scope, manager, contents, entries, meetings, web }, options.remembers ?? false);
     this.#downloads = options.downloads;
     this.#scope = scope;
     this.#urls.on(({ id, job: { file } }) => {

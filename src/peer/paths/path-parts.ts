@@ -4,16 +4,8 @@ import type { DownloadManager } from '../content/download-manager.ts';
 import type { PathKeys } from '../content/signing/path-keys.ts';
 import type { OwnData } from '../disk/tree/own-data.ts';
 import type { HashMemory } from '../store/create-torrent/hash-memory.ts';
-import type { Jobs } from '../store/jobs.ts';
-import type { UpdateJob } from './update/update-job.ts';
 import type { Publisher } from './versions/publisher.ts';
 import type { VersionNetwork } from './versions/version-network.ts';
-
-/** What a `get --follow` has led to. */
-export interface FollowedRequest {
-  readonly key: string;
-  readonly savedAs: string;
-}
 
 /** What all paths of a peer use. */
 export interface PathParts {
@@ -27,5 +19,4 @@ export interface PathParts {
   readonly hashes: HashMemory | undefined;
   /** What is never shared. */
   readonly own: OwnData | undefined;
-  readonly updates: Jobs<UpdateJob>;
 }

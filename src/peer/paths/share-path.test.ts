@@ -37,12 +37,12 @@ test('a version waits for the other tasks of its path, and can be cancelled mean
   const { paths, contents } = watching.peer;
   const { first, path } = await sharedNotes(watching);
   const task = Promise.withResolvers<void>();
-  void path.enqueue(() => task.promise);
-  const enqueue = t.mock.method(path, 'enqueue');
+  void path.loop.run(() => task.promise);
+  const tasks = t.mock.method(path.loop, 'run');
   const cancel = new AbortController();
   const cancelled = paths.share(path.path, { signal: cancel.signal });
   const waiting = paths.share(path.path);
-  await waitFor('both versions wait', () => enqueue.mock.callCount() === 2);
+  await waitFor('both versions wait', () => tasks.mock.callCount() === 2);
   cancel.abort();
   await assert.rejects(cancelled, { code: 'ABORTED' });
   assert.deepEqual(contents.all, [first.content]);

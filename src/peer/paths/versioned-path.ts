@@ -1,8 +1,9 @@
+// The present and the next version of a path. The next one arrives in a locked work folder, and is switched in once it
+// is complete. This file keeps that folder, `peer.db` and the list of contents in agreement.
+
 import { join } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
-import { Queue } from '../../runtime/queue.ts';
-import { untilAborted } from '../../runtime/until-aborted.ts';
-import { FILE_POLICIES } from '../base/file-policy.ts';
+import { FILE_POLICIES, type FilePolicy } from '../base/file-policy.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { WantedContent } from '../content/wanted-content.ts';
 import { unmountedError } from '../disk/mount-points.ts';
@@ -13,16 +14,32 @@ import type { Dropped } from '../store/stage/locked-place.ts';
 import type { PlacedRecord } from '../store/stage/records.ts';
 import type { NextVersion, Stage } from '../store/stage/stage.ts';
 import { statusAfter, type UpdateStatus } from '../store/stage/update-status.ts';
-import type { Policy } from './following/policy.ts';
+import type { EntryLoop } from './entry-loop.ts';
+import type { EntryRecord } from './entry-record.ts';
 import { mayExist } from './may-exist.ts';
 import type { PathParts } from './path-parts.ts';
 import { toResume, type UpdateJob, type UpdateOptions } from './update/update-job.ts';
+
+export interface VersionedPathParts extends PathParts {
+  /** The switches of earlier runs that this one has finished, until a download has reported them. */
+  readonly unreported: Map<VersionedPath, UpdateStatus>;
+}
+
+/** See `PlacedEntry`. */
+interface OwningEntry {
+  readonly place: Place;
+  readonly loop: EntryLoop;
+  readonly contents: readonly PeerContent[];
+  readonly saved: EntryRecord | undefined;
+  save(fields: EntryRecord, isDurable?: boolean): Promise<void>;
+}
 
 /** The work folder is locked while the next version arrives. */
 interface Updating {
   readonly name: 'updating';
   readonly sha1: string;
   readonly stage: Stage;
+  readonly policy: FilePolicy;
   /** The download of the same sha1 that has left the list for this one. */
   readonly repaired: PeerContent | undefined;
 }
@@ -34,31 +51,24 @@ const IDLE: State = { name: 'idle' };
 /** The reasons for which the store pauses a download whose files the user has changed. */
 const EDITS: ReadonlySet<string> = new Set(['FILE_EXISTS', 'CHANGED', 'MISSING', 'TOO_SHORT', 'NOT_A_FILE']);
 
-/**
- * A file or folder through all its versions. It keeps its work folder, `peer.db` and the list of contents in agreement,
- * and runs one task at a time. A command or its policy decides which version comes next. Methods throw `UpdateError`
- * and `StoreError`.
- */
+/** Only the loop of its entry changes it, and never aborts a change. Methods throw `UpdateError` and `StoreError`. */
 export class VersionedPath {
   readonly place: Place;
   /** Absolute. */
   readonly path: string;
-  /** Undefined unless the path is watched or followed. Its `PathLoop` sets it. */
-  policy: Policy | undefined;
-  /** A switch of an earlier run that this one has finished, until a download has reported it. */
-  unreported: UpdateStatus | undefined;
-  readonly #parts: PathParts;
+  readonly #entry: OwningEntry;
+  readonly #parts: VersionedPathParts;
   #state = IDLE;
   #present: string | undefined;
-  readonly #tasks = new Queue();
 
-  constructor(place: Place, parts: PathParts) {
-    this.place = place;
-    this.path = pathOfPlace(place);
+  constructor(entry: OwningEntry, parts: VersionedPathParts) {
+    this.place = entry.place;
+    this.path = pathOfPlace(entry.place);
+    this.#entry = entry;
     this.#parts = parts;
   }
 
-  /** The sha1 of the content that is there, once it was shared, or an update or a policy has looked. */
+  /** The sha1 of the content that is there, once it was shared, or an update or a source has looked. */
   get present(): string | undefined {
     return this.#present;
   }
@@ -68,40 +78,14 @@ export class VersionedPath {
     return this.#state.name === 'updating' ? this.#state.sha1 : undefined;
   }
 
-  /** While a task runs, the path may have no content in the list. */
-  get isBusy(): boolean {
-    return !this.#tasks.isIdle;
-  }
-
-  async settled(): Promise<void> {
-    while (this.isBusy) await this.#tasks.drained();
-  }
-
-  /** Runs a task after all earlier ones. Nothing aborts it. */
-  enqueue<Result>(task: () => Promise<Result>): Promise<Result> {
-    return this.#tasks.run(task).finally(() => this.policy?.wake?.());
-  }
-
-  /**
-   * Like `enqueue`, but gives up waiting for earlier tasks, because one of them may be waiting for the caller.
-   * @throws the reason of the signal; the task then never runs
-   */
-  async enqueueUnlessAborted<Result>(task: () => Promise<Result>, signal: AbortSignal): Promise<Result> {
-    if (!this.isBusy) return await this.enqueue(task);
-    let hasBegun = false;
-    const result = this.enqueue(() => {
-      signal.throwIfAborted();
-      hasBegun = true;
-      return task();
-    });
-    return await untilAborted(result, signal).catch((error) => (hasBegun ? result : Promise.reject(error)));
+  get nextPolicy(): FilePolicy | undefined {
+    return this.#state.name === 'updating' ? this.#state.policy : undefined;
   }
 
   /** Takes note of a new version that the user has shared. */
   adoptShared({ sha1, sharedPath, isPrivate }: PeerContent): void {
-    // A follower and an update under way must still find their download.
-    const isUpdated = this.#state.name !== 'idle' || this.policy?.saved.role === 'follow';
-    if (sharedPath === this.path && !isPrivate && !isUpdated) this.#present = sha1;
+    // An update under way must still find its download.
+    if (sharedPath === this.path && !isPrivate && this.#state.name === 'idle') this.#present = sha1;
   }
 
   /** Takes note of a download that is at this path. */
@@ -130,10 +114,10 @@ export class VersionedPath {
 
   /** Like `requireDisks`. Also rejects if the path is shared, or if its files cannot be replaced. */
   async requireUpdatable(isAtomic = false): Promise<PlacedRecord | undefined> {
-    const { manager, updates } = this.#parts;
+    const { manager } = this.#parts;
     const record = await this.requireDisks();
     if (record?.isShared || manager.contents.sharedFrom(this.path).length > 0) throw sharedError(this.path);
-    const begun = record ? undefined : (await updates.all()).get(this.path);
+    const begun = record ? undefined : this.#entry.saved?.update;
     await manager.storage.requireUpdatable(this.place, isAtomic, begun?.mounts ?? []);
     return record;
   }
@@ -153,43 +137,46 @@ export class VersionedPath {
    * `isAtomic`, the path may be free.
    * @throws NO_EARLIER, SHARED, ELSEWHERE, IN_USE
    */
-  update(wanted: WantedContent, options: UpdateOptions = {}): Promise<PeerContent> {
-    return this.enqueue(async () => {
-      const sha1 = formatInfoHash(wanted.infoHash);
-      const state = this.#state;
-      const { version } = options;
-      // A later version of the staged sha1 has another manifest. That is too late for a switch under way, and takes
-      // another update.
-      if (version && state.name === 'updating' && state.sha1 === sha1 && (await state.stage.isStaged()))
-        this.#parts.contents.get(sha1)?.expectVersion(version);
-      const isStaged = this.next !== sha1 && (await this.#begin(wanted, options, true));
-      if (!isStaged) return await this.#download(wanted, options);
-      try {
-        const staged = { ...options, replaces: this.#present, beforeOpening: async () => {} };
-        return this.#describe(await this.#download(wanted, staged));
-      } catch (error) {
-        await this.#cancel('nothing');
-        throw error;
-      }
-    });
+  async update(wanted: WantedContent, options: UpdateOptions = {}): Promise<PeerContent> {
+    const sha1 = formatInfoHash(wanted.infoHash);
+    const state = this.#state;
+    const { version } = options;
+    // A later version of the staged sha1 has another manifest. That is too late for a switch under way, and takes
+    // another update.
+    if (version && state.name === 'updating' && state.sha1 === sha1 && (await state.stage.isStaged()))
+      this.#parts.contents.get(sha1)?.expectVersion(version);
+    const isStaged = this.next !== sha1 && (await this.#begin(wanted, options, true));
+    if (!isStaged) return await this.download(wanted, options);
+    try {
+      const staged = { ...options, replaces: this.#present, beforeOpening: async () => {} };
+      return this.#describe(await this.download(wanted, staged));
+    } catch (error) {
+      await this.#cancel('nothing');
+      throw error;
+    }
+  }
+
+  /** Adds a content at this path. Outside an update, it replaces nothing. */
+  download(wanted: WantedContent, options: Partial<UpdateOptions> = {}): Promise<PeerContent> {
+    const { folder, savedAs: saveAs } = this.place;
+    const choices = { ...options.choices, onEdit: options.choices?.onEdit ?? FILE_POLICIES['get --background'].onEdit };
+    return this.#parts.contents.download({ ...wanted, saveAs }, { ...options, folder, choices });
   }
 
   /** Makes a download that is about to open its files an update of this path. @throws as `update` */
-  takeOver(wanted: WantedContent, options: UpdateOptions): Promise<void> {
-    return this.enqueue(async () => {
-      // `update` may have been asked for the same content meanwhile.
-      const isBegun = this.next === formatInfoHash(wanted.infoHash);
-      if (!isBegun && !(await this.#begin(wanted, options, false))) return;
-      const content = this.#parts.contents.get(this.next!);
-      if (content) return void this.#describe(content);
-      await this.#cancel('staged');
-      throw new UpdateError('REMOVED', `the update of ${this.path} was removed`);
-    });
+  async takeOver(wanted: WantedContent, options: UpdateOptions): Promise<void> {
+    // `update` may have been asked for the same content meanwhile.
+    const isBegun = this.next === formatInfoHash(wanted.infoHash);
+    if (!isBegun && !(await this.#begin(wanted, options, false))) return;
+    const content = this.#parts.contents.get(this.next!);
+    if (content) return void this.#describe(content);
+    await this.#cancel('staged');
+    throw new UpdateError('REMOVED', `the update of ${this.path} was removed`);
   }
 
   /** Ends the update under way, and by default deletes what it has fetched. The folder keeps its version. */
   cancel(drops: Dropped = 'staged'): Promise<void> {
-    return this.enqueue(() => this.#cancel(drops));
+    return this.#cancel(drops);
   }
 
   /**
@@ -197,25 +184,23 @@ export class VersionedPath {
    * version.
    * @throws NO_PREVIOUS, PARTLY_RESTORED; as `update`
    */
-  revert(): Promise<PeerContent> {
-    return this.enqueue(async () => {
-      await this.#cancel('staged');
+  async revert(): Promise<PeerContent> {
+    await this.#cancel('staged');
+    await this.#earlier();
+    if (!(await this.#hasHiddenFolder()))
+      throw new UpdateError('NO_PREVIOUS', `${this.path} has no previous version; only an update keeps one`);
+    const handOver = await this.#whileLocked(async (stage) => {
+      this.#requireNotElsewhere(await stage.previous());
       await this.#earlier();
-      if (!(await this.#hasHiddenFolder()))
-        throw new UpdateError('NO_PREVIOUS', `${this.path} has no previous version; only an update keeps one`);
-      const handOver = await this.#whileLocked(async (stage) => {
-        this.#requireNotElsewhere(await stage.previous());
-        await this.#earlier();
-        await this.#stopWriting();
-        return await stage.revert(this.#present!);
-      });
-      const { sha1, metainfo } = handOver.record;
-      const content = await this.#download({ infoHash: parseInfoHash(sha1), metainfo, trackers: [], peers: [] });
-      content.update = this.#switched(handOver);
-      this.#parts.manager.reportNotCopied(sha1, handOver.notCopied);
-      if (handOver.lacking.length > 0) throw partlyRestored(this.path, handOver.lacking, content.update);
-      return content;
+      await this.#stopWriting();
+      return await stage.revert(this.#present!);
     });
+    const { sha1, metainfo } = handOver.record;
+    const content = await this.download({ infoHash: parseInfoHash(sha1), metainfo, trackers: [], peers: [] });
+    content.update = this.#switched(handOver);
+    this.#parts.manager.reportNotCopied(sha1, handOver.notCopied);
+    if (handOver.lacking.length > 0) throw partlyRestored(this.path, handOver.lacking, content.update);
+    return content;
   }
 
   /** Finishes a switch that an earlier run has begun. @param resumed stays saved, because its update will follow */
@@ -227,21 +212,17 @@ export class VersionedPath {
   }
 
   /** Deletes the previous version, and all versions of `--atomic`, unless another content has the path. */
-  deleteVersions(): Promise<void> {
-    return this.enqueue(async () => {
-      const { storage } = this.#parts.manager;
-      const isInUse = this.#state.name !== 'idle' || (await storage.recordAt(this.place)) !== undefined;
-      if (isInUse || !(await this.#hasHiddenFolder())) return;
-      const stage = await storage.stage(this.place, async () => {});
-      await stage.release('all');
-    });
+  async deleteVersions(): Promise<void> {
+    const { storage } = this.#parts.manager;
+    const isInUse = this.#state.name !== 'idle' || (await storage.recordAt(this.place)) !== undefined;
+    if (isInUse || !(await this.#hasHiddenFolder())) return;
+    const stage = await storage.stage(this.place, async () => {});
+    await stage.release('all');
   }
 
   /** Waits for a switch under way. Staged files stay for the next run. */
-  async close(): Promise<void> {
-    await this.settled();
+  async endStage(): Promise<void> {
     if (this.#state.name !== 'idle') await this.#state.stage.end();
-    await this.settled();
   }
 
   /**
@@ -271,7 +252,11 @@ export class VersionedPath {
       // A download that was added during these waits can join the update only through `takeOver`.
       if (isNew && contents.get(sha1) && !this.#listed(sha1)?.isStaged) throw elsewhere(contents.get(sha1)!);
       stage.begin(this.#nextVersion(sha1, stage, options));
-      this.#enter({ name: 'updating', sha1, stage, repaired }, `${sha1} replaces ${this.#present ?? 'nothing'}`);
+      const policy = { onEdit: options.onEdit ?? 'rename', onReplaced: options.onReplaced ?? 'discard' };
+      this.#enter(
+        { name: 'updating', sha1, stage, policy, repaired },
+        `${sha1} replaces ${this.#present ?? 'nothing'}`,
+      );
       return true;
     } catch (error) {
       await this.#unlock(stage, 'nothing');
@@ -281,13 +266,10 @@ export class VersionedPath {
 
   /** Removes updates of this path that could not begin. The next start would try them again, and undo a later one. */
   async #dropFailedUpdates(except: string): Promise<void> {
-    const { contents, updates } = this.#parts;
-    const { folder, savedAs } = this.place;
-    for (const content of contents.all) {
-      const isHere = content.folder === folder && content.saveAs === savedAs;
+    const { contents } = this.#parts;
+    for (const content of this.#entry.contents) {
       const hasFailed = content.isStaged && !content.download && content.reason !== undefined;
-      if (!isHere || !hasFailed || content.sha1 === except) continue;
-      await updates.save(join(folder, content.sha1), undefined);
+      if (!hasFailed || content.sha1 === except) continue;
       await contents.retire(content, false);
       contents.tell(content.sha1);
     }
@@ -321,7 +303,7 @@ export class VersionedPath {
         if (from !== undefined) contents.get(sha1)!.update = status;
         this.#enter(state, `${sha1} is in place`);
         // A work folder that cannot be tidied up does no harm.
-        const tidied = this.enqueue(async () => this.#state === state && (await this.#cancel('staged')));
+        const tidied = this.#entry.loop.run(async () => this.#state === state && (await this.#cancel('staged')));
         tidied.catch((error) => this.#log(`cannot tidy up its work folder: ${error.message}`));
       },
       onEnded: () => contents.get(sha1)?.disconnect(),
@@ -343,7 +325,7 @@ export class VersionedPath {
     await this.#unlock(stage, drops);
     if (repaired && !isSuperseded && !scope.isClosed) {
       const { infoHash, metainfo } = repaired.wanted;
-      await this.#download(
+      await this.download(
         { infoHash, metainfo: metainfo!, trackers: [], peers: [] },
         { choices: { onEdit: FILE_POLICIES.peer.onEdit } },
       );
@@ -364,8 +346,8 @@ export class VersionedPath {
    * Keeps other processes out, and finishes a switch that was interrupted. The job is saved first, so that the next run
    * finds the journal.
    */
-  async #lock(job: Omit<UpdateJob, 'folder'>): Promise<Stage> {
-    const { manager, contents, updates } = this.#parts;
+  async #lock(job: UpdateJob): Promise<Stage> {
+    const { manager, contents, unreported } = this.#parts;
     await this.requireDisks();
     const stage = await manager.storage.stage(this.place, async (sha1, mayReturn) => {
       const content = this.#listed(sha1);
@@ -373,9 +355,9 @@ export class VersionedPath {
       if (content) contents.tell(sha1);
     });
     try {
-      await updates.save(this.path, { ...this.place, ...job, mounts: stage.mounts });
+      await this.#entry.save({ update: { ...job, mounts: stage.mounts } });
       const recovered = await stage.recover();
-      if (recovered) this.unreported = this.#switched(recovered);
+      if (recovered) unreported.set(this, this.#switched(recovered));
       return stage;
     } catch (error) {
       await stage.release('nothing');
@@ -386,7 +368,7 @@ export class VersionedPath {
   async #unlock(stage: Stage, drops: Dropped): Promise<void> {
     const hasJournal = await stage.release(drops);
     if (!hasJournal) this.#listed(this.#present)?.setReplaced(false);
-    await this.#parts.updates.save(this.path, hasJournal ? this.place : undefined, hasJournal);
+    await this.#entry.save({ update: hasJournal ? {} : undefined }, hasJournal);
   }
 
   async #whileLocked<Result>(act: (stage: Stage) => Promise<Result>): Promise<Result> {
@@ -396,9 +378,9 @@ export class VersionedPath {
 
   /** Takes note of a switch. Returns what the user must hear of it, and of an earlier one that is unreported. */
   #switched(handOver: HandOver): UpdateStatus {
-    const status = statusAfter(this.place.folder, handOver, this.unreported);
+    const status = statusAfter(this.place.folder, handOver, this.#parts.unreported.get(this));
     this.#present = handOver.record.sha1;
-    this.unreported = undefined;
+    this.#parts.unreported.delete(this);
     return status;
   }
 
@@ -438,12 +420,6 @@ export class VersionedPath {
     const content = this.#parts.contents.get(sha1 ?? '');
     const { folder, savedAs } = this.place;
     return content?.folder === folder && (content.savedAs ?? savedAs) === savedAs ? content : undefined;
-  }
-
-  #download(wanted: WantedContent, options: Partial<UpdateOptions> = {}): Promise<PeerContent> {
-    const { folder, savedAs: saveAs } = this.place;
-    const choices = { ...options.choices, onEdit: options.choices?.onEdit ?? FILE_POLICIES['get --background'].onEdit };
-    return this.#parts.contents.download({ ...wanted, saveAs }, { ...options, folder, choices });
   }
 
   #describe(content: PeerContent): PeerContent {

@@ -49,7 +49,8 @@ export type FileTable = (typeof FILE_TABLES)[number];
  * - MADE: the identities of the files that this peer created. All others belong to the user. Words before an identity
  *   mark files that it may only complete (`MadeRecord`).
  * - APPLIED: how much of which manifest the files of a download have got (`Applied`).
- * - JOB: see `JobKind`.
+ * - ENTRY: the items of the user's list (`entry-table.ts`).
+ * - JOB: what releases up to 0.5.0 had instead. It is empty once `compat/former-jobs.ts` has run.
  * - MANIFEST: the current manifest of a content, if it has one, and its `manifestHash`. It agrees with the content's
  *   torrent.
  */
@@ -129,6 +130,7 @@ export const PEER_FORMAT: SqliteFormat = {
     ALTER TABLE CONTENT ADD COLUMN manifest_base TEXT;
     UPDATE CONTENT SET owner = sha1;
     CREATE TABLE BASE (key TEXT PRIMARY KEY NOT NULL, bytes BLOB NOT NULL);`,
+    'CREATE TABLE ENTRY (id TEXT PRIMARY KEY NOT NULL, folder TEXT, name TEXT, state TEXT NOT NULL, UNIQUE (folder, name));',
   ],
 };
 

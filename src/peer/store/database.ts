@@ -7,7 +7,7 @@ import type { RenamedPaths } from '../disk/disk-names.ts';
 import type { FollowedLinks } from '../disk/file-layer.ts';
 import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
 import { CONTENT_TABLES, NEW_KEY, PEER_FORMAT } from './database-format.ts';
-import type { JobKind } from './jobs.ts';
+import { EntryTable } from './entry-table.ts';
 import { Statements } from './statements.ts';
 import { type EntryKeys, FileEntries, type PackedEntries } from './versions/file-entries.ts';
 import type { FileRun } from './versions/file-runs.ts';
@@ -126,6 +126,7 @@ export interface ContentChange {
  */
 export class PeerDatabase {
   readonly path: string;
+  readonly entries: EntryTable;
   readonly #db: DatabaseSync;
   readonly #clock: Clock;
   readonly #sql: Statements;
@@ -148,6 +149,7 @@ export class PeerDatabase {
     this.#clock = clock;
     this.#db = db;
     this.#sql = new Statements(path, db, () => this.#rows?.clear());
+    this.entries = new EntryTable(db, this.#sql);
     this.#stamps = new FileEntries(this.#sql, 'FILE');
     this.#made = new FileEntries(this.#sql, 'MADE');
     this.#blobs = new PatchedBlobs(this.#sql);
@@ -223,6 +225,12 @@ export class PeerDatabase {
   savedAs(folder: string, name: string): string[] {
     const sql = 'SELECT sha1 FROM SAVED JOIN CONTENT USING (sha1) WHERE name = ? AND folder = ?';
     return this.#sql.all<{ sha1: string }>(sql, name, folder).map(({ sha1 }) => sha1);
+  }
+
+  /** Returns the folders that have a content of this name. */
+  foldersWith(name: string): string[] {
+    const sql = 'SELECT DISTINCT folder FROM SAVED JOIN CONTENT USING (sha1) WHERE name = ?';
+    return this.#sql.all<{ folder: string }>(sql, name).map(({ folder }) => folder);
   }
 
   /** Returns when the content was added, as a Unix time in milliseconds; undefined if not known. */
@@ -348,31 +356,6 @@ export class PeerDatabase {
       const values = [sha1, saved.name, shared, saved.follows ?? null];
       this.#sql.run('INSERT OR REPLACE INTO SAVED VALUES (?, ?, ?, ?)', ...values);
     });
-  }
-
-  /** Returns the IDs and states of one kind of jobs, the oldest first. */
-  jobs(kind: JobKind): [id: string, state: string][] {
-    const sql = 'SELECT id, state FROM JOB WHERE kind = ? ORDER BY rowid';
-    return this.#sql.guard(() => this.#sql.all(sql, kind).map(({ id, state }) => [String(id), String(state)]));
-  }
-
-  /** @param state undefined deletes the job */
-  saveJob(kind: JobKind, id: string, state: string | undefined): void {
-    const save = 'INSERT INTO JOB VALUES (?, ?, ?) ON CONFLICT DO UPDATE SET state = excluded.state';
-    const remove = 'DELETE FROM JOB WHERE kind = ? AND id = ?';
-    const write = () => (state === undefined ? this.#sql.run(remove, kind, id) : this.#sql.run(save, kind, id, state));
-    this.#sql.guard(() => (kind === 'url' ? this.#leavingNoTrace(write) : write()));
-  }
-
-  /** A URL's job may have had credentials. Free pages and the journal would keep them. */
-  #leavingNoTrace(write: () => unknown): void {
-    this.#db.exec('PRAGMA secure_delete = ON');
-    try {
-      write();
-    } finally {
-      this.#db.exec('PRAGMA secure_delete = OFF');
-    }
-    this.#db.exec('PRAGMA wal_checkpoint(TRUNCATE)');
   }
 
   /** Deletes all rows of a content. */

@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { closeQuietly, storageError } from '../../runtime/files/sqlite-file.ts';
+import { convertFormerJobs } from './compat/former-jobs.ts';
 import { importJobs } from './compat/json-jobs.ts';
 import { PeerDatabase } from './database.ts';
 import { BUSY_MS, CONTENT_TABLES, FILE_TABLES, NEW_KEY, PEER_FILE } from './database-format.ts';
@@ -29,15 +30,13 @@ export function moveDownload(
   const source = PeerDatabase.open(join(from, PEER_FILE));
   try {
     importJobs(source, from);
-    const path = join(folder, name);
+    if (source.entries.hasFormerJobs()) convertFormerJobs(source);
     if (to) copyRows(source.path, sha1, to);
-    // Without these, the background peer does not begin the path anew. The next update finds an interrupted one in its work folder.
-    for (const [id, state] of source.jobs('policy')) {
-      const policy = JSON.parse(state);
-      if (policy.folder === folder && policy.savedAs === name) source.saveJob('policy', id, undefined);
-    }
-    source.saveJob('update', path, undefined);
-    source.saveJob('content', sha1, undefined);
+    // Without these, the background peer does not begin the path anew. The next update finds an interrupted one in
+    // its work folder.
+    const entry = source.entries.at(folder, name);
+    if (entry)
+      source.entries.patch({ ...entry, state: JSON.stringify({ source: null, update: null, contents: null }) });
     for (const each of source.savedAs(folder, name)) source.removeContent(each);
   } finally {
     source.close();
@@ -53,8 +52,6 @@ function copyRows(source: string, sha1: string, to: NonNullable<Parameters<typeo
     db.exec('PRAGMA synchronous = FULL; PRAGMA fullfsync = ON; BEGIN IMMEDIATE');
     for (const each of [sha1, ...to.replaces]) removeRows(db, each);
     copyContent(db, sha1, to.folder);
-    db.prepare(`INSERT OR REPLACE INTO main.JOB SELECT * FROM source.JOB
-      WHERE kind = 'request' AND state ->> 'savedAs' = (SELECT name FROM main.SAVED WHERE sha1 = ?)`).run(sha1);
     db.exec('COMMIT');
   } catch (error) {
     throw storageError(path, "the peer's database", error);

@@ -9,7 +9,7 @@ import type { ContentCalls } from './content-calls.ts';
 import type { Content } from './database.ts';
 import type { EarlierQuery } from './earlier-blob.ts';
 import type { StoredVersion } from './earlier-version.ts';
-import { type JobKind, Jobs } from './jobs.ts';
+import type { EntryCalls } from './entry-table.ts';
 import { PlacedContents, type StorageListener } from './placed-contents.ts';
 import type { LiveRecord, PlacedRecord } from './stage/records.ts';
 import { Stage, type StageOptions } from './stage/stage.ts';
@@ -70,8 +70,8 @@ export class Storage implements ContentCalls {
     return await this.#writing.call('contents');
   }
 
-  jobs<State>(kind: JobKind): Jobs<State> {
-    return new Jobs(this.#writing, kind);
+  get entries(): ThreadCalls<EntryCalls> {
+    return this.#writing;
   }
 
   open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {

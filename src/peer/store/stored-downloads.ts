@@ -27,17 +27,35 @@ const downloads = (key: string) => `SELECT sha1, folder, name, ifnull(added, 0) 
  * may be using the database. One that is missing, damaged or older than release 0.2.0 has none.
  */
 export function storedDownloads(dataFolder: string, name = '', sha1 = ''): StoredDownload[] {
+  const rows = read(dataFolder, (db) => db.prepare(downloads(keyOfEntries(db, 'main'))).all(name, sha1));
+  return rows as unknown as StoredDownload[];
+}
+
+/** Returns no rows if the database is missing or damaged, or lacks a table. */
+function read<Row>(dataFolder: string, query: (db: DatabaseSync) => Row[]): Row[] {
   const path = join(dataFolder, PEER_FILE);
   if (!existsSync(path)) return [];
   let db: DatabaseSync | undefined;
   try {
     db = new DatabaseSync(path, { readOnly: true, timeout: BUSY_MS });
-    return db.prepare(downloads(keyOfEntries(db, 'main'))).all(name, sha1) as unknown as StoredDownload[];
+    return query(db);
   } catch {
     return [];
   } finally {
     closeQuietly(db);
   }
+}
+
+/** Returns `EntryRecord.requests` of a download, also from the jobs of releases 0.4.0 and 0.5.0. */
+export function storedRequests(dataFolder: string, { folder, name }: StoredDownload): Record<string, string> {
+  const ofEntry = "SELECT key, value FROM ENTRY, json_each(state, '$.requests') WHERE folder = ? AND name = ?";
+  const ofJobs =
+    "SELECT id AS key, state ->> 'key' AS value FROM JOB WHERE kind = 'request' AND state ->> 'savedAs' = ?";
+  const rows = [
+    ...read(dataFolder, (db) => db.prepare(ofJobs).all(name)),
+    ...read(dataFolder, (db) => db.prepare(ofEntry).all(folder, name)),
+  ];
+  return Object.fromEntries(rows.map(({ key, value }) => [key, value]));
 }
 
 /** Returns the column that joins FILE and MADE with CONTENT. Up to release 0.4.0, it was the sha1. */

@@ -11,6 +11,7 @@ import { encodeInfo, planContent } from '../../bittorrent/metainfo-create.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { PeerContent } from '../content/peer-content.ts';
+import type { Place } from '../disk/work-folders/place.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { type Election, SILENCE_MS } from './election.ts';
 import { FileHashes, type HashedFile, torrentNameOf } from './file-hashes.ts';
@@ -34,6 +35,8 @@ export interface CopyOptions {
   readonly size: number | undefined;
   /** The work folder. */
   readonly folder: string;
+  /** Of the entry that the copy is for. */
+  readonly place: Place;
   readonly peers: readonly PeerEndpoint[];
   readonly meeting: Meeting;
   readonly election: Election;
@@ -45,7 +48,7 @@ export type CopyResult = 'stalled' | 'wrong' | (HashedFile & { readonly path: st
 /** @throws DISK_FULL, or the system's error; the reason of the scope's signal */
 export async function copyFromNeighbours(parts: UrlParts, options: CopyOptions, scope: Scope): Promise<CopyResult> {
   const { contents, manager } = parts;
-  const { sha1, folder, peers } = options;
+  const { sha1, folder, place, peers } = options;
   // A neighbour must not be able to touch another content of the user by naming it, not even one that is only stored.
   const stored = await manager.storage.storedVersion(sha1);
   if (contents.get(sha1) || (stored && !isWorkFolder(stored.folder))) return 'stalled';
@@ -54,7 +57,7 @@ export async function copyFromNeighbours(parts: UrlParts, options: CopyOptions, 
   const wanted = { infoHash: parseInfoHash(sha1), saveAs, trackers: [], peers: [] };
   const beforeOpening = async (metainfo: Uint8Array) => requireAsClaimed(metainfo, options);
   const content = await contents
-    .download(wanted, { folder, peers, choices: { overwrite: true }, beforeOpening })
+    .download(wanted, { folder, place, peers, choices: { overwrite: true }, beforeOpening })
     .catch((error) => {
       if (error.code !== NOT_AS_CLAIMED) throw error;
     });

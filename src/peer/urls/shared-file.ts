@@ -8,8 +8,9 @@ import type { PeerContent } from '../content/peer-content.ts';
 import type { FileState } from '../disk/file-layer.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { listStates } from '../store/ownership/state-list.ts';
+import { torrentNameOf } from './file-hashes.ts';
 import type { Meeting } from './meeting.ts';
-import type { UrlJob, UrlParts } from './url-job.ts';
+import type { UrlJob, UrlParts, UrlPlace } from './url-job.ts';
 
 /** Limits of the stay for those that wait. Each ends it. */
 export const STAY = {
@@ -26,9 +27,7 @@ const OPENING_MS = 5;
 
 export const ELSEWHERE = 'the peer has the same file in another place';
 
-type Place = Pick<UrlJob, 'folder' | 'name'>;
-
-export interface FileToShare extends Place {
+export interface FileToShare extends UrlPlace {
   readonly metainfo: Uint8Array;
   /** In which it was hashed. */
   readonly state: FileState;
@@ -40,15 +39,28 @@ export function sha1Of(metainfo: Uint8Array): string {
   return formatInfoHash(readMetainfo(metainfo).info.infoHash);
 }
 
-export function isAt(content: Pick<PeerContent, 'folder' | 'savedAs'> | undefined, { folder, name }: Place): boolean {
+export function isAt(
+  content: Pick<PeerContent, 'folder' | 'savedAs'> | undefined,
+  { folder, name }: UrlPlace,
+): boolean {
   return content?.savedAs !== undefined && join(content.folder, content.savedAs) === join(folder, name);
 }
 
 /** Takes the content at a place out of the list and the database. Its file stays. @throws {StoreError} */
-export async function forgetContent({ contents, manager }: UrlParts, sha1: string, place: Place): Promise<void> {
+export async function forgetContent({ contents, manager }: UrlParts, sha1: string, place: UrlPlace): Promise<void> {
   const content = contents.get(sha1);
   if (isAt(content, place)) await contents.remove(sha1);
   else if (!content && (await manager.storage.storedVersion(sha1))) await manager.storage.remove(sha1, false);
+}
+
+/** Withdraws what an earlier request has shared from the path, if the last one is private. @throws {StoreError} */
+export async function withdrawIfPrivate({ entries, contents }: UrlParts, job: UrlJob): Promise<void> {
+  const { request, file } = job;
+  const isShared = request ? request.isShared : file?.sha1 !== undefined;
+  if (isShared || !file) return;
+  for (const { sha1, name, sharedPath } of entries.at(job).contents) {
+    if (name === torrentNameOf(file.sha256) && sharedPath === undefined) await contents.remove(sha1);
+  }
 }
 
 /** @returns why it is not shared, if so @throws {StoreError} */

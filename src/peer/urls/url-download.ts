@@ -1,3 +1,5 @@
+// One file from a web server: its request, its run, and afterwards its membership in the swarm of that file.
+
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { CodedError } from '../../runtime/coded-error.ts';
@@ -9,7 +11,7 @@ import { isSameState } from '../disk/file-layer.ts';
 import { orNothing } from '../disk/system-errors.ts';
 import type { Held, Meeting, Seeker } from './meeting.ts';
 import type { Reply } from './reply.ts';
-import { stayForWaiting, waitingFor } from './shared-file.ts';
+import { stayForWaiting, waitingFor, withdrawIfPrivate } from './shared-file.ts';
 import type { UrlJob, UrlParts, VerifiedFile } from './url-job.ts';
 import { UrlProgress } from './url-progress.ts';
 import { type RunOptions, SMALL_FILE_BYTES, UrlRun } from './url-run.ts';
@@ -37,12 +39,9 @@ export interface StartOptions {
   readonly overwrite?: boolean | undefined;
 }
 
-/**
- * The download from a URL to one path, and afterwards its membership in the swarm of the file. Commands and the end of
- * a run take turns, and only they change the state. Commands throw `StoreError`.
- */
+/** Commands and the end of a run take turns, and only they change the state. Commands throw `StoreError`. */
 export class UrlDownload {
-  /** Has the form of a sha1, so that commands and routes take it. No other machine learns it. */
+  /** Stands for its sha1 in the list, while it is no content. No other machine learns it. */
   readonly id: string;
   readonly #parts: UrlParts;
   readonly #owner: UrlDownloadOwner;
@@ -108,6 +107,7 @@ export class UrlDownload {
         file: isSamePath ? this.#job.file : undefined,
         isPaused: job?.isPaused,
       });
+      await withdrawIfPrivate(this.#parts, this.#job);
       if (job) this.#progress = new UrlProgress(this.#parts.scope.clock);
       if (reply) this.#progress.size = reply.file.size;
       if (this.#job.isPaused) begun.resolve();

@@ -155,7 +155,7 @@ describe('the background peer', () => {
     assert.deepEqual([headers.range, headers.authorization], [`bytes=${site.half}-`, 'secret']);
     await user.peer.close();
     using db = new DatabaseSync(user.room.path('out-data/peer/peer.db'));
-    const jobs = JSON.stringify(db.prepare('SELECT state FROM JOB').all());
+    const jobs = JSON.stringify(db.prepare('SELECT state FROM ENTRY').all());
     assert.match(jobs, /file\.bin/);
     assert.doesNotMatch(jobs, /secret/);
   });

@@ -1,3 +1,5 @@
+// Asks web servers for files, and starts their downloads. An entry has at most one, which a repeated request changes.
+
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
@@ -8,16 +10,16 @@ import { checkedName } from '../content/wanted-content.ts';
 import { storableName } from '../disk/disk-names.ts';
 import { openFolder } from '../disk/download-folder.ts';
 import { unlikeWorkFolder } from '../disk/tree/own-names.ts';
-import type { Jobs } from '../store/jobs.ts';
 import { notLikePart } from '../store/part-names.ts';
 import { shownUrl } from '../swarm/web/web-error.ts';
 import { type Asking, askForEither, askForFile, findDigest } from './first-reply.ts';
 import { Reply } from './reply.ts';
 import { FIRST_REQUEST, Retries } from './retries.ts';
+import { withdrawIfPrivate } from './shared-file.ts';
 import { type Address, checkedHeaders, fileNameOf, isPrivate, parseUrl } from './typed-url.ts';
 import { UrlDownload, type UrlDownloadOwner } from './url-download.ts';
 import { UrlError } from './url-error.ts';
-import type { UrlJob, UrlParts, UrlRequest } from './url-job.ts';
+import type { UrlJob, UrlParts, UrlPlace, UrlRequest } from './url-job.ts';
 import { isWorkFolder } from './work-folder.ts';
 
 const ID_BYTES = 20;
@@ -55,17 +57,13 @@ export interface AddOptions {
   readonly onReplaced?: OnReplaced | undefined;
 }
 
-/** The downloads of a peer from URLs. Each path has at most one. See the README. */
 export class UrlDownloads {
   readonly #parts: UrlParts;
-  readonly #jobs: Jobs<UrlJob>;
   readonly #remembers: boolean;
   readonly #changes = new Emitter<UrlDownload>();
   readonly #byId = new Map<string, UrlDownload>();
   /** By the sha1 of the content that each one has, or is about to get. */
   readonly #bySha1 = new Map<string, UrlDownload>();
-  /** The finished jobs that are not listed, by their paths. Only a peer that does not resume them has any. */
-  readonly #unlisted = new Map<string, [id: string, job: UrlJob]>();
   readonly #owner: UrlDownloadOwner = {
     save: (download, job) => this.#save(download, job),
     changed: (download) => this.#changed(download),
@@ -74,7 +72,6 @@ export class UrlDownloads {
   /** @param remembers whether the peer resumes its downloads by itself */
   constructor(parts: UrlParts, remembers: boolean) {
     this.#parts = parts;
-    this.#jobs = parts.manager.storage.jobs('url');
     this.#remembers = remembers;
     parts.scope.defer(parts.contents.on((sha1) => this.#contentChanged(sha1)));
   }
@@ -104,13 +101,14 @@ export class UrlDownloads {
 
   /** Call this once, after the contents are restored. @throws {StoreError} */
   async restore(): Promise<void> {
-    const { contents } = this.#parts;
+    const { contents, entries } = this.#parts;
     // A download that continues finds the file of its copy again.
     for (const { sha1, folder } of contents.all) if (isWorkFolder(folder)) await contents.remove(sha1);
-    for (const [id, job] of await this.#jobs.all()) {
+    if (!this.#remembers) return;
+    for (const { id, ...job } of entries.jobs().sort((a, b) => a.addedMs - b.addedMs)) {
+      await withdrawIfPrivate(this.#parts, job);
       const isGone = !job.request && job.file?.sha1 !== undefined && !contents.get(job.file.sha1);
-      if (!this.#remembers) this.#unlisted.set(join(job.folder, job.name), [id, job]);
-      else if (isGone) await this.#jobs.save(id, undefined);
+      if (isGone) entries.end(id);
       else this.#resume(this.#enter(id, job));
     }
   }
@@ -151,7 +149,7 @@ export class UrlDownloads {
       const name = usableName(folder, saveAs ?? fileNameOf(new URL(address.url)));
       const request = { address, sha256, isShared: share === true || !isPrivate(address), peers, isUnattended };
       const job = { folder, name, shownUrl: shownUrl(address.url), addedMs: scope.clock.unixMs(), request, isPaused };
-      const download = this.#at(join(folder, name), request, options.onReplaced) ?? this.#enterNew(job);
+      const download = this.#toReplace(job, request, options.onReplaced) ?? this.#enterNew(job);
       // Without ranges, a new start would lose all bytes.
       const isRepeated = download.state.name === 'running' && isDeepStrictEqual(download.job.request, request);
       if (isRepeated && !overwrite) reply.close();
@@ -169,29 +167,34 @@ export class UrlDownloads {
     if (!job.request) return;
     if (folder === undefined && saveAs === undefined) return await download.start({ overwrite });
     const place = { folder: folder ?? job.folder, name: usableName(folder ?? job.folder, saveAs ?? job.name) };
-    const path = join(place.folder, place.name);
-    if (this.#byId.values().some((other) => other !== download && other.path === path)) throw inUse(path);
+    if ((this.#at(place) ?? download) !== download) throw inUse(place);
     await download.start({ job: { ...job, ...place, isPaused: false }, overwrite });
   }
 
+  #at(place: UrlPlace): UrlDownload | undefined {
+    return this.#parts.entries.at(place).sha1s.flatMap((id) => this.#byId.get(id) ?? [])[0];
+  }
+
   /** @throws {UrlError} IN_USE if it is busy with another file */
-  #at(path: string, { address, sha256 }: UrlRequest, onReplaced?: OnReplaced): UrlDownload | undefined {
-    const download = this.#byId.values().find((each) => each.path === path);
-    if (download && onReplaced === 'refuse') throw inUse(path);
+  #toReplace(place: UrlPlace, { address, sha256 }: UrlRequest, onReplaced?: OnReplaced): UrlDownload | undefined {
+    const download = this.#at(place);
+    if (download && onReplaced === 'refuse') throw inUse(place);
     const { request, isPaused } = download?.job ?? {};
     const isBusy = request && !isPaused && download?.state.name !== 'failed';
-    if (isBusy && request.address.url !== address.url && (!sha256 || sha256 !== request.sha256)) throw inUse(path);
+    if (isBusy && request.address.url !== address.url && (!sha256 || sha256 !== request.sha256)) throw inUse(place);
     return download;
   }
 
   #enterNew(job: UrlJob): UrlDownload {
-    const [id, former] = this.#unlisted.get(join(job.folder, job.name)) ?? [];
-    return this.#enter(id ?? this.#parts.scope.random.bytes(ID_BYTES).toString('hex'), { ...job, file: former?.file });
+    // An earlier command may have left what recognizes the finished file.
+    const { id, file } = this.#parts.entries.at(job).saved?.url ?? {};
+    return this.#enter(id ?? this.#parts.scope.random.bytes(ID_BYTES).toString('hex'), { ...job, file });
   }
 
   #enter(id: string, job: UrlJob): UrlDownload {
     const download = new UrlDownload(id, job, this.#parts, this.#owner);
     this.#byId.set(id, download);
+    this.#parts.entries.join(id, job);
     if (job.file?.sha1) this.#bySha1.set(job.file.sha1, download);
     return download;
   }
@@ -208,13 +211,16 @@ export class UrlDownloads {
   async #save(download: UrlDownload, job: UrlJob | undefined): Promise<void> {
     const stored = this.#remembers ? job : job?.file && { ...job, request: undefined };
     if (job?.file?.sha1) this.#bySha1.set(job.file.sha1, download);
+    const { entries } = this.#parts;
     // A command resumes by its work folder, so it stores only what recognizes a finished file.
-    if (stored || !job) await this.#jobs.save(download.id, stored);
+    if (stored || !job) await entries.save(download.id, stored);
+    if (job) entries.join(download.id, job);
   }
 
   #changed(download: UrlDownload): void {
     if (download.state.name === 'removed') {
       this.#byId.delete(download.id);
+      this.#parts.entries.end(download.id);
       for (const [sha1, each] of this.#bySha1) if (each === download) this.#bySha1.delete(sha1);
     }
     this.#changes.emit(download);
@@ -250,6 +256,9 @@ function usableName(folder: string, name: string): string {
   return unlikeWorkFolder(notLikePart(storableName(openFolder(folder, true), checkedName(name))));
 }
 
-function inUse(path: string): UrlError {
-  return new UrlError('IN_USE', `another URL is downloaded to ${path}; choose another folder for this one`);
+function inUse({ folder, name }: UrlPlace): UrlError {
+  return new UrlError(
+    'IN_USE',
+    `another URL is downloaded to ${join(folder, name)}; choose another folder for this one`,
+  );
 }

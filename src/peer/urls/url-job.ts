@@ -2,6 +2,7 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { ContentList } from '../content/content-list.ts';
 import type { DownloadManager } from '../content/download-manager.ts';
+import type { PeerContent } from '../content/peer-content.ts';
 import type { FileState } from '../disk/file-layer.ts';
 import type { Meetings } from './meetings.ts';
 import type { PartVersion } from './part.ts';
@@ -34,7 +35,7 @@ export interface VerifiedFile extends PartVersion {
   readonly sha1?: string | undefined;
 }
 
-/** The download to one path, as the table JOB has it. */
+/** The download to one path, as its entry stores it. */
 export interface UrlJob {
   /** An absolute path. */
   readonly folder: string;
@@ -51,11 +52,36 @@ export interface UrlJob {
   readonly file?: VerifiedFile | undefined;
 }
 
+export interface StoredUrlJob extends UrlJob {
+  /** See `UrlDownload.id`. */
+  readonly id: string;
+}
+
+export type UrlPlace = Pick<UrlJob, 'folder' | 'name'>;
+
+/** The list of entries, as the downloads from URLs see it. */
+export interface UrlEntries {
+  jobs(): StoredUrlJob[];
+  /** See `Entry`. */
+  at(place: UrlPlace): {
+    readonly sha1s: readonly string[];
+    readonly contents: readonly PeerContent[];
+    readonly saved: { readonly url?: StoredUrlJob | undefined } | undefined;
+  };
+  /** Gives a download to the entry of a place. */
+  join(id: string, place: UrlPlace): void;
+  /** @param job undefined deletes it @throws {StoreError} */
+  save(id: string, job: UrlJob | undefined): Promise<void>;
+  /** Takes a download out of its entry, which ends unless it has more. */
+  end(id: string): void;
+}
+
 /** The parts of a peer that downloads from URLs need. */
 export interface UrlParts {
   readonly scope: Scope;
   readonly manager: DownloadManager;
   readonly contents: ContentList;
+  readonly entries: UrlEntries;
   readonly meetings: Meetings;
   readonly web: Web;
 }

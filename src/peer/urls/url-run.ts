@@ -172,7 +172,8 @@ export class UrlRun {
     const meeting = isWorthMeeting ? this.#options.meet(sha256, { election, bytes: () => part.bytes }) : undefined;
     progress.show(meeting ? 'waiting' : 'fetching', part.bytes);
     if (!meeting || !sha256) return fetchAlone(part, server, scope);
-    const crowd = { sha256, size, folder: folder.path, peers: request.peers, meeting, election, progress };
+    const place = { folder: this.#options.job.folder, savedAs: this.#options.job.name };
+    const crowd = { sha256, size, folder: folder.path, place, peers: request.peers, meeting, election, progress };
     return fetchTogether(part, server, this.#parts, crowd, scope);
   }
 

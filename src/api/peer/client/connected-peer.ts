@@ -2,7 +2,7 @@ import { createReadStream, existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import { z } from 'zod';
-import type { Awaited } from '../../../peer/control/awaited-names.ts';
+import type { NameRequest } from '../../../peer/control/awaited-names.ts';
 import { contentHandle, sharedContent } from '../../../peer/control/completion.ts';
 import { ContentEvents } from '../../../peer/control/content-events.ts';
 import { delivery } from '../../../peer/control/deliveries/delivery-wait.ts';
@@ -198,7 +198,7 @@ export class ConnectedPeer implements PeerControl {
   };
 
   /** Lets the peer follow a name once somebody shares it. */
-  async awaitName({ name, folder, peers, files, sequential, atomic, publisher }: Awaited): Promise<void> {
+  async awaitName({ name, folder, peers, files, sequential, atomic, publisher }: NameRequest): Promise<void> {
     const body = { name, folder: resolve(folder), peers: addresses(peers), files, sequential, atomic, publisher };
     await this.#bytes('POST', '/awaited-names', { body });
   }

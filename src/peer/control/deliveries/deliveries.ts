@@ -5,6 +5,7 @@ import { KeyedQueue } from '../../../runtime/queue.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
+import { deliveryJobs } from '../../paths/entry-jobs.ts';
 import type { ContentOffers, ContentOffersOptions } from '../../sending/content-offers.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import { circleOf, REMEMBERED_MS, type SeenMachine, SeenMachines } from '../../sending/seen-machines.ts';
@@ -55,7 +56,7 @@ export class Deliveries {
 
   /** Resumes the stored deliveries, and stores all later ones. @throws {StoreError} */
   async restore(): Promise<void> {
-    this.#jobs = this.#peer.manager.storage.jobs('delivery');
+    this.#jobs = deliveryJobs(this.#peer.paths.entries);
     for (const [id, record] of await this.#jobs.all()) {
       if (record.format > RECORD_FORMAT) this.#scope.logger.warn(`the delivery of ${id} needs a later release`);
       else await this.#enqueue(id, async () => this.#loops.has(id) || (await this.#start(record)));

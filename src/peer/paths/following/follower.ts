@@ -1,3 +1,6 @@
+// A follower stays in the swarm of its publisher's key, and hears of each new version there. Each step compares the newest
+// version with the one in the folder, and does what is missing. So it needs no memory of how it got there.
+
 import { isDeepStrictEqual } from 'node:util';
 import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
@@ -10,6 +13,7 @@ import { FILE_POLICIES } from '../../base/file-policy.ts';
 import type { Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { DAMAGED } from '../../swarm/damage-check.ts';
+import type { PlacedEntry } from '../entry.ts';
 import type { UpdateOptions } from '../update/update-job.ts';
 import type { VersionedPath } from '../versioned-path.ts';
 import type { Following } from '../versions/version-network.ts';
@@ -23,10 +27,10 @@ import {
   type FollowingState,
   NEEDS_THE_USER,
   numbersOf,
-  type Policy,
   type Problem,
   problemOf,
   type SavedFollow,
+  type VersionSource,
 } from './policy.ts';
 
 const RETRY = { firstMs: 1_000, longestMs: 30_000 };
@@ -34,14 +38,17 @@ const RETRY = { firstMs: 1_000, longestMs: 30_000 };
 const LOOK_FOR_DISK_MS = 2_000;
 
 export interface FollowerParts extends FallbackParts {
-  /** Returns the path of a download; undefined if only its torrent can tell. */
-  pathOf(content: PeerContent): VersionedPath | undefined;
+  /** Returns the entry of a download; undefined if only its torrent can tell its place. */
+  entryOf(content: PeerContent): PlacedEntry | undefined;
   /** See `Paths.updateIn`. */
   updateIn(folder: string, ...what: Parameters<VersionedPath['update']>): Promise<PeerContent>;
-  /** Removes a first download that a newer version has overtaken. */
-  remove(sha1: string): Promise<void>;
-  /** Makes this follower the policy of a path, in place of the one that it has. */
-  attach(path: VersionedPath): void;
+  /** Removes a first download that a newer version has overtaken. That one gets its entry. */
+  discard(sha1: string, successor: string): Promise<void>;
+  /**
+   * Makes this follower the source of an entry, in place of the one that it has. That aborts the present step.
+   * @param prepare runs in the loop of that entry, and returns false to change nothing
+   */
+  moveTo(entry: PlacedEntry, prepare: () => boolean, signal: AbortSignal): Promise<void>;
 }
 
 type Progress =
@@ -51,9 +58,10 @@ type Progress =
   /** `content` is undefined if the version arrived in an earlier run. */
   | { readonly name: 'whole'; readonly content: PeerContent | undefined };
 
-/** The policy of `--follow`: keeps a download at the newest version of its publisher. */
-export class Follower implements Policy {
+/** The source of `--follow`: keeps a download at the newest version of its publisher. */
+export class Follower implements VersionSource {
   readonly changed = new Emitter();
+  readonly requests: string[] = [];
   readonly #parts: FollowerParts;
   readonly #now: () => number;
   readonly #notifier = new Notifier();
@@ -122,6 +130,10 @@ export class Follower implements Policy {
   }
 
   readonly wake = this.#notifier.notify;
+
+  lookAgain(): void {
+    this.wake();
+  }
 
   async restore(signal: AbortSignal): Promise<boolean> {
     await this.#lookAtFiles(signal, true);
@@ -201,15 +213,14 @@ export class Follower implements Policy {
 
   /** Does what the present state asks for, whatever has led to it. */
   async #act(signal: AbortSignal): Promise<void> {
-    if (this.#path) await untilAborted(this.#path.settled(), signal);
-    if (!this.isReplaced) await this.#observe();
+    signal.throwIfAborted();
+    if (!this.isReplaced) await this.#observe(signal);
     const isRetry = this.#retry.atMs !== undefined;
     if (isRetry && this.#now() < this.#retry.atMs!) return;
     this.#retry.atMs = undefined;
     await this.#requireFolder();
     signal.throwIfAborted();
-    // The end of a task wakes the loop.
-    if (this.#path?.isBusy || this.isReplaced) return;
+    if (this.isReplaced) return;
     const content = this.#content;
     const { newest } = this.#saved;
     const isBehind = content?.version?.key !== newest?.key || (content?.version?.number ?? 0) < (newest?.number ?? 0);
@@ -244,7 +255,7 @@ export class Follower implements Policy {
     if (!newest || content?.name === undefined || !this.#fallback.isDue) return false;
     const whole = await this.#fallback.choose({ name: content.name, newest, had }, this.#path, signal);
     // The search takes a moment.
-    if (!whole || this.#starved !== content || this.#path?.isBusy) return false;
+    if (!whole || this.#starved !== content) return false;
     await this.#fetch(whole, signal);
     return true;
   }
@@ -264,7 +275,7 @@ export class Follower implements Policy {
   }
 
   /** Learns the publisher, the path and the progress from the content. */
-  async #observe(): Promise<void> {
+  async #observe(signal: AbortSignal): Promise<void> {
     const content = this.#content;
     if (content && content !== this.#heard?.content) {
       this.#heard?.forget();
@@ -278,25 +289,31 @@ export class Follower implements Policy {
     const { newest } = this.#saved;
     const isOurs = version && !isDisputed && !version.isPrivate && version.key === (newest ?? version).key;
     if (isOurs && version.number > (newest?.number ?? 0)) this.#saved = { ...this.#saved, newest: version };
-    if (content) this.#attach(content);
+    const entry = content && this.#parts.entryOf(content);
+    if (entry && this.#mayTakeOver(entry))
+      await this.#parts.moveTo(entry, () => this.#takeOver(entry, content), signal);
+    signal.throwIfAborted();
     this.#joinSwarm();
     if (isOurs && content?.state === 'seeding' && this.#progress.name !== 'repairing')
       await this.#arrive(content, version);
   }
 
   /** A path has one follower. A new one takes over when it knows its key, and until then the former one continues. */
-  #attach(content: PeerContent): void {
-    const path = this.#parts.pathOf(content);
-    if (!path || path === this.#path) return;
-    const { policy: former } = path;
-    if (former && !(former instanceof Follower && (former.isReplaced || this.#saved.newest))) return;
+  #mayTakeOver({ versions, source: former }: PlacedEntry): boolean {
+    if (versions === this.#path) return false;
+    return !former || (former instanceof Follower && (former.isReplaced || this.#saved.newest !== undefined));
+  }
+
+  #takeOver(entry: PlacedEntry, content: PeerContent): boolean {
+    if (!this.#mayTakeOver(entry)) return false;
+    const { versions: path, source: former } = entry;
     // A former follower that is paused may not have seen the last switch.
     const lastSwitch = this.#parts.contents.get(path.present ?? '')?.update;
     const kept = former ? joinKept(former.state.kept, lastSwitch?.kept ?? []) : this.#saved.kept;
-    path.adopt(content.sha1);
-    this.#parts.attach(path);
+    if (entry.contents.includes(content)) path.adopt(content.sha1);
     this.#path = path;
     this.#saved = { ...this.#saved, version: undefined, kept };
+    return true;
   }
 
   #joinSwarm(): void {
@@ -347,7 +364,7 @@ export class Follower implements Policy {
   async #fetch(target: Version | WholeVersion, signal: AbortSignal): Promise<void> {
     const version = 'key' in target ? target : target.version;
     const { key } = this.#saved.newest!;
-    const { contents, updateIn, remove } = this.#parts;
+    const { contents, updateIn, discard } = this.#parts;
     const trustsRecords = await this.#trustsRecords(signal);
     const path = this.#path;
     const { sha1, folder, savedAs, peers, files, isAtomic } = this.saved;
@@ -376,8 +393,9 @@ export class Follower implements Policy {
     } else {
       // Nothing of the first version has arrived yet.
       await contents.replacing(sha1, async () => {
-        await remove(sha1);
-        const again = await updateIn(folder, { ...wanted, saveAs: savedAs ?? first?.saveAs }, options);
+        await discard(sha1, target.sha1);
+        const named = { ...wanted, saveAs: savedAs ?? first?.saveAs };
+        const again = await (path ? path.download(named, options) : updateIn(folder, named, options));
         this.#saved = { ...this.#saved, sha1: again.sha1 };
         path?.adopt(again.sha1);
       });
@@ -443,7 +461,7 @@ export class Follower implements Policy {
   /** The version in the folder, while its files can be verified. The renames of a switch would count as edits. */
   get #seeded(): FollowedContent | undefined {
     const content = this.#content;
-    const isChanging = this.#path?.isBusy || this.#parts.contents.get(this.#path?.next ?? '')?.isSwitching;
+    const isChanging = this.#parts.contents.get(this.#path?.next ?? '')?.isSwitching;
     return this.#isThere && !isChanging && isSeeding(content) ? content : undefined;
   }
 

@@ -1,4 +1,4 @@
-// What watching and following have in common.
+// A source tells an entry which version comes next, for as long as the user wants: a watched path, or a followed key.
 
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
@@ -66,10 +66,10 @@ export interface SavedFollow extends Saved {
   readonly isAtomic?: boolean | undefined;
 }
 
-export type SavedPolicy = SavedWatch | SavedFollow;
+export type SavedSource = SavedWatch | SavedFollow;
 
-/** Keeps a path and its newest version equal, in one direction. Only its `PathLoop` runs it. */
-export interface Policy {
+/** Keeps a path and its newest version equal, in one direction. Only the loop of its entry runs it. */
+export interface VersionSource {
   /** Its contents in the list of the peer: the present version, and an update under way. */
   readonly sha1s: readonly string[];
   /** Never `paused`: only the loop knows of pauses. */
@@ -77,10 +77,12 @@ export interface Policy {
   /** The problem to show even during a pause. */
   readonly lastingProblem?: Problem | undefined;
   /** What the next run needs. */
-  readonly saved: SavedPolicy;
+  readonly saved: SavedSource;
+  /** The hashes of the commands that have led to it, until its entry has stored them. */
+  readonly requests?: string[];
   /** Emits when `state` or `saved` may differ. */
   readonly changed: Emitter;
-  /** Called before the first step, and after each interruption. */
+  /** Called before the first step, and after each `stop`. */
   start(scope: Scope): void;
   /** Waits until there is something to do, and does it. Ends soon after the scope closes. Never rejects. */
   step(scope: Scope): Promise<void>;
@@ -88,8 +90,8 @@ export interface Policy {
   stop(): void;
   /** Like `stop`, but permanently. */
   close(): void;
-  /** Called after each task of the path. */
-  wake?(): void;
+  /** Called before the next step, if a task of the entry has aborted the last one. */
+  lookAgain(): void;
   /** Called if the user resumes. @returns true if it will restore the files, so that no content may resume */
   restore?(signal: AbortSignal): Promise<boolean>;
   /** Gets each status that the user sees. */

@@ -3,7 +3,7 @@ import { CodedError } from '../../../runtime/coded-error.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { PathParts } from '../path-parts.ts';
 import type { SharedPath, ShareOptions } from '../share-path.ts';
-import type { Policy, SavedWatch } from './policy.ts';
+import type { SavedWatch, VersionSource } from './policy.ts';
 import { WatchedSource, type WatchParts } from './source/watched-source.ts';
 
 /** `onProgress` and `signal` apply only to the first version. */
@@ -13,24 +13,23 @@ export interface WatchOptions
     Pick<WatchParts, 'pace' | 'watchFolder'> {}
 
 export interface WatcherParts extends Pick<PathParts, 'scope' | 'contents' | 'versions' | 'own' | 'hashes' | 'keys'> {
-  /** @param isFirst true during `publishFirst` */
-  share(options: ShareOptions, isFirst: boolean): Promise<SharedPath>;
+  share(options: ShareOptions): Promise<SharedPath>;
 }
 
 export interface Watcher {
-  readonly policy: Policy;
-  /** Closes the policy if it fails. @throws as `WatchedSource.publishFirst` */
+  readonly source: VersionSource;
+  /** Closes the source if it fails. @throws as `WatchedSource.publishFirst` */
   publishFirst(parent: Scope): Promise<SharedPath>;
 }
 
-/** The policy of `--watch`: shares each quiet state of a source. */
+/** The source of `--watch`: shares each quiet state of a source. */
 export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: WatcherParts): Watcher {
   const { contents, versions, own, hashes, keys, share } = parts;
   const { path, exclude, followLinks, trackers = [] } = saved;
   const { pace, watchFolder, onSecrets, signal: cancelled } = options;
   /** Defined during `publishFirst`. */
   let first: { shared?: SharedPath } | undefined;
-  const policy = new WatchedSource(saved, {
+  const watched = new WatchedSource(saved, {
     scope: parts.scope,
     own,
     hashes,
@@ -46,24 +45,24 @@ export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: Watch
       const onProgress = first && options.onProgress;
       const how = { exclude, followLinks, onSecrets, source, signal };
       const tiers = trackers.length > 0 ? [trackers] : [];
-      const shared = await share({ ...how, ...(onProgress && { onProgress }), trackers: tiers }, first !== undefined);
+      const shared = await share({ ...how, ...(onProgress && { onProgress }), trackers: tiers });
       requireFrom(path, shared);
       if (first) first.shared = shared;
       return shared.content.sha1;
     },
   });
   return {
-    policy,
+    source: watched,
     async publishFirst(parent) {
       cancelled?.throwIfAborted();
       const scope = parent.child();
       cancelled?.addEventListener('abort', () => void scope.close(cancelled.reason), { signal: scope.signal });
       first = {};
       try {
-        await policy.publishFirst(scope);
+        await watched.publishFirst(scope);
         return first.shared!;
       } catch (error) {
-        policy.close();
+        watched.close();
         throw error;
       } finally {
         first = undefined;

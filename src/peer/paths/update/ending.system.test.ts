@@ -10,6 +10,7 @@ import { PeerContent } from '../../content/peer-content.ts';
 import { Discovery } from '../../discovery/discovery.ts';
 import { Stage } from '../../store/stage/stage.ts';
 import { Storage } from '../../store/storage.ts';
+import { PlacedEntry } from '../entry.ts';
 import { VersionedPath } from '../versioned-path.ts';
 import { lessonUsers } from './testing/lesson-users.ts';
 
@@ -221,8 +222,8 @@ test('a removal that waits for its trackers deletes no version that has arrived 
   const [teacher, student] = await Promise.all([machine(), machine()]);
   const getVersion = async (task) => student.get(await teacher.publish({ task }), teacher, { ...UPDATE, atomic: true });
   const { sha1 } = await getVersion('one');
-  const { deleteVersions } = VersionedPath.prototype;
-  t.mock.method(VersionedPath.prototype, 'deleteVersions', async function () {
+  const { deleteVersions } = PlacedEntry.prototype;
+  t.mock.method(PlacedEntry.prototype, 'deleteVersions', async function () {
     await getVersion('two');
     await deleteVersions.call(this);
   });

@@ -1,4 +1,4 @@
-// The policy of `--update`: decides which download it replaces, and with which version.
+// `get --update` names an entry by its folder and its name. This decides which version that entry gets next.
 
 import { resolve } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../../bittorrent/info-hash.ts';
@@ -11,9 +11,9 @@ import type { WantedContent } from '../../content/wanted-content.ts';
 import { UpdateError } from '../../disk/switch/update-error.ts';
 import { visibleName } from '../../store/ownership/saved-name.ts';
 import { PUBLISHER_VERDICT_MS } from '../../swarm/versions/publisher-check.ts';
+import type { PlacedEntry } from '../entry.ts';
 import type { PathParts } from '../path-parts.ts';
 import type { Paths } from '../paths.ts';
-import type { VersionedPath } from '../versioned-path.ts';
 import type { UpdateInOptions } from './update-job.ts';
 
 type Peer = Pick<PathParts, 'scope' | 'contents' | 'versions'> & { readonly paths: Paths };
@@ -41,7 +41,7 @@ export interface FoundUpdate {
    * Where the earlier download is, or the link of `--atomic`. `none`: there is none. `unknown`: only the torrent can
    * tell, which is not here yet.
    */
-  readonly path: VersionedPath | 'none' | 'unknown';
+  readonly path: PlacedEntry | 'none' | 'unknown';
   /** The version of `wanted`, if the publisher of the earlier download has signed it. */
   readonly version?: Version | undefined;
   readonly warnings: readonly string[];
@@ -67,9 +67,9 @@ export async function findUpdate(peer: Peer, request: UpdateRequest): Promise<Fo
     // them.
     const { version } = await peer.contents.versionOf(earlier.sha1);
     const claimed = (found?.claimed ?? []).map(({ key }) => key);
-    for (const key of [version?.key, found?.listedKey, ...claimed]) path.requireForeign(key);
+    for (const key of [version?.key, found?.listedKey, ...claimed]) path.versions.requireForeign(key);
   }
-  if (earlier || (found && request.isFollowed)) await path?.requireUpdatable(request.isAtomic);
+  if (earlier || (found && request.isFollowed)) await path?.versions.requireUpdatable(request.isAtomic);
   if (path && earlier && isNamed && !earlier.isShared) {
     const later = await laterVersion(peer, request, path, earlier.sha1, found);
     if (later) return { folder, path, ...later };
@@ -137,7 +137,7 @@ function nameOf(peer: Peer, { infoHash, metainfo, name }: WantedContent): string
 async function laterVersion(
   peer: Peer,
   { peers, publisher, signal }: UpdateRequest,
-  { path, place }: VersionedPath,
+  { path, place }: PlacedEntry,
   sha1: string,
   found: WantedContent | undefined,
 ): Promise<Omit<FoundUpdate, 'folder' | 'path'> | undefined> {

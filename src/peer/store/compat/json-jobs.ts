@@ -6,9 +6,9 @@ import { z } from 'zod';
 import { CodedError } from '../../../runtime/coded-error.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import type { PeerDatabase } from '../database.ts';
-import type { JobKind } from '../jobs.ts';
+import type { FormerJob } from '../entry-table.ts';
 
-type Job = readonly [kind: JobKind, id: string, state: object];
+type Job = readonly [kind: FormerJob['kind'], id: string, state: object];
 
 const hex = (digits: number) => z.string().regex(new RegExp(`^[0-9a-f]{${digits}}$`));
 const texts = z.array(z.string());
@@ -132,7 +132,7 @@ function importEach(database: PeerDatabase, folder: string, ending: string, pars
 }
 
 function move(database: PeerDatabase, path: string, jobs: readonly Job[]): void {
-  for (const [kind, id, state] of jobs) database.saveJob(kind, id, JSON.stringify(state));
+  for (const [kind, id, state] of jobs) database.entries.addFormerJob({ kind, id, state: JSON.stringify(state) });
   removeFile(path);
 }
 

@@ -21,6 +21,7 @@ export function inOrderOfContent(answers: Answers<WritingCalls>): Answers<Writin
     await queues.drained();
     await answers.stop();
   };
-  // It only reads, and the manifests of all other contents would wait behind it.
-  return { ...Object.fromEntries(all), manifestBytes: answers.manifestBytes, stop };
+  // The manifests of all other contents would wait behind a read. Entries are written in the order of their calls.
+  const { manifestBytes, writeEntries, patchEntry } = answers;
+  return { ...Object.fromEntries(all), manifestBytes, writeEntries, patchEntry, stop };
 }

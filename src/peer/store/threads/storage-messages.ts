@@ -11,7 +11,7 @@ import type { Place } from '../../disk/work-folders/place.ts';
 import type { Content } from '../database.ts';
 import type { EarlierQuery } from '../earlier-blob.ts';
 import type { StoredVersion } from '../earlier-version.ts';
-import type { JobCalls } from '../jobs.ts';
+import type { EntryCalls } from '../entry-table.ts';
 import type { FileStates } from '../ownership/sealed-files.ts';
 import type { StateList } from '../ownership/state-list.ts';
 import type { LiveRecord, NewRecord, PlacedRecord } from '../stage/records.ts';
@@ -29,7 +29,7 @@ export interface WritingThreadOptions extends StoreThreadOptions {
 }
 
 /** The writing thread. Apart from `moveDownload`, only it writes to the database. */
-export interface WritingCalls extends JobCalls {
+export interface WritingCalls extends EntryCalls {
   contents(): Content[];
   open(wanted: ContentToOpen): OpenedContent;
   version(sha1: string): Uint8Array | undefined;

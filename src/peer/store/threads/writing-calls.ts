@@ -23,14 +23,14 @@ export async function writingCalls(scope: Scope, dataFolder: string): Promise<An
   if (readdirSync(dataFolder).some((name) => /^(contents\.json|following\.json|updates|followed)$/.test(name))) {
     (await import('../compat/json-jobs.ts')).importJobs(database, dataFolder);
   }
+  if (database.entries.hasFormerJobs()) (await import('../compat/former-jobs.ts')).convertFormerJobs(database);
+  const write = (isDurable: boolean, change: () => void) => (isDurable ? change() : database.withoutSyncs(change));
   const contents = new OpenContents(scope, database, native);
   return inOrderOfContent({
     contents: () => database.contents(),
-    jobs: (kind) => database.jobs(kind),
-    saveJob(kind, id, state, isDurable) {
-      if (isDurable) database.saveJob(kind, id, state);
-      else database.withoutSyncs(() => database.saveJob(kind, id, state));
-    },
+    entries: () => database.entries.all(),
+    writeEntries: (rows, deletedIds, isDurable) => write(isDurable, () => database.entries.write(rows, deletedIds)),
+    patchEntry: (row, isDurable) => write(isDurable, () => database.entries.patch(row)),
     open: (wanted) => database.rememberingRows(() => contents.open(wanted)),
     version: (sha1) => database.version(sha1),
     // A download syncs before it is done, and a share gets its version again from the counter.

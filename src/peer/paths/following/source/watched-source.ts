@@ -22,10 +22,10 @@ import {
   type FollowingState,
   MAX_LISTED,
   numbersOf,
-  type Policy,
   type Problem,
   problemOf,
   type SavedWatch,
+  type VersionSource,
 } from '../policy.ts';
 import { aroundBusyFiles, type BusyFile, type Obstacle } from './busy-files.ts';
 import { mountPointsOf } from './mount-points.ts';
@@ -64,7 +64,7 @@ type Phase =
   | { readonly name: 'lost'; readonly problem: Problem }
   | { readonly name: 'failed'; readonly problem: Problem; readonly source: Source; readonly retryAtMs: number };
 
-export class WatchedSource implements Policy {
+export class WatchedSource implements VersionSource {
   readonly changed = new Emitter();
   readonly #parts: WatchParts;
   readonly #pace: WatchPace;
@@ -151,9 +151,13 @@ export class WatchedSource implements Policy {
     }
   }
 
-  stop(): void {
+  lookAgain(): void {
     this.#waitMs = 0;
     this.#scanner.close();
+  }
+
+  stop(): void {
+    this.lookAgain();
     this.#forgetContent?.();
     this.#stopPublishing?.();
     this.#stopPublishing = undefined;

@@ -8,8 +8,7 @@ import { PathKeys } from '../../../content/signing/path-keys.ts';
 import { Peer } from '../../../control/peer.ts';
 import { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
 import { inProcessScope } from '../../../store/testing/in-process-machine.ts';
-import { PathLoop } from '../../path-loop.ts';
-import { PolicyJobs } from '../../policy-jobs.ts';
+import { EntryLoop } from '../../entry-loop.ts';
 import type { ShareOptions } from '../../share-path.ts';
 import { type WatchOptions, watcherOf } from '../watcher.ts';
 import type { WatcherTime } from './watcher-time.ts';
@@ -67,7 +66,7 @@ export class WatchingPeer implements AsyncDisposable {
 
   /** Watches a path. By default there are no regular scans, so only events can cause a version. */
   async watch(name: string, { time, pace, beforeHashing, afterSharing, ...options }: WatchSetting = {}) {
-    const { manager, paths, contents, versions, keys } = this.peer;
+    const { paths, contents, versions, keys } = this.peer;
     const path = this.path(name);
     /** The files of each version, as `PATH:LENGTH` with spaces between them. */
     const published: string[] = [];
@@ -94,20 +93,20 @@ export class WatchingPeer implements AsyncDisposable {
     this.#opened.push(scope);
     const first = { ...options, pace: { ...(!time && QUICK_PACE), rescanMs: NEVER_MS, ...pace } };
     const parts = { scope, contents, versions, keys, share, own: undefined, hashes: this.hashes };
-    const { policy, publishFirst } = watcherOf(saved, first, parts);
+    const { source, publishFirst } = watcherOf(saved, first, parts);
     const shared = publishFirst(scope);
     await (time?.passWhile(shared) ?? shared);
-    const jobs = new PolicyJobs(undefined, manager.storage.jobs('request'), scope.logger);
-    const following = new PathLoop(policy, undefined, false, { scope, contents, jobs, onEnded: () => {} });
-    following.start();
+    const following = new EntryLoop({ path, saveSource: async () => {} }, { scope, contents });
+    scope.defer(() => following.close());
+    await following.steer(async () => following.setSource(source, false));
     const until = time ? time.passUntil.bind(time) : waitFor;
     return {
       following,
       published,
       publishes: (files: string) =>
-        until(`a version with ${files}`, () => published.at(-1) === files && following.status.state === 'current'),
+        until(`a version with ${files}`, () => published.at(-1) === files && following.status!.state === 'current'),
       reports: (code: string) =>
-        until(code, () => (following.status.problem?.code === code ? following.status.problem : null)),
+        until(code, () => (following.status!.problem?.code === code ? following.status!.problem : null)),
     };
   }
 

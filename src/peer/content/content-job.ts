@@ -1,0 +1,45 @@
+// The database has the torrent and the files of a content. Its job is the rest that the next run needs, and its entry
+// stores that.
+
+import { formatMagnet } from '../../bittorrent/magnet.ts';
+import type { PeerContentOptions } from './content-options.ts';
+import type { PeerContent } from './peer-content.ts';
+
+export interface ContentJob {
+  readonly isPaused: boolean;
+  /** The key that the user has named for an unfinished download. */
+  readonly publisher?: string | undefined;
+  /** A paused content of `send` may have nothing but this job, until its sender offers it again. */
+  readonly isSent?: boolean | undefined;
+  /** Until it has a torrent file. */
+  readonly link?: (Pick<PeerContentOptions, 'folder' | 'saveAs' | 'offered'> & { readonly magnet: string }) | undefined;
+  /** `PeerContentOptions.pendingUpdate`, until its files are open. */
+  readonly update?: object | undefined;
+}
+
+/** The list of entries, as the list of contents sees it. */
+export interface ContentOwner {
+  /** A content was added or removed, or may have learned its place. This comes before any listener hears of it. */
+  contentChanged(sha1: string): void;
+  /** By sha1. */
+  contentJobs(): Map<string, ContentJob>;
+  contentJob(sha1: string): ContentJob | undefined;
+  /** @param job undefined deletes it @throws {StoreError} */
+  saveContentJob(sha1: string, job: ContentJob | undefined): Promise<void>;
+}
+
+/** Returns undefined if the database has all there is to know. */
+export function jobOf(content: PeerContent): ContentJob | undefined {
+  const { infoHash, name, tiers, folder, saveAs, offered, isPausedByHand: isPaused } = content;
+  const publisher = content.state === 'seeding' ? undefined : content.versions.namedKey;
+  if (isPaused && content.sent) return { isPaused, publisher, isSent: true };
+  const { pendingUpdate: update, metainfo } = content.download ? NOTHING_PENDING : content.wanted;
+  if (update) return { isPaused, publisher, update };
+  // As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead.
+  if (content.download || content.sent || content.isStaged || metainfo)
+    return isPaused || publisher !== undefined ? { isPaused, publisher } : undefined;
+  const magnet = formatMagnet({ infoHash, trackers: tiers.flat(), peers: [], ...(name !== undefined && { name }) });
+  return { isPaused, publisher, link: { magnet, folder, saveAs, offered } };
+}
+
+const NOTHING_PENDING: Partial<PeerContentOptions> = {};

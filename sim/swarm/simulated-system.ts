@@ -13,10 +13,11 @@ const BUILTINS: Record<string, string> = {
   'node:sqlite': './builtins/sqlite.ts',
 };
 
-/** Each of these behaves like the module that it replaces, unless a crowd asks for something else. */
+/** Each of these behaves like the module that it replaces, unless a crowd or a story asks for something else. */
 const STAND_INS: Record<string, string> = {
   'bittorrent/metainfo-create.ts': './stand-ins/metainfo-create.ts',
   'peer/disk/copy-bytes.ts': './stand-ins/copy-bytes.ts',
+  'peer/sending/offer-messages.ts': './stand-ins/offer-messages.ts',
   'peer/store/piece-hash.ts': './stand-ins/piece-hash.ts',
   'peer/store/threads/reading.ts': './stand-ins/reading.ts',
   'peer/store/threads/shared-buffers.ts': './stand-ins/shared-buffers.ts',

@@ -34,7 +34,8 @@ export class Builds {
   next(): Build {
     const random = this.#random;
     const label = `${this.#author} ${this.all.length + 1}`;
-    const main = Buffer.from(`${label}\n`);
+    // `get URL` would take a short text for a message of the server.
+    const main = Buffer.from(`${label}\0`);
     const video = noise(random, random.pick([0, 0, VIDEO_BYTES]));
     const files = new Map<string, Buffer>();
     if (this.isFolder) {
@@ -80,7 +81,7 @@ export function holds({ machine }: User, path: string, { files }: Build): boolea
 
 export function labelAt({ machine }: User, path: string): string | undefined {
   const found = readTree(machine.disk, path);
-  return (found.get('main') ?? found.get(''))?.toString().split('\n')[0];
+  return (found.get('main') ?? found.get(''))?.toString().split('\0')[0];
 }
 
 export function describePath(user: User, path: string): string {

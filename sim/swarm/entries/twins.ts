@@ -5,6 +5,7 @@ import type { Random } from '../../../src/runtime/testing/random.ts';
 import { pathOf } from '../scenario/entry-check.ts';
 import type { Room } from '../scenario/room.ts';
 import type { User } from '../scenario/user.ts';
+import { olderMachines } from '../stand-ins/offer-messages.ts';
 import { Violation } from '../world/world.ts';
 import { APP, type Build, Builds, describePath, labelAt } from './builds.ts';
 import { checkPrivacy } from './privacy.ts';
@@ -19,6 +20,7 @@ const LOOK_MS = 300;
 /** What the reason of an impossible update must mention. */
 const CAUSES = {
   sameBytes: /(another|other) (folder|place|path|name)|elsewhere/,
+  olderRelease: /release/,
   otherSender: /taken|(another|other) (sender|publisher)|exists/,
 };
 
@@ -62,6 +64,7 @@ export class Twins implements EntryStory {
     trial: () => this.#try(this.#builds.next()),
     'trial and release': () => this.#tryAndRelease(),
     'remove the copies': () => this.#removeCopies(),
+    'older release': () => this.#releaseToOlderPeer(),
     'rival updates': () => this.#rivalUpdates(),
     'rival delivers': () => this.#rival.deliver(this.#shipment(this.#rivalBuilds.next(), this.#plainMode)),
     'rival imitates': () => this.#rivalImitates(),
@@ -102,6 +105,17 @@ export class Twins implements EntryStory {
     const build = this.#builds.next();
     await this.#try(build);
     await this.#release(build);
+  }
+
+  async #releaseToOlderPeer(): Promise<void> {
+    const { machine } = this.#receiver;
+    const build = this.#builds.next();
+    await this.#release(build);
+    olderMachines.add(machine);
+    const failures = await this.#owner.deliver(this.#shipment(build));
+    olderMachines.delete(machine);
+    if (failures.size === 0) throw new Violation('false-success', `${machine.name} counts without naming its path`);
+    this.#checkCause(failures, CAUSES.olderRelease);
   }
 
   async #removeCopies(): Promise<void> {

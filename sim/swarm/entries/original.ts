@@ -2,12 +2,11 @@
 // remains the user's, so no removal may delete any of it. The user also shares a copy, and shares and sends the same path.
 
 import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
-import type { ContentStatus } from '../../../src/peer/control/peer-control.ts';
 import type { Random } from '../../../src/runtime/testing/random.ts';
 import { DOWNLOADS } from '../peer-process.ts';
 import { eventually, isWorking } from '../scenario/checks.ts';
 import { rowsAt } from '../scenario/entry-check.ts';
-import { describe } from '../scenario/program.ts';
+import { describe, type Row } from '../scenario/program.ts';
 import type { Room } from '../scenario/room.ts';
 import { readTree } from '../scenario/source.ts';
 import type { User } from '../scenario/user.ts';
@@ -22,7 +21,7 @@ const COPY = `${HOME}/copy/${APP}`;
 /** The user waits this long for the files to come back. */
 const RESTORE_MS = 5_000;
 
-const RESTORERS: Readonly<Record<string, (peer: LocalPeer, row: ContentStatus) => Promise<unknown>>> = {
+const RESTORERS: Readonly<Record<string, (peer: LocalPeer, row: Row) => Promise<unknown>>> = {
   resume: (peer, { id }) => peer.resume(id),
   'resume --overwrite': (peer, { id }) => peer.resume(id, { overwrite: true }),
   'get --overwrite': (peer, { sha1 }) => peer.get(sha1, { folder: HOME, overwrite: true }),
@@ -80,7 +79,7 @@ export class Original implements EntryStory {
     return this.#removeAll();
   }
 
-  get #publicRows(): ContentStatus[] {
+  get #publicRows(): Row[] {
     return rowsAt(this.#author.program, ORIGINAL).filter(({ isPrivate }) => !isPrivate);
   }
 

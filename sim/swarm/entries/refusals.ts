@@ -4,15 +4,15 @@
 import { hash } from 'node:crypto';
 import { posix } from 'node:path';
 import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
-import type { ContentStatus } from '../../../src/peer/control/peer-control.ts';
 import { DATA } from '../peer-process.ts';
 import { isWorking } from '../scenario/checks.ts';
 import { pathOf, rowsAt } from '../scenario/entry-check.ts';
+import type { Row } from '../scenario/program.ts';
 import type { User } from '../scenario/user.ts';
 import { Violation } from '../world/world.ts';
 import type { Steps } from './steps.ts';
 
-type Command = (peer: LocalPeer, row: ContentStatus, path: string) => Promise<unknown>;
+type Command = (peer: LocalPeer, row: Row, path: string) => Promise<unknown>;
 
 /** The peer must refuse each of these for any complete row that is neither watched nor updated. */
 const IMPOSSIBLE: Readonly<Record<string, Command>> = {

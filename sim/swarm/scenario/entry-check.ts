@@ -1,9 +1,8 @@
 // A path has at most one entry, which keeps its ID until the user removes it. This check reads a peer's list whenever
 // the peer reports news, and remembers the IDs across restarts.
 
-import type { ContentStatus } from '../../../src/peer/control/peer-control.ts';
 import { Violation } from '../world/world.ts';
-import type { Program } from './program.ts';
+import type { Program, Row } from './program.ts';
 
 interface Sighting {
   readonly path: string;
@@ -12,11 +11,11 @@ interface Sighting {
 }
 
 /** Returns undefined while the peer does not know the name. */
-export function pathOf({ folder, savedAs }: ContentStatus): string | undefined {
+export function pathOf({ folder, savedAs }: Row): string | undefined {
   return savedAs === null ? undefined : `${folder}/${savedAs}`;
 }
 
-export function rowsAt({ contents }: Program, path: string): ContentStatus[] {
+export function rowsAt({ contents }: Program, path: string): Row[] {
   return contents.filter((row) => pathOf(row) === path);
 }
 
@@ -25,7 +24,7 @@ export class EntryCheck {
   /** By the IDs. */
   readonly #seen = new Map<string, Sighting>();
   /** The rows whose removal is under way. */
-  readonly #removals = new Set<ContentStatus>();
+  readonly #removals = new Set<Row>();
   #run = 0;
 
   constructor(program: Program) {
@@ -41,7 +40,7 @@ export class EntryCheck {
   }
 
   /** Runs a command after which the entry of this row may be gone. */
-  async removing(row: ContentStatus, command: () => Promise<unknown>): Promise<void> {
+  async removing(row: Row, command: () => Promise<unknown>): Promise<void> {
     this.#removals.add(row);
     this.#seen.delete(row.id);
     await command().finally(() => this.#removals.delete(row));
@@ -59,12 +58,12 @@ export class EntryCheck {
     for (const row of rows) this.#checkRow(row, rows);
   }
 
-  #forgetUnstored(rows: readonly ContentStatus[]): void {
+  #forgetUnstored(rows: readonly Row[]): void {
     const listed = new Set(rows.map(pathOf));
     for (const [id, { path, wasComplete }] of this.#seen) if (!wasComplete && !listed.has(path)) this.#seen.delete(id);
   }
 
-  #checkRow(row: ContentStatus, rows: readonly ContentStatus[]): void {
+  #checkRow(row: Row, rows: readonly Row[]): void {
     const shown = `${pathOf(row)} as ${row.id.slice(0, 8)}`;
     for (const [id, { path }] of this.#seen) {
       if ((id === row.id) === (path === pathOf(row))) continue;

@@ -13,6 +13,9 @@ const CLOSE_LIMIT_MS = 60_000;
 /** After `close`, a uTP connection may still repeat its last packet. */
 const LINGER_MS = 12_000;
 
+/** A line of a peer's list. Only older releases give it no ID. */
+export type Row = ContentStatus & { readonly id: string };
+
 type State =
   | { readonly name: 'down' }
   | { readonly name: 'starting' | 'stopping'; readonly process: Process }
@@ -55,8 +58,8 @@ export class Program {
   }
 
   /** Empty unless it runs. */
-  get contents(): ContentStatus[] {
-    return this.peek((peer) => peer.contents) ?? [];
+  get contents(): Row[] {
+    return this.peek((peer) => peer.contents as Row[]) ?? [];
   }
 
   /** Describes the timers, sockets and files that it has now. */

@@ -8,7 +8,7 @@ import type { Inode } from '../world/inode.ts';
 import type { Machine } from '../world/machine.ts';
 import { Violation } from '../world/world.ts';
 import { EntryCheck } from './entry-check.ts';
-import { describe, type Program } from './program.ts';
+import { describe, type Program, type Row } from './program.ts';
 
 type Order = 'pause' | 'resume' | 'remove';
 type Act<Result> = (peer: LocalPeer, service: PeerService) => Promise<Result>;
@@ -194,7 +194,7 @@ export class User {
     return this.pending.values().some((command) => command.kind === kind);
   }
 
-  #anyContent(): ContentStatus | undefined {
+  #anyContent(): Row | undefined {
     return this.#random.pick(this.program.contents);
   }
 

@@ -164,14 +164,6 @@ export function endsTheWait({ version, problem }: FollowingStatus): boolean {
   return version === null && problem !== null && (CANNOT_FOLLOW.has(problem.code) || NEEDS_THE_USER.has(problem.code));
 }
 
-/** Returns the contents without the older of two versions of a path, which is there only during an update. */
-export function presentVersions(contents: readonly ContentStatus[]): ContentStatus[] {
-  const present = new Set(contents.map(({ sha1 }) => sha1));
-  return contents.filter(
-    ({ sha1, following }) => !following || following.sha1 === sha1 || !present.has(following.sha1),
-  );
-}
-
 /**
  * Returns a hashed content once others can download it. The peer may have had it before, and paused.
  * @throws {PeerError} CANNOT_SHARE

@@ -10,7 +10,7 @@ import { withoutSecrets } from '../../../peer/control/torrent-path.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { peerSettings } from '../peer-settings.ts';
-import { stillPaused } from '../running/chosen-contents.ts';
+import { stillPaused } from '../running/still-paused.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { choicesOf, type GetOptions } from './get-choices.ts';
 import { tellDone, tellGuess, tellKept, tellPaused, tellRemarks, tellWaiting } from './get-lines.ts';

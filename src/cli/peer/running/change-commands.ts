@@ -1,9 +1,16 @@
-// The commands that change contents of the running peer: `pause`, `resume` and `remove`.
+// The commands that change entries of the running peer: `pause`, `resume` and `remove`.
 
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
-import { endsTheWait, hasFailed, isGone, pathOf, presentVersions } from '../../../peer/control/completion.ts';
+import { endsTheWait, hasFailed, isGone, pathOf } from '../../../peer/control/completion.ts';
+import {
+  entriesNamed,
+  isStartOfSha1,
+  type ListedEntry,
+  onlyContent,
+  presentVersions,
+} from '../../../peer/control/listed-entries.ts';
 import type { ContentStatus, PeerControl } from '../../../peer/control/peer-control.ts';
 import { machineFolder } from '../../../peer/control/peer-folder.ts';
 import { runningCommands } from '../../../peer/control/running-commands.ts';
@@ -11,12 +18,13 @@ import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';
 import { awayFrom, namesOf } from '../send/delivery-lines.ts';
-import { chosenContents, isMeant, stillPaused } from './chosen-contents.ts';
+import { chosenEntries } from './chosen-entries.ts';
 import { finishedContents } from './finished-contents.ts';
 import type { WhichPeer } from './peer-data.ts';
+import { stillPaused } from './still-paused.ts';
 import { runningPeerCommand, withRunningPeer } from './with-running-peer.ts';
 
-const CONTENT = 'Name or path of a content, or its sha1 as `swarmkeeper list` shows it';
+const CONTENT = 'Name or path of a content, or its sha1 or ID from `swarmkeeper list`';
 
 interface ChangeOptions extends WhichPeer {
   readonly json?: boolean | undefined;
@@ -37,8 +45,8 @@ export function pauseCommand() {
     .option('--all', 'Pause all contents')
     .addHelpText('after', '\nExample:\n  swarmkeeper pause big.iso')
     .action((texts, options, command) =>
-      changeEach(texts, options, command, async (peer, { sha1 }) => {
-        await peer.pause(sha1);
+      changeEach(texts, options, command, async (peer, { id }) => {
+        await peer.pause(id);
         return { event: 'paused', text: 'paused' };
       }),
     );
@@ -52,11 +60,11 @@ export function resumeCommand() {
     .addOption(new Option('--overwrite', 'Replace existing files of yours that have the same names').conflicts('all'))
     .addHelpText('after', '\nExample:\n  swarmkeeper resume big.iso')
     .action((texts, options, command) =>
-      changeEach(texts, options, command, async (peer, { sha1 }) => {
-        await peer.resume(sha1, { overwrite: options.overwrite });
-        const content = await peer.status(sha1);
-        if (hasFailed(content) && (!content.following || endsTheWait(content.following))) throw stillPaused(content);
-        return { event: 'resumed', text: 'resumed', state: content.state };
+      changeEach(texts, options, command, async (peer, { id, contents: [, ...others] }) => {
+        const { state } = await resume(peer, id, options.overwrite);
+        // The ID retries only the first content after a problem.
+        for (const { sha1 } of others.filter(hasFailed)) await resume(peer, sha1, options.overwrite);
+        return { event: 'resumed', text: 'resumed', state };
       }),
     );
 }
@@ -74,8 +82,9 @@ export function removeCommand() {
     .option('--delete-files', 'Also delete the files that the peer downloaded, unless they were changed since')
     .addHelpText('after', '\nExample:\n  swarmkeeper remove big.iso\n  swarmkeeper remove --finished')
     .action((texts, { deleteFiles, ...options }, command) =>
-      changeEach(texts, options, command, async (peer, content) => {
-        await peer.remove(content.sha1, { deleteFiles });
+      changeEach(texts, options, command, async (peer, { id, contents }) => {
+        await peer.remove(id, { deleteFiles });
+        const [content] = contents;
         // An unfinished file has a temporary name.
         const hasPart = !deleteFiles && content.bytesDone > 0 && content.bytesLeft !== 0;
         const filesRemain = content.savedAs !== null && (hasPart || existsSync(pathOf(content)));
@@ -83,20 +92,29 @@ export function removeCommand() {
           ? 'files that the peer did not download, or that were changed, stay'
           : 'its files stay';
         const text = filesRemain ? `removed; ${kept}` : 'removed';
-        const missing = content.delivery?.missing ?? [];
-        const unreached = [...missing, ...(content.delivery ? awayFrom(content.delivery) : [])];
+        const deliveries = contents.flatMap(({ delivery }) => delivery ?? []);
+        const missing = deliveries.flatMap((delivery) => delivery.missing);
+        const unreached = [...missing, ...deliveries.flatMap(awayFrom)];
         const remark = unreached.length === 0 ? '' : `. It had not reached ${namesOf(unreached)}`;
         return { event: 'removed', text: text + remark, filesRemain, ...(missing.length > 0 && { missing }) };
       }),
     );
 }
 
-/** Changes nothing unless every text means exactly one content. */
+/** @throws {CommandError} PAUSED if a problem keeps it paused */
+async function resume(peer: PeerControl, id: string, overwrite: boolean | undefined): Promise<ContentStatus> {
+  await peer.resume(id, { overwrite });
+  const content = await peer.status(id);
+  if (hasFailed(content) && (!content.following || endsTheWait(content.following))) throw stillPaused(content);
+  return content;
+}
+
+/** Changes nothing unless every text means exactly one entry. */
 async function changeEach(
   texts: readonly string[],
   { json = false, all = false, finished = false, ...which }: ChangeOptions,
   command: CommandUnknownOpts,
-  change: (peer: PeerControl, content: ContentStatus) => Promise<Outcome>,
+  change: (peer: PeerControl, entry: ListedEntry) => Promise<Outcome>,
 ): Promise<void> {
   if (all || finished ? texts.length > 0 : texts.length === 0) {
     command.error(`error: either name the contents, or give ${command.name() === 'remove' ? '--finished' : '--all'}`);
@@ -105,27 +123,32 @@ async function changeEach(
     const contents = await peer.list();
     const awaited = command.name() === 'remove' ? await peer.awaitedNames() : [];
     const awaitedAs = (text: string) =>
-      awaited.filter(({ name, folder }) => text === name || resolve(text) === join(folder, name));
+      awaited.filter(
+        ({ id, name, folder }) => text === name || resolve(text) === join(folder, name) || isStartOfSha1(text, id),
+      );
     const others = texts.filter((text) => awaitedAs(text).length === 0);
     // `resume --all` does not ask for the files that the user has moved away or edited.
     const isLeft = (each: ContentStatus) =>
       command.name() === 'resume' && each.taken && (isGone(each) || (each.following?.state ?? each.state) !== 'paused');
     const chosen = finished
-      ? await finishedContents(peer, contents)
+      ? (await finishedContents(peer, contents)).map(onlyContent)
       : all
-        ? presentVersions(contents).filter((each) => !isLeft(each))
-        : chosenContents(contents, others, awaited);
+        ? presentVersions(contents)
+            .filter((each) => !isLeft(each))
+            .map(onlyContent)
+        : chosenEntries(contents, others, awaited);
     if (finished && chosen.length === 0 && !json) printError('Nothing is finished, so nothing was removed.');
     for (const { id, name, folder } of new Set(texts.flatMap(awaitedAs))) {
       await peer.stopAwaiting(id);
       const path = join(folder, name);
-      if (json) printJson({ event: 'removed', sha1: null, name, path, filesRemain: false });
+      if (json) printJson({ event: 'removed', id, sha1: null, name, path, filesRemain: false });
       else printLine(`${shownPath(path)}  is no longer awaited`);
     }
-    const jobs = chosen.map((content) => async () => {
-      const { event, text, ...more } = await change(peer, content);
+    const jobs = chosen.map((entry) => async () => {
+      const { event, text, ...more } = await change(peer, entry);
+      const [content] = entry.contents;
       const path = pathOf(content);
-      if (json) printJson({ event, sha1: content.sha1, name: content.name, path, ...more });
+      if (json) printJson({ event, id: content.id, sha1: content.sha1, name: content.name, path, ...more });
       else printLine(`${shownPath(path)}  ${text}`);
     });
     await allOrReport(jobs, (error) => printFailure(error, json));
@@ -138,7 +161,7 @@ async function changeEach(
 function withTerminalAdvice(error: Error & { code?: string }, texts: readonly string[], { data }: WhichPeer): Error {
   if (error.code !== 'NO_PEER' && error.code !== 'NO_SUCH_CONTENT') return error;
   for (const { name, pid, contents } of runningCommands(machineFolder(data))) {
-    const text = texts.find((each) => contents.some((content) => isMeant(content, each)));
+    const text = texts.find((each) => entriesNamed(contents, each).length > 0);
     if (text === undefined) continue;
     const message = `\`swarmkeeper ${name}\` (process ${pid}) has ${text}, and only Ctrl-C in its terminal stops it; to pause, resume and remove it, run that command with --background instead`;
     return new CommandError(error.code, message);

@@ -1,14 +1,10 @@
+// `list` shows people one row for each entry, and its problems below. Programs get one line for each content.
+
 import { join } from 'node:path';
 import { findPeer, requirePeer } from '../../../api/peer/client/find-peer.ts';
 import type { AwaitedNameView } from '../../../api/peer/following-schemas.ts';
-import {
-  endsTheWait,
-  hasFailed,
-  isGone,
-  pathOf,
-  presentVersions,
-  wantsNothing,
-} from '../../../peer/control/completion.ts';
+import { endsTheWait, hasFailed, isGone, pathOf, wantsNothing } from '../../../peer/control/completion.ts';
+import { listedEntries, presentVersions } from '../../../peer/control/listed-entries.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { machineFolder } from '../../../peer/control/peer-folder.ts';
 import { type RunningCommand, runningCommands } from '../../../peer/control/running-commands.ts';
@@ -22,12 +18,15 @@ import { keptNews } from '../view/kept-lines.ts';
 import { stallLine } from '../view/stall-news.ts';
 import { takenNews } from '../view/taken-lines.ts';
 import { stateWord } from '../view/transfer-lines.ts';
-import { stillPaused } from './chosen-contents.ts';
 import { dataOfPeer } from './peer-data.ts';
+import { stillPaused } from './still-paused.ts';
 import { runningPeerCommand } from './with-running-peer.ts';
 
 /** A content of the background peer, or of a command in a terminal. */
 type Listed = ContentStatus & { readonly command?: RunningCommand };
+
+/** An entry in the table. Its first content fills the cells that have room for only one. */
+type Row = Listed & { readonly contents: readonly Listed[] };
 
 export function listCommand() {
   return runningPeerCommand('list')
@@ -90,7 +89,8 @@ function shownCommand({ name, pid }: RunningCommand): string {
 
 /** @param contents those of the background peer, which alone can be resumed */
 function printContents(all: readonly Listed[], contents: readonly ContentStatus[], notes: readonly string[]): void {
-  if (all.length > 0) for (const line of tableLines(columnsFor(all), all)) printLine(line);
+  const rows = rowsOf(all);
+  if (rows.length > 0) for (const line of tableLines(columnsFor(rows), rows)) printLine(line);
   const isStopped = (each: ContentStatus) => hasFailed(each) && (!each.following || endsTheWait(each.following));
   const problems = new Set([
     ...notes,
@@ -113,8 +113,20 @@ function webLines({ name, size, web }: ContentStatus): string[] {
   return [...notes, `${name} waits for ${web.fetcher.name}, which has fetched ${amount}`];
 }
 
-function stateOf(content: ContentStatus): string {
-  return followingState(content) ?? deliveryState(content) ?? (isGone(content) ? 'moved' : stateWord(content));
+function rowsOf(all: readonly Listed[]): Row[] {
+  const byProcess = Map.groupBy(all, ({ command }) => command?.pid);
+  return [...byProcess.values()].flatMap(listedEntries).map(({ contents }) => ({ ...contents[0], contents }));
+}
+
+/** @param isPublic whether any process offers its path to everybody */
+function stateOf(content: ContentStatus, isPublic: boolean): string {
+  const word = stateWord({ state: content.state, isPrivate: content.isPrivate && !isPublic });
+  return followingState(content) ?? deliveryState(content) ?? (isGone(content) ? 'moved' : word);
+}
+
+/** Returns a cell with the different texts of a path that is both shared and sent. */
+function ofEach(cell: (content: Listed) => string): (row: Row) => string {
+  return ({ contents }) => [...new Set(contents.map(cell))].join(', ');
 }
 
 function nameOf({ savedAs, name, sha1 }: ContentStatus): string {
@@ -122,17 +134,18 @@ function nameOf({ savedAs, name, sha1 }: ContentStatus): string {
 }
 
 /** The name, or else the folder with the name, is what `pause` and `remove` need. */
-function columnsFor(all: readonly Listed[]): Column<Listed>[] {
+function columnsFor(all: readonly Row[]): Column<Row>[] {
+  const publicPaths = new Set(all.filter(({ isPrivate, state }) => !isPrivate && state !== 'paused').map(pathOf));
   const hasPlainNames = all.every((content) => canBeCopied(nameOf(content), tableRoom()));
   return [
     { title: 'NAME', align: 'left', cell: nameOf },
-    { title: 'STATE', align: 'left', cell: stateOf },
+    { title: 'STATE', align: 'left', cell: ofEach((content) => stateOf(content, publicPaths.has(pathOf(content)))) },
     ...(all.some(({ following }) => following) ? [VERSION] : []),
-    { title: 'DONE', align: 'right', cell: (content) => deliveryCount(content) ?? percentDone(content) },
+    { title: 'DONE', align: 'right', cell: ofEach((content) => deliveryCount(content) ?? percentDone(content)) },
     { title: 'SIZE', align: 'right', cell: ({ size }) => formatBytes(size), isSpare: true },
     ...unlessEmpty(SPEEDS, all),
     { title: 'PEERS', align: 'right', cell: ({ peers }) => String(peers), isSpare: true },
-    { title: 'SHA1', align: 'left', cell: ({ sha1 }) => shortSha1(sha1), isSpare: hasPlainNames },
+    { title: 'SHA1', align: 'left', cell: ofEach(({ sha1 }) => shortSha1(sha1)), isSpare: hasPlainNames },
     ...(all.some(({ command }) => command) ? [COMMAND] : []),
     { title: 'FOLDER', align: 'left', cell: ({ folder }) => shownPath(folder) },
   ];

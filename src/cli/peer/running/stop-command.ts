@@ -42,7 +42,12 @@ export function stopCommand() {
       const commands = [...new Set([data, which.data].map(machineFolder))].flatMap(otherCommands);
       if (json) {
         const others = commands.map(({ name, pid }) => ({ name, pid }));
-        const listed = undelivered.map((each) => ({ sha1: each.sha1, path: pathOf(each), delivery: each.delivery }));
+        const listed = undelivered.map((each) => ({
+          id: each.id,
+          sha1: each.sha1,
+          path: pathOf(each),
+          delivery: each.delivery,
+        }));
         printJson({
           event: 'stopped',
           wasRunning: Boolean(note ?? service),

@@ -1,9 +1,10 @@
 import type { OfferView } from '../../../api/peer/peer-schemas.ts';
+import { isStartOfSha1 } from '../../../peer/control/listed-entries.ts';
 import { isCalled } from '../../../peer/control/machine-names.ts';
 import { nearestName } from '../../../runtime/text/nearest-name.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { CommandError } from '../../command-error.ts';
-import { isStartOfSha1, shortSha1 } from '../short-sha1.ts';
+import { shortSha1 } from '../short-sha1.ts';
 
 export interface ChosenOffers {
   readonly offers: readonly OfferView[];

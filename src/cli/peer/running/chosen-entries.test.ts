@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
-import { chosenContents } from './chosen-contents.ts';
+import { chosenEntries } from './chosen-entries.ts';
 
 const all = [
   { sha1: `abcdef01${'0'.repeat(32)}`, name: 'notes', savedAs: 'notes', folder: '/a' },
   { sha1: `abcdef02${'0'.repeat(32)}`, name: 'notes', savedAs: 'notes (2)', folder: '/a' },
   { sha1: '1'.repeat(40), name: 'café', savedAs: null, folder: '/b' },
 ] as ContentStatus[];
-const chosen = (...texts: string[]) => chosenContents(all, texts).map((content) => all.indexOf(content));
+const chosen = (...texts: string[]) => chosenEntries(all, texts).map(({ contents }) => all.indexOf(contents[0]));
 
 test('finds contents by name, path and the beginning of the sha1, each once', () => {
   assert.deepEqual(chosen('notes (2)', '/a/notes', 'ABCDEF02', 'café'.normalize('NFD')), [1, 0, 2]);
@@ -32,6 +32,28 @@ test('lists namesakes by a sha1 that is short, but enough to choose one', () => 
 
 test('names the nearest content, but does not take it', () => {
   for (const text of ['Notes', 'ntoes', '/b/notes']) assert.throws(() => chosen(text), /did you mean "notes"\?$/);
-  assert.throws(() => chosenContents(all, ['latre'], [{ name: 'later' }]), /did you mean "later"/);
+  assert.throws(() => chosenEntries(all, ['latre'], [{ name: 'later' }]), /did you mean "later"/);
   assert.throws(() => chosen('film'), /swarmkeeper list/);
+});
+
+test('a name, a path or an ID means all contents of an entry, and a sha1 only one', () => {
+  const [id, first, second] = [...'abc'].map((digit) => digit.repeat(40));
+  const exam = { id, name: 'exam', savedAs: 'exam', folder: '/a', isPrivate: false };
+  const updating = [
+    { ...exam, sha1: first },
+    { ...exam, sha1: second, update: { from: first, state: 'updating' } },
+  ] as ContentStatus[];
+  const sentAndShared = [
+    { ...exam, sha1: first, isPrivate: true },
+    { ...exam, sha1: second },
+  ] as ContentStatus[];
+  for (const [list, contents] of [
+    [updating, [updating[1]]],
+    [sentAndShared, sentAndShared.toReversed()],
+  ]) {
+    for (const texts of [['exam'], ['/a/exam'], ['aaaaaa'], [first, 'exam', id]]) {
+      assert.deepEqual(chosenEntries(list, texts), [{ id, contents }]);
+    }
+    assert.deepEqual(chosenEntries(list, [first]), [{ id: first, contents: [list[0]] }]);
+  }
 });

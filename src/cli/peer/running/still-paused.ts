@@ -1,0 +1,16 @@
+import type { ContentStatus } from '../../../peer/control/peer-control.ts';
+import { CommandError } from '../../command-error.ts';
+
+/** Returns the error for a content that a problem keeps paused. */
+export function stillPaused({ sha1, name, reason, reasonCode, isShared }: ContentStatus): CommandError {
+  const problem = `${name ?? sha1} is paused: ${reason}`;
+  // Overwriting would undo the user's own changes.
+  if (isShared && reasonCode === 'FILE_EXISTS') return new CommandError('PAUSED', problem);
+  if (isShared && reasonCode === 'CHANGED')
+    return new CommandError('PAUSED', `${problem} and resume it, or share or send the new version`);
+  if (reasonCode === 'WRONG_DIGEST') return new CommandError('PAUSED', `${problem}; then get it again`);
+  const command = `swarmkeeper resume ${sha1}`;
+  const again = reason?.endsWith('then resume') ? ` with \`${command}\`` : `; then run \`${command}\``;
+  const advice = reasonCode === 'FILE_EXISTS' ? `, or replace it with \`${command} --overwrite\`` : again;
+  return new CommandError('PAUSED', `${problem}${advice}`);
+}

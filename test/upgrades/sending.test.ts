@@ -44,7 +44,10 @@ for (const release of releasesFrom('0.3.0')) {
               assert.equal(accepted.code, 0, accepted.stderr);
             }
             const { code, stdout, stderr } = await sender.ended();
-            assert.equal(code, 0, stdout + stderr);
+            // Only release 0.3.0 gets a mirror here. It updates the folder, but cannot prove that.
+            const isUnproven = options.includes('--mirror');
+            assert.equal(code, isUnproven ? 1 : 0, stdout + stderr);
+            if (isUnproven) assert.match(stderr, /cannot say where it saved it/);
           };
 
           await stage.write('answer.bin', 100_000);
@@ -106,7 +109,7 @@ test('0.4.0 is named when it cannot do what was asked, and its edits stay', asyn
   };
   assert.deepEqual(
     (await deliver('first')).map(({ code }) => code),
-    [0, 0, 1],
+    [0, 1, 1],
   );
   const [exam] = globSync(stage.path('in/from-*/exam'));
   writeFileSync(join(exam, 'answers'), '42');

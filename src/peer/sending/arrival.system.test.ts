@@ -101,11 +101,11 @@ for (const [verb, exact] of [
       write('second');
       const { savedAs, isBeside } = await deliver();
       assert.deepEqual([savedAs, isBeside], ['work (2)', true]);
-      await deliver(exact);
+      assert.match((await deliver(exact)).reason, /"work \(2\)" has left its list/);
       assert.deepEqual([read(), read('work (2)')], ['second', 'second']);
     });
 
-    test('fails for another sender without piling up copies, and succeeds once the name is free', async (t) => {
+    test('fails for another sender without a second copy, and succeeds once the name is free', async (t) => {
       const { room, node, key, write, deliver, read, names } = await pair(t, verb);
       const other = await room.machine('other', key);
       write('first');
@@ -113,8 +113,8 @@ for (const [verb, exact] of [
       const [first] = node.control.contents;
       for (const text of ['second', 'third']) {
         write(text);
-        assert.match((await deliver(exact, 'paused', other)).reason, /arrived as "work \(2\)"/);
-        assert.deepEqual([read(), names()], ['first', ['work', 'work (2)']]);
+        assert.match((await deliver(exact, 'paused', other)).reason, /taken there by a delivery from another sender/);
+        assert.deepEqual([read(), names()], ['first', ['work']]);
       }
       await node.control.remove(first.sha1, { deleteFiles: true });
       await deliver(exact, 'done', other);

@@ -1,123 +1,99 @@
-// Decides where an accepted content goes: to a new name, or in place of an earlier delivery. The path does the update.
+// Carries out what `destination.ts` has decided about an offer. The entry does the update itself.
 
 import { join } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import { succession, type Version } from '../base/versions/version.ts';
-import type { GetOptions } from '../content/get-options.ts';
+import { shownName } from '../../runtime/text/visible-text.ts';
+import { requireAsOffered } from '../content/offered-as.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import type { WantedContent } from '../content/wanted-content.ts';
-import { mayExist } from '../paths/may-exist.ts';
-import { visibleName } from '../store/ownership/saved-name.ts';
-import { type DeliveryMode, isExact, styleOf } from './delivery-mode.ts';
-import { OfferError } from './offer-error.ts';
-import { changesOf, hasOwnName } from './received-content.ts';
+import type { PlacedEntry } from '../paths/entry.ts';
+import { policyOf } from './delivery-mode.ts';
+import {
+  type Arrival,
+  destinationOf,
+  isSenders,
+  nameTaken,
+  type OfferDestination,
+  USERS_FILES,
+} from './destination.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
-export interface Arrival {
-  readonly mode: DeliveryMode;
-  readonly wanted: WantedContent;
-  /** For a new download. Without a `version`, nothing is updated. */
-  readonly options: Pick<GetOptions, 'folder' | 'sent' | 'version' | 'publisher'>;
-  /** Returns whether this sender may replace a download that has the key of the version. */
-  readonly mayReplace: (earlier: PeerContent) => boolean;
+export interface StartedArrival {
+  readonly action: Exclude<OfferDestination['action'], 'cancel'>;
+  readonly content: PeerContent;
+  /** For the sender's user, if a copy has left the list. */
+  readonly remark?: string | undefined;
 }
 
-/** `keep`: the peer has this very content where it belongs. */
-type Plan = { readonly name: 'keep' | 'download' } | { readonly name: 'update'; readonly earlier: PeerContent };
-
-/** Returns the content in the peer's list. @throws {OfferError} OUTDATED, ELSEWHERE; as `VersionedPath.update` */
-export async function receive(peer: SendingPeer, arrival: Arrival): Promise<PeerContent> {
+/** Puts an accepted content into its entry. @throws as `destinationOf`, `ContentList.download` and `PlacedEntry.update` */
+export async function receive(peer: SendingPeer, arrival: Arrival): Promise<StartedArrival> {
   const { mode, wanted, options } = arrival;
-  const plan = await planOf(peer, arrival);
-  const same = peer.contents.get(formatInfoHash(wanted.infoHash));
-  if (plan.name === 'keep') {
+  const started = await start(peer, arrival);
+  if (mode === 'follow') await peer.paths.follow(started.content, { peers: wanted.peers }, options.publisher);
+  return started;
+}
+
+/**
+ * Like `receive`, for an offer that nobody has accepted.
+ * @returns undefined unless its entry has the content already
+ * @throws as `destinationOf`
+ */
+export async function recognize(peer: SendingPeer, arrival: Arrival): Promise<PeerContent | undefined> {
+  const destination = await destinationOf(peer, arrival);
+  if (destination.action !== 'keep') return undefined;
+  const { content } = destination;
+  // The same files may come with other modes or links.
+  if (isSenders(arrival, content) && !content.versionDispute) content.expectVersion(arrival.options.version!);
+  return content;
+}
+
+/**
+ * Waits until a new download has looked at the files that were there, and drops it if they are in its way. The next
+ * update would otherwise take the user's files for an earlier delivery.
+ * @throws {OfferError} NAME_TAKEN
+ */
+export async function requireAdopted({ paths }: SendingPeer, content: PeerContent): Promise<void> {
+  const hasLooked = (): boolean => content.state !== 'metadata' && content.state !== 'checking';
+  if (!hasLooked() && !content.scope.isClosed) {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    content.scope.defer(resolve);
+    await promise.finally(content.on(() => hasLooked() && resolve()));
+  }
+  const isBlocked = content.reasonCode === 'FILE_EXISTS' || content.reasonCode === 'FOLDER_EXISTS';
+  if (!isBlocked || content.scope.isClosed) return;
+  await paths.discard(content.sha1);
+  throw nameTaken(USERS_FILES);
+}
+
+async function start(peer: SendingPeer, arrival: Arrival): Promise<StartedArrival> {
+  const { mode, wanted, options } = arrival;
+  const same = mode === 'follow' ? undefined : peer.contents.get(formatInfoHash(wanted.infoHash));
+  if (same?.download) requireAsOffered(wanted.offered!, { name: same.name!, size: same.download.info.size });
+  const destination = await destinationOf(peer, arrival);
+  const { action } = destination;
+  const update = (entry: PlacedEntry) => entry.update(wanted, { ...options, ...policyOf(mode) });
+  if (action === 'cancel') {
+    await destination.entry.cancel();
+    // If the cancelled update had superseded a repair, no content leads to the entry now.
+    if (destination.entry.contents.length > 0) return await start(peer, arrival);
+    return { action: 'update', content: await update(destination.entry) };
+  }
+  if (action === 'keep') {
+    if (mode === 'follow') return destination;
     // Otherwise whoever passes a content on could become its publisher.
-    const isSenders = same !== undefined && keyOf(same) === options.version?.key && arrival.mayReplace(same);
-    return await peer.contents.download(wanted, isSenders ? options : { folder: options.folder, sent: options.sent });
+    const trusted = isSenders(arrival, destination.content) ? options : { folder: options.folder, sent: options.sent };
+    return { action, content: await peer.contents.download(wanted, trusted) };
   }
-  // A peer lists each content once. The files of a copy under another name stay.
-  if (same && (plan.name !== 'update' || plan.earlier !== same)) await peer.paths.remove(same.sha1);
-  // A version that never began would compete for the name.
-  for (const earlier of mode === 'plain' ? [] : earlierDeliveries(peer, arrival)) {
-    if (!earlier.hasTorrent && !earlier.isStaged) await peer.paths.remove(earlier.sha1);
-  }
-  if (plan.name !== 'update') return await peer.contents.download(wanted, options);
-  const { folder, savedAs } = plan.earlier;
-  return await peer.paths.at({ folder, savedAs: savedAs! }).update(wanted, { ...options, ...styleOf(mode) });
+  const remark = await discard(peer, destination.obsolete);
+  if (action !== 'update') return { action, remark, content: await peer.contents.download(wanted, options) };
+  return { action, remark, content: await update(destination.entry) };
 }
 
-/** Returns whether `receive` would start nothing new. @throws as `receive` */
-export async function isInPlace(peer: SendingPeer, arrival: Arrival): Promise<boolean> {
-  return (await planOf(peer, arrival)).name === 'keep';
-}
-
-async function planOf(peer: SendingPeer, arrival: Arrival): Promise<Plan> {
-  const { mode, wanted, options } = arrival;
-  const { version, folder } = options;
-  // A content gets its name when its files open.
-  const opening = earlierDeliveries(peer, arrival).filter(({ isOpening }) => isOpening);
-  await Promise.allSettled(opening.map((each) => each.settled()));
-  const isNameFree = isExact(mode) && (await isFree(peer, folder, visibleName(wanted.name!)));
-  const same = peer.contents.get(formatInfoHash(wanted.infoHash));
-  const all = earlierDeliveries(peer, arrival);
-  if (same && mode === 'update' && !arrival.mayReplace(same)) {
-    throw new OfferError(
-      'ELSEWHERE',
-      'its user has this version in another folder, and a peer lists each content once',
-    );
-  }
-  if (same && (mode === 'plain' || !all.includes(same) || !isAtRest(same))) return { name: 'keep' };
-  if (!version) return { name: 'download' };
-  if (all.some((each) => each !== same && !isBefore(each, version))) {
-    if (mode === 'plain') return { name: 'download' };
-    throw new OfferError('OUTDATED', 'it has a later version of this path already');
-  }
-  const earlier = toReplace(all, arrival);
-  if (!earlier || (isNameFree && !all.some(hasOwnName))) return { name: 'download' };
-  if (earlier.isPausedByHand && mode === 'update') {
-    throw new OfferError('PAUSED', 'its user has paused the earlier version');
-  }
-  return earlier !== same || (await needsRepair(same, version, mode)) ? { name: 'update', earlier } : { name: 'keep' };
-}
-
-async function isFree({ contents }: SendingPeer, folder: string, name: string): Promise<boolean> {
-  const isListed = contents.all.some((each) => each.folder === folder && each.savedAs === name);
-  return !isListed && !(await mayExist(join(folder, name)));
-}
-
-/** A followed path is left out, because its follower updates it. */
-function earlierDeliveries({ contents, paths }: SendingPeer, { options, mayReplace }: Arrival): PeerContent[] {
-  const { version } = options;
-  if (!version) return [];
-  const ofKey = contents.all.filter((each) => keyOf(each) === version.key && !each.versionDispute);
-  return ofKey.filter((each) => !each.sharedPath && !paths.statusOf(each.sha1) && mayReplace(each));
-}
-
-/** Prefers the sender's own folder to one with a copy that another machine has passed on, and then the latest. */
-function toReplace(all: readonly PeerContent[], { mode, options }: Arrival): PeerContent | undefined {
-  const open = all.filter(({ download }) => download && (download.info.isFolder || mode !== 'plain'));
-  const named = mode !== 'plain' && open.some(hasOwnName) ? open.filter(hasOwnName) : open;
-  const inOrder = named.toSorted((a, b) => (a.version?.number ?? 0) - (b.version?.number ?? 0));
-  return inOrder.findLast(({ folder }) => folder === options.folder) ?? inOrder.at(-1);
-}
-
-async function needsRepair(content: PeerContent, version: Version, mode: DeliveryMode): Promise<boolean> {
-  const { missing, edited } = await changesOf(content);
-  if (content.state === 'paused') return !content.isPausedByHand;
-  if (content.state !== 'seeding') return false;
-  return missing.length > 0 || (isExact(mode) && edited.length > 0) || isBefore(content, version);
-}
-
-/** Returns false while the content is on its way to its place, or its user holds it. */
-function isAtRest({ download, update, isPausedByHand }: PeerContent): boolean {
-  return download !== undefined && update?.state !== 'updating' && !isPausedByHand;
-}
-
-function isBefore(content: PeerContent, version: Version): boolean {
-  return !content.version || succession(content.version, version) === 'newer';
-}
-
-/** A download that was restarted before its torrent arrived knows only the key. */
-function keyOf({ version, versions }: PeerContent): string | undefined {
-  return version?.key ?? versions.namedKey;
+/** Both users hear of a content that had files. @returns the remark for the sender */
+async function discard({ paths, scope }: SendingPeer, obsolete: readonly PeerContent[]): Promise<string | undefined> {
+  const copy = obsolete.find(({ savedAs }) => savedAs !== undefined);
+  for (const { sha1 } of obsolete) await paths.discard(sha1);
+  if (!copy) return undefined;
+  const path = join(copy.folder, copy.savedAs!);
+  scope.logger.warn(`${path} has left the list, because its sender delivers it under its own name now; its files stay`);
+  return `the copy ${shownName(copy.savedAs!)} has left its list, and stays on its disk`;
 }

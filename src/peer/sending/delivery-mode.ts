@@ -27,6 +27,6 @@ export function isExact(mode: DeliveryMode): boolean {
   return mode === 'update' || mode === 'mirror';
 }
 
-export function styleOf(mode: DeliveryMode): UpdateStyle {
+export function policyOf(mode: DeliveryMode): UpdateStyle {
   return FILE_POLICIES[COMMANDS[mode]];
 }

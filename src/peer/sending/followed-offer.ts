@@ -1,14 +1,11 @@
 // What a machine does about an offer to follow. Such an offer stands for a key, and names its latest version.
 
-import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
-import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import { parseVersion, uncheckedVersion } from '../base/versions/version.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import { visibleName } from '../store/ownership/saved-name.ts';
-import { OfferError } from './offer-error.ts';
-import { type Offer, offeredAs } from './offer-messages.ts';
+import type { Offer } from './offer-messages.ts';
 import { NOTHING, type Progress, progressOf } from './received-content.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
@@ -72,39 +69,4 @@ export function followerProgress({ paths }: SendingPeer, content: PeerContent): 
   return version === null
     ? { ...progress, state: 'downloading' }
     : { ...NOTHING, bytesDone: progress.bytesDone, state: 'done' };
-}
-
-/**
- * Follows the key of an offer. It takes over only a download of that key in that folder, and never other files of the
- * same name.
- * @throws {OfferError} NOT_AS_OFFERED, ELSEWHERE; as `ContentList.download`
- */
-export async function follow(
-  peer: SendingPeer,
-  offer: Offer,
-  sender: PeerEndpoint,
-  folder: string,
-): Promise<PeerContent> {
-  const version = parseVersion(offer.follow!);
-  if (!version || version.isPrivate) throw new OfferError('NOT_AS_OFFERED', 'the offer has no valid version');
-  const { key, sha1 } = version;
-  const isOurs = (each: PeerContent) =>
-    each.version?.key === key &&
-    each.name === offer.name &&
-    each.folder === folder &&
-    !each.sharedPath &&
-    !each.isPrivate;
-  const earlier = peer.contents.all.filter(isOurs).sort((a, b) => b.version!.number - a.version!.number);
-  let content = followedBy(peer, key) ?? earlier.at(0);
-  if (!content && peer.contents.get(sha1)) {
-    throw new OfferError('ELSEWHERE', 'it has the same files in another folder or from another publisher');
-  }
-  const offered = offeredAs(offer);
-  // No later version can choose another name than the one that was accepted.
-  const names = { name: offer.name, saveAs: visibleName(offer.name), offered };
-  const sources = { trackers: [], peers: [sender], neighbours: [sender] };
-  const wanted = { infoHash: parseInfoHash(sha1), ...names, size: offer.size, ...sources };
-  content ??= await peer.contents.download(wanted, { folder, version, publisher: key });
-  await peer.paths.follow(content, { peers: [sender] }, key);
-  return content;
 }

@@ -16,10 +16,13 @@ export interface Demand {
 const MOVE_AWAY = /; move it away.*$/;
 
 const OTHER_NAME = 'you can deliver it under another name';
+/** Releases up to 0.4.0. */
+const NO_PLACE = 'its release cannot say where it saved it';
 
 export function judged(report: Report, demand: Demand): Report {
   const shortfall = report.state === 'done' ? shortfallOf(report, demand) : undefined;
   if (shortfall !== undefined) return { ...report, state: 'paused', reason: shortfall };
+  if (report.state === 'done' && report.savedAs === undefined) return { ...report, reason: report.reason ?? NO_PLACE };
   if (report.reason === undefined) return report;
   const reason = report.reason.replace(MOVE_AWAY, `; ${OTHER_NAME}`);
   if (report.state !== 'paused' || !report.editsKept || demand.mode !== 'plain') return { ...report, reason };
@@ -31,7 +34,7 @@ export function judged(report: Report, demand: Demand): Report {
 
 function shortfallOf({ savedAs, isBeside }: Report, demand: Demand): string | undefined {
   if (savedAs === undefined) {
-    if (suitsOlderRelease(demand)) return undefined;
+    if (suitsOlderRelease(demand)) return isExact(demand.mode) ? `${NO_PLACE}; upgrade it` : undefined;
     return `its release cannot do --${demand.mode} for this, so any earlier copy there is unchanged; upgrade it`;
   }
   if (!isBeside || !isExact(demand.mode)) return undefined;

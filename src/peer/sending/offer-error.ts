@@ -9,6 +9,8 @@ export class OfferError extends CodedError<
   | 'NOT_IN_BULK'
   | 'PRIVATE'
   | 'ELSEWHERE'
+  | 'NAME_TAKEN'
+  | 'SHARED'
   | 'OUTDATED'
   | 'PAUSED'
 > {

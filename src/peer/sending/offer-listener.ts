@@ -27,6 +27,8 @@ const IN_TOUCH_MS = 8_000;
 const REPLY_GAP_MS = 50;
 /** For this long after a hello, the same seeker's calls to the group are repeats for other machines. */
 const GREETED_MS = 900;
+/** Only the route of a public offer puts a real one in its place. */
+const NO_CHALLENGE = new Uint8Array(TOKEN_BYTES);
 const NO_REPLY = { kind: 'none', atMs: Number.NEGATIVE_INFINITY } as const;
 
 /** The machine that receives offers. */
@@ -106,10 +108,10 @@ export class OfferListener {
   }
 
   /** @param names the targets of the offer that include this machine */
-  reportOf({ infoHash, run }: Offer, challenge: Uint8Array, names: readonly string[], progress: Progress): Report {
+  reportOf({ infoHash, run }: Offer, names: readonly string[], progress: Progress): Report {
     const [calledAs, ...alsoCalled] = names;
     const about = { ...this.#identity, port: this.#options.port, calledAs, alsoCalled };
-    return { kind: 'report', infoHash, run, challenge, ...about, ...progress };
+    return { kind: 'report', infoHash, run, challenge: NO_CHALLENGE, ...about, ...progress };
   }
 
   send(report: Report, to: PeerEndpoint): void {

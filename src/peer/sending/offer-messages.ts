@@ -107,7 +107,7 @@ const MESSAGES = {
     replacedFiles: field.optional(field.integer('f')),
     /** With `done`: its name on the disk. Releases up to 0.4.0 send neither this nor the rest. */
     savedAs: field.optional(field.text('o')),
-    /** True if that is another name, because its own was taken. */
+    /** True if its own name was taken. It then has another one, or was refused. */
     isBeside: field.flag('z'),
     /** Files of the user that stay in place of the sender's, and those that the update has renamed. */
     editsKept: field.optional(field.integer('e')),

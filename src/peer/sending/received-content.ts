@@ -48,7 +48,7 @@ function stallOf({ download, sent, stall }: PeerContent): Partial<Progress> {
 }
 
 /** Returns what a complete content has become on this disk. @param hasUpdated false if its last update is no news */
-export function arrivalOf(content: PeerContent, hasUpdated: boolean): Partial<Report> {
+export function outcomeOf(content: PeerContent, hasUpdated: boolean): Partial<Report> {
   const { kept, replaced } = (hasUpdated ? content.update : undefined) ?? {};
   return {
     savedAs: content.savedAs,
@@ -59,9 +59,15 @@ export function arrivalOf(content: PeerContent, hasUpdated: boolean): Partial<Re
   };
 }
 
+/** Returns the name of its file or folder. Until its files are open, that is the name that it asks for. */
+export function nameOnDisk({ name, place, saveAs }: PeerContent): string | undefined {
+  return place?.savedAs ?? saveAs ?? (name && visibleName(name));
+}
+
 /** Returns whether a content is on the disk under the name that its sender gave it. */
-export function hasOwnName({ name, savedAs }: PeerContent): boolean {
-  return name !== undefined && (savedAs === name || savedAs === visibleName(name));
+export function hasOwnName(content: PeerContent): boolean {
+  const { name } = content;
+  return name !== undefined && [name, visibleName(name)].includes(nameOnDisk(content)!);
 }
 
 /** Returns the paths of the files that are known to be edited. */

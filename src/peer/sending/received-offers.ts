@@ -1,16 +1,21 @@
+// The offers that this machine has heard. Each datagram and each channel leads to the `ReceivedOffer` of its run, and
+// so does each decision of the user.
+
 import { join } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { KeyedQueue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { PeerContent } from '../content/peer-content.ts';
+import { DatagramRoute, type DatagramRouteOptions } from './datagram-route.ts';
 import type { DeliveryMode } from './delivery-mode.ts';
 import { keyOf } from './followed-offer.ts';
 import { OfferError } from './offer-error.ts';
 import { type Machine, OfferListener } from './offer-listener.ts';
-import { type Offer, TOKEN_BYTES } from './offer-messages.ts';
+import type { Offer } from './offer-messages.ts';
+import type { OfferRoute } from './offer-route.ts';
 import { PrivateReceiver } from './private/private-receiver.ts';
 import { SigningSenders } from './private/signing-senders.ts';
-import type { Visit } from './private/visit.ts';
 import { NOTHING } from './received-content.ts';
 import {
   EXPIRED_MS,
@@ -40,7 +45,9 @@ const NOT_IN_BULK: Partial<Record<DeliveryMode, string>> = {
 
 export type { UndecidedOffer };
 
-export interface ReceivedOffersOptions extends ReceivingOptions {
+export interface ReceivedOffersOptions
+  extends ReceivingOptions,
+    Pick<DatagramRouteOptions, 'downloads' | 'exclusively'> {
   readonly machine: Machine;
 }
 
@@ -51,7 +58,7 @@ export interface ReceivedOffersOptions extends ReceivingOptions {
 export class ReceivedOffers {
   readonly #options: ReceivedOffersOptions;
   readonly #scope: Scope;
-  readonly #reception: Reception;
+  readonly #reception: Reception & DatagramRouteOptions;
   readonly #listener: OfferListener;
   readonly #invitations: PrivateReceiver;
   readonly #offers = new Map<string, ReceivedOffer>();
@@ -81,8 +88,8 @@ export class ReceivedOffers {
       onOffer: (...offer) => this.#receive(...offer),
     });
     const isOfferedPrivately = (sha1: string) =>
-      this.#offers.values().some((each) => each.sha1 === sha1 && each.visit?.isOver === false);
-    this.#reception = { ...options, scope, listener: this.#listener, isOfferedPrivately };
+      this.#offers.values().some((each) => each.sha1 === sha1 && each.route.isPrivate && !each.route.isOver);
+    this.#reception = { ...options, scope, listener: this.#listener, arrivals: new KeyedQueue(), isOfferedPrivately };
     const signingSenders = new SigningSenders(machine.folder);
     this.#invitations = new PrivateReceiver({
       ...options,
@@ -141,16 +148,18 @@ export class ReceivedOffers {
     const recent = [...this.#offers.values()].filter(
       ({ decision, heardAtMs }) => decision !== 'declined' && this.#scope.clock.now() - heardAtMs < NAMESAKE_MS,
     );
-    const sender = ({ offer, host }: ReceivedOffer) => ({
+    const sender = ({ offer, route }: ReceivedOffer) => ({
       from: offer.from,
-      host: this.#addresses.of(offer.run, host),
+      host: this.#addresses.of(offer.run, route.host),
     });
     return join(folder, folderAmong(sender(received), recent.map(sender)));
   }
 
   /** Takes the offer of a private content, which came through an encrypted connection. */
-  #hear(offer: Offer, host: string, visit: Visit): void {
-    this.#find(offer, host, this.#namesIn(offer, true), visit)?.heardInChannel(visit, host);
+  #hear(offer: Offer, route: OfferRoute): void {
+    const names = this.#namesIn(offer, true);
+    if (names.length === 0 || offer.follow) return;
+    this.#find(offer, `private ${route.code}`, () => route)?.heard(offer, names, route);
   }
 
   #receive(offer: Offer, from: PeerEndpoint, isDirect: boolean): void {
@@ -158,13 +167,20 @@ export class ReceivedOffers {
     if (names.length === 0) return;
     this.#addresses.heard(offer.run, from.host);
     if (offer.isInvitation) this.#invited(offer, from, names);
-    else this.#find(offer, from.host, names, undefined)?.heardInDatagram(offer, from, isDirect);
+    else this.#offered(offer, from, names, isDirect);
+  }
+
+  #offered(offer: Offer, from: PeerEndpoint, names: readonly string[], isDirect: boolean): void {
+    const sender = { host: from.host, port: offer.port };
+    const received = this.#find(offer, `public ${keyOf(offer)}`, () => new DatagramRoute(sender, this.#reception));
+    if (!(received?.route instanceof DatagramRoute)) return;
+    received.route.heard(offer, from, isDirect);
+    received.heard(offer, names, received.route);
   }
 
   #invited(invitation: Offer, from: PeerEndpoint, names: readonly string[]): void {
     if (this.#invitations.hasChannel(invitation)) return;
-    const noChallenge = new Uint8Array(TOKEN_BYTES);
-    const report = this.#listener.reportOf(invitation, noChallenge, names, { ...NOTHING, state: 'asked' });
+    const report = this.#listener.reportOf(invitation, names, { ...NOTHING, state: 'asked' });
     this.#listener.send(report, from);
     this.#invitations.invited(invitation, from.host, names[0]);
   }
@@ -174,17 +190,16 @@ export class ReceivedOffers {
     return to.filter((target) => answersTo(this.#options.machine, target) || (isDirect && isAddress(target)));
   }
 
-  #find(offer: Offer, host: string, names: readonly string[], visit: Visit | undefined): ReceivedOffer | undefined {
-    if (names.length === 0 || (visit && offer.follow)) return undefined;
+  /** @param variant tells offers of one run apart @returns undefined if there is no room for a new one */
+  #find(offer: Offer, variant: string, firstRoute: () => OfferRoute): ReceivedOffer | undefined {
     const sha1 = formatInfoHash(offer.infoHash);
-    const key = `${sha1} ${Buffer.from(offer.run).toString('hex')} ${visit ? `private ${visit.code}` : keyOf(offer)}`;
+    const key = `${sha1} ${Buffer.from(offer.run).toString('hex')} ${variant}`;
     let received = this.#offers.get(key);
     if (received === undefined) {
       if (!makeRoom(this.#offers, this.#scope.clock.now(), (gone) => gone.forget())) return undefined;
-      received = new ReceivedOffer(offer, host, this.#reception);
+      received = new ReceivedOffer(offer, firstRoute(), this.#reception);
       this.#offers.set(key, received);
     }
-    received.merge(offer, names);
     return received;
   }
 
@@ -210,10 +225,10 @@ export class ReceivedOffers {
  * ignore new ones.
  * @returns false if there is no room for another offer
  */
-export function makeRoom<Entry extends Pick<ReceivedOffer, 'decision' | 'heardAtMs'>>(
-  offers: Map<string, Entry>,
+export function makeRoom<Heard extends Pick<ReceivedOffer, 'decision' | 'heardAtMs'>>(
+  offers: Map<string, Heard>,
   nowMs: number,
-  onForgotten?: (offer: Entry) => void,
+  onForgotten?: (offer: Heard) => void,
 ): boolean {
   const all = [...offers];
   const undecided = all.filter(([, { decision }]) => decision === 'none');
@@ -225,12 +240,12 @@ export function makeRoom<Entry extends Pick<ReceivedOffer, 'decision' | 'heardAt
 }
 
 function looksSame(one: ReceivedOffer, other: ReceivedOffer): boolean {
-  const looks = ({ sha1, mode, offer, visit }: ReceivedOffer) => [
+  const looks = ({ sha1, mode, offer, route }: ReceivedOffer) => [
     sha1,
     mode,
     offer.name,
     offer.size,
-    visit?.code,
+    route.code,
     keyOf(offer),
   ];
   return looks(one).every((value, i) => value === looks(other)[i]);

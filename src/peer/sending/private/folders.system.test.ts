@@ -84,7 +84,7 @@ test('a recipient cannot update a folder by posing as release 0.3.0', async (t) 
     sendMessage.call(this, message.kind === 'hello' ? { ...message, takesPass: false } : message);
   });
   const passedOn = await ben.control.offer(later.sha1, ['anna'], { mirror: true });
-  assert.equal((await rowOf(passedOn, 'anna', 'paused')).savedAs, 'scans (2)');
+  assert.match(String((await rowOf(passedOn, 'anna', 'paused')).reason), /only its original sender/);
   assert.deepEqual(live(), ['monday']);
 });
 

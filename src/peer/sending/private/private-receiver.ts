@@ -7,8 +7,8 @@ import { PeerTransportError } from '../../base/transport/peer-transport.ts';
 import { Allowance } from '../../discovery/local/allowance.ts';
 import type { Offer } from '../offer-messages.ts';
 import { Channel, channelKey } from './channel.ts';
+import { ChannelRoute, type ChannelRouteOptions } from './channel-route.ts';
 import { PAIRINGS, pairAsRecipient } from './short-code.ts';
-import { Visit, type VisitOptions } from './visit.ts';
 
 /** Invitations that are followed at the same time. One more ends the oldest of the address that has the most. */
 const MAX_FOLLOWED = boundByDescriptors(1_000, 1 / 4);
@@ -20,7 +20,7 @@ const SILENCE_MS = 10_000;
  * there.
  */
 export class PrivateReceiver {
-  readonly #options: VisitOptions;
+  readonly #options: ChannelRouteOptions;
   readonly #followed = new SilentConnections<Scope>(
     { total: MAX_FOLLOWED, perSource: MAX_FOLLOWED },
     (scope) => void scope.close(),
@@ -33,7 +33,7 @@ export class PrivateReceiver {
   readonly #answered = new Set<string>();
   readonly #pairings: Allowance;
 
-  constructor(options: VisitOptions) {
+  constructor(options: ChannelRouteOptions) {
     this.#options = options;
     this.#pairings = new Allowance(PAIRINGS, options.scope.clock);
   }
@@ -85,7 +85,7 @@ export class PrivateReceiver {
         canKeepEdits: true,
       });
       const code = key === null ? await pairAsRecipient(channel) : undefined;
-      await new Visit(channel, sender, code, this.#options).listen();
+      await new ChannelRoute(channel, sender, code, this.#options).listen();
     });
   }
 }

@@ -120,7 +120,14 @@ test('a machine that is not admitted learns no key and no other recipient', asyn
   t.mock.getter(content.download!.connections, 'needsSwarm', () => true);
   const verdicts: boolean[] = [];
   const confirm = async () => verdicts.shift()!;
-  const sender = new PrivateSender({ peer: pupil.peer, key: null, content, to: ['all'], confirm });
+  const sender = new PrivateSender({
+    peer: pupil.peer,
+    key: null,
+    content,
+    to: ['all'],
+    confirm,
+    termsFor: () => ({ mode: 'plain' }),
+  });
   t.after(() => sender.close());
   const visit = async (takesPass: boolean, verdict?: boolean) => {
     const link = await guests.peer.manager.pskTls.connect(

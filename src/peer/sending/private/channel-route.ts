@@ -1,3 +1,6 @@
+// The route of a private offer: the recipient's end of one channel, which is about one content. It collects what the
+// sender proves, obtains the pass of this run, and lets that pass lead to the content.
+
 import { timingSafeEqual } from 'node:crypto';
 import { join } from 'node:path';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
@@ -8,23 +11,22 @@ import type { Scope } from '../../../runtime/scope.ts';
 import type { TlsKey } from '../../base/encryption/psk-tls.ts';
 import type { Access } from '../../base/encryption/sent-keys.ts';
 import { mayTellOf } from '../../base/named-by-strangers.ts';
-import { parseVersion, succession, type Version } from '../../base/versions/version.ts';
+import { parseVersion, type Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
-import { type Arrival, receive } from '../arrival.ts';
-import { type DeliveryMode, modeOf } from '../delivery-mode.ts';
+import { modeOf } from '../delivery-mode.ts';
+import type { Arrival } from '../destination.ts';
 import { OfferError } from '../offer-error.ts';
 import { decodeMessage, encodeMessage, type Message, type Offer, offeredAs, type Report } from '../offer-messages.ts';
+import type { OfferRoute, SuppliedContent } from '../offer-route.ts';
 import { folderOfSender } from '../sender-folder.ts';
 import type { SendingPeer } from '../sending-peer.ts';
 import type { Channel } from './channel.ts';
 import { ChannelError, type Terms } from './channel-messages.ts';
-import { hasSignedChannel, keyOfPass, keyOfSecret, proofOfKey, provesKey } from './proofs.ts';
+import { proofOfKey } from './proofs.ts';
+import { impliedTerms, type SenderTerms, statedTerms } from './sender-terms.ts';
 import type { SigningSenders } from './signing-senders.ts';
 
-/** How each update was begun. No update of a sent content outlives the process. */
-const modes = new WeakMap<PeerContent, DeliveryMode>();
-
-export interface VisitOptions {
+export interface ChannelRouteOptions {
   /** Outlasts the channels. */
   readonly scope: Scope;
   readonly peer: SendingPeer;
@@ -34,66 +36,49 @@ export interface VisitOptions {
   readonly downloads: string;
   readonly signingSenders: SigningSenders;
   /** Receives each offer that arrives in a channel. */
-  readonly hear: (offer: Offer, host: string, visit: Visit) => void;
+  readonly hear: (offer: Offer, route: OfferRoute) => void;
 }
 
-/**
- * The recipient's end of one channel. It is about one content. With a key, the sender has proven that it has the key.
- */
-export class Visit {
-  /** For both users to compare, if there is no key. */
+export class ChannelRoute implements OfferRoute {
+  readonly isPrivate = true;
+  /** Nobody can replay a TLS connection. */
+  readonly isProven = true;
   readonly code: string | undefined;
   /** True once the channel has ended, or the sender's user has refused the code. */
   isOver = false;
   readonly #channel: Channel;
   readonly #sender: PeerEndpoint;
-  readonly #options: VisitOptions;
+  readonly #options: ChannelRouteOptions;
   /** Resolves without it if the sender has refused, or the channel has ended. */
   readonly #secret = Promise.withResolvers<Uint8Array | 'refused' | 'ended'>();
   /** That the sender knows the secret of the content. */
   #proof: Uint8Array | undefined;
-  /** Undefined if the sender runs release 0.3.0. */
-  #terms: Terms | undefined;
+  #terms: SenderTerms;
   #sha1: string | undefined;
   /** Anybody who has the content can pass its version on. */
   #version: Version | undefined;
-  /** Whether the sender has signed the channel with the key that was asked about last. */
-  #signed: { readonly key: string; readonly isTrue: boolean } | undefined;
   #pass: Uint8Array | undefined;
   #access: { readonly content: PeerContent; readonly opened: Access } | undefined;
-  /** True once the user or the key has accepted this sender, and not only the content. */
-  #isAccepted: boolean;
   #hasAsked = false;
   #hasJoined = false;
   /** True until the sender has named the first recipients. */
   #isNewcomer = true;
 
-  constructor(channel: Channel, sender: PeerEndpoint, code: string | undefined, options: VisitOptions) {
+  constructor(channel: Channel, sender: PeerEndpoint, code: string | undefined, options: ChannelRouteOptions) {
     this.#channel = channel;
     this.#sender = sender;
     this.code = code;
     this.#options = options;
-    this.#isAccepted = options.key !== null;
+    this.#terms = impliedTerms(options.signingSenders);
   }
 
-  /** True if the peer has the content already, and the sender has proven that it knows its secret. */
-  get isKnown(): boolean {
-    return this.#content !== undefined;
+  get host(): string {
+    return this.#channel.host;
   }
 
-  /**
-   * True if it is known, and this is its original sender or a run that has admitted the peer before. Its user need not
-   * be asked.
-   */
-  get isTrusted(): boolean {
-    const content = this.#content;
-    return content !== undefined && (this.#hasSigned(content.version) || this.#sharedKey(content) !== undefined);
-  }
-
-  /** True while the sender's user must still confirm the code. */
   get awaitsConfirmation(): boolean {
     const content = this.#content;
-    return this.#terms?.confirms === true && !this.#pass && !(content && this.#sharedKey(content));
+    return this.#terms.confirms && !this.#pass && !(content && this.#sharedKey(content));
   }
 
   /** @throws {ChannelError} when the channel ends */
@@ -102,8 +87,8 @@ export class Visit {
       this.#proof = (await this.#channel.expect('proof')).bytes;
       for (;;) {
         const message = await this.#channel.next();
-        if (message.kind === 'offer') await this.#offered(decodeMessage(message.bytes));
-        else if (message.kind === 'terms') this.#terms ??= message;
+        if (message.kind === 'offer') this.#offered(decodeMessage(message.bytes));
+        else if (message.kind === 'terms') this.#stated(message);
         else if (message.kind === 'version') this.#version ??= parseVersion(message.bytes);
         else if (message.kind === 'pass') this.#pass ??= message.bytes;
         else if (message.kind === 'secret') this.#secret.resolve(message.bytes);
@@ -116,50 +101,46 @@ export class Visit {
     }
   }
 
-  report(report: Report): void {
-    this.#channel.send({ kind: 'report', bytes: encodeMessage(report) });
-    if (report.state !== 'declined') this.#join();
+  /** A sender that knows only the sha1, and not the secret, must not learn that the content is here. */
+  maySee({ sent }: PeerContent): boolean {
+    if (!sent || !this.#proof) return false;
+    return timingSafeEqual(this.#proof, this.#channel.proofOf(sent.secret));
   }
 
-  /**
-   * Starts the download, or lets a known content use this sender.
-   * @throws {OfferError} if it has refused or is gone; as `ContentList.download`
-   */
-  async get(offer: Offer, folder: string | undefined): Promise<PeerContent> {
-    const { infoHash, from } = offer;
-    const { peer } = this.#options;
-    this.#isAccepted = true;
+  /** That holds for its original sender, and for a run that has admitted the peer before. */
+  maySupply(content: PeerContent): boolean {
+    return this.#terms.hasSigned(content) || this.#sharedKey(content) !== undefined;
+  }
+
+  arrivalOf(offer: Offer, chosen?: string): Arrival {
+    const { infoHash, name, size, from } = offer;
+    const folder = chosen ?? join(this.#options.downloads, folderOfSender(from));
+    return {
+      mode: modeOf(offer, true),
+      from,
+      wanted: { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [] },
+      options: { folder, version: this.#ownVersion },
+      maySee: (content) => this.maySee(content),
+      isInReach: (content) => chosen === undefined || content.folder === chosen,
+      isOriginOf: (content) => content.sent !== undefined && this.#terms.isOriginOf(content, from),
+    };
+  }
+
+  async withAccess<Result>(arrival: Arrival, start: (arrival: Arrival) => Promise<Result>): Promise<Result> {
     this.#askForPass();
     const secret = await this.#secret.promise;
     if (secret === 'refused') throw new OfferError('NOT_CONFIRMED', 'the sender says that it shows another code');
     if (secret === 'ended') throw new OfferError('SENDER_GONE', 'the sender is gone; it must send again');
-    const unproven = () => new OfferError('NOT_AS_OFFERED', 'the sender has not proven that this is its content');
-    const isNew = peer.contents.get(formatInfoHash(infoHash)) === undefined;
-    if (!isNew && !this.isKnown) throw unproven();
-    const arrival = this.arrivalOf(offer, folder);
-    const begun = await receive(peer, { ...arrival, options: { ...arrival.options, sent: { from, secret } } });
-    if (!modes.has(begun)) modes.set(begun, arrival.mode);
-    const content = this.#content;
-    if (!content) throw unproven();
-    this.#join();
-    return content;
+    this.#requireProof();
+    const sent = { from: arrival.from, secret };
+    const started = await start({ ...arrival, options: { ...arrival.options, sent } });
+    this.#requireProof();
+    return started;
   }
 
-  /** Returns what accepting the offer means. @param chosen the download folder, if the user has chosen one */
-  arrivalOf(offer: Offer, chosen?: string): Arrival {
-    const { infoHash, name, size, from } = offer;
-    const folder = chosen ?? join(this.#options.downloads, folderOfSender(from));
-    const mode = modeOf(offer, true);
-    // Release 0.3.0 updates no single file, so a name is no proof there.
-    const isProvable = ({ download }: PeerContent) => this.#terms !== undefined || download?.info.isFolder === true;
-    const isInReach = (earlier: PeerContent) => chosen === undefined || earlier.folder === chosen;
-    return {
-      mode,
-      wanted: { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [] },
-      options: { folder, version: this.#ownVersion },
-      mayReplace: (earlier) =>
-        earlier.sent !== undefined && isInReach(earlier) && isProvable(earlier) && this.#mayUpdate(earlier, from),
-    };
+  report(report: Report, supplied: SuppliedContent | undefined): void {
+    this.#channel.send({ kind: 'report', bytes: encodeMessage(report) });
+    if (supplied) this.#join(supplied);
   }
 
   /** The version that the sender has named, if it is one of the offered content. */
@@ -168,11 +149,15 @@ export class Visit {
     return version?.isPrivate && version.sha1 === this.#sha1 ? version : undefined;
   }
 
-  /** The content, once it is in the peer's list. A sender that knows only its sha1 must not learn that it is here. */
+  /** The offered content, if the peer has it and the sender may know that. */
   get #content(): PeerContent | undefined {
     const content = this.#sha1 === undefined ? undefined : this.#options.peer.contents.get(this.#sha1);
-    if (!content?.sent || !this.#proof) return undefined;
-    return timingSafeEqual(this.#proof, this.#channel.proofOf(content.sent.secret)) ? content : undefined;
+    return content && this.maySee(content) ? content : undefined;
+  }
+
+  #requireProof(): void {
+    if (this.#content || !this.#options.peer.contents.get(this.#sha1!)) return;
+    throw new OfferError('NOT_AS_OFFERED', 'the sender has not proven that this is its content');
   }
 
   #end(why: 'refused' | 'ended'): void {
@@ -180,63 +165,28 @@ export class Visit {
     this.#secret.resolve(why);
   }
 
-  /** Returns whether the sender is the one that has signed this version. */
-  #hasSigned(version: Version | undefined): boolean {
-    const signature = this.#terms?.signature;
-    if (!signature || !version) return false;
-    const { key } = version;
-    if (this.#signed?.key !== key) this.#signed = { key, isTrue: hasSignedChannel(signature, this.#channel, key) };
-    return this.#signed.isTrue;
-  }
-
-  /** Only the original sender may change what it has delivered. Release 0.3.0 can show that only by its name. */
-  #mayUpdate({ version, sent, sharedPath }: PeerContent, from: string): boolean {
-    if (!version || sharedPath) return false;
-    if (this.#terms) return this.#hasSigned(version);
-    return sent?.from === from && !this.#options.signingSenders.has(version.key);
+  /** The terms cannot change after the first offer. */
+  #stated(terms: Terms): void {
+    if (this.#sha1 === undefined) this.#terms = statedTerms(terms, this.#channel);
   }
 
   /** Returns the sender's key for the content, if it leads there already. */
   #sharedKey(content: PeerContent): TlsKey | undefined {
-    const terms = this.#terms;
-    const isSenders = (key: TlsKey) =>
-      terms
-        ? provesKey(terms.proof, this.#channel, 'sender', key)
-        : key.identity === keyOfSecret(content.sent!.secret).identity;
-    return this.#options.peer.manager.sentKeys.keysOf(content).find(isSenders);
+    return this.#options.peer.manager.sentKeys.keysOf(content).find((key) => this.#terms.isKeyOfRun(content, key));
   }
 
-  async #offered(offer: Message | undefined): Promise<void> {
+  #offered(offer: Message | undefined): void {
     if (offer?.kind !== 'offer' || offer.isInvitation) return;
     const sha1 = formatInfoHash(offer.infoHash);
     const isFirst = this.#sha1 === undefined;
     this.#sha1 ??= sha1;
     if (sha1 !== this.#sha1) throw new ChannelError('the sender offers another content');
-    if (isFirst) await this.#cancelOtherUpdate(offer);
     const content = this.#content;
-    const version = this.#ownVersion;
     // A new run shuts out the recipients of the last one, even before this machine is confirmed.
-    if (isFirst && content && this.#hasSigned(content.version) && !this.#sharedKey(content)) {
+    if (isFirst && content && this.#terms.hasSigned(content) && !this.#sharedKey(content)) {
       this.#options.peer.manager.sentKeys.expire(content);
     }
-    // The same files may come with other modes or links. Only an update also removes links, and `get` starts that.
-    const isNewer = content?.version && version && succession(content.version, version) === 'newer';
-    const isUpdated = modeOf(offer, true) !== 'plain' && content?.download?.picker.isDone;
-    if (isNewer && !isUpdated && this.#mayUpdate(content, offer.from)) content.expectVersion(version);
-    this.#options.hear(offer, this.#channel.host, this);
-  }
-
-  /** An interrupted update must not replace files that this run promises to keep. It starts anew instead. */
-  async #cancelOtherUpdate(offer: Offer): Promise<void> {
-    const content = this.#content;
-    if (content?.update?.state !== 'updating' || !this.#mayUpdate(content, offer.from)) return;
-    if (!modes.has(content) || modes.get(content) === modeOf(offer, true)) return;
-    await this.#options.peer.paths
-      .at({ folder: content.folder, savedAs: content.saveAs! })
-      .cancel()
-      .catch((cause) => {
-        throw new ChannelError(`an earlier update cannot be cancelled: ${cause.message}`, { cause });
-      });
+    this.#options.hear(offer, this);
   }
 
   #askForPass(): void {
@@ -247,16 +197,17 @@ export class Visit {
   }
 
   /** Lets this run's key lead to the content. @returns false as long as it does not */
-  #enter(content: PeerContent): boolean {
+  #enter({ content, isSenderAccepted }: SuppliedContent): boolean {
     if (this.#access?.content === content) return true;
     const isComplete = content.state === 'seeding' || content.sharedPath !== undefined;
     // Whoever chooses the key can download from here. Knowing the secret is not enough for that: a former recipient
     // knows it too.
-    const mayChoose = this.#hasSigned(content.version) || (this.#isAccepted && !isComplete);
+    const mayChoose = this.#terms.hasSigned(content) || (isSenderAccepted && !isComplete);
     const isShared = this.#sharedKey(content) !== undefined;
     // The sender's user is not asked about a machine that needs nothing.
-    if (this.#terms && (mayChoose || isShared) && !(isComplete && this.awaitsConfirmation)) this.#askForPass();
-    const key = this.#terms ? this.#pass && keyOfPass(this.#pass, content.infoHash) : keyOfSecret(content.sent!.secret);
+    const needsPass = this.#terms.admitsEachRun && !(isComplete && this.awaitsConfirmation);
+    if (needsPass && (mayChoose || isShared)) this.#askForPass();
+    const key = this.#terms.keyOfRun(content, this.#pass);
     if (!mayChoose || !key) return isShared;
     this.#access?.opened.release();
     this.#access = { content, opened: this.#options.peer.manager.sentKeys.open(content, key) };
@@ -264,9 +215,9 @@ export class Visit {
   }
 
   /** Connects to the sender while something is missing, and asks for the other recipients. */
-  #join(): void {
-    const content = this.#content;
-    if (!content || this.isOver || !this.#enter(content)) return;
+  #join(supplied: SuppliedContent): void {
+    const { content } = supplied;
+    if (this.isOver || !this.#enter(supplied)) return;
     if (content.state !== 'seeding' && content.state !== 'paused') this.#meet(content, [this.#sender]);
     if (this.#hasJoined) return;
     this.#hasJoined = true;
@@ -278,9 +229,10 @@ export class Visit {
     }
   }
 
-  #joined({ download, version }: PeerContent): void {
+  #joined(content: PeerContent): void {
+    const { download, version } = content;
     this.#channel.send({ kind: 'joined' });
-    if (!download?.info.isFolder || !this.#hasSigned(version)) return;
+    if (!download?.info.isFolder || !this.#terms.hasSigned(content)) return;
     const { scope, signingSenders } = this.#options;
     // The next delivery tries again. Until then, the folder is as safe as one from release 0.3.0.
     const failed = (error: unknown) => scope.logger.debug(`cannot remember that a sender signs: ${error}`);

@@ -1,0 +1,228 @@
+// Decides which entry an offer belongs to, in every mode. It starts and removes nothing, so a refusal costs no byte.
+//
+// The sender's earlier delivery is found first, by its key. Only then does the offered sha1 matter: in that entry it
+// means that little is left to do, and in any other entry it is an obstacle, because a peer lists each sha1 once.
+// The sender's user reads the refusals, so they name no path.
+
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import { succession, type Version } from '../base/versions/version.ts';
+import type { GetOptions } from '../content/get-options.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import type { WantedContent } from '../content/wanted-content.ts';
+import type { PlacedEntry } from '../paths/entry.ts';
+import { mayExist } from '../paths/may-exist.ts';
+import { visibleName } from '../store/ownership/saved-name.ts';
+import { type DeliveryMode, isExact, policyOf } from './delivery-mode.ts';
+import { followedBy } from './followed-offer.ts';
+import { OfferError } from './offer-error.ts';
+import { changesOf, hasOwnName, nameOnDisk } from './received-content.ts';
+import type { SendingPeer } from './sending-peer.ts';
+
+/** What an offer asks of this peer, whatever its route and its sender's release. */
+export interface Arrival {
+  readonly mode: DeliveryMode;
+  /** The sender's name, as it claims. */
+  readonly from: string;
+  readonly wanted: WantedContent & { readonly name: string };
+  /** For a new download. Without a `version`, nothing is updated. */
+  readonly options: Pick<GetOptions, 'folder' | 'sent' | 'version' | 'publisher'>;
+  /** Returns whether the sender may learn that the peer has this content. */
+  readonly maySee: (content: PeerContent) => boolean;
+  /** Returns whether a download is in a folder that this offer can mean. */
+  readonly isInReach: (content: PeerContent) => boolean;
+  /** Returns whether this is the original sender of a download that has the key of the version. */
+  readonly isOriginOf: (content: PeerContent) => boolean;
+}
+
+/** `obsolete` are contents of earlier offers that must leave the list first. Their files stay. */
+export type OfferDestination =
+  /** The entry has the content, or is getting it. */
+  | { readonly action: 'keep'; readonly content: PeerContent }
+  /** The entry's update is no longer wanted. It may yet switch, so the rest is decided once it has ended. */
+  | { readonly action: 'cancel'; readonly entry: PlacedEntry }
+  | { readonly action: 'update'; readonly entry: PlacedEntry; readonly obsolete: readonly PeerContent[] }
+  /** A new entry. `adopt`: files that are not in the list have its name, and only their hashes tell if they fit. */
+  | { readonly action: 'add' | 'adopt'; readonly obsolete: readonly PeerContent[] };
+
+export const USERS_FILES = "its user's own files, which are not in its list";
+
+/** @throws {OfferError} NAME_TAKEN, ELSEWHERE, SHARED, OUTDATED, PAUSED; as `changesOf` */
+export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promise<OfferDestination> {
+  const { mode, wanted, options } = arrival;
+  // A content gets its name when its files open.
+  const opening = peer.contents.all.filter((each) => each.isOpening && each.name === wanted.name);
+  await Promise.allSettled(opening.map((each) => each.settled()));
+  const listed = peer.contents.get(formatInfoHash(wanted.infoHash));
+  const same = listed && arrival.maySee(listed) ? listed : undefined;
+  const own = peer.contents.all.filter((each) => isEarlierDelivery(peer, arrival, each));
+
+  if (mode === 'follow') {
+    const here = own.filter(({ name, folder }) => name === wanted.name && folder === options.folder);
+    const content = followedBy(peer, options.version!.key) ?? latestOf(here);
+    if (!content && same) throw elsewhere(same);
+    return content ? { action: 'keep', content } : { action: 'add', obsolete: [] };
+  }
+
+  const isOutdated = own.some((each) => each !== same && !isBefore(each, options.version!));
+  if (isOutdated && mode !== 'plain') throw new OfferError('OUTDATED', 'it has a later version of this path already');
+  const earlier = isOutdated ? undefined : toContinue(own, same, arrival);
+  const entry = earlier && peer.paths.at(earlier.place!);
+  if (same && hasBegun(same) && entry?.contents.includes(same)) return await withinEntry(entry, same, arrival);
+  if (same && !entry && isInPlace(same, own, arrival)) return { action: 'keep', content: same };
+
+  // A version that never began would compete for the name.
+  const obsolete = mode === 'plain' ? [] : own.filter((each) => each !== same && !hasBegun(each));
+  if (same && !givesWay(same, own, entry?.place.folder ?? options.folder)) throw elsewhere(same);
+  if (same) obsolete.push(same);
+  if (entry) return updateOf(entry, mode, obsolete);
+  return { action: isExact(mode) ? await requireName(peer, arrival, obsolete) : 'add', obsolete };
+}
+
+/** Returns whether the sender has proven that it is the publisher of a download that the offer can mean. */
+export function isSenders({ options, isInReach, isOriginOf }: Arrival, content: PeerContent): boolean {
+  if (!options.version || publisherOf(content) !== options.version.key) return false;
+  return !content.sharedPath && isInReach(content) && isOriginOf(content);
+}
+
+export function nameTaken(by: string): OfferError {
+  return new OfferError('NAME_TAKEN', `the name is taken there by ${by}; you can deliver it under another name`);
+}
+
+/** A followed path is left out, because its follower updates it. */
+function isEarlierDelivery({ paths }: SendingPeer, arrival: Arrival, content: PeerContent): boolean {
+  return isSenders(arrival, content) && !content.versionDispute && !paths.entries.of(content)?.source;
+}
+
+/** Chooses among the sender's earlier deliveries: by the name, then by the folder, and then the latest. */
+function toContinue(
+  own: readonly PeerContent[],
+  same: PeerContent | undefined,
+  { mode, options }: Arrival,
+): PeerContent | undefined {
+  const isInFolder = ({ folder }: PeerContent): boolean => folder === options.folder;
+  const placed = own.filter(({ place }) => place !== undefined);
+  if (mode === 'plain') {
+    // A changed single file arrives beside the earlier one.
+    const usable = placed.filter((each) => each === same || each.download?.info.isFolder);
+    const nearest = preferring(usable, isInFolder);
+    return same && nearest.includes(same) ? same : latestOf(nearest);
+  }
+  const named = isExact(mode) ? placed.filter(hasOwnName) : preferring(placed, hasOwnName);
+  return latestOf(preferring(named, isInFolder));
+}
+
+/** The offered sha1 is the present or the next version of the sender's entry. */
+async function withinEntry(
+  entry: PlacedEntry,
+  content: PeerContent,
+  { mode, options }: Arrival,
+): Promise<OfferDestination> {
+  const keep = { action: 'keep', content } as const;
+  if (entry.next !== undefined) {
+    // An interrupted update must not replace files that this run promises to keep.
+    const { onEdit, onReplaced } = policyOf(mode);
+    const hasSamePolicy = entry.nextPolicy?.onEdit === onEdit && entry.nextPolicy?.onReplaced === onReplaced;
+    return entry.next === content.sha1 && hasSamePolicy ? keep : { action: 'cancel', entry };
+  }
+  if (mode === 'plain' || !content.download || content.isPausedByHand) return keep;
+  return (await needsRepair(content, options.version!, mode)) ? updateOf(entry, mode, []) : keep;
+}
+
+async function needsRepair(content: PeerContent, version: Version, mode: DeliveryMode): Promise<boolean> {
+  const { missing, edited } = await changesOf(content);
+  if (content.state === 'paused') return !content.isPausedByHand;
+  if (content.state !== 'seeding') return false;
+  // A later version of the same sha1 may have other links and modes.
+  return missing.length > 0 || (isExact(mode) && edited.length > 0) || isBefore(content, version);
+}
+
+function updateOf(entry: PlacedEntry, mode: DeliveryMode, obsolete: readonly PeerContent[]): OfferDestination {
+  if (entry.contents.some(({ sharedPath }) => sharedPath !== undefined)) {
+    throw new OfferError('SHARED', 'its user shares the earlier version, so nobody else may change it');
+  }
+  if (mode === 'update' && entry.contents.some(({ isPausedByHand }) => isPausedByHand)) {
+    throw new OfferError('PAUSED', 'its user has paused the earlier version');
+  }
+  return { action: 'update', entry, obsolete };
+}
+
+/** Returns whether the offered bytes are where this offer could have put them, although it has no entry to update. */
+function isInPlace(same: PeerContent, own: readonly PeerContent[], { mode, options, isInReach }: Arrival): boolean {
+  if (!isExact(mode) && !same.sharedPath) return same.isPreview || isInReach(same);
+  // Its name is not chosen yet, and may be taken.
+  if (!hasBegun(same) && givesWay(same, own, options.folder)) return false;
+  return same.folder === options.folder && hasOwnName(same);
+}
+
+/**
+ * Returns whether the offered sha1 may leave the list, to arrive in `folder` under its own name. That holds for an
+ * offer that never began, and for the numbered copy that this sender has put beside that path.
+ */
+function givesWay(same: PeerContent, own: readonly PeerContent[], folder: string): boolean {
+  if (same.isPausedByHand) return false;
+  if (!hasBegun(same)) return same.offered !== undefined;
+  return own.includes(same) && same.folder === folder && same.saveAs === undefined && !hasOwnName(same);
+}
+
+/** Makes sure that a new entry gets the offered name, and no numbered one. */
+async function requireName(
+  peer: SendingPeer,
+  arrival: Arrival,
+  obsolete: readonly PeerContent[],
+): Promise<'add' | 'adopt'> {
+  const { mode, wanted, options } = arrival;
+  const savedAs = visibleName(wanted.name);
+  const namesakes = peer.contents.all.filter((each) => each.folder === options.folder && nameOnDisk(each) === savedAs);
+  // A plain offer that never began may be this sender's, and would hold the name forever.
+  const holder = namesakes.find((each) => !obsolete.includes(each) && (hasBegun(each) || publisherOf(each)));
+  if (holder) throw nameTaken(describeHolder(peer, holder, arrival));
+  const entry = peer.paths.at({ folder: options.folder, savedAs });
+  const record = await entry.record();
+  if (record?.sha1 === formatInfoHash(wanted.infoHash)) return 'add';
+  if (record) throw nameTaken("its user's own download");
+  if (!(await mayExist(entry.path))) return 'add';
+  // A private content never joins existing files. And no copy may leave the list for an attempt that can fail.
+  if (mode === 'mirror' || obsolete.some(hasBegun)) throw nameTaken(USERS_FILES);
+  return 'adopt';
+}
+
+function describeHolder({ paths }: SendingPeer, holder: PeerContent, { mode, options }: Arrival): string {
+  if (holder.sharedPath) return 'something that its user shares';
+  if (paths.entries.of(holder)?.source) return 'something that its user follows';
+  if (!holder.download && holder.reason !== undefined) return 'a download whose files cannot be opened';
+  if (holder.isPrivate !== (mode === 'mirror')) return `a download that --${mode} cannot replace`;
+  if (holder.versionDispute) return 'a download that two publishers claim';
+  const publisher = publisherOf(holder);
+  if (publisher === undefined) return 'a download that nobody has signed';
+  if (publisher === options.version?.key) return 'a delivery that only its original sender can update';
+  return 'a delivery from another sender, or from another source folder';
+}
+
+function elsewhere({ sharedPath, isPausedByHand }: PeerContent): OfferError {
+  const limit = 'and a peer lists the same files only once; that user must first remove them from the list';
+  if (sharedPath) return new OfferError('SHARED', `its user shares the same files, ${limit}`);
+  const has = isPausedByHand ? 'has paused' : 'has';
+  return new OfferError('ELSEWHERE', `its user ${has} the same files in another download, ${limit}`);
+}
+
+/** Returns false for a new download that still waits for its torrent, and so has nothing on the disk. */
+function hasBegun({ hasTorrent, isStaged }: PeerContent): boolean {
+  return hasTorrent || isStaged;
+}
+
+function isBefore(content: PeerContent, version: Version): boolean {
+  return !content.version || succession(content.version, version) === 'newer';
+}
+
+/** A download that was restarted before its torrent arrived knows only the key. */
+function publisherOf({ version, versions }: PeerContent): string | undefined {
+  return version?.key ?? versions.namedKey;
+}
+
+function latestOf(contents: readonly PeerContent[]): PeerContent | undefined {
+  return contents.toSorted((a, b) => (a.version?.number ?? 0) - (b.version?.number ?? 0)).at(-1);
+}
+
+function preferring(all: readonly PeerContent[], isBetter: (content: PeerContent) => boolean): readonly PeerContent[] {
+  return all.some(isBetter) ? all.filter(isBetter) : all;
+}

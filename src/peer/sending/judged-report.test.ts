@@ -1,0 +1,14 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { judged } from './judged-report.ts';
+
+test('a machine that cannot say where it saved something is named, and is no success for an exact mode', () => {
+  const states = { plain: 'done', 'keep-edits': 'done', mirror: 'paused', update: 'paused' };
+  for (const [mode, expected] of Object.entries(states)) {
+    const demand = { mode, isFolder: true, hasEarlier: false };
+    const { state, reason } = judged({ state: 'done' }, demand);
+    assert.equal(state, expected, mode);
+    assert.match(reason, /its release cannot/);
+    assert.deepEqual(judged({ state: 'done', savedAs: 'exam' }, demand), { state: 'done', savedAs: 'exam' });
+  }
+});

@@ -1,0 +1,46 @@
+// An offer reaches a machine in datagrams (`share --to`) or in a channel (`send`). A route hides which of the two it
+// is. It knows what the sender has proven, and carries the reports back. It decides nothing about the offer.
+
+import type { PeerContent } from '../content/peer-content.ts';
+import type { Arrival } from './destination.ts';
+import type { Offer, Report } from './offer-messages.ts';
+
+export interface OfferRoute {
+  /** True if only the recipients can get the content. */
+  readonly isPrivate: boolean;
+  /** The sender's address. */
+  readonly host: string;
+  /** For both users to compare. */
+  readonly code: string | undefined;
+  /** True once the offer is known not to be a replay. */
+  readonly isProven: boolean;
+  /** True once nothing can arrive this way any more. */
+  readonly isOver: boolean;
+  /** True while the sender's user must still confirm the code. */
+  readonly awaitsConfirmation: boolean;
+
+  /** Returns whether the sender may learn that the peer has this content. */
+  maySee(content: PeerContent): boolean;
+  /** Returns whether an unfinished content may use this sender, although nobody has accepted the sender. */
+  maySupply(content: PeerContent): boolean;
+  /**
+   * Translates an offer into what it asks of this peer.
+   * @param chosen the download folder, if the user has chosen one
+   * @throws {OfferError} NOT_AS_OFFERED
+   */
+  arrivalOf(offer: Offer, chosen?: string): Arrival;
+  /**
+   * Obtains what an accepted arrival needs before it can start, and then starts it.
+   * @throws {OfferError} if the sender has refused or is gone; {PeerError} if another process has the path; as `start`
+   */
+  withAccess<Result>(arrival: Arrival, start: (arrival: Arrival) => Promise<Result>): Promise<Result>;
+  /** Takes the present state, as often as it may have changed. Also keeps `supplied` in touch with the sender. */
+  report(report: Report, supplied: SuppliedContent | undefined): void;
+}
+
+/** The content that an offer has led to. */
+export interface SuppliedContent {
+  readonly content: PeerContent;
+  /** True if the user or the key has accepted this sender, and not only the content. */
+  readonly isSenderAccepted: boolean;
+}

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { TestSite } from './testing/test-site.ts';
+import { UrlUser } from './testing/url-user.ts';
+
+const headers = { Authorization: 'Bearer 1' };
+const REPEATS = { finishes: {}, 'is paused': { paused: true }, fails: { sha256: '0'.repeat(64) } };
+
+for (const [outcome, options] of Object.entries(REPEATS)) {
+  test(`a shared file is withdrawn by a private request that ${outcome}`, async (t) => {
+    const site = await TestSite.start(t);
+    const user = await UrlUser.open(t, 'everything');
+    const { id, sha1 } = await user.get(site.url(), { headers, share: true });
+    await user.peer.get(site.url(), { headers, ...options });
+    for (const run of ['this run', 'the next run']) {
+      const rows = user.peer.contents.map((each) => [each.id, each.isPrivate]);
+      assert.deepEqual([rows, user.peer.has(sha1)], [[[id, true]], false], run);
+      await user.restart();
+    }
+    user.assertHas(site);
+  });
+}
+
+test('a private download is no longer called so once the user shares its file', async (t) => {
+  const site = await TestSite.start(t);
+  const user = await UrlUser.open(t, 'everything');
+  const { id, path } = await user.get(site.url(), { headers });
+  await user.peer.share(path);
+  const rows = user.peer.contents.map((each) => `${each.id} ${each.isPrivate}`);
+  assert.deepEqual(new Set(rows), new Set([`${id} false`]));
+});

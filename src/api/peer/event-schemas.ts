@@ -17,12 +17,17 @@ import { PeerStatusSchema, TransferSchema } from './status-schemas.ts';
 /** Minimum time between two `changes` events. */
 export const LOOK_MS = 100;
 
+const machinesChanged = z.literal(true).optional().meta({
+  description: 'The machines nearby, or the machines or followers of a content, may have changed. Each snapshot has it',
+});
+
 export const PeerSnapshotSchema = z.object({
   peer: PeerStatusSchema,
   contents: z.array(PeerContentSchema),
   shares: z.array(ShareSchema),
   offers: z.array(OfferSchema).meta({ description: 'Offers that the user has not decided about' }),
   transfer: TransferSchema,
+  machinesChanged,
 });
 export type PeerSnapshot = z.infer<typeof PeerSnapshotSchema>;
 
@@ -35,6 +40,7 @@ export const PeerChangesSchema = z.object({
   removedShares: z.array(z.int().positive()).optional(),
   offers: z.array(OfferSchema).optional().meta({ description: 'All offers, if any has changed' }),
   transfer: TransferSchema.optional().meta({ description: 'Contains only the new samples' }),
+  machinesChanged,
 });
 export type PeerChanges = z.infer<typeof PeerChangesSchema>;
 

@@ -22,7 +22,11 @@ export function followingRoutes(peer: LocalPeer, service: PeerService): FastifyP
         params: Sha1ParamsSchema,
         response: { 200: FollowersSchema, 404: ErrorSchema },
       },
-      handler: async ({ params: { sha1 } }) => ({ followers: await peer.followers(sha1) }),
+      handler: async ({ params: { sha1 } }) => {
+        const followers = await peer.followers(sha1);
+        const absent = peer.deliveries.absentFollowers(sha1, followers);
+        return { followers, ...(absent.length > 0 && { absent }) };
+      },
     });
 
     app.route({

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { Sha1Schema } from '../schemas.ts';
+import { MachinesSchema } from './share-schemas.ts';
 
 const version = z.int().positive().nullable();
 
@@ -52,7 +53,17 @@ const FollowerSchema = z
   .meta({ id: 'Follower' });
 export type FollowerView = z.infer<typeof FollowerSchema>;
 
-export const FollowersSchema = z.object({ followers: z.array(FollowerSchema) }).meta({ id: 'Followers' });
+export const FollowersSchema = z
+  .object({
+    followers: z.array(FollowerSchema),
+    absent: MachinesSchema.shape.machines
+      .optional()
+      .meta({
+        description:
+          'The machines that were asked to follow, and are not among the followers; missing if there are none',
+      }),
+  })
+  .meta({ id: 'Followers' });
 export type FollowersView = z.infer<typeof FollowersSchema>;
 
 export const AwaitedNameSchema = z

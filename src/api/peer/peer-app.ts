@@ -77,7 +77,14 @@ export async function buildPeerApp(
   });
   const { shares, history } = service;
   const streams = new EventStreams();
-  const events = new PeerEvents({ peer, shares, history, offers: () => service.offers, status: () => service.status });
+  const events = new PeerEvents({
+    peer,
+    machineChanges: peer.deliveries.changes,
+    shares,
+    history,
+    offers: () => service.offers,
+    status: () => service.status,
+  });
   app.addHook('preClose', async () => {
     events.close();
     streams.close();

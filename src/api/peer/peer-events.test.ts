@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { Emitter } from '../../runtime/emitter.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
 import type { EventStream } from './event-stream.ts';
 import { type PeerEventSources, PeerEvents } from './peer-events.ts';
@@ -39,13 +40,14 @@ function staged(t: TestContext) {
   const shares: { id: number; state: string }[] = [];
   const sources = {
     peer: { contents: [], watchStatuses: () => ({ take: () => new Map(), end: () => {} }) },
+    machineChanges: new Emitter(),
     shares: { all: shares },
     offers: () => [],
     history: { count: 0, view: () => ({ samples: [] }) },
     status: () => status,
   };
   const events = new PeerEvents(sources as unknown as PeerEventSources, clock);
-  return { events, shares, look: () => clock.tick(LOOK_MS) };
+  return { events, shares, machineChanges: sources.machineChanges, look: () => clock.tick(LOOK_MS) };
 }
 
 test('sends all changes in one message, and nothing without changes', (t) => {
@@ -116,4 +118,15 @@ test('starts new clients with a snapshot, and sends nothing to those that left',
   shares.push({ id: 2, state: 'hashing' });
   look();
   assert.deepEqual([first.heard.length, second.heard.length], [2, 2]);
+});
+
+test('says once that machines have changed, however many have', (t) => {
+  const { events, machineChanges, look } = staged(t);
+  const listener = new Listener();
+  events.listen(listener.stream);
+  machineChanges.emit();
+  machineChanges.emit();
+  look();
+  look();
+  assert.deepEqual(listener.heard.slice(1), [['changes', { machinesChanged: true }]]);
 });

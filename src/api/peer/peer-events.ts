@@ -2,6 +2,7 @@ import type { LocalPeer, StatusWatch } from '../../peer/control/local-peer.ts';
 import type { Shares } from '../../peer/control/service/shares.ts';
 import type { TransferHistory } from '../../peer/control/service/transfer-history.ts';
 import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
+import type { Emitter } from '../../runtime/emitter.ts';
 import { Scope } from '../../runtime/scope.ts';
 import type { EventStream } from './event-stream.ts';
 import { LOOK_MS, type OfferView, type PeerStatus } from './peer-schemas.ts';
@@ -17,6 +18,7 @@ interface Told {
 
 export interface PeerEventSources {
   readonly peer: Pick<LocalPeer, 'contents' | 'watchStatuses'>;
+  readonly machineChanges: Emitter;
   readonly shares: Shares;
   readonly history: TransferHistory;
   readonly offers: () => readonly OfferView[];
@@ -37,6 +39,7 @@ export class PeerEvents {
   #contents = new Map<string, string>();
   #watch: StatusWatch | undefined;
   #told: Told | undefined;
+  #haveMachinesChanged = false;
   readonly #clock: Clock;
   /** Open while there are clients. */
   #scope: Scope | undefined;
@@ -51,6 +54,11 @@ export class PeerEvents {
       const { peer } = this.#sources;
       this.#scope = Scope.root({ clock: this.#clock });
       this.#scope.every(LOOK_MS, () => this.#look());
+      this.#scope.defer(
+        this.#sources.machineChanges.on(() => {
+          this.#haveMachinesChanged = true;
+        }),
+      );
       this.#watch = peer.watchStatuses();
       this.#contents = new Map(peer.contents.map((each) => [each.sha1, JSON.stringify(each)]));
     }
@@ -103,7 +111,7 @@ export class PeerEvents {
 
   #snapshot({ peer, shares, offers }: Told): string {
     const transfer = JSON.stringify(this.#sources.history.view());
-    return `{"peer":${peer},"contents":${list(this.#contents.values())},"shares":${list(shares.values())},"offers":${offers},"transfer":${transfer}}`;
+    return `{"peer":${peer},"contents":${list(this.#contents.values())},"shares":${list(shares.values())},"offers":${offers},"transfer":${transfer},"machinesChanged":true}`;
   }
 
   /** Returns the changes as JSON, or undefined if there are none. */
@@ -134,6 +142,8 @@ export class PeerEvents {
     if (now.samples !== before.samples) {
       parts.push(`"transfer":${JSON.stringify(this.#sources.history.view(before.samples))}`);
     }
+    if (this.#haveMachinesChanged) parts.push('"machinesChanged":true');
+    this.#haveMachinesChanged = false;
     return parts.length === 0 ? undefined : `{${parts.join(',')}}`;
   }
 }

@@ -25,10 +25,14 @@ const keepEdits = z.boolean().optional().meta({
   description:
     'Only if it is sent privately: an edit stays in its file unless the sender changed that file, and is no failure',
 });
+const keepOthers = z.boolean().optional().meta({
+  description: 'Adds the machines to the open delivery of the same files, in place of ending it',
+});
 
 export const OfferToSchema = SendSchema.extend({
   mirror,
   keepEdits,
+  keepOthers,
   update: z.boolean().optional().meta({ description: 'Like `mirror`, for a public content that is shared here' }),
   follow: z.boolean().optional().meta({
     description: 'Asks the machines to follow a watched content. The offer then lasts through all its versions',
@@ -43,6 +47,7 @@ const torrentChoices = {
   to: privatelyTo,
   mirror,
   keepEdits,
+  keepOthers,
   trackers: z
     .array(text.regex(/^(?:udp|https?):\/\/\S+$/i, 'must be the URL of a tracker'))
     .max(MAX_TRACKERS)
@@ -127,6 +132,7 @@ export const UploadQuerySchema = z.object({
   name: z.string().min(1).max(MAX_NAME_BYTES).meta({ description: 'File name, without a path' }),
   to: z.preprocess((to) => (typeof to === 'string' ? [to] : to), privatelyTo),
   keepEdits: flag,
+  keepOthers: flag,
 });
 
 /** A folder that is being uploaded. The client chooses a new ID for each. */
@@ -138,6 +144,7 @@ export const ShareUploadedSchema = z.strictObject({
   name: z.string().min(1).max(MAX_NAME_BYTES).meta({ description: 'Name of the folder' }),
   to: privatelyTo,
   keepEdits,
+  keepOthers,
 });
 
 export const FolderQuerySchema = z.object({

@@ -22,6 +22,8 @@ type EitherPeer =
 export type SourcePeer = EitherPeer & {
   /** The peer's port for other peers. */
   readonly port: number;
+  /** See `SendOptions` of the peer. Only the running peer has earlier deliveries. */
+  readonly keepOthers?: boolean;
   readonly view: TransferView;
   /** Both report Ctrl-C. */
   readonly signal: AbortSignal;
@@ -42,8 +44,13 @@ export async function withSourcePeer(
   if (options.background) {
     const { withBackgroundPeer } = await import('./running/background-peer.ts');
     const { warningOfReplaced } = await import('./send/replaced-deliveries.ts');
-    return await withBackgroundPeer({ ...options, signal }, peerSettings(command, key, 'given'), (peer, view, port) =>
-      warningOfReplaced(peer, view, () => work({ isOwn: false, peer, port, view, signal, signalled })),
+    return await withBackgroundPeer(
+      { ...options, signal },
+      peerSettings(command, key, 'given'),
+      (peer, view, port, keepOthers) =>
+        warningOfReplaced(peer, view, options.to ?? [], () =>
+          work({ isOwn: false, peer, port, keepOthers, view, signal, signalled }),
+        ),
     );
   }
   const { withPeer } = await import('./with-peer.ts');

@@ -101,7 +101,7 @@ export class LocalPeer implements PeerControl {
   }
 
   async send(path: string, to: readonly string[], options: LocalSendOptions = {}): Promise<SentContent> {
-    const { exclude, followLinks, onProgress, signal, confirm, mirror, keepEdits } = options;
+    const { exclude, followLinks, onProgress, signal, confirm, mirror, keepEdits, keepOthers } = options;
     const { magnet: _, ...content } = await this.#share(path, {
       exclude,
       followLinks,
@@ -111,6 +111,7 @@ export class LocalPeer implements PeerControl {
       confirm,
       mirror,
       keepEdits,
+      keepOthers,
     });
     return { ...content, ...this.#delivery(content.sha1) };
   }
@@ -210,7 +211,7 @@ export class LocalPeer implements PeerControl {
 
   async offer(sha1: string, to: readonly string[], options: OfferOptions = {}): Promise<Delivery> {
     const content = options.follow ? await this.#shown(sha1) : this.#existing(sha1);
-    await this.deliveries.deliver(content, to, modeFrom(options));
+    await this.deliveries.deliver(content, to, modeFrom(options), { keepOthers: options.keepOthers });
     return this.#delivery(this.#sha1Of(sha1));
   }
 
@@ -386,7 +387,7 @@ export class LocalPeer implements PeerControl {
       this.#known(sha1);
       return this.deliveries.status(sha1);
     };
-    return delivery({ status, settled: this.deliveries.settled }, this.#scope);
+    return delivery({ status, changes: this.deliveries.changes }, this.#scope);
   }
 
   readonly #tell = (sha1: string): void => {

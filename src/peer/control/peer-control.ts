@@ -55,7 +55,7 @@ export interface PeerControl extends AsyncDisposable {
   /**
    * Hashes a file or folder and sends it privately: only these machines learn its name and get its bytes. Resolves once
    * it is offered. `offer` sends the same content to other machines, privately too. Each call for a content shuts out
-   * the machines of the last one.
+   * the machines of the last one, unless it has `keepOthers`.
    * @param to as for `offer`
    */
   send(path: string, to: readonly string[], options?: SendOptions): Promise<SentContent>;
@@ -425,10 +425,15 @@ export interface SendOptions extends Pick<ShareOptions, 'exclude' | 'followLinks
   readonly mirror?: boolean | undefined;
   /** Corrects the earlier delivery. An edit stays in its file unless you changed that file, and is no failure. */
   readonly keepEdits?: boolean | undefined;
+  /**
+   * Adds the machines to the open delivery of the same files, in place of ending it. Its other machines keep their
+   * options and outcomes, and `completed` waits for them too.
+   */
+  readonly keepOthers?: boolean | undefined;
 }
 
-/** At most one may be true. `mirror` and `keepEdits` are for a content of `send`. */
-export interface OfferOptions extends Pick<SendOptions, 'mirror' | 'keepEdits'> {
+/** Apart from `keepOthers`, at most one may be true. `mirror` and `keepEdits` are for a content of `send`. */
+export interface OfferOptions extends Pick<SendOptions, 'mirror' | 'keepEdits' | 'keepOthers'> {
   /** Like `mirror`, for a public content that is shared here. A machine is `done` only if that path has this version. */
   readonly update?: boolean | undefined;
   /**

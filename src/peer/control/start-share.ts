@@ -42,7 +42,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
         sentBy: to && hostname(),
       }));
   const { infoHash, sha1, name = '', size = 0, tiers } = content;
-  if (to) await deliveries.deliver(content, to, mode, { confirm }, known);
+  if (to) await deliveries.deliver(content, to, mode, { confirm, keepOthers: options.keepOthers }, known);
   return {
     sha1,
     skipped,

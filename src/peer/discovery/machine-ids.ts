@@ -1,9 +1,79 @@
+// The rule for clones. Machines that were cloned from one disk claim the same identity and name. So a machine is
+// recognized by the first of these that fits, and stands for one earlier machine at most:
+//
+// 1. its process, at any address;
+// 2. its identity at a known address: it has restarted;
+// 3. its identity alone, if the earlier one is silent: it has moved;
+// 4. its name alone, if the earlier one is silent: it has a new data folder.
+//
+// `MachineIds` applies 1 and 2 to each message. `pairUp` applies 2 to 4 to machines that are only remembered.
+
 import { withoutZone } from '../../net/address.ts';
 
 /** Anybody on the network can claim to be a machine. */
 export const MAX_MACHINES = 4_096;
 /** Addresses and earlier processes that are remembered of one machine. */
 const MAX_KEPT = 8;
+
+/** What is remembered of a machine, to recognize it later. */
+export interface Likeness {
+  /** The identity that it claims, in hex. */
+  readonly machine: string;
+  readonly name: string;
+  readonly host: string;
+  /** Its other addresses, if it is present and has named them. */
+  readonly addresses?: readonly string[] | undefined;
+}
+
+/** Returns the present machine that stands for each remembered one. Among equals, the first remembered one wins. */
+export function pairUp<Earlier extends Likeness, Present extends Likeness>(
+  remembered: readonly Earlier[],
+  present: readonly Present[],
+): Map<Earlier, Present> {
+  const pairs = new Map<Earlier, Present>();
+  const unpaired = new Set(present);
+  const pairBy = (field: 'machine' | 'name', fits: (machine: Present, host: string) => boolean = () => true) => {
+    if (pairs.size === remembered.length) return;
+    const alike = Map.groupBy(unpaired, (each) => each[field]);
+    for (const earlier of remembered.filter((each) => !pairs.has(each))) {
+      const partner = alike.get(earlier[field])?.find((each) => unpaired.has(each) && fits(each, earlier.host));
+      if (!partner) continue;
+      pairs.set(earlier, partner);
+      unpaired.delete(partner);
+    }
+  };
+  pairBy('machine', isAt);
+  pairBy('machine');
+  pairBy('name');
+  return pairs;
+}
+
+/** Returns the remembered machines that no present one stands for. So a missing clone is noticed. */
+export function absentOf<Earlier extends Likeness>(
+  remembered: readonly Earlier[],
+  present: readonly Likeness[],
+): Earlier[] {
+  const pairs = pairUp(remembered, present);
+  return remembered.filter((each) => !pairs.has(each));
+}
+
+/** Returns whether a machine could stand for any of the others. */
+export function isAmong({ machine, name }: Likeness, others: readonly Likeness[]): boolean {
+  return others.some((other) => other.machine === machine || other.name === name);
+}
+
+export function isAt({ host, addresses }: Likeness, address: string): boolean {
+  return host === address || (addresses?.some((each) => withoutZone(each) === withoutZone(address)) ?? false);
+}
+
+/** Returns the id of a machine that has not answered this process. Once it does, it gets one from `MachineIds`. */
+export function absentIdOf({ machine, host }: Likeness): string {
+  return `${machine}@${host}`;
+}
+
+export function isAbsentId(id: string): boolean {
+  return id.includes('@');
+}
 
 interface Known {
   readonly id: string;
@@ -14,14 +84,7 @@ interface Known {
   addresses: readonly string[];
 }
 
-/**
- * Tells machines apart. Clones of one disk claim the same identity, so their processes and addresses decide:
- *
- * - the same process is the same machine, at any address;
- * - a new process at a known address is that machine after a restart, unless the earlier one speaks again, as behind a
- *   NAT;
- * - any other process is another machine. If it is not, its former self stays silent; see `successorOf`.
- */
+/** Gives ids to the machines that speak. If a process speaks again after its "restart", it is a clone behind a NAT. */
 export class MachineIds {
   /** By claimed identity. */
   readonly #known = new Map<string, Known[]>();
@@ -34,10 +97,10 @@ export class MachineIds {
     const claimed = Buffer.from(machine).toString('hex');
     const process = Buffer.from(instance).toString('hex');
     const clones = this.#known.get(claimed) ?? [];
-    const isAt = (each: Known) => each.hosts.includes(host) || each.addresses.includes(withoutZone(host));
+    const isThere = (each: Known) => each.hosts.includes(host) || each.addresses.includes(withoutZone(host));
     let known =
       clones.find((each) => each.process === process) ??
-      clones.find((each) => isAt(each) && !clones.some(({ earlier }) => earlier.includes(process)));
+      clones.find((each) => isThere(each) && !clones.some(({ earlier }) => earlier.includes(process)));
     if (known === undefined) {
       if (this.#count >= MAX_MACHINES) return undefined;
       this.#count++;
@@ -57,6 +120,12 @@ export class MachineIds {
     keep(known.hosts, host);
     if (addresses) known.addresses = addresses.map(withoutZone);
     return known.id;
+  }
+
+  /** Like `of`, for release 0.2.0, which names no process. Its challenge serves, but differs for each content. */
+  ofUnnamed(machine: Uint8Array, challenge: Uint8Array, host: string): string | undefined {
+    for (const { earlier } of this.#known.get(Buffer.from(machine).toString('hex')) ?? []) earlier.length = 0;
+    return this.of(machine, challenge, host);
   }
 
   /** If a machine stays silent, this id is probably the same machine at a new address. Clones speak in turns. */

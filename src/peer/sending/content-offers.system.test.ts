@@ -14,6 +14,7 @@ import { Network } from '../discovery/network/network.ts';
 import { ContentOffers } from './content-offers.ts';
 import { OfferListener } from './offer-listener.ts';
 import { ReceivedOffers } from './received-offers.ts';
+import { Recipients } from './recipients.ts';
 
 test('a machine that `send` names beside its label answers for both', async (t) => {
   const room = new Room(t);
@@ -52,7 +53,7 @@ test('a machine that receives nothing is noticed, also with the Map of Node 24',
   const stalled: PeerEndpoint[] = [];
   const offers = await ContentOffers.open({ ...common, port: 1, onStalled: (_, peer) => stalled.push(peer) });
   t.after(() => offers.close());
-  offers.offer({ infoHash: randomBytes(20), name: 'exam.txt', size: 10 }, ['pc-7']);
+  offers.offer({ infoHash: randomBytes(20), name: 'exam.txt', size: 10 }, new Recipients(['pc-7'], scope));
   assert.deepEqual(await waitFor('a stalled machine', () => stalled[0]), { host: HOST, port: 2 });
 });
 

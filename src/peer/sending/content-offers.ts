@@ -1,17 +1,19 @@
+// Repeats the offers of all deliveries, and passes each report to the `Recipients` of its delivery. The search for
+// machines runs only while something is offered, awaited or listed.
+
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
-import { Emitter } from '../../runtime/emitter.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import type { Scope } from '../../runtime/scope.ts';
+import { untilAborted } from '../../runtime/until-aborted.ts';
+import { Wakeup } from '../../runtime/wakeup.ts';
 import { MAX_MACHINES } from '../discovery/machine-ids.ts';
-import { type ListedMachine, MachineRoster } from './machine-roster.ts';
-import { type FoundMachine, MachineSearch, type MachineSearchOptions, type SearchEvents } from './machine-search.ts';
+import { MachineSearch, type MachineSearchOptions, type SearchEvents } from './machine-search.ts';
+import type { KnownMachine, MachineTable } from './machine-table.ts';
 import { ENTRY_BYTES } from './message-fields.ts';
 import { MAX_TARGETS_BYTES, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { PrivateSender } from './private/private-sender.ts';
-import { Recipients, type Sighting } from './recipients.ts';
-import { circleOf, type SeenMachine, SeenMachines } from './seen-machines.ts';
-import type { KnownMachine } from './silent-targets.ts';
+import type { Recipients } from './recipients.ts';
 import { isAddress, sentAs } from './targets.ts';
 
 /**
@@ -25,7 +27,8 @@ const REPEAT_MS = 1_000;
  */
 const LIST_MS = 1_500;
 const LISTING_MS = 30_000;
-const LOOK_MS = 50;
+/** If the list's time ends this much too late, the process has stood still. It gets as long again to read the answers. */
+const OVERDUE_MS = 200;
 /**
  * A machine that receives nothing for this long may be unable to connect, so the sender tries it from its side. In a
  * crowd, it more likely waits for a busy sender, which further connections would slow down.
@@ -38,40 +41,29 @@ const OPENING_REPEATS = 10;
 /** From then on, only one repeat in this many goes to the group. That keeps release 0.2.0 from counting as silent. */
 const GROUP_EVERY = 3;
 
-/** The machines that get no more offers of a stored delivery, and the targets that include any of them. */
-export interface Settled {
-  readonly ids: ReadonlySet<string>;
-  readonly targets: ReadonlySet<string>;
-}
-
 export interface OfferedContent {
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
   readonly name: string;
   /** Bytes. */
   readonly size: number;
-  readonly isFollowed?: boolean;
   /** See `Offer`. */
   readonly isResumed?: boolean | undefined;
   /** Adds the fields that change with the version or the targets. */
   readonly complete?: ((offer: Offer) => Offer) | undefined;
   /** Returns a report as it counts for the sender. */
   readonly judge?: (report: Report) => Report;
-  /** Only for a stored delivery. */
-  readonly settled?: (() => Settled) | undefined;
+  /** True if it continues an earlier run, whose served machines must not hear it in the group. */
+  readonly isContinued?: boolean | undefined;
+  /** True if the offer differs from target to target, so that it cannot go to the group. */
+  readonly isIndividual?: boolean | undefined;
   /** Is told how many machines are about to download it, whenever more have answered. */
   readonly expect?: (receivers: number) => void;
 }
 
 export interface ContentOffersOptions extends MachineSearchOptions {
-  /** The file of the machines that were seen before. Without it, none is missed. */
-  readonly seenFile?: string | undefined;
-  /** Returns the host of the tracker, if one answers. */
-  readonly tracker?: (() => string | undefined) | undefined;
   /** Called with the port for peers of a machine that has accepted a public content, and receives nothing. */
   readonly onStalled?: ((sha1: string, peer: PeerEndpoint) => void) | undefined;
-  /** Called when a delivery may be over: its last machine has finished, or all machines are found. */
-  readonly onSettled?: ((sha1?: string) => void) | undefined;
 }
 
 interface Offered {
@@ -92,22 +84,24 @@ interface Offered {
  * ```ts
  * const { scope, discovery, port } = peer;
  * const offers = await ContentOffers.open({ scope, discovery, key: null, port });
- * const recipients = offers.offer(content, ['lab-a']);
- * recipients.at(scope.clock.now()); // [{ name: 'lab-a-01', state: 'downloading', ... }, ...]
+ * const recipients = new Recipients(['lab-a'], scope);
+ * offers.offer(content, recipients);
+ * recipients.changes.on(() => show(recipients.rows)); // [{ name: 'lab-a-01', state: 'downloading', ... }, ...]
  * ```
  */
 export class ContentOffers {
+  readonly table: MachineTable;
   readonly #options: ContentOffersOptions;
   readonly #scope: Scope;
   readonly #search: MachineSearch;
-  readonly #roster: MachineRoster;
   /** By sha1. */
   readonly #offered = new Map<string, Offered>();
   /** By the hash in their datagrams, which is not the sha1 for private contents. */
   readonly #announced = new Map<string, Offered>();
   /** By the endpoint of a machine's peer. */
   readonly #admittedAtMs = new RecentMap<string, number>(MAX_MACHINES);
-  readonly #arrivals = new Emitter();
+  /** The number of open scopes of `keepSearching`. */
+  #searchers = 0;
   /** When the search began; undefined while it rests. */
   #searchesSinceMs: number | undefined;
   #listedAtMs = Number.NEGATIVE_INFINITY;
@@ -127,53 +121,32 @@ export class ContentOffers {
 
   private constructor(options: ContentOffersOptions) {
     this.#options = options;
-    const { seenFile, tracker = () => undefined } = options;
     const scope = options.scope.child();
-    const { clock } = scope;
     this.#scope = scope;
     const events: SearchEvents = {
       report: (report, host, reply) => this.#receive(report, host, reply),
-      greeted: (machine) => this.#roster.greeted(machine),
       found: (machine) => {
-        this.#roster.found(machine);
-        for (const offered of this.#offered.values()) this.#sendTo(machine, offered, true, offered.content.settled?.());
-        this.#arrivals.emit();
+        for (const offered of this.#offered.values()) this.#sendTo(machine, offered, true);
       },
-      completed: () => options.onSettled?.(),
     };
     this.#search = new MachineSearch({ ...options, scope }, events);
-    const circle = circleOf(options.discovery.network.settings.group, options.key);
-    const seen = seenFile === undefined ? undefined : new SeenMachines(seenFile, circle, scope);
-    this.#roster = new MachineRoster({ clock, search: this.#search, seen, tracker, hasKey: options.key !== null });
+    this.table = this.#search.table;
     scope.every(REPEAT_MS, () => this.#repeat());
     scope.defer(() => {
       for (const sha1 of this.#offered.keys()) this.withdraw(sha1);
-      this.#roster.save();
     });
   }
 
   /**
    * Offers a content, in place of an earlier offer of it. Machines that already have it check it again.
-   * @param to names of machines, labels, addresses, or `all`
    * @param carrier for a private content
    */
-  offer(content: OfferedContent, to: readonly string[], carrier?: PrivateSender): Recipients {
+  offer(content: OfferedContent, recipients: Recipients, carrier?: PrivateSender): void {
     const sha1 = formatInfoHash(content.infoHash);
-    if (this.#offered.get(sha1)?.carrier !== carrier) this.withdraw(sha1);
-    const known = () => (content.isFollowed ? this.#roster.known.map(asFollower) : this.#roster.known);
-    const { clock, random, logger } = this.#scope;
+    const { random, logger } = this.#scope;
+    const { to } = recipients;
+    this.withdraw(sha1);
     logger.debug(`offering ${sha1} to ${to.join(', ')}`);
-    const offeredAtMs = clock.now();
-    const searchedMs = (nowMs: number) => nowMs - offeredAtMs - this.#search.slownessMs;
-    const offeredAt = { ms: offeredAtMs, unixMs: clock.unixMs() };
-    const search = {
-      known,
-      searchedMs,
-      isSearchComplete: () => this.#isSearchComplete,
-      isOwn: (target: string) => this.#search.isOwn(target),
-      isUnique: (address: string) => this.#search.isUnique(address),
-    };
-    const recipients = new Recipients(to, { ids: this.#roster.ids, ...search, offeredAt, logger });
     const run = random.bytes(TOKEN_BYTES);
     const targets = [...new Set(to.map(sentAs))];
     const offered = { content, to: targets, run, recipients, carrier, stalledAtMs: new Map(), repeats: 0 };
@@ -182,9 +155,8 @@ export class ContentOffers {
     if (carrier) carrier.onReport = (report, host, code, reply) => this.#heard(offered, report, host, code, reply);
     this.search();
     this.#search.callAt(targets.filter(isAddress));
-    // The caller needs the result to tell which of the present machines are settled.
-    if (!content.isResumed) this.#announce(offered, true);
-    return recipients;
+    recipients.beginRun(this.#search);
+    this.#announce(offered, true);
   }
 
   /** Begins a new search for machines. Each offer does so, unless one has just begun. */
@@ -195,7 +167,8 @@ export class ContentOffers {
 
   /** Ends an offer. Machines that have begun to download continue. */
   withdraw(sha1: string): void {
-    const { carrier } = this.#offered.get(sha1) ?? {};
+    const { carrier, recipients } = this.#offered.get(sha1) ?? {};
+    recipients?.endRun();
     if (this.#offered.delete(sha1)) this.#scope.logger.debug(`the offer of ${sha1} has ended`);
     this.#announced.delete(carrier ? formatInfoHash(carrier.id) : sha1);
     void carrier?.close();
@@ -205,30 +178,18 @@ export class ContentOffers {
    * Returns the machines that answer. It waits for them if nobody has asked lately. Rejects if this is closed
    * meanwhile.
    */
-  async machines(): Promise<ListedMachine[]> {
+  async machines(): Promise<KnownMachine[]> {
     this.#listedAtMs = this.#scope.clock.now();
-    const sinceMs = this.#searchesSinceMs ?? this.#begin();
-    // A machine whose firewall drops multicast DNS may need a second to make itself known, so an empty list gets twice
-    // the time.
-    const listMs = () => LIST_MS + Math.max(this.#search.slownessMs, this.#search.present.length === 0 ? LIST_MS : 0);
-    // Counted, because the answers of a time in which this process stood still are not read yet.
-    for (let waitedMs = this.#scope.clock.now() - sinceMs; waitedMs < listMs(); waitedMs += LOOK_MS) {
-      if (this.#isSearchComplete && this.#search.present.length > 0) break;
-      await this.#scope.sleep(LOOK_MS);
-    }
+    await this.#awaitAnswers(this.#searchesSinceMs ?? this.#begin());
     // A delivery that follows must know these machines.
-    this.#roster.save();
-    return this.#roster.listed;
-  }
-
-  /** See `MachineRoster`. */
-  get present(): SeenMachine[] {
-    return this.#roster.present;
+    this.table.save();
+    return this.#answering;
   }
 
   /** Keeps searching until the scope closes, although nothing may be offered. */
-  watch(scope: Scope, onArrival: () => void): void {
-    scope.defer(this.#arrivals.on(onArrival));
+  keepSearching(scope: Scope): void {
+    this.#searchers++;
+    scope.defer(() => this.#searchers--);
     if (this.#searchesSinceMs === undefined) this.#begin();
   }
 
@@ -237,14 +198,34 @@ export class ContentOffers {
     return this.#scope.close();
   }
 
-  get #isSearchComplete(): boolean {
-    return this.#search.isComplete && !this.#roster.remembersTracker;
+  get #answering(): KnownMachine[] {
+    const { table } = this;
+    const refusing = table.refusing.filter(({ id, host }) => table.get(id)?.host !== host);
+    return [...table.present, ...refusing].filter(({ contact }) => contact);
+  }
+
+  async #awaitAnswers(sinceMs: number): Promise<void> {
+    const remainingMs = () => {
+      const isEmpty = this.#answering.length === 0;
+      if (!isEmpty && this.#search.isComplete) return 0;
+      // A machine whose firewall drops multicast DNS may need a second to make itself known.
+      return sinceMs + LIST_MS + Math.max(this.#search.slownessMs, isEmpty ? LIST_MS : 0) - this.#scope.clock.now();
+    };
+    if (remainingMs() <= 0) return;
+    const scope = this.#scope.child();
+    const over = Promise.withResolvers<void>();
+    const check = () => (remainingMs() > 0 ? wakeup.at(scope.clock.now() + remainingMs()) : over.resolve());
+    const wakeup: Wakeup = new Wakeup(scope, check);
+    scope.defer(this.table.changes.on((machine) => wakeup.news(machine === undefined)));
+    check();
+    await untilAborted(over.promise, scope.signal).finally(() => scope.close());
+    if (remainingMs() < -OVERDUE_MS) await this.#scope.sleep(OVERDUE_MS);
   }
 
   #repeat(): void {
-    this.#roster.tick();
+    this.table.expire();
     const isListing = this.#scope.clock.now() - this.#listedAtMs < LISTING_MS;
-    if (this.#offered.size > 0 || this.#arrivals.hasListeners || isListing) this.#seek();
+    if (this.#offered.size > 0 || this.#searchers > 0 || isListing) this.#search.tick(this.#addresses);
     else if (this.#searchesSinceMs !== undefined) {
       this.#searchesSinceMs = undefined;
       this.#begunAtMs = Number.NEGATIVE_INFINITY;
@@ -256,73 +237,67 @@ export class ContentOffers {
   /** @returns when the search began */
   #begin(): number {
     this.#begunAtMs = this.#scope.clock.now();
-    this.#roster.begin();
-    this.#search.hurry();
-    const sinceMs = this.#seek();
-    // A call opens this machine's firewall for the knock, so that the other one need not answer to the whole group.
-    this.#search.callAt(this.#roster.rememberedHosts);
-    return sinceMs;
+    this.#searchesSinceMs ??= this.#begunAtMs;
+    this.#search.begin(this.#addresses);
+    return this.#searchesSinceMs;
   }
 
-  /** @returns when the search began */
-  #seek(): number {
-    this.#search.tick(new Set(this.#offered.values().flatMap(({ to }) => to.filter(isAddress))));
-    this.#searchesSinceMs ??= this.#scope.clock.now();
-    return this.#searchesSinceMs;
+  get #addresses(): Set<string> {
+    return new Set(this.#offered.values().flatMap(({ to }) => to.filter(isAddress)));
   }
 
   /** Everybody hears the group, so a long list leaves out the machines that get offers of their own. */
   #repeatedToGroup({ to }: Offered): readonly string[] {
     const names = namesIn(to);
     if (inDatagrams(names).length <= 1) return names;
-    const found = this.#search.present.flatMap(({ hello, accepts }) => (accepts ? hello.name.toLowerCase() : []));
+    const found = this.table.present.flatMap(({ name, contact }) => (contact ? name.toLowerCase() : []));
     const direct = new Set(found.flatMap((name) => [name, name.split('.')[0]]));
     return names.filter((name) => !direct.has(name.toLowerCase()));
   }
 
   /** A settled machine that heard the offer after its restart would fetch again what its user has deleted. */
-  #lateToGroup({ to, recipients, repeats, carrier }: Offered, settled: Settled): readonly string[] {
-    if (carrier || repeats % GROUP_EVERY !== 0) return [];
-    const needsGroup = ({ id, presence, isListed }: Sighting) =>
-      presence === 'there' && !isListed && !settled.ids.has(id);
-    const needed = recipients.sightings(this.#scope.clock.now()).filter(needsGroup);
-    const spared = settled.targets.difference(new Set(needed.flatMap(({ targets }) => targets)));
-    return [...new Set(namesIn(to)).difference(new Set(spared.values().map(sentAs)))];
+  #lateToGroup({ to, recipients, repeats, carrier, content }: Offered): readonly string[] {
+    if (carrier || content.isIndividual || repeats % GROUP_EVERY !== 0) return [];
+    return [...new Set(namesIn(to)).difference(recipients.sparedTargets)];
   }
 
   #announce(offered: Offered, isFirst: boolean): void {
     const { content, carrier, recipients } = offered;
-    const settled = content.settled?.();
+    // After a sleep of this machine, the timer for the term is late.
+    if (recipients.hasExpired) {
+      recipients.changes.emit(true);
+      return;
+    }
     offered.repeats++;
-    const isLate = settled && (content.isResumed || offered.repeats > OPENING_REPEATS);
+    const isLate = content.isContinued || (recipients.isStored && offered.repeats > OPENING_REPEATS);
     // These come first, because a machine that has heard the group would report again on the direct path.
-    for (const machine of this.#search.present) this.#sendTo(machine, offered, isFirst, settled);
-    const repeated = () => (isLate ? this.#lateToGroup(offered, settled) : this.#repeatedToGroup(offered));
-    const names = isFirst ? namesIn(offered.to) : repeated();
+    for (const machine of this.table.present) this.#sendTo(machine, offered, isFirst);
+    const early = () => (isFirst ? namesIn(offered.to) : this.#repeatedToGroup(offered));
+    const names = isLate ? this.#lateToGroup(offered) : early();
     for (const targets of inDatagrams(names)) this.#search.send(this.#datagramOf(offered, targets));
     // Complete recipients help those that are behind.
-    if (carrier && isLate && !recipients.at(this.#scope.clock.now()).some(({ state }) => state === 'downloading')) {
-      const idOf = ({ machine, instance }: Report) => instance && this.#roster.ids.find(machine, instance);
-      carrier.dismiss((report) => settled.ids.has(idOf(report) ?? ''));
+    if (carrier && isLate && !recipients.rows.some(({ state }) => state === 'downloading')) {
+      carrier.dismiss((report) => !recipients.needsOffers(this.table.idOf(report) ?? ''));
     }
     carrier?.ask((calledAs, host) => this.#offerOf(offered, this.#targetsBeside(offered, calledAs, host)));
   }
 
-  #sendTo(machine: FoundMachine, offered: Offered, isFirst: boolean, settled: Settled | undefined): void {
-    if (!machine.accepts || settled?.ids.has(this.#roster.idOf(machine) ?? '')) return;
-    const own = offered.to.filter((target) => this.#search.includes(machine, target));
-    const { port } = machine.hello;
+  #sendTo(machine: KnownMachine, offered: Offered, isFirst: boolean): void {
+    if (!machine.contact || !offered.recipients.needsOffers(machine.id)) return;
+    const own = offered.to.filter((target) => this.table.includes(machine, target));
+    const { hello, mailbox } = machine.contact;
+    const { port } = hello;
     // A machine follows an invitation without waiting for a reply to its report.
-    if (isFirst && port && own.length > 0) this.#admit({ host: machine.mailbox.host, port });
-    for (const targets of inDatagrams(own)) this.#search.send(this.#datagramOf(offered, targets), machine);
+    if (isFirst && port && own.length > 0) this.#admit({ host: mailbox.host, port });
+    for (const targets of inDatagrams(own)) this.#search.send(this.#datagramOf(offered, targets), mailbox);
   }
 
   /** Returns the target by which a machine answered an invitation, and the others that include the same machine. */
   #targetsBeside({ to }: Offered, calledAs: string, host: string): readonly string[] {
-    const meant = this.#search.present.filter((each) => each.accepts && this.#search.includes(each, calledAs));
+    const meant = this.table.present.filter((each) => each.contact && this.table.includes(each, calledAs));
     // If several peers share the address, each picks its own names.
-    const there = meant.length === 1 ? meant : meant.filter((each) => this.#search.includes(each, host));
-    const others = to.filter((target) => there.some((each) => this.#search.includes(each, target)));
+    const there = meant.length === 1 ? meant : meant.filter((each) => this.table.includes(each, host));
+    const others = to.filter((target) => there.some((each) => this.table.includes(each, target)));
     return inDatagrams([...new Set([calledAs, ...others])])[0];
   }
 
@@ -350,12 +325,10 @@ export class ContentOffers {
     const now = this.#scope.clock.now();
     const unfinishedBefore = offered.recipients.unfinished;
     const { judge = (same) => same } = offered.content;
-    const id = offered.recipients.heard(judge({ ...report, state }), host, now, code);
+    const id = offered.recipients.heard(judge({ ...report, state }), host, code);
     if (id === undefined) return;
-    this.#roster.reported(id, report, host);
     const { unfinished } = offered.recipients;
     if (unfinished > unfinishedBefore) offered.content.expect?.(unfinished);
-    if (unfinished === 0 && unfinishedBefore > 0) this.#options.onSettled?.(formatInfoHash(offered.content.infoHash));
     if (isChallenge) reply({ ...this.#offerOf(offered, [report.calledAs]), echo: report.challenge });
     const { stalledAtMs, content, carrier } = offered;
     if (report.state !== 'downloading' || report.bytesPerSecond > 0 || carrier) stalledAtMs.delete(id);
@@ -387,11 +360,6 @@ function stalledMsAmong(machines: number): number {
 
 function namesIn(to: readonly string[]): string[] {
   return to.filter((target) => !isAddress(target));
-}
-
-function asFollower(machine: KnownMachine): KnownMachine {
-  const reason = 'its release cannot be asked to follow; run `swarmkeeper get NAME --follow` there, or upgrade it';
-  return machine.version?.startsWith('0.3.') ? { ...machine, reason } : machine;
 }
 
 /** Divides the targets among as many datagrams as they need. */

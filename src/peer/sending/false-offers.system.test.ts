@@ -7,7 +7,8 @@ import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { Room } from '../control/testing/room.ts';
 import { ContentOffers, type OfferedContent } from './content-offers.ts';
 import { PrivateSender } from './private/private-sender.ts';
-import type { Recipient } from './recipients.ts';
+import type { Recipient } from './recipient-row.ts';
+import { Recipients } from './recipients.ts';
 import { acceptNext } from './testing/offer-steps.ts';
 
 /** Opens a sender that says in its offers whatever the test likes, and a teacher who receives them. */
@@ -26,12 +27,14 @@ async function liar(t: TestContext, key: MemberKey | null) {
     return room.path(name);
   };
   const offer = (said: OfferedContent, carrier?: PrivateSender) => {
-    const recipients = offers.offer(said, ['teacher'], carrier);
-    return (state: Recipient['state']) =>
-      waitFor(state, () => recipients.at(performance.now()).find((each) => each.state === state));
+    const recipients = new Recipients(['teacher'], sender.peer.scope);
+    offers.offer(said, recipients, carrier);
+    return (state: Recipient['state']) => waitFor(state, () => recipients.rows.find((each) => each.state === state));
   };
   return { room, sender, teacher, write, offer };
 }
+
+const termsFor = () => ({ mode: 'plain' });
 
 describe('What the user has accepted is what arrives', { concurrency: true }, () => {
   for (const verb of ['share', 'send']) {
@@ -43,7 +46,7 @@ describe('What the user has accepted is what arrives', { concurrency: true }, ()
       const { content } = await sender.peer.paths.share(write('setup.run'), { sentBy });
       const accepted = async (name: string, size: number) => {
         const carrier = sentBy
-          ? new PrivateSender({ peer: sender.peer, key: null, content, to: ['teacher'] })
+          ? new PrivateSender({ peer: sender.peer, key: null, content, to: ['teacher'], termsFor })
           : undefined;
         const reported = offer({ infoHash: content.infoHash, name, size }, carrier);
         const { id } = await waitFor('the offer', () =>
@@ -101,7 +104,9 @@ describe('An offer of a private content is answered like one of an unknown conte
       const { content } = await sender.peer.paths.share(write('decoy'), { sentBy: 'sender' });
       for (const isSent of [false, true]) {
         const answers = [randomBytes(20), ...secrets.map(({ infoHash }) => infoHash)].map(async (infoHash) => {
-          const carrier = isSent ? new PrivateSender({ peer: sender.peer, key, content, to: ['teacher'] }) : undefined;
+          const carrier = isSent
+            ? new PrivateSender({ peer: sender.peer, key, content, to: ['teacher'], termsFor })
+            : undefined;
           const { bytesDone, reason } = await offer(
             { infoHash, name: 'x', size: 1 },
             carrier,

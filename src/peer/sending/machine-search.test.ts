@@ -22,7 +22,7 @@ async function roomOf(t: TestContext, machines: number): Promise<TestRoom> {
 /** Returns the machines that the delivery waits for after this time; undefined if it still expects others. */
 async function foundAfter(ms: number, { lan }: TestRoom, recipients: Recipients): Promise<string[] | undefined> {
   await lan.pass(ms);
-  return recipients.isSearchComplete() ? recipients.at(lan.clock.now()).map(({ name }) => name) : undefined;
+  return recipients.isSearchComplete ? recipients.rows.map(({ name }) => name) : undefined;
 }
 
 async function multicastsToFind(machines: number, room: TestRoom, seenFile?: string): Promise<number> {
@@ -94,7 +94,7 @@ for (const member of [undefined, '0123456789abcdef']) {
     await room.machine(2, { ...peer, meetings: [{ ...peer.meetings[0], member }] });
     const recipients = (await room.sender()).offer('lab');
     assert.equal(await foundAfter(3_000, room, recipients), undefined);
-    assert.equal(recipients.at(room.lan.clock.now()).length, 2);
+    assert.equal(recipients.rows.length, 2);
   });
 }
 

@@ -1,3 +1,6 @@
+// A sender's sockets. The search calls machines in all possible ways, writes their answers into the table of machines,
+// and knows when all have answered. It also carries the offers and their reports.
+
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
@@ -8,10 +11,11 @@ import { MAX_MACHINES } from '../discovery/machine-ids.ts';
 import type { Seeking } from '../discovery/machines/meeting.ts';
 import type { Sockets } from '../discovery/network/network.ts';
 import type { RequestSocket } from '../discovery/network/request-socket.ts';
+import { type KnownMachine, MachineTable, type MachineTableOptions } from './machine-table.ts';
 import { keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
 import { type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
-import { isAll } from './silent-targets.ts';
-import { answersTo, isAddress, isSameAddress, sentAs } from './targets.ts';
+import { circleOf, SeenMachines } from './seen-machines.ts';
+import { answersTo, isAddress, isAll, sentAs } from './targets.ts';
 
 /** The first ticks all ask who is there, unless that is known. Later, only one in EVERY_TICKS does. */
 const EAGER_TICKS = 4;
@@ -24,13 +28,12 @@ const ROUND_MS = 110;
 const ROUNDS = 8;
 /** A machine that no roster lists has this many rounds to show itself, which is more than an access point needs. */
 const LEAST_ROUNDS = 5;
-/** A machine that has not answered for this long is not listed. It is still called until it is forgotten. */
-const PRESENT_MS = 12_000;
+/** A mailbox that has not answered for this long is no longer called. */
 const FORGOTTEN_MS = 120_000;
 /** Calls per tick in answer to knocks and introductions, whose sources can be forged. */
 const MAX_MET = 1_000;
 
-export interface MachineSearchOptions {
+export interface MachineSearchOptions extends Pick<MachineTableOptions, 'tracker'> {
   /** The sockets close with it. */
   readonly scope: Scope;
   readonly discovery: Pick<Discovery, 'network' | 'meetings' | 'neighbours'>;
@@ -38,28 +41,19 @@ export interface MachineSearchOptions {
   readonly key: MemberKey | null;
   /** This peer's port for other peers. */
   readonly port: number;
+  /** The file of the machines that were seen before. Without it, none is missed. */
+  readonly seenFile?: string | undefined;
 }
 
 export interface SearchEvents {
   report(report: Report, host: string, reply: (offer: Offer) => void): void;
-  greeted(machine: FoundMachine): void;
-  /** A machine has answered for the first time, or has proven that it has the key. */
-  found(machine: FoundMachine): void;
-  /** `isComplete` has become true in the first second. Later, nothing is gained by hearing of it immediately. */
-  completed(): void;
+  /** A machine that reads this peer's offers can be reached in a new way. */
+  found(machine: KnownMachine): void;
 }
 
-/** A machine that has answered a call. */
-export interface FoundMachine {
-  readonly hello: Hello;
-  readonly mailbox: PeerEndpoint;
-  /** Whether it reads this peer's offers: both have the same key, or none. */
-  readonly accepts: boolean;
-  readonly heardAtMs: number;
-}
-
-/** A sender's side: finds the machines in all possible ways, and carries offers and reports. */
 export class MachineSearch {
+  /** It also emits when `isComplete` or `slownessMs` has changed. */
+  readonly table: MachineTable;
   readonly #options: MachineSearchOptions;
   readonly #scope: Scope;
   readonly #events: SearchEvents;
@@ -68,8 +62,8 @@ export class MachineSearch {
   readonly #run: Uint8Array;
   readonly #group: PeerEndpoint;
   readonly #sockets: Sockets<RequestSocket>;
-  /** By process. */
-  readonly #found = new Map<string, FoundMachine>();
+  /** The mailboxes that have answered lately, and are called again. */
+  readonly #regulars = new RecentMap<string, { mailbox: PeerEndpoint; heardAtMs: number }>(MAX_MACHINES);
   /** The mailboxes that were called in this round or tick. */
   readonly #met = new Set<string>();
   /** The mailboxes that have sent a hello in this search. */
@@ -82,6 +76,8 @@ export class MachineSearch {
   #seekings: readonly Seeking[] = [];
   #ticks = 0;
   #rounds = 0;
+  /** `isComplete` and `slownessMs`, as the table's listeners know them. */
+  #toldProgress = '';
   #repeating: Scope | undefined;
 
   constructor(options: MachineSearchOptions, events: SearchEvents) {
@@ -91,6 +87,11 @@ export class MachineSearch {
     this.#events = events;
     this.#seal = new OfferSeal(options.key);
     const { network } = options.discovery;
+    const { scope, key, seenFile, tracker } = options;
+    const circle = circleOf(network.settings.group, key);
+    const seen = seenFile === undefined ? undefined : new SeenMachines(seenFile, circle, scope);
+    this.table = new MachineTable({ clock: scope.clock, network, seen, tracker, hasKey: key !== null });
+    scope.defer(() => this.table.save());
     this.#group = offerGroup(network.settings.group);
     this.#sockets = network.askGroup(this.#group.host, (...received) => this.#receive(...received));
     this.#scope.defer(() => this.#sockets.close());
@@ -108,38 +109,20 @@ export class MachineSearch {
     await this.#sockets.refresh();
   }
 
-  /** The machines that answer. */
-  get present(): FoundMachine[] {
-    const now = this.#scope.clock.now();
-    return [...this.#found.values()].filter(({ heardAtMs }) => now - heardAtMs < PRESENT_MS);
-  }
-
   /** Milliseconds that the slowest way needs to reach all machines. */
   get slownessMs(): number {
     return Math.max(0, ...this.#seekings.map(({ slownessMs }) => slownessMs));
   }
 
-  /** True if every machine that is there has answered since `hurry`. In many networks, nobody can tell. */
+  /** True if every machine that is there has answered since `begin`. In many networks, nobody can tell. */
   get isComplete(): boolean {
+    return this.#isCovered && !this.table.remembersTracker;
+  }
+
+  get #isCovered(): boolean {
     if (this.#rounds < LEAST_ROUNDS || this.#awaited.size > 0) return false;
     const coverages = this.#seekings.map(({ coverage }) => coverage);
     return coverages.includes('complete') && !coverages.includes('open');
-  }
-
-  isOnLink(host: string): boolean {
-    return this.#options.discovery.network.isOnLink(host);
-  }
-
-  /** Returns whether a target includes the machine. */
-  includes({ hello, mailbox }: FoundMachine, target: string): boolean {
-    if (!isAddress(target)) return answersTo(hello, target);
-    if (isSameAddress(mailbox.host, target)) return true;
-    return this.isUnique(target) && hello.addresses.some((address) => isSameAddress(address, target));
-  }
-
-  /** Outside this network, many machines have the same address, such as that of a bridge for containers. */
-  isUnique(address: string): boolean {
-    return this.isOnLink(address) && !this.#options.discovery.network.isOwnAddress(address);
   }
 
   /** Returns whether a target means this machine. On loopback, its other peers can be sent to. */
@@ -150,18 +133,29 @@ export class MachineSearch {
     return answersTo({ name: network.machine.hostname(), labels: ['localhost'] }, sentAs(target));
   }
 
+  /** Begins a new search, for which earlier answers do not count. @param addresses as for `tick` */
+  begin(addresses: Iterable<string>): void {
+    const { network } = this.#options.discovery;
+    this.table.recall();
+    this.#reset();
+    this.tick(addresses);
+    // A call opens this machine's firewall for the knock, so that the other one need not answer to the whole group.
+    this.callAt(this.table.absent.map(({ host }) => host).filter((host) => network.isOnLink(host)));
+  }
+
   /** Call this every second while machines are wanted. @param addresses of machines to call in any case */
   tick(addresses: Iterable<string>): void {
     this.#met.clear();
     this.#calls = 0;
+    this.#tellProgress();
     const ticks = this.#ticks++;
     const isDue = ticks % EVERY_TICKS === 0;
     const isEager = ticks < EAGER_TICKS;
     if (isDue || isEager) this.callAt(addresses);
-    if (!isDue && (!isEager || this.isComplete)) return;
-    for (const [process, { mailbox, heardAtMs }] of this.#found) {
-      if (this.#scope.clock.now() - heardAtMs > FORGOTTEN_MS) this.#found.delete(process);
-      else if (isDue || !this.#greeters.has(formatEndpoint(mailbox))) this.#meet(mailbox);
+    if (!isDue && (!isEager || this.#isCovered)) return;
+    for (const [name, { mailbox, heardAtMs }] of this.#regulars) {
+      if (this.#scope.clock.now() - heardAtMs > FORGOTTEN_MS) this.#regulars.delete(name);
+      else if (isDue || !this.#greeters.has(name)) this.#meet(mailbox);
     }
     if (isEager) for (const mailbox of this.#awaited.values()) this.#meet(mailbox);
     this.#toGroup(this.#call());
@@ -178,7 +172,7 @@ export class MachineSearch {
   }
 
   /** Lets the next tick begin a new search. */
-  hurry(): void {
+  #reset(): void {
     this.#ticks = 0;
     this.#rounds = 0;
     this.#greeters.clear();
@@ -188,13 +182,13 @@ export class MachineSearch {
 
   /** Leaves the meetings until the next tick. */
   rest(): void {
-    this.hurry();
+    this.#reset();
     for (const seeking of this.#seekings) seeking.rest();
   }
 
-  /** @param to one machine; by default the multicast group, which machines of release 0.2.0 hear too */
-  send(offer: Offer, to?: FoundMachine): void {
-    if (to) this.#mailbox?.send(this.#seal.seal(offer), to.mailbox);
+  /** @param to a mailbox; by default the multicast group, which machines of release 0.2.0 hear too */
+  send(offer: Offer, to?: PeerEndpoint): void {
+    if (to) this.#mailbox?.send(this.#seal.seal(offer), to);
     else this.#toGroup(this.#seal.seal(offer));
   }
 
@@ -205,12 +199,20 @@ export class MachineSearch {
       await afterInput(scope.clock);
       if (scope.isClosed) return;
       this.#rounds++;
-      if (this.isComplete) return this.#events.completed();
+      this.#tellProgress();
+      if (this.#isCovered) return;
       this.#met.clear();
       // Releases up to 0.4.0 knock at each of these.
       if (this.#rounds < LEAST_ROUNDS) this.#toGroup(this.#call());
       for (const seeking of this.#seekings) seeking.askAgain?.();
     }
+  }
+
+  #tellProgress(): void {
+    const progress = `${this.isComplete} ${this.slownessMs}`;
+    if (progress === this.#toldProgress) return;
+    this.#toldProgress = progress;
+    this.table.changes.emit(undefined);
   }
 
   #toGroup(datagram: Uint8Array): void {
@@ -224,7 +226,7 @@ export class MachineSearch {
   /** @param hasKnocked true if an earlier call may have met a firewall that is open now */
   #meet(mailbox: PeerEndpoint, hasKnocked = false): void {
     const key = `${formatEndpoint(mailbox)} ${hasKnocked}`;
-    if (this.#met.has(key) || this.#calls >= MAX_MET + this.#found.size) return;
+    if (this.#met.has(key) || this.#calls >= MAX_MET + this.#regulars.size) return;
     this.#calls++;
     this.#met.add(key);
     this.#mailbox?.send(this.#call(), mailbox);
@@ -258,28 +260,29 @@ export class MachineSearch {
 
   #greeted(hello: Hello, mailbox: PeerEndpoint, accepts: boolean): void {
     if (Buffer.compare(hello.run, this.#run) !== 0) return;
-    const process = Buffer.from(hello.instance).toString('hex');
-    const known = this.#found.get(process);
-    const heardAtMs = this.#scope.clock.now();
-    if (known ? known.accepts && !accepts : this.#found.size >= MAX_MACHINES) return;
     if (!accepts && this.#hasSameKey(hello)) return;
-    this.#greeters.set(formatEndpoint(mailbox), true);
-    this.#awaited.delete(formatEndpoint(mailbox));
+    const { clock, logger } = this.#scope;
+    const name = formatEndpoint(mailbox);
+    const process = Buffer.from(hello.instance).toString('hex');
     const member = hello.member && Buffer.from(hello.member).toString('hex');
+    this.#greeters.set(name, true);
+    this.#awaited.delete(name);
     for (const seeking of this.#seekings) seeking.greeted?.(process, member);
-    // A machine with several addresses keeps the one that works.
-    const isElsewhere = known !== undefined && known.mailbox.host !== mailbox.host;
-    if (isElsewhere && known.accepts === accepts && heardAtMs - known.heardAtMs < PRESENT_MS / 2) return;
-    // The port is that of a new process now.
-    for (const [other, each] of known ? [] : this.#found) {
-      const isReplaced = each.mailbox.host === mailbox.host && each.mailbox.port === mailbox.port;
-      if (isReplaced && (accepts || !each.accepts)) this.#found.delete(other);
-    }
-    const machine = { hello, mailbox, accepts, heardAtMs };
-    this.#found.set(process, machine);
-    this.#events.greeted(machine);
-    if (known?.accepts === accepts) return;
-    this.#scope.logger.debug({ machine: hello.name, host: mailbox.host, accepts }, 'found a machine');
+    const { before, machine } = this.table.greeted(hello, mailbox, accepts) ?? {};
+    if (!machine) return;
+    // Strangers must not push out the machines that have the key.
+    const hasRoom = accepts || this.#regulars.size < MAX_MACHINES;
+    if (hasRoom) this.#regulars.set(name, { mailbox, heardAtMs: clock.now() });
+    if (machine === before) return;
+    logger.debug({ machine: hello.name, host: mailbox.host, accepts }, 'found a machine');
+    if (!accepts) return;
+    if (before?.contact) this.#checkRestart(before.contact.mailbox, mailbox);
     this.#events.found(machine);
+  }
+
+  /** A second clone behind one address looks like a restart of the first, until the first answers again. */
+  #checkRestart(former: PeerEndpoint, present: PeerEndpoint): void {
+    if (former.host !== present.host || former.port === present.port) return;
+    if (this.#greeters.delete(formatEndpoint(former))) this.#heardOf(former);
   }
 }

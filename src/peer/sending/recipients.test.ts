@@ -1,121 +1,174 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+import { testScope } from '../../runtime/testing/test-scope.ts';
 import { STALL_MS } from '../content/stall.ts';
-import type { Report } from './offer-messages.ts';
+import { MAX_MACHINES } from '../discovery/machine-ids.ts';
+import { MachineTable, SILENT_MS } from './machine-table.ts';
 import { decodeMessage, encodeMessage } from './offer-messages.ts';
-import { MAX_RECIPIENTS, Recipients, SILENT_MS } from './recipients.ts';
-import { ANSWERED_MS, GROUP_ANSWERED_MS, type KnownMachine } from './silent-targets.ts';
+import { Recipients } from './recipients.ts';
+import { ANSWERED_MS, GROUP_ANSWERED_MS } from './silent-targets.ts';
 
-const report = (name: string, told: Partial<Report> = {}): Report => ({
-  kind: 'report',
-  infoHash: new Uint8Array(20),
-  run: new Uint8Array(8),
-  challenge: new Uint8Array(8),
-  machine: Buffer.from(name.padEnd(8)),
+const [A, B, C] = ['192.0.2.1', '192.0.2.2', '192.0.2.3'];
+const GONE_MS = 13_000;
+const DONE = { state: 'done' };
+const token = (text) => Buffer.from(text.padEnd(8).slice(-8));
+const seenAt = (host, name = 'pc') => ({
+  machine: token(name).toString('hex'),
   name,
-  calledAs: 'all',
-  state: 'downloading',
-  bytesDone: 0,
-  bytesPerSecond: 5,
-  ...told,
+  host,
+  labels: ['lab'],
+  seenAt: 0,
 });
-const states = (recipients: Recipients, nowMs: number) =>
-  recipients.at(nowMs).map(({ name, state }) => `${name} ${state}`);
+const owedAt = (host, outcome?) => ({ ...seenAt(host), targets: ['lab'], outcome });
 
-test('names are silent until a machine answers to them', () => {
-  const recipients = new Recipients(['lab-a', 'pc-9']);
-  assert.deepEqual(states(recipients, 0), ['lab-a silent', 'pc-9 silent']);
-  recipients.heard(report('pc-1', { calledAs: 'lab-a' }), '192.0.2.1', 0);
-  recipients.heard(report('pc-10', { calledAs: 'lab-a' }), '192.0.2.10', 0);
-  assert.deepEqual(states(recipients, 0), ['pc-1 downloading', 'pc-9 silent', 'pc-10 downloading']);
+/** A delivery and its table. Machines of one name are clones, and each address has a process of its own. */
+function deliveryTo(t, targets, { remembered = [], ...options } = {}) {
+  const { scope, clock } = testScope(t);
+  const network = { isOnLink: () => true, isOwnAddress: () => false };
+  const seen = { read: () => remembered, add: () => false, moved() {} };
+  const table = new MachineTable({ clock, network, seen, hasKey: true });
+  const to = targets.split(',');
+  const begin = () => {
+    const recipients = new Recipients(to, scope, options);
+    table.recall();
+    recipients.beginRun({ table, isComplete: false, slownessMs: 0, isOwn: () => false });
+    return recipients;
+  };
+  const recipients = begin();
+  const claim = (name, host) => ({ name, machine: token(name), instance: token(host), run: token('') });
+  return {
+    clock,
+    recipients,
+    begin,
+    states: () => recipients.rows.map(({ state }) => state).sort(),
+    lines: () => recipients.rows.map(({ name, state }) => `${name} ${state}`),
+    hello(name, host, { accepts = true, ...told } = {}) {
+      const hello = { ...claim(name, host), labels: ['lab'], addresses: [], version: '0.5.0', hasKey: true, ...told };
+      return table.greeted(hello, { host, port: 7070 }, accepts)?.machine.id;
+    },
+    report(name, host, told = {}) {
+      const about = { kind: 'report', infoHash: new Uint8Array(20), challenge: token(host), calledAs: to[0] };
+      const report = { ...about, ...claim(name, host), state: 'downloading', bytesDone: 0, bytesPerSecond: 0, ...told };
+      return recipients.heard(decodeMessage(encodeMessage(report)), host);
+    },
+    pass(ms) {
+      clock.tick(ms);
+      table.expire();
+    },
+  };
+}
+
+test('names are silent until a machine answers to them', (t) => {
+  const { report, lines } = deliveryTo(t, 'lab-a,pc-9');
+  assert.deepEqual(lines(), ['lab-a silent', 'pc-9 silent']);
+  report('pc-1', A);
+  report('pc-10', B);
+  assert.deepEqual(lines(), ['pc-1 downloading', 'pc-9 silent', 'pc-10 downloading']);
 });
 
-test('a machine that stops reporting becomes silent, unless it is complete', () => {
-  const recipients = new Recipients(['all']);
-  recipients.heard(report('a'), '192.0.2.1', 0);
-  recipients.heard(report('b', { state: 'done' }), '192.0.2.2', 0);
-  assert.deepEqual(states(recipients, SILENT_MS), ['a downloading', 'b done']);
-  assert.deepEqual(states(recipients, SILENT_MS + 1), ['a silent', 'b done']);
-  recipients.heard(report('a', { state: 'done' }), '192.0.2.1', SILENT_MS + 2);
-  assert.deepEqual(states(recipients, SILENT_MS + 2), ['a done', 'b done']);
+test('a machine that stops reporting becomes silent, unless it is complete', (t) => {
+  const { report, lines, pass } = deliveryTo(t, 'all');
+  report('a', A);
+  report('b', B, DONE);
+  pass(SILENT_MS);
+  assert.deepEqual(lines(), ['a downloading', 'b done']);
+  pass(1);
+  assert.deepEqual(lines(), ['a silent', 'b done']);
+  report('a', A, DONE);
+  assert.deepEqual(lines(), ['a done', 'b done']);
 });
 
-test('a flood of invented machines uses a limited amount of memory', () => {
-  const recipients = new Recipients(['all']);
-  for (let i = 0; i < MAX_RECIPIENTS + 10; i++) recipients.heard(report(String(i)), '192.0.2.1', 0);
-  assert.equal(recipients.at(0).length, MAX_RECIPIENTS);
+test('a flood of invented machines uses a limited amount of memory', (t) => {
+  const { report, recipients } = deliveryTo(t, 'all');
+  for (let i = 0; i < MAX_MACHINES + 10; i++) report(String(i), A);
+  assert.equal(recipients.rows.length, MAX_MACHINES);
 });
 
-test('one machine can answer to several targets, with or without .local', () => {
-  const recipients = new Recipients(['pc-1.local', 'lab-a', '192.0.2.1']);
-  recipients.heard(report('pc-1', { calledAs: 'pc-1', alsoCalled: ['lab-a', '192.0.2.1'] }), '192.0.2.1', 0);
-  assert.deepEqual(states(recipients, 0), ['pc-1 downloading']);
+test('one machine can answer to several targets, with or without .local', (t) => {
+  const { report, lines } = deliveryTo(t, `pc-1.local,lab-a,${A}`);
+  report('pc-1', A, { calledAs: 'pc-1', alsoCalled: ['lab-a', A] });
+  assert.deepEqual(lines(), ['pc-1 downloading']);
 });
 
-test('a known machine is missed if a target includes it', () => {
-  const machine = { id: 'x', name: 'pc-3', host: '192.0.2.3', labels: ['lab-a'], reason: 'seen', isExpected: true };
-  const missed = (to: string, isExpected = true) =>
-    new Recipients([to], { known: () => [{ ...machine, isExpected }] }).at(0).map((each) => [each.name, each.reason]);
-  for (const to of ['all', 'lab-a', 'PC-3.local']) assert.deepEqual(missed(to), [['pc-3', 'seen']], to);
-  assert.deepEqual(missed('lab-b'), [['lab-b', undefined]]);
-  assert.deepEqual(missed('all', false), []);
-  assert.deepEqual(missed('192.0.2.3', false), [['192.0.2.3', 'seen']]);
+test('a known machine is missed if a target includes it', (t) => {
+  const missed = (to) => {
+    const { rows } = deliveryTo(t, to, { remembered: [seenAt(C, 'pc-3')] }).recipients;
+    return rows.map(({ name, reason = '' }) => [name, reason.includes('last seen')]);
+  };
+  for (const to of ['all', 'lab', 'PC-3.local']) assert.deepEqual(missed(to), [['pc-3', true]], to);
+  assert.deepEqual(missed('lab-b'), [['lab-b', false]]);
+  assert.deepEqual(missed(C), [[C, true]]);
 });
 
-test('a machine with another key is named as left out, unless a silent target explains that already', () => {
-  const machine = { id: 'x', name: 'pc-3', host: '192.0.2.3', labels: ['lab-a'], reason: 'key', isExpected: false };
-  const leftOut = (to: string, answers: boolean) => {
-    const recipients = new Recipients([to], { known: () => [machine] });
-    if (answers) recipients.heard(report('pc-1', { calledAs: to }), '192.0.2.1', 0);
+test('a machine that reports for one content is owed the others, even if it leaves and cannot be saved', (t) => {
+  const { report, begin, pass } = deliveryTo(t, 'lab');
+  const second = begin();
+  const id = report('pc', A, DONE);
+  pass(GONE_MS);
+  assert.partialDeepStrictEqual(second.rows, [{ id, state: 'silent' }]);
+  assert.partialDeepStrictEqual(begin().rows, [{ name: 'pc', state: 'silent' }]);
+});
+
+test('a machine with another key is named as left out, unless a silent target explains that already', (t) => {
+  const leftOut = (to, answers) => {
+    const { hello, report, recipients } = deliveryTo(t, to);
+    hello('pc-3', C, { accepts: false });
+    if (answers) report('pc-1', A);
     return recipients.leftOut.map(({ name }) => name);
   };
-  for (const to of ['all', 'lab-a']) assert.deepEqual(leftOut(to, true), ['pc-3'], to);
+  for (const to of ['all', 'lab']) assert.deepEqual(leftOut(to, true), ['pc-3'], to);
   assert.deepEqual(leftOut('lab-b', true), []);
-  assert.deepEqual(leftOut('lab-a', false), []);
+  assert.deepEqual(leftOut('lab', false), []);
 });
 
-test('clones of release 0.2.0 are different machines, and what they had before is marked as unchecked', () => {
-  const recipients = new Recipients(['all']);
-  const second = { challenge: Buffer.from('another!') };
-  recipients.heard(report('lab', { state: 'done' }), '192.0.2.1', 0);
-  recipients.heard(report('lab', second), '192.0.2.2', 0);
-  recipients.heard(report('lab', { ...second, state: 'done' }), '192.0.2.2', 0);
+test('the plain hello of a machine with the same key counts for nothing, before or after the sealed one', (t) => {
+  const { hello, report, recipients } = deliveryTo(t, 'lab');
+  for (const accepts of [false, true, false]) hello('pc', A, { accepts });
+  report('pc', A);
+  assert.deepEqual([recipients.rows.length, recipients.leftOut], [1, []]);
+});
+
+test('clones of release 0.2.0 are different machines, and what they had before is marked as unchecked', (t) => {
+  const { report, recipients } = deliveryTo(t, 'all');
+  const old = { instance: undefined };
+  for (const content of ['x', 'y', 'x']) report('lab', A, { ...old, ...DONE, challenge: token(content) });
+  report('lab', B, old);
+  report('lab', B, { ...old, ...DONE });
   assert.deepEqual(
-    recipients.at(0).map(({ reason }) => reason !== undefined),
+    recipients.rows.map(({ reason }) => reason !== undefined),
     [true, false],
   );
 });
 
-const TEACHER = { id: 't', name: 'teacher.lab', host: '192.0.2.9', labels: ['room-7'], version: '0.4.0' };
-const WILLING = { ...TEACHER, reason: undefined, isExpected: true };
-const REFUSING = { ...TEACHER, reason: 'key', refuses: true, isExpected: false };
-const rowsOf = (to: string, known: KnownMachine[], atMs: number) =>
-  new Recipients([to], { known: () => known, searchedMs: (nowMs) => nowMs }).at(atMs);
+/** @param keys for each machine, whether it has the sender's key */
+function rowsOf(t, to, keys, atMs) {
+  const { hello, pass, recipients } = deliveryTo(t, to);
+  for (const [i, accepts] of keys.entries()) hello('teacher.lab', [A, B][i], { labels: ['room-7'], accepts });
+  pass(atMs);
+  return recipients.rows;
+}
 
-test('a wrong key is a mistake once the right machines have had time to answer', () => {
-  const mistakes = (to: string, atMs: number) => rowsOf(to, [REFUSING], atMs).flatMap(({ mistake }) => mistake ?? []);
-  for (const [to, ms] of [
-    ['teacher', ANSWERED_MS],
-    ['192.0.2.9', ANSWERED_MS],
-    ['room-7', GROUP_ANSWERED_MS],
-    ['all', GROUP_ANSWERED_MS],
-  ] as const) {
+test('a wrong key is a mistake once the right machines have had time to answer', (t) => {
+  const mistakes = (to, atMs) => rowsOf(t, to, [false], atMs).flatMap(({ mistake }) => mistake ?? []);
+  const times = { teacher: ANSWERED_MS, [A]: ANSWERED_MS, 'room-7': GROUP_ANSWERED_MS, all: GROUP_ANSWERED_MS };
+  for (const [to, ms] of Object.entries(times)) {
     assert.deepEqual([mistakes(to, ms - 1), mistakes(to, ms)], [[], ['key']], to);
-    assert.equal(rowsOf(to, [REFUSING], ANSWERED_MS)[0].reason, 'key');
+    assert.match(rowsOf(t, to, [false], ANSWERED_MS)[0].reason, /another key/);
   }
-  const mixed = rowsOf('room-7', [REFUSING, { ...WILLING, id: 'w' }], GROUP_ANSWERED_MS);
+  const mixed = rowsOf(t, 'room-7', [false, true], GROUP_ANSWERED_MS);
   assert.deepEqual(
-    mixed.map(({ id, mistake }) => [id, mistake]),
-    [['w', undefined]],
+    mixed.map(({ name, mistake }) => [name, mistake]),
+    [['teacher.lab', undefined]],
   );
 });
 
-test('an unknown target gets the nearest name, and firewalls are blamed only if nobody answers', () => {
-  const said = (to: string, known: KnownMachine[] = [WILLING]) => {
-    const [{ mistake = 'waits', reason }] = rowsOf(to, known, ANSWERED_MS);
+test('an unknown target gets the nearest name, and firewalls are blamed only if nobody answers', (t) => {
+  const said = (to, keys = [true]) => {
+    const [{ mistake = 'waits', reason }] = rowsOf(t, to, keys, ANSWERED_MS);
     return `${mistake}: ${reason}`;
   };
-  assert.equal(rowsOf('techer', [WILLING], ANSWERED_MS - 1)[0].reason, undefined);
+  assert.equal(rowsOf(t, 'techer', [true], ANSWERED_MS - 1)[0].reason, undefined);
   assert.match(said('techer.local'), /^name: .*did you mean "teacher"\?$/);
   assert.match(said('room7'), /^name: .*did you mean "room-7"\?$/);
   assert.match(said('room-8'), /^waits: .*did you mean "room-7"\?$/, 'its machines may be starting');
@@ -123,42 +176,134 @@ test('an unknown target gets the nearest name, and firewalls are blamed only if 
   assert.match(said('teacher', []), /^waits: .*firewall/);
 });
 
-/** Returns the stall of a machine that has reported each second until `lastMs`. */
-function stallAfter(lastMs: number, fieldsAt: (ms: number) => Partial<Report>, nowMs = lastMs) {
-  const recipients = new Recipients(['pc-1'], { offeredAt: { ms: 0, unixMs: 1e12 } });
+/** Returns the stall of a machine that has reported each second until `lastMs`. Its `since` counts from the offer. */
+function stallAfter(t, lastMs, fieldsAt, nowMs = lastMs) {
+  const { report, pass, clock, recipients } = deliveryTo(t, 'pc-1');
+  const offeredAt = clock.unixMs();
   for (let ms = 0; ms <= lastMs; ms += 1_000) {
-    const sent = report('pc-1', { calledAs: 'pc-1', bytesPerSecond: 0, ...fieldsAt(ms) });
-    recipients.heard(decodeMessage(encodeMessage(sent)) as Report, '192.0.2.1', ms);
+    pass(ms - clock.now());
+    report('pc-1', A, fieldsAt(ms));
   }
-  return recipients.at(nowMs)[0].stall;
+  pass(nowMs - clock.now());
+  const [{ stall }] = recipients.rows;
+  return stall && { ...stall, since: stall.since - offeredAt };
 }
 
-test('a machine without progress has a reason after ten seconds, whatever its release', () => {
-  const cases: [string, (ms: number) => Partial<Report>][] = [
+test('a machine without progress has a reason after ten seconds, whatever its release', (t) => {
+  const cases = [
     ['NOT_ACCEPTED', () => ({ state: 'asked' })],
     ['NO_PROGRESS', () => ({})],
     ['NO_PROGRESS', (ms) => ({ bytesDone: 7, bytesPerSecond: 20_000 - ms })],
     ['NEW_CODE', (ms) => (ms < STALL_MS ? { isProgressing: true } : { stallCode: 'NEW_CODE', reason: 'why' })],
   ];
   for (const [code, fieldsAt] of cases) {
-    assert.equal(stallAfter(STALL_MS - 1, fieldsAt), undefined);
-    assert.partialDeepStrictEqual(stallAfter(STALL_MS, fieldsAt), { code, since: 1e12 });
+    assert.equal(stallAfter(t, STALL_MS - 1, fieldsAt), undefined);
+    assert.partialDeepStrictEqual(stallAfter(t, STALL_MS, fieldsAt), { code, since: 0 });
   }
-  assert.equal(stallAfter(0, () => ({ stallCode: 'DISK', reason: 'why' }))?.message, 'why');
-  assert.match(stallAfter(0, () => ({}), STALL_MS)!.message, /stopped answering/);
-  assert.equal(new Recipients(['pc-1']).at(STALL_MS)[0].stall?.code, 'SILENT');
+  assert.equal(stallAfter(t, 0, () => ({ stallCode: 'DISK', reason: 'why' }))?.message, 'why');
+  assert.match(stallAfter(t, 0, () => ({}), STALL_MS).message, /stopped answering/);
+  assert.equal(rowsOf(t, 'pc-1', [], STALL_MS)[0].stall?.code, 'SILENT');
 });
 
-test('a slow, busy or finished machine has no stall', () => {
-  const cases: Partial<Report>[] = [
-    { bytesPerSecond: 5 },
-    { isProgressing: true },
-    { state: 'done' },
-    { state: 'paused' },
-  ];
-  for (const fields of cases)
+test('a slow, busy or finished machine has no stall', (t) => {
+  for (const fields of [{ bytesPerSecond: 5 }, { isProgressing: true }, DONE, { state: 'paused' }]) {
     assert.equal(
-      stallAfter(3 * STALL_MS, () => fields),
+      stallAfter(t, 3 * STALL_MS, () => fields),
       undefined,
     );
+  }
+});
+
+const stored = (t, machines = [], remembered = []) => deliveryTo(t, 'lab', { isStored: true, machines, remembered });
+
+test('a machine stays owed when the table forgets it, and keeps one line at a new address', (t) => {
+  const { report, states, pass } = stored(t);
+  report('pc', A);
+  pass(GONE_MS);
+  assert.deepEqual(states(), ['silent']);
+  report('pc', B, DONE);
+  assert.deepEqual(states(), ['done']);
+});
+
+test('a served machine stays served after a restart, at any of its addresses, and whatever it reports later', (t) => {
+  const { hello, report, states, recipients } = stored(t, [owedAt(A, DONE)]);
+  const id = hello('pc', 'fe80::1%eth0', { addresses: [A] });
+  report('pc', 'fe80::1%eth0', { state: 'paused' });
+  assert.deepEqual([states(), recipients.needsOffers(id)], [['done'], false]);
+});
+
+test('a served clone at a new address reports again, and never stands in for the one that lacks it', (t) => {
+  const { hello, report, states } = stored(t, [owedAt(B), owedAt(A, DONE)]);
+  hello('pc', C);
+  assert.deepEqual(states(), ['silent', 'silent']);
+  report('pc', C, DONE);
+  assert.deepEqual(states(), ['done', 'silent']);
+});
+
+test('a remembered clone is missed beside one that answers, also behind the same address', (t) => {
+  for (const host of [A, B]) {
+    const { report, states } = stored(t, [], [seenAt(A), seenAt(host)]);
+    report('pc', A, DONE);
+    assert.deepEqual(states(), ['done', 'silent']);
+  }
+});
+
+test('a remembered machine that returns without the label is owed nothing', (t) => {
+  const { hello, lines } = stored(t, [], [seenAt(A)]);
+  assert.deepEqual(lines(), ['pc silent']);
+  hello('pc', A, { labels: [] });
+  assert.deepEqual(lines(), ['lab silent']);
+});
+
+test('another machine that takes the address of a recipient gets nothing', (t) => {
+  const machines = [{ ...owedAt(A), targets: [A] }];
+  const { hello, lines, recipients } = deliveryTo(t, A, { isStored: true, machines });
+  hello('pc', B);
+  assert.deepEqual([recipients.needsOffers(hello('other', A)), lines()], [false, ['pc silent']]);
+});
+
+test('a machine that moves within seconds ends with one line, but a known clone replaces no other', (t) => {
+  const statesWith = (machines) => {
+    const { hello, report, states, pass } = stored(t, machines);
+    report('pc', A);
+    hello('pc', B);
+    report('pc', B, DONE);
+    assert.deepEqual(states(), ['done', 'downloading']);
+    pass(SILENT_MS + 1);
+    return states();
+  };
+  assert.deepEqual(statesWith([]), ['done']);
+  assert.deepEqual(statesWith([owedAt(A), owedAt(B)]), ['done', 'silent']);
+});
+
+test('the rows change only with an event or at the announced time, whatever the machines do', (t) => {
+  const { random } = testScope(t).scope;
+  const any = (choices) => choices[Math.floor(random.next() * choices.length)];
+  for (let round = 0; round < 100; round++) {
+    const options = { isStored: round % 2 === 0, remembered: [seenAt(A), seenAt(C, 'off')] };
+    const { hello, report, pass, clock, recipients } = deliveryTo(t, `lab,pcc,${B}`, options);
+    let shown = { rows: [], dueMs: 0 };
+    recipients.changes.on(() => {
+      shown.dueMs = 0;
+    });
+    for (let step = 0; step < 40; step++) {
+      const who = [any(['pc', 'other']), any([A, B])];
+      any([
+        () => hello(...who, any([{}, { accepts: false }, { labels: [] }])),
+        () => report(...who, any([{}, DONE, { state: 'asked' }, { bytesPerSecond: 5 }, { isProgressing: true }])),
+        () => pass(any([301, 1_103, 4_007])),
+      ])();
+      if (clock.now() >= shown.dueMs) shown = { rows: recipients.rows, dueMs: recipients.nextChangeMs };
+      assert.ok(isDeepStrictEqual(recipients.rows, shown.rows), `round ${round}, step ${step}`);
+    }
+  }
+});
+
+test('repeated hellos and reports are no news', (t) => {
+  const { hello, report, recipients } = stored(t);
+  for (const _ of [1, 2]) {
+    hello('pc', A);
+    report('pc', A, DONE);
+    recipients.changes.on(() => assert.fail('an event'));
+  }
 });

@@ -1,274 +1,350 @@
-import type { Logger } from '../../runtime/logger.ts';
+// A delivery's one map from machine to outcome. A machine gets its line when the table of machines shows that a target
+// includes it, present or absent. It keeps the line while it is off, restarts or changes its address, and through all
+// runs of the delivery. Commands, lists and pages show the rows of this map.
+
+import { isDeepStrictEqual } from 'node:util';
+import { Emitter } from '../../runtime/emitter.ts';
+import type { Environment } from '../../runtime/scope.ts';
 import { compareNames } from '../../runtime/text/name-order.ts';
+import { firstAfter } from '../../runtime/wakeup.ts';
 import { STALL_MS } from '../content/stall.ts';
-import { MachineIds } from '../discovery/machine-ids.ts';
-import { type Report, type ReportState, TOKEN_BYTES } from './offer-messages.ts';
-import { progressedAtMs, type RecipientStall, reportedStall, silentStall } from './recipient-stall.ts';
+import {
+  absentIdOf,
+  absentOf,
+  isAbsentId,
+  isAmong,
+  isAt,
+  type Likeness,
+  MAX_MACHINES,
+  pairUp,
+} from '../discovery/machine-ids.ts';
+import type { MachineSearch } from './machine-search.ts';
+import type { KnownMachine, MachineTable } from './machine-table.ts';
+import type { Report } from './offer-messages.ts';
+import {
+  deadlinesOf,
+  type FinalOutcome,
+  finalOutcomeOf,
+  type LastReport,
+  lastReport,
+  progressOf,
+  type Recipient,
+  UNHEARD,
+} from './recipient-row.ts';
+import { silentStall } from './recipient-stall.ts';
 import {
   ANSWERED_MS,
-  includes,
-  isAll,
-  type KnownMachine,
-  OWN_MACHINE,
+  explainTarget,
+  GROUP_ANSWERED_MS,
   type Silence,
   silenceOf,
-  unknownTarget,
+  whyNoFollower,
 } from './silent-targets.ts';
-import { answersTo, isAddress, isSameAddress, sentAs } from './targets.ts';
+import { isAddress, isAll, sentAs } from './targets.ts';
 
-/** A machine that was offered a content. */
-export interface Recipient extends Pick<Silence, 'mistake'> {
-  /** Distinguishes machines of the same name, and several peers on one machine. */
-  readonly id: string;
-  /** The machine's name. If nothing has answered yet, the name that the user gave. */
-  readonly name: string;
-  /** Its address; undefined until it answers. */
-  readonly host: string | undefined;
-  /** `silent`: no report for a while, or none yet. */
-  readonly state: ReportState | 'silent';
-  readonly bytesDone: number;
-  readonly bytesPerSecond: number;
-  /** Why it does not continue. For a complete one, why that is not certain. */
-  readonly reason: string | undefined;
-  /** Set after STALL_MS without progress, unless it is complete, paused or has declined. */
-  readonly stall?: RecipientStall;
-  /** For both users to compare, if the content is private and there is no key. */
-  readonly code?: string;
-  readonly replaced?: { readonly folder: string; readonly files: number };
-  /** See `MachineStatus`. */
-  readonly savedAs?: string;
-  readonly isBeside?: boolean;
-  readonly edits?: { readonly kept: number; readonly setAside: number };
-}
-
-/** What identifies the machine behind an id. */
-export interface Sighting {
-  readonly id: string;
-  /** The identity that it claims, which its clones share. */
-  readonly machine: string;
-  readonly name: string;
-  readonly host: string;
-  readonly addresses: readonly string[];
+/** A machine that is owed a delivery, as it is stored. */
+export interface OwedMachine extends Likeness {
   /** The targets that include it, as the user gave them. */
   readonly targets: readonly string[];
-  /** `gone`: it has reported in this run, and is silent now. `remembered`: only an earlier search has found it. */
-  readonly presence: 'there' | 'gone' | 'remembered';
-  /** True if it answers calls. Release 0.2.0 only reports. */
-  readonly isListed: boolean;
+  readonly outcome?: FinalOutcome | undefined;
 }
 
 export interface RecipientsOptions {
-  /** Shared by all contents, so that a machine has the same id in each. */
-  readonly ids?: MachineIds;
-  readonly known?: () => readonly KnownMachine[];
-  /** Returns how long even the slowest way has carried the offer. */
-  readonly searchedMs?: (nowMs: number) => number;
-  readonly isSearchComplete?: () => boolean;
-  /** See `MachineSearch`. */
-  readonly isUnique?: (address: string) => boolean;
-  /** Returns whether a target is a name or an address of the sender. */
-  readonly isOwn?: (target: string) => boolean;
-  /** When the content was offered: on the clock of `nowMs`, and as Unix time. */
-  readonly offeredAt?: { readonly ms: number; readonly unixMs: number };
-  readonly logger?: Logger;
+  /** The lines of earlier runs. */
+  readonly machines?: readonly OwedMachine[];
+  /** A stored delivery may wait for days, so it leaves served machines alone. */
+  readonly isStored?: boolean;
+  /** No machine gets an offer from this Unix time on, even if the sender has slept through it. */
+  readonly until?: number | null;
+  /** Followers keep reporting, and are done only while they follow. */
+  readonly isFollowed?: boolean;
+  /** Returns whether a machine that these targets include may get a line. By default, all may. */
+  readonly isWelcome?: (machine: Likeness, targets: readonly string[]) => boolean;
 }
 
-/** A machine that reported nothing for this long counts as silent. It reports every second. */
-export const SILENT_MS = 5_000;
-/** Anybody on the network can claim to be a machine. */
-export const MAX_RECIPIENTS = 4_096;
+type Search = Pick<MachineSearch, 'table' | 'isComplete' | 'slownessMs' | 'isOwn'>;
 
-const UNCHECKED = 'its release does not check whether the files are still there';
-const SILENT = { host: undefined, state: 'silent', bytesDone: 0, bytesPerSecond: 0 } as const;
-
-interface Answered {
-  readonly recipient: Recipient;
-  readonly report: Report;
-  readonly atMs: number;
-  readonly progressedAtMs: number;
+interface Line extends Likeness {
+  readonly id: string;
+  host: string;
+  targets: readonly string[];
+  outcome?: FinalOutcome | undefined;
+  /** Only from the present run. */
+  last?: LastReport | undefined;
+  /** True if no machine was expected for it, so that it may be a second line of a known one. */
+  isUnexpected?: boolean;
 }
 
-/** The machines that should download one content, and how far they are. */
+interface Run {
+  readonly search: Search;
+  readonly begunAtMs: number;
+  /** The Unix time at which the clock was 0. */
+  readonly epochMs: number;
+  readonly stopListening: () => void;
+}
+
 export class Recipients {
-  /** Returns true if no further machine is expected to answer. */
-  readonly isSearchComplete: () => boolean;
-  readonly #logger: Logger | undefined;
-  readonly #offeredAt: NonNullable<RecipientsOptions['offeredAt']>;
-  readonly #isOwn: (target: string) => boolean;
-  readonly #isUnique: (address: string) => boolean;
-  readonly #to: readonly string[];
-  readonly #ids: MachineIds;
-  /** Release 0.2.0 does not name its process. Its challenge serves instead, which differs for each content. */
-  readonly #oldIds = new MachineIds();
-  readonly #known: () => readonly KnownMachine[];
-  readonly #searchedMs: (nowMs: number) => number;
-  readonly #answered = new Map<string, Answered>();
-  /** The targets that no machine has answered to. */
-  readonly #unanswered: Set<string>;
+  /** Emits when `rows` has changed, except by time: see `nextChangeMs`. The event is true if a wait may be over. */
+  readonly changes = new Emitter<boolean>();
+  /** Names of machines, labels, addresses, or `all`. */
+  readonly to: readonly string[];
+  readonly isStored: boolean;
+  readonly #environment: Environment;
+  readonly #options: RecipientsOptions;
+  readonly #isDoneFinal: boolean;
+  /** The targets, by the form in which reports repeat them. */
+  readonly #bySent: ReadonlyMap<string, string[]>;
+  /** By the id of the machine in the table. */
+  readonly #lines = new Map<string, Line>();
+  #run: Run | undefined;
+  /** True if the table has changed since `#reviewAbsent`. That looks at all lines, so it waits for a reader. */
+  #needsReview = false;
 
-  /** @param to names of machines, labels, addresses, or ALL_MACHINES */
-  constructor(to: readonly string[], options: RecipientsOptions = {}) {
-    const { ids = new MachineIds(), known = () => [], searchedMs = () => 0, offeredAt, logger } = options;
-    this.isSearchComplete = options.isSearchComplete ?? (() => false);
-    this.#logger = logger;
-    this.#offeredAt = offeredAt ?? { ms: 0, unixMs: 0 };
-    this.#to = to;
-    this.#isUnique = options.isUnique ?? (() => false);
-    this.#isOwn = options.isOwn ?? (() => false);
-    this.#ids = ids;
-    this.#known = known;
-    this.#searchedMs = searchedMs;
-    this.#unanswered = new Set(to.filter((target) => !isAll(target)));
+  constructor(to: readonly string[], environment: Environment, options: RecipientsOptions = {}) {
+    this.to = [...new Set(to)];
+    this.isStored = options.isStored === true;
+    this.#environment = environment;
+    this.#options = options;
+    this.#isDoneFinal = this.isStored && !options.isFollowed;
+    this.#bySent = Map.groupBy(this.to, sentAs);
+    for (const machine of options.machines ?? []) this.#addAbsent(machine);
+  }
+
+  /** One row for each machine, and for each target that includes none. By name. */
+  get rows(): Recipient[] {
+    this.#reviewAbsent();
+    const nowMs = this.#environment.clock.now();
+    const table = this.#run?.search.table;
+    const absent = new Map(table?.absent.map((machine) => [machine.id, machine]));
+    const searchedMs = nowMs - this.#searchedSinceMs;
+    const machines = Array.from(this.#lines.values(), (line) => {
+      if (line.outcome || line.last) return this.#reportedRow(line, nowMs);
+      const machine = table?.get(line.id) ?? absent.get(absentIdOf(line));
+      const reason = this.#options.isFollowed ? whyNoFollower(machine) : undefined;
+      const silence = reason ? { reason } : machine && silenceOf(line.targets[0], [machine], searchedMs);
+      return this.#unheardRow(line.id, line.name, silence, nowMs);
+    });
+    const targets = this.#unanswered(searchedMs).map((target) => {
+      const silence = this.#run && explainTarget(target, this.#run.search, searchedMs);
+      return this.#unheardRow(target, target, silence, nowMs);
+    });
+    return [...machines, ...targets].sort((a, b) => compareNames(a.name, b.name));
+  }
+
+  /** When `rows` may next change without an event, because a machine has been silent for too long. */
+  get nextChangeMs(): number {
+    if (!this.#run) return Number.POSITIVE_INFINITY;
+    const sinceMs = this.#searchedSinceMs;
+    const ofRun = [sinceMs + ANSWERED_MS, sinceMs + GROUP_ANSWERED_MS, this.#run.begunAtMs + STALL_MS];
+    const ofLines = this.#lines.values().flatMap(({ last, outcome }) => (last && !outcome ? deadlinesOf(last) : []));
+    const justAfter = [...ofRun, ...ofLines].map((ms) => ms + 1);
+    return firstAfter(this.#environment.clock.now(), justAfter);
+  }
+
+  /** The lines, for the stored record. */
+  get owed(): OwedMachine[] {
+    this.#reviewAbsent();
+    const lines = [...this.#lines.values()];
+    return lines.map(({ machine, name, host, targets, outcome }) => ({ machine, name, host, targets, outcome }));
+  }
+
+  /** True if no further machine is expected to answer. */
+  get isSearchComplete(): boolean {
+    return this.#run?.search.isComplete ?? true;
   }
 
   /** The number of machines that have answered and are still at work, or wait for their users. */
   get unfinished(): number {
-    const isUnfinished = ({ report }: Answered) => report.state === 'asked' || report.state === 'downloading';
-    return this.#answered.values().reduce((count, each) => count + Number(isUnfinished(each)), 0);
+    const isUnfinished = ({ last }: Line) => last?.report.state === 'asked' || last?.report.state === 'downloading';
+    return this.#lines.values().reduce((count, line) => count + Number(isUnfinished(line)), 0);
   }
 
-  /** @returns the machine's id; undefined if there are too many machines */
-  heard(report: Report, host: string, nowMs: number, code?: string): string | undefined {
-    const { machine, instance, challenge, name, state, bytesDone, bytesPerSecond, calledAs, alsoCalled = [] } = report;
-    const id = instance ? this.#ids.of(machine, instance, host) : this.#oldIds.of(machine, challenge, host);
-    const before = id === undefined ? undefined : this.#answered.get(id)?.recipient;
-    if (id === undefined || (!before && this.#answered.size >= MAX_RECIPIENTS)) return undefined;
-    const isUnchecked = !instance && state === 'done' && (!before || before.reason === UNCHECKED);
-    const reason = isUnchecked ? UNCHECKED : report.reason;
-    const recipient = {
-      id,
-      name,
-      host,
-      state,
-      bytesDone,
-      bytesPerSecond,
-      reason,
-      ...(code && { code }),
-      ...arrivalIn(report),
-    };
-    if (state !== before?.state) this.#logger?.debug({ machine: name, host, reason }, `a recipient is ${state}`);
-    const progressMs = progressedAtMs(report, nowMs, this.#answered.get(id));
-    this.#answered.set(id, { recipient, report, atMs: nowMs, progressedAtMs: progressMs });
-    for (const target of this.#unanswered) {
-      if (sentAs(target) === calledAs || alsoCalled.includes(sentAs(target))) this.#unanswered.delete(target);
+  /** The machines that a target would include if they had the sender's key, unless `rows` explains that target. */
+  get leftOut(): KnownMachine[] {
+    const table = this.#run?.search.table;
+    if (!table?.refusing.length) return [];
+    const answered = new Set(this.#lines.values().flatMap(({ last, targets }) => (last ? targets : [])));
+    const names = [...answered].filter((target) => !isAddress(target));
+    return table.refusing.filter((machine) => names.some((target) => table.includes(machine, target)));
+  }
+
+  /** The targets that would reach a served machine in the group, unless a machine that answers no calls needs them. */
+  get sparedTargets(): Set<string> {
+    const spared = new Set<string>();
+    const needed = new Set<string>();
+    for (const { id, name, targets } of this.#lines.values()) {
+      const machine = this.#run?.search.table.get(id);
+      if (!this.needsOffers(id)) for (const target of [name, ...targets]) spared.add(sentAs(target));
+      else if (machine && !machine.contact) for (const target of targets) needed.add(sentAs(target));
     }
-    return id;
+    return spared.difference(needed);
   }
 
-  /**
-   * Returns the machines by name. Known ones that do not report are silent, and so is each target that nobody answers
-   * to.
-   */
-  at(nowMs: number): readonly Recipient[] {
-    const answered = [...this.#answered.values()].map((each) => this.#rowOf(each, nowMs));
-    const isStalled = nowMs - this.#offeredAt.ms >= STALL_MS;
-    const since = this.#offeredAt.unixMs;
-    const unheard = this.#unheard(nowMs).map((row) =>
-      isStalled ? { ...row, stall: { ...silentStall(false, row.reason), since } } : row,
-    );
-    return [...answered, ...unheard].sort((a, b) => compareNames(a.name, b.name));
+  get hasExpired(): boolean {
+    return this.#environment.clock.unixMs() >= (this.#options.until ?? Number.POSITIVE_INFINITY);
   }
 
-  /** Returns the machines that have reported, and all others that would read an offer. */
-  sightings(nowMs: number): Sighting[] {
-    const all = new Map<string, Sighting>();
-    const names = this.#to.filter((target) => !isAddress(target)).map((target) => ({ target, sent: sentAs(target) }));
-    const addressed = this.#to.filter(isAddress);
-    for (const known of this.#known().filter(({ isExpected }) => isExpected)) {
-      const { id, name, host, addresses = [] } = known;
-      const isListed = known.version !== undefined;
-      const targets = names.filter(({ sent }) => answersTo(known, sent)).map(({ target }) => target);
-      if (isListed) targets.push(...addressed.filter((target) => this.#isAt(known, target)));
-      const presence = isListed ? 'there' : 'remembered';
-      all.set(id, { id, machine: identityIn(id), name, host, addresses, targets, presence, isListed });
-    }
-    const bySent = Map.groupBy(this.#to, sentAs);
-    for (const [id, { recipient, report, atMs }] of this.#answered) {
-      const { addresses = [], isListed = false } = all.get(id) ?? {};
-      const called = [report.calledAs, ...(report.alsoCalled ?? [])];
-      const targets = called.flatMap((each) => bySent.get(each) ?? each);
-      const presence = isListed || nowMs - atMs <= SILENT_MS ? 'there' : 'gone';
-      const about = { id, machine: identityIn(id), name: recipient.name, host: recipient.host! };
-      all.set(id, { ...about, addresses, targets, presence, isListed });
-    }
-    return [...all.values()];
+  needsOffers(id: string): boolean {
+    const line = this.#lines.get(id);
+    if (!line || this.hasExpired) return false;
+    if (!line.outcome) return true;
+    return !(line.outcome.state === 'done' ? this.#isDoneFinal : this.isStored);
   }
 
-  /** See `MachineIds`. */
-  successorOf(id: string): string | undefined {
-    return this.#ids.successorOf(id);
-  }
-
-  #isAt({ host, addresses = [] }: KnownMachine, address: string): boolean {
-    return [host, ...(this.#isUnique(address) ? addresses : [])].some((each) => isSameAddress(each, address));
-  }
-
-  #rowOf({ recipient, report, atMs, progressedAtMs }: Answered, nowMs: number): Recipient {
-    // A machine that has the content may be switched off.
-    const isSilent = recipient.state !== 'done' && nowMs - atMs > SILENT_MS;
-    const row: Recipient = isSilent
-      ? { ...recipient, state: 'silent', bytesPerSecond: 0, reason: undefined }
-      : recipient;
-    if (progressedAtMs > nowMs - STALL_MS) return row;
-    const stall = isSilent ? silentStall(true) : reportedStall(report);
-    const since = Math.round(this.#offeredAt.unixMs + progressedAtMs - this.#offeredAt.ms);
-    return stall ? { ...row, stall: { ...stall, since } } : row;
-  }
-
-  /** Returns the rows of the machines and targets that have never reported. */
-  #unheard(nowMs: number): Recipient[] {
-    const rows: Recipient[] = [];
-    const known = this.#known();
-    const searchedMs = this.#searchedMs(nowMs);
-    const others = known.filter(({ id }) => !this.#answered.has(id));
-    const absent = others.flatMap((machine) => {
-      const target = machine.isExpected ? this.#to.find((each) => answersTo(machine, sentAs(each))) : undefined;
-      if (target === undefined) return [];
-      rows.push({ id: machine.id, name: machine.name, ...SILENT, ...silenceOf(target, [machine], searchedMs) });
-      return machine;
+  /** Follows the table of machines until `endRun`. */
+  beginRun(search: Search): void {
+    const { table } = search;
+    const { clock } = this.#environment;
+    const stopListening = table.changes.on((machine) => {
+      if (machine) this.#meet(table, [machine]);
+      this.#needsReview = true;
+      this.changes.emit(machine === undefined);
     });
-    const isLate = searchedMs >= ANSWERED_MS;
-    const isAnswered = this.#answered.size > 0 || known.some(({ version }) => version !== undefined);
-    // `all` needs a row only to say that every machine has another key.
-    const isEmpty = rows.length === 0 && this.#answered.size === 0;
-    const all = isLate && isEmpty && others.length > 0 ? this.#to.filter(isAll).slice(0, 1) : [];
-    for (const target of [...this.#unanswered, ...all]) {
-      if (absent.some((machine) => answersTo(machine, sentAs(target)))) continue;
-      const meant = others.filter((machine) => includes(target, machine));
-      const isUnknown = !known.some((machine) => includes(target, machine));
-      // A clone has the same name, so the search must have had its time.
-      const isOwn = (isLate || this.isSearchComplete()) && this.#isOwn(target);
-      const unknown = () => (isOwn ? OWN_MACHINE : isLate && unknownTarget(target, known, isAnswered));
-      const silence = meant.length > 0 ? silenceOf(target, meant, searchedMs) : isUnknown && unknown();
-      rows.push({ id: target, name: target, ...SILENT, reason: undefined, ...silence });
+    this.#run = { search, begunAtMs: clock.now(), epochMs: clock.unixMs() - clock.now(), stopListening };
+    this.#meet(table, table.present);
+    this.#needsReview = true;
+    this.#reviewAbsent();
+  }
+
+  /** Keeps only the final outcomes, because the rest would grow stale. */
+  endRun(): void {
+    this.#reviewAbsent();
+    this.#run?.stopListening();
+    this.#run = undefined;
+    for (const line of this.#lines.values()) line.last = undefined;
+  }
+
+  /** Takes a report of the present run. @returns the machine's id; undefined if it must not get the delivery */
+  heard(report: Report, host: string, code?: string): string | undefined {
+    const table = this.#run?.search.table;
+    const machine = table?.reported(report, host);
+    if (!table || !machine) return undefined;
+    const targets = [report.calledAs, ...(report.alsoCalled ?? [])].flatMap((each) => this.#bySent.get(each) ?? []);
+    const line = this.#admits(machine, targets) ? this.#lineFor(table, machine, targets) : undefined;
+    if (!line) return undefined;
+    const { clock, logger } = this.#environment;
+    const nowMs = clock.now();
+    const stateBefore = line.last?.report.state;
+    const rowBefore = line.last && this.#reportedRow(line, nowMs);
+    line.host = host;
+    line.last = lastReport(report, code, nowMs, line.last);
+    if (!this.#isDoneFinal || line.outcome?.state !== 'done') line.outcome = finalOutcomeOf(line.last);
+    const { name, state, reason } = report;
+    if (state !== stateBefore) logger.debug({ machine: name, host, reason }, `a recipient is ${state}`);
+    if (isDeepStrictEqual(rowBefore, this.#reportedRow(line, nowMs))) return line.id;
+    const isBehind = ({ id, last }: Line) => last?.report.state === stateBefore && !isAbsentId(id);
+    this.changes.emit(state !== stateBefore && !this.#lines.values().some(isBehind));
+    return line.id;
+  }
+
+  /** From this time on, even the slowest way has carried the offer. */
+  get #searchedSinceMs(): number {
+    return this.#run ? this.#run.begunAtMs + this.#run.search.slownessMs : Number.POSITIVE_INFINITY;
+  }
+
+  #meet(table: MachineTable, machines: readonly KnownMachine[]): void {
+    const met = machines.map((machine) => ({ machine, targets: this.#targetsOf(table, machine) }));
+    const admitted = met.filter(({ machine, targets }) => this.#admits(machine, targets));
+    for (const { machine, targets } of admitted) this.#lineFor(table, machine, targets);
+  }
+
+  #targetsOf(table: MachineTable, machine: KnownMachine): string[] {
+    return this.to.filter((target) => table.includes(machine, target));
+  }
+
+  #admits(machine: KnownMachine, targets: readonly string[]): boolean {
+    if (targets.length === 0) return false;
+    if (!this.#isDoneFinal || this.#lines.has(machine.id)) return true;
+    const lines = [...this.#lines.values()];
+    if (targets.every(isAddress)) {
+      // An address means the machine that had it first. Within days, DHCP may give it to another.
+      const owners = lines.filter((line) => line.targets.some((target) => targets.includes(target)));
+      if (owners.length > 0 && owners.every(({ name }) => name !== machine.name)) return false;
     }
-    return rows;
+    return (this.#options.isWelcome?.(machine, targets) ?? true) || isAmong(machine, lines);
   }
 
-  /**
-   * The machines that a target would include if they had the sender's key. `at` explains a target that nobody answers
-   * to.
-   */
-  get leftOut(): readonly KnownMachine[] {
-    const answered = this.#answered.size === 0 ? [] : this.#to.filter((target) => !this.#unanswered.has(target));
-    return this.#known().filter(
-      (machine) => !machine.isExpected && answered.some((target) => answersTo(machine, sentAs(target))),
+  /** Returns the line of a present machine: its own, that of its former self, or a new one. */
+  #lineFor(table: MachineTable, present: KnownMachine, targets: readonly string[]): Line | undefined {
+    const { id, machine, name, host } = present;
+    const own = this.#lines.get(id);
+    if (own) {
+      const added = targets.filter((target) => !own.targets.includes(target));
+      own.targets = [...own.targets, ...added];
+      if (added.length > 0) this.changes.emit(false);
+      return own;
+    }
+    const likeness = { machine, name, host, addresses: present.contact?.hello.addresses };
+    const former = this.#formerSelf(table, likeness);
+    if (former) this.#lines.delete(former.id);
+    else if (this.#lines.size >= MAX_MACHINES) return undefined;
+    // At a new address it may be a clone, so it must report again.
+    const isInDoubt = former?.outcome?.state === 'done' && !isAt(likeness, former.host);
+    const outcome = isInDoubt ? undefined : former?.outcome;
+    const line = { id, machine, name, host, targets, outcome, isUnexpected: !former };
+    this.#lines.set(id, line);
+    return line;
+  }
+
+  #formerSelf(table: MachineTable, present: Likeness): Line | undefined {
+    // A namesake inherits no outcome, and no line of a machine that has answered this process.
+    const isAlike = ({ id, machine, name, outcome }: Line) =>
+      machine === present.machine || (name === present.name && isAbsentId(id) && !outcome);
+    const free = [...this.#lines.values()].filter((line) => isAlike(line) && !table.get(line.id));
+    // Among clones, a served one that has moved must not take the line of one that still lacks the content.
+    const servedFirst = free.sort((a, b) => Number(!a.outcome) - Number(!b.outcome));
+    return pairUp(servedFirst, [present]).keys().next().value;
+  }
+
+  /** Gives lines to the absent machines, and removes the lines that stand for nobody. */
+  #reviewAbsent(): void {
+    const table = this.#run?.search.table;
+    if (!table || !this.#needsReview) return;
+    this.#needsReview = false;
+    for (const id of this.#lines.keys()) {
+      // A machine that changes its address within seconds has two lines, until its former process is gone.
+      const next = this.#lines.get(table.movedTo(id) ?? '');
+      if (!next?.isUnexpected) continue;
+      next.isUnexpected = false;
+      this.#lines.delete(id);
+    }
+    const away = [...this.#lines.values()].filter(({ id }) => !table.get(id));
+    const meant = table.absent.filter(
+      (each) => this.#lines.has(each.id) || this.#admits(each, this.#targetsOf(table, each)),
     );
+    for (const each of absentOf(meant, away)) this.#addAbsent({ ...each, targets: this.#targetsOf(table, each) });
+    // A machine that was only remembered with a label, and returns without it, is owed nothing.
+    const unheard = away.filter(({ id, outcome, targets }) => isAbsentId(id) && !outcome && !targets.some(isAddress));
+    const others = table.present.filter(({ id, contact }) => contact && !this.#lines.has(id));
+    for (const { id } of pairUp(absentOf(unheard, meant), others).keys()) this.#lines.delete(id);
   }
-}
 
-/** Each form of an id begins with it. */
-function identityIn(id: string): string {
-  return id.slice(0, 2 * TOKEN_BYTES);
-}
+  #addAbsent(owed: OwedMachine): void {
+    const { machine, name, host, targets, outcome } = owed;
+    let id = absentIdOf(owed);
+    // Clones behind one address have the same.
+    for (let number = 2; this.#lines.has(id); number++) id = `${absentIdOf(owed)}-${number}`;
+    if (this.#lines.size < MAX_MACHINES) this.#lines.set(id, { id, machine, name, host, targets, outcome });
+  }
 
-function arrivalIn(report: Report): Pick<Recipient, 'savedAs' | 'isBeside' | 'edits' | 'replaced'> {
-  const { savedAs, isBeside, editsKept: kept = 0, editsSetAside: setAside = 0 } = report;
-  const { replacedIn: folder, replacedFiles: files } = report;
-  return {
-    ...(savedAs !== undefined && { savedAs }),
-    ...(isBeside && { isBeside }),
-    ...(kept + setAside > 0 && { edits: { kept, setAside } }),
-    ...(folder && files ? { replaced: { folder, files } } : {}),
-  };
+  /** Returns the targets that need a row of their own. */
+  #unanswered(searchedMs: number): string[] {
+    const answered = new Set(this.#lines.values().flatMap(({ targets }) => targets));
+    const named = this.to.filter((target) => !isAll(target) && !answered.has(target));
+    // `all` needs a row only to say that every machine has another key.
+    const isRefused = this.#lines.size === 0 && searchedMs >= ANSWERED_MS && this.#run?.search.table.refusing.length;
+    return isRefused ? [...named, ...this.to.filter(isAll).slice(0, 1)] : named;
+  }
+
+  #reportedRow({ id, name, host, outcome, last }: Line, nowMs: number): Recipient {
+    const progress = outcome ? { bytesPerSecond: 0, ...outcome } : progressOf(last!, nowMs, this.#run!.epochMs);
+    return { id, name, host, ...progress, ...(last?.code && { code: last.code }) };
+  }
+
+  #unheardRow(id: string, name: string, silence: Silence | undefined, nowMs: number): Recipient {
+    const row = { id, name, ...UNHEARD, ...silence };
+    const run = this.#run;
+    if (!run || nowMs - run.begunAtMs < STALL_MS) return row;
+    return { ...row, stall: { ...silentStall(false, row.reason), since: Math.round(run.epochMs + run.begunAtMs) } };
+  }
 }

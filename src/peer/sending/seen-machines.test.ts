@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Scope } from '../../runtime/scope.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { absentOf, MAX_SEEN, REMEMBERED_MS, type SeenMachine, SeenMachines } from './seen-machines.ts';
+import { absentOf } from '../discovery/machine-ids.ts';
+import { MAX_SEEN, REMEMBERED_MS, type SeenMachine, SeenMachines } from './seen-machines.ts';
 
 const seen = (name: string, host: string, more: Partial<SeenMachine> = {}): SeenMachine => ({
   machine: name,

@@ -1,3 +1,5 @@
+// The file behind the table of machines. All commands of a user share it, so that each misses the machines that are off.
+
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
@@ -7,6 +9,7 @@ import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
 import { replaceFileSync } from '../../runtime/files/replace-file.ts';
 import type { Environment } from '../../runtime/scope.ts';
+import { absentOf, type Likeness } from '../discovery/machine-ids.ts';
 import { MAX_TEXT_BYTES } from './message-fields.ts';
 import { TOKEN_BYTES } from './offer-messages.ts';
 import { answersTo, isSameAddress, type Named, sentAs } from './targets.ts';
@@ -18,19 +21,14 @@ export const MAX_SEEN = 1_000;
 const VERSION = 1;
 
 /** A machine that could be sent to. */
-export interface SeenMachine extends Named {
-  /** The identity that it claims, which its clones share. */
-  readonly machine: string;
-  readonly host: string;
+export interface SeenMachine extends Named, Likeness {
   /** HOST of the tracker at that time, if the machine was in another network than this one. */
   readonly tracker?: string | undefined;
   /** Unix time in milliseconds. */
   readonly seenAt: number;
 }
 
-export type Likeness = Pick<SeenMachine, 'machine' | 'name' | 'host'>;
-
-interface Entry extends SeenMachine {
+interface Line extends SeenMachine {
   readonly circle: string;
 }
 
@@ -55,32 +53,34 @@ export class SeenMachines {
 
   /** Returns all machines that the user has not forgotten. */
   readAll(): SeenMachine[] {
-    return (this.#entries() ?? []).filter(({ circle }) => circle === this.#circle);
+    return (this.#lines() ?? []).filter(({ circle }) => circle === this.#circle);
   }
 
-  /** Adds the machines, in place of their earlier entries. A failure is only logged: the memory is only an aid. */
-  add(present: readonly SeenMachine[]): void {
-    const entries = this.#entries();
-    if (entries === undefined || present.length === 0) return;
+  /** Adds the machines, in place of their earlier lines. @returns false after a failure, which is only logged */
+  add(present: readonly SeenMachine[]): boolean {
+    const lines = this.#lines();
+    if (lines === undefined) return false;
     const circle = this.#circle;
-    const own = entries.filter((each) => each.circle === circle);
-    const kept = [...entries.filter((each) => each.circle !== circle), ...absentOf(own, present)];
-    this.#tryToWrite([...present.map((each) => ({ ...each, circle })), ...kept]);
+    const own = lines.filter((each) => each.circle === circle);
+    const kept = [...lines.filter((each) => each.circle !== circle), ...absentOf(own, present)];
+    return this.#tryToWrite([...present.map((each) => ({ ...each, circle })), ...kept]);
   }
 
   /** Removes the former address of a machine, unless fewer than `least` of its clones would remain. */
   moved({ machine, host }: SeenMachine, least: number): void {
-    const entries = this.#entries() ?? [];
-    const alike = entries.filter((each) => each.circle === this.#circle && each.machine === machine);
+    const lines = this.#lines() ?? [];
+    const alike = lines.filter((each) => each.circle === this.#circle && each.machine === machine);
     const former = alike.find((each) => each.host === host);
-    if (former && alike.length > least) this.#tryToWrite(entries.filter((each) => each !== former));
+    if (former && alike.length > least) this.#tryToWrite(lines.filter((each) => each !== former));
   }
 
-  #tryToWrite(entries: readonly Entry[]): void {
+  #tryToWrite(lines: readonly Line[]): boolean {
     try {
-      this.#write(entries);
+      this.#write(lines);
+      return true;
     } catch (error) {
       this.#environment.logger.debug(`cannot save the machines that were seen: ${error}`);
+      return false;
     }
   }
 
@@ -90,33 +90,33 @@ export class SeenMachines {
    * @throws the system's error
    */
   forget(target: string): string[] {
-    const entries = this.#entries() ?? [];
-    const isMeant = (each: Entry) => answersTo(each, sentAs(target)) || isSameAddress(each.host, target);
-    const names = entries.filter(isMeant).map(({ name }) => name);
-    if (names.length > 0) this.#write(entries.filter((each) => !isMeant(each)));
+    const lines = this.#lines() ?? [];
+    const isMeant = (each: Line) => answersTo(each, sentAs(target)) || isSameAddress(each.host, target);
+    const names = lines.filter(isMeant).map(({ name }) => name);
+    if (names.length > 0) this.#write(lines.filter((each) => !isMeant(each)));
     return names;
   }
 
   /** The names and labels that `forget` takes. */
   get names(): string[] {
-    return (this.#entries() ?? []).flatMap(({ name, labels }) => [name, ...labels]);
+    return (this.#lines() ?? []).flatMap(({ name, labels }) => [name, ...labels]);
   }
 
   /** Returns undefined if a newer release wrote the file. */
-  #entries(): Entry[] | undefined {
+  #lines(): Line[] | undefined {
     const { logger } = this.#environment;
     try {
       const { version, machines } = JSON.parse(readFileSync(this.#path, 'utf8'));
       if (version > VERSION) return undefined;
-      return (machines as unknown[]).filter(isEntry);
+      return (machines as unknown[]).filter(isLine);
     } catch (error) {
       if (codeOf(error) !== 'ENOENT') logger.debug(`ignoring ${this.#path}: ${error}`);
       return [];
     }
   }
 
-  #write(entries: readonly Entry[]): void {
-    const machines = entries.toSorted((a, b) => b.seenAt - a.seenAt).slice(0, MAX_SEEN);
+  #write(lines: readonly Line[]): void {
+    const machines = lines.toSorted((a, b) => b.seenAt - a.seenAt).slice(0, MAX_SEEN);
     makeFolder(dirname(this.#path), PRIVATE_FOLDER);
     const text = JSON.stringify({ version: VERSION, machines });
     // It is synced, because a delivery after a power cut would otherwise miss no machine.
@@ -130,36 +130,8 @@ export function circleOf(group: PeerEndpoint, key: MemberKey | null): string {
   return `${group.host}:${group.port} ${print}`;
 }
 
-/**
- * Returns the remembered machines that none of the present ones stands for. Each present machine stands for one at
- * most, so a missing clone is noticed. A new address or a new data folder does not make another machine.
- */
-export function absentOf<Seen extends Likeness>(remembered: readonly Seen[], present: readonly Likeness[]): Seen[] {
-  let absent = [...remembered];
-  let unpaired = [...present];
-  const likenesses: ((each: Likeness) => string)[] = [
-    ({ machine, host }) => `${machine} ${host}`,
-    ({ machine }) => machine,
-    ({ name }) => name,
-  ];
-  for (const likeness of likenesses) {
-    const alike = Map.groupBy(unpaired, likeness);
-    absent = absent.filter((each) => alike.get(likeness(each))?.pop() === undefined);
-    unpaired = [...alike.values()].flat();
-  }
-  return absent;
-}
-
-/**
- * Returns what a machine of release 0.2.0 tells about its labels: a target that it answered to, and that is not its
- * name.
- */
-export function labelsFrom(name: string, calledAs: string): string[] {
-  return answersTo({ name, labels: [] }, calledAs) ? [] : [calledAs];
-}
-
-function isEntry(value: unknown): value is Entry {
-  const { machine, name, host, circle, labels, seenAt } = (value ?? {}) as Partial<Entry>;
+function isLine(value: unknown): value is Line {
+  const { machine, name, host, circle, labels, seenAt } = (value ?? {}) as Partial<Line>;
   if (!Array.isArray(labels) || typeof seenAt !== 'number') return false;
   return [machine, name, host, circle, ...labels].every(
     (text) => typeof text === 'string' && text.length <= MAX_TEXT_BYTES,

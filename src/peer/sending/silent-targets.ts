@@ -1,32 +1,17 @@
 // Why no machine answers to a target, and whether it is worth waiting for one.
 
 import { areSiblings } from '../../runtime/text/did-you-mean.ts';
+import { localMinute } from '../../runtime/text/local-time.ts';
 import { nearestName } from '../../runtime/text/nearest-name.ts';
+import type { MachineSearch } from './machine-search.ts';
+import type { KnownMachine } from './machine-table.ts';
 import { ALL_MACHINES } from './offer-messages.ts';
-import { answersTo, isAddress, isSameAddress, type Named, sentAs } from './targets.ts';
+import { answersTo, isAddress, isAll, isSameAddress, sentAs } from './targets.ts';
 
 /** By then, the machines that run have answered. */
 export const ANSWERED_MS = 1_000;
 /** A machine with another key says less about a whole group, so its other machines get more time. */
 export const GROUP_ANSWERED_MS = 3_000;
-
-/** A machine that is known from elsewhere than its reports. */
-export interface KnownMachine extends Named {
-  readonly id: string;
-  readonly host: string;
-  /** All its addresses, if it answers. */
-  readonly addresses?: readonly string[] | undefined;
-  /** Of its program, if it answers. */
-  readonly version?: string;
-  /** Why it may not report. */
-  readonly reason: string | undefined;
-  /** True if it ignores the offer, because only one side has a key, or the keys differ. */
-  readonly refuses?: boolean;
-  /**
-   * Whether it must get the content if `all` or a label includes it. Otherwise it only explains why a target is silent.
-   */
-  readonly isExpected: boolean;
-}
 
 export interface Silence {
   readonly reason: string | undefined;
@@ -34,9 +19,20 @@ export interface Silence {
   readonly mistake?: 'key' | 'name';
 }
 
-/** Returns whether a target includes a machine. */
-export function includes(target: string, machine: KnownMachine): boolean {
-  return isAddress(target) ? isSameAddress(machine.host, target) : answersTo(machine, sentAs(target));
+/** Explains a target that includes no machine of a delivery. @param searchedMs as for `silenceOf` */
+export function explainTarget(
+  target: string,
+  search: Pick<MachineSearch, 'table' | 'isComplete' | 'isOwn'>,
+  searchedMs: number,
+): Silence | undefined {
+  const { present, refusing, absent } = search.table;
+  const known = [...present, ...refusing, ...absent];
+  const meant = known.filter((machine) => includes(target, machine));
+  if (meant.length > 0) return silenceOf(target, meant, searchedMs);
+  const isLate = searchedMs >= ANSWERED_MS;
+  // A clone has the same name, so the search must have had its time.
+  if (search.isOwn(target) && (isLate || search.isComplete)) return OWN_MACHINE;
+  return isLate ? unknownTarget(target, known, present.length + refusing.length > 0) : undefined;
 }
 
 /**
@@ -46,12 +42,27 @@ export function includes(target: string, machine: KnownMachine): boolean {
 export function silenceOf(target: string, meant: readonly KnownMachine[], searchedMs: number): Silence {
   const [first] = meant;
   const isOne = isAddress(target) || (!isAll(target) && includes(target, { ...first, labels: [] }));
-  const isHopeless = meant.every(({ refuses }) => refuses) && searchedMs >= (isOne ? ANSWERED_MS : GROUP_ANSWERED_MS);
-  return { reason: first.reason, ...(isHopeless && { mistake: 'key' }) };
+  const isHopeless = meant.every(({ refusal }) => refusal) && searchedMs >= (isOne ? ANSWERED_MS : GROUP_ANSWERED_MS);
+  return { reason: first.refusal ?? lastSeen(first), ...(isHopeless && { mistake: 'key' }) };
+}
+
+/** Explains why a machine ignores an offer to follow. */
+export function whyNoFollower(machine: KnownMachine | undefined): string | undefined {
+  if (!machine?.contact?.hello.version.startsWith('0.3.')) return undefined;
+  return 'its release cannot be asked to follow; run `swarmkeeper get NAME --follow` there, or upgrade it';
+}
+
+function includes(target: string, machine: KnownMachine): boolean {
+  return isAddress(target) ? isSameAddress(machine.host, target) : answersTo(machine, sentAs(target));
+}
+
+function lastSeen({ isPresent, seenAt }: KnownMachine): string | undefined {
+  // Without the comma, `withoutCodes` would take the digits for a code.
+  return isPresent ? undefined : `it was last seen at ${localMinute(seenAt).replace(' ', ', ')}`;
 }
 
 /** Explains a target that includes no known machine. @param isAnswered true if any other machine answers */
-export function unknownTarget(target: string, known: readonly KnownMachine[], isAnswered: boolean): Silence {
+function unknownTarget(target: string, known: readonly KnownMachine[], isAnswered: boolean): Silence {
   const names = [...known.flatMap(({ name, labels }) => [name, name.split('.')[0], ...labels]), ALL_MACHINES];
   const nearest = isAddress(target) ? undefined : nearestName(sentAs(target), names);
   if (nearest === undefined) {
@@ -63,14 +74,10 @@ export function unknownTarget(target: string, known: readonly KnownMachine[], is
 }
 
 /** Explains a target that means only the sender. */
-export const OWN_MACHINE: Silence = {
+const OWN_MACHINE: Silence = {
   reason: 'that is this machine; name another one, as `swarmkeeper machines` lists them',
   mistake: 'name',
 };
-
-export function isAll(target: string): boolean {
-  return target.toLowerCase() === ALL_MACHINES;
-}
 
 const NO_PEER = 'no answer; is `swarmkeeper peer` running there?';
 const NOBODY = 'no machine answers at all; is `swarmkeeper peer` running there, or is a firewall in the way?';

@@ -12,6 +12,10 @@ export interface Named {
 /** A sender compares hundreds of machines with hundreds of targets every second. */
 const targetsOf = new WeakMap<Named, ReadonlySet<string>>();
 
+export function isAll(target: string): boolean {
+  return target.toLowerCase() === ALL_MACHINES;
+}
+
 export function isAddress(target: string): boolean {
   return familyOf(target) !== undefined;
 }

@@ -92,7 +92,7 @@ export type Audience = { readonly watch: boolean } | { readonly to: readonly str
 export async function share(what: { path: string } | { entry: string }, audience: Audience): Promise<ShareView> {
   return await send<ShareView>('POST', '/api/v1/shares', {
     ...what,
-    ...('to' in audience ? { to: audience.to, keepEdits: true } : audience),
+    ...('to' in audience ? { to: audience.to, keepEdits: true, keepOthers: true } : audience),
   });
 }
 
@@ -103,7 +103,7 @@ export async function dismissShare(id: number): Promise<void> {
 
 /** Uploads a file to the peer, without a time limit. @param to sends it privately to this target @throws {ApiFailure} */
 export async function upload(file: File, to: string | undefined): Promise<ShareView> {
-  const only = to === undefined ? '' : `&to=${encodeURIComponent(to)}&keepEdits=true`;
+  const only = to === undefined ? '' : `&to=${encodeURIComponent(to)}&keepEdits=true&keepOthers=true`;
   return await sendFile<ShareView>(
     `/api/v1/uploads?name=${encodeURIComponent(file.name)}${only}`,
     file,
@@ -128,7 +128,7 @@ export async function uploadFolder(
       progress(done);
       await sendFile(`${uploaded}/files?path=${encodeURIComponent(path)}`, file, 'application/octet-stream');
     }
-    const only = to === undefined ? {} : { to: [to], keepEdits: true };
+    const only = to === undefined ? {} : { to: [to], keepEdits: true, keepOthers: true };
     return await send<ShareView>('POST', `${uploaded}/share`, { name, ...only });
   } catch (error) {
     // The first error says what went wrong. If this fails too, the peer deletes the files when it starts again.
@@ -148,7 +148,8 @@ export async function declineOffer({ sha1, id }: OfferView): Promise<void> {
 
 /** Offers a complete content to other machines, and asks them to follow a watched one. @param to names, labels, or `all` */
 export async function offerTo(content: PeerContentView, to: readonly string[]): Promise<void> {
-  await send('PUT', `${CONTENTS}/${content.sha1}/machines`, { to, ...offerOptions(content) }).catch(toastError);
+  const body = { to, keepOthers: true, ...offerOptions(content) };
+  await send('PUT', `${CONTENTS}/${content.sha1}/machines`, body).catch(toastError);
 }
 
 export async function endDelivery(sha1: string): Promise<void> {

@@ -30,6 +30,7 @@ import type { StallAfter } from '../../../peer/control/progress-timeout.ts';
 import { isDigestPath, isTorrentPath, isWebUrl } from '../../../peer/control/torrent-path.ts';
 import { Backoff } from '../../../runtime/backoff.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
+import { Emitter } from '../../../runtime/emitter.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { HandInsSchema, type HandInsView } from '../delivery-schemas.ts';
 import { FilesSchema, type FilesView, MAX_FILES_PAGE } from '../file-schemas.ts';
@@ -54,7 +55,7 @@ import { type Asking, type PeerConnection, parsed } from './peer-connection.ts';
 /** How soon, and how seldom at most, to ask how far a share is. */
 const LOOK_DELAYS = { firstMs: 10, longestMs: 250 };
 /** A snapshot has these fields too. */
-const ContentNewsSchema = PeerChangesSchema.pick({ contents: true, removedContents: true });
+const ContentNewsSchema = PeerChangesSchema.pick({ contents: true, removedContents: true, machinesChanged: true });
 
 /** Release 0.3.0 has no such field. */
 const NetworkNoticeSchema = z.object({ networkNotice: z.string().nullish() });
@@ -71,6 +72,7 @@ type HashingOptions = Pick<ShareOptions, 'onProgress' | 'signal'>;
 export class ConnectedPeer implements PeerControl {
   readonly #connection: PeerConnection;
   readonly #events = new ContentEvents();
+  readonly #machineChanges = new Emitter();
   /** The stream of events. It is open only while somebody listens, because the peer works for it. */
   #stream: { readonly ready: Promise<void>; readonly scope: Scope } | undefined;
   readonly #scope = Scope.root();
@@ -85,7 +87,12 @@ export class ConnectedPeer implements PeerControl {
 
   async send(path: string, to: readonly string[], options: SendOptions = {}): Promise<SentContent> {
     const { exclude, followLinks, onProgress, signal } = options;
-    const sent = { to, mirror: options.mirror || undefined, keepEdits: options.keepEdits || undefined };
+    const sent = {
+      to,
+      mirror: options.mirror || undefined,
+      keepEdits: options.keepEdits || undefined,
+      keepOthers: options.keepOthers || undefined,
+    };
     const { magnet: _, ...content } = await this.#share(path, { exclude, followLinks, onProgress, signal }, sent);
     return { ...content, ...this.#delivery(content.sha1) };
   }
@@ -287,6 +294,7 @@ export class ConnectedPeer implements PeerControl {
       update: options.update || undefined,
       mirror: options.mirror || undefined,
       keepEdits: options.keepEdits || undefined,
+      keepOthers: options.keepOthers || undefined,
     };
     await this.#bytes('PUT', `${at(sha1)}/machines`, { body });
     return this.#delivery(sha1);
@@ -339,7 +347,8 @@ export class ConnectedPeer implements PeerControl {
       if (offered.to.length === 0) await this.status(sha1);
       return offered;
     };
-    return delivery({ status }, this.#scope);
+    const changes = { on: (listener: () => void) => this.#withStream(this.#machineChanges.on(listener)) };
+    return delivery({ status, changes }, this.#scope);
   }
 
   async remove(sha1: string, { deleteFiles = false }: RemoveOptions = {}): Promise<void> {
@@ -383,7 +392,11 @@ export class ConnectedPeer implements PeerControl {
   }
 
   #listen(listener: (event: PeerEvent) => void, sha1: string | undefined): () => void {
-    const forget = this.#events.on(listener, sha1);
+    return this.#withStream(this.#events.on(listener, sha1));
+  }
+
+  /** Keeps the stream open for a listener. @param forget removes the listener, as the returned function does */
+  #withStream(forget: () => void): () => void {
     if (this.#stream === undefined && !this.#scope.isClosed) {
       const ready = Promise.withResolvers<void>();
       const scope = this.#scope.child();
@@ -396,7 +409,7 @@ export class ConnectedPeer implements PeerControl {
     }
     return () => {
       forget();
-      if (this.#events.hasListeners) return;
+      if (this.#events.hasListeners || this.#machineChanges.hasListeners) return;
       void this.#stream?.scope.close();
       this.#stream = undefined;
     };
@@ -404,13 +417,17 @@ export class ConnectedPeer implements PeerControl {
 
   async #follow(stop: AbortSignal, ready: () => void): Promise<void> {
     let isFirst = true;
+    let tellsOfMachines = false;
     for await (const { event, json } of this.#connection.events('/events', stop)) {
       if (stop.aborted) return;
-      const { contents = [], removedContents = [] } = parsed(ContentNewsSchema, json);
+      const { contents = [], removedContents = [], machinesChanged = false } = parsed(ContentNewsSchema, json);
       if (isFirst) this.#events.reset(contents);
       else if (event === 'snapshot') this.#events.replace(contents);
       else for (const content of contents) this.#events.update(content);
       for (const sha1 of removedContents) this.#events.remove(sha1);
+      tellsOfMachines ||= machinesChanged;
+      // Releases up to 0.5.0 do not tell, but send their transfer every second.
+      if (!isFirst && (machinesChanged || !tellsOfMachines)) this.#machineChanges.emit();
       isFirst = false;
       ready();
     }

@@ -1,5 +1,11 @@
-import type { FollowerStatus } from '../../../peer/control/peer-control.ts';
+// The table of `share --watch`: the followers, and the machines that were asked to follow and do not.
+
+import { stateInWords } from '../../../peer/control/deliveries/delivery-summary.ts';
+import type { FollowerStatus, MachineStatus } from '../../../peer/control/peer-control.ts';
+import { shownName } from '../../../runtime/text/visible-text.ts';
 import { type Column, shortTableLines } from '../../terminal/table.ts';
+
+type Row = Pick<FollowerStatus, 'name' | 'host' | 'version'> & { readonly text: string };
 
 const UP_TO_DATE = 'up to date';
 
@@ -9,16 +15,22 @@ export function followerLines(
   followers: readonly FollowerStatus[],
   newest: number | null,
   rows: number,
+  absent: readonly MachineStatus[] = [],
 ): string[] {
-  const columns: Column<FollowerStatus>[] = [
+  const columns: Column<Row>[] = [
     { title: 'MACHINE', align: 'left', cell: (each) => each.name },
     { title: 'ADDRESS', align: 'left', cell: ({ host }) => host ?? '-' },
     { title: 'VERSION', align: 'right', cell: ({ version }) => String(version ?? '-') },
-    { title: 'STATE', align: 'left', cell: (each) => stateText(each, newest) },
+    { title: 'STATE', align: 'left', cell: ({ text }) => text },
   ];
-  const rank = (each: FollowerStatus) => (each.version ?? 0) + Number(stateText(each, newest) === UP_TO_DATE);
-  const sorted = followers.toSorted((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));
-  return [...shortTableLines(columns, sorted, rows - 1), followerCount(name, followers, newest)];
+  const all: Row[] = [
+    ...absent.map((each) => ({ name: shownName(each.name), host: each.host, version: null, text: stateInWords(each) })),
+    ...followers.map((each) => ({ ...each, text: stateText(each, newest) })),
+  ];
+  const rank = ({ version, text }: Row) => (version ?? 0) + Number(text === UP_TO_DATE);
+  all.sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));
+  const missing = absent.length === 0 ? '' : `; ${absent.length} missing`;
+  return [...shortTableLines(columns, all, rows - 1), `${followerCount(name, followers, newest)}${missing}`];
 }
 
 export function followerCount(name: string, followers: readonly FollowerStatus[], newest: number | null): string {

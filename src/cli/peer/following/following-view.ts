@@ -99,8 +99,14 @@ export class FollowingView {
   #lines(rows: number): string[] {
     const watched = [...this.#shown.values()].filter(({ content }) => content.following?.role === 'watch');
     const each = Math.max(1, Math.floor(rows / watched.length));
-    const lines = watched.flatMap(({ content: { name, following }, followers }) =>
-      followerLines(name ?? '', followers, following!.version, each),
+    const lines = watched.flatMap(({ content: { sha1, name, following }, followers }) =>
+      followerLines(
+        name ?? '',
+        followers,
+        following!.version,
+        each,
+        this.#peer.deliveries.absentFollowers(sha1, followers),
+      ),
     );
     return lines.slice(0, rows);
   }

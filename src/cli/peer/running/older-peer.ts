@@ -56,6 +56,11 @@ export async function checkRelease(
   return `${problem}; to get ${programVersion()}, ${advice}`;
 }
 
+/** An earlier peer ends the open delivery of a path that is sent again. */
+export function canKeepOthers({ release }: RunningPeer['note']): boolean {
+  return release !== undefined && !isBefore(release, '0.6.0');
+}
+
 function isBefore(release: string, other: string): boolean {
   const numbersOf = (text: string) => text.split(/\D/, 3).map(Number);
   const others = numbersOf(other);

@@ -1,13 +1,17 @@
+// Says what a command with --background has done to the earlier deliveries of its paths. One of the same files
+// continues. One of files that have changed since ends, because its machines were never meant to get the new ones.
+
 import { pathOf } from '../../../peer/control/completion.ts';
 import type { ContentStatus, PeerControl } from '../../../peer/control/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { isUndelivered, namesOf } from './delivery-lines.ts';
 
-/** A new delivery or version of a path ends its earlier delivery. This names the machines that then get nothing. */
+/** @param to the targets of the command */
 export async function warningOfReplaced(
   peer: PeerControl,
   view: TransferView,
+  to: readonly string[],
   handOver: () => Promise<void>,
 ): Promise<void> {
   const before = (await peer.list()).filter(isUndelivered);
@@ -17,9 +21,19 @@ export async function warningOfReplaced(
   for (const content of before) {
     const path = pathOf(content);
     const dropped = droppedOf(content, after.get(path) ?? []);
-    if (dropped.length === 0) continue;
-    view.warn(`this ends the earlier delivery of ${shownPath(path)}, which had not reached ${namesOf(dropped)}`);
+    if (dropped.length > 0) {
+      view.warn(`this ends the earlier delivery of ${shownPath(path)}, which had not reached ${namesOf(dropped)}`);
+    }
+    const kept = keptOf(content, after.get(path) ?? []).filter((target) => !to.includes(target));
+    if (kept.length > 0)
+      view.warn(`${shownPath(path)} still goes to ${kept.join(', ')} too; \`swarmkeeper remove\` ends that`);
   }
+}
+
+/** Returns the targets of a delivery that has gained some. */
+function keptOf(earlier: ContentStatus, present: readonly ContentStatus[]): string[] {
+  const to = present.find(({ sha1 }) => sha1 === earlier.sha1)?.delivery?.to ?? [];
+  return to.every((target) => earlier.delivery!.to.includes(target)) ? [] : to;
 }
 
 function droppedOf(earlier: ContentStatus, present: readonly ContentStatus[]) {

@@ -34,7 +34,7 @@ export async function sendPaths(
 /** @throws {CommandError} INTERRUPTED; as `allOrReport` and `SendToMachines.everywhere` */
 async function sendAll(paths: readonly string[], source: SourcePeer, options: SendOptions): Promise<void> {
   const { isOwn, peer, view, signal, signalled } = source;
-  const machines = isOwn ? new SendToMachines(peer, options.to, view, options.json === true) : undefined;
+  const machines = isOwn ? new SendToMachines(peer, view, options.json === true) : undefined;
   const questions = options.confirm && new CodeQuestions(view);
   if (machines) {
     machines.showsCodes = !questions;
@@ -66,7 +66,7 @@ async function sendAll(paths: readonly string[], source: SourcePeer, options: Se
 
 async function send(
   path: string,
-  { peer, port, view, signal }: SourcePeer,
+  { peer, port, view, signal, keepOthers }: SourcePeer,
   options: SendOptions,
   confirm: LocalSendOptions['confirm'],
 ): Promise<SentContent> {
@@ -77,6 +77,7 @@ async function send(
     followLinks,
     mirror,
     keepEdits,
+    keepOthers,
     onProgress: row.progress,
     signal,
     confirm,

@@ -1,8 +1,12 @@
+// What `send` and `share --to` print about their machines. They print when a delivery has changed, and when a machine
+// has been silent for long enough to name it.
+
 import { everywhere, isRemembered, NotEverywhereError } from '../../../peer/control/deliveries/delivery-wait.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { MachineStatus } from '../../../peer/control/peer-control.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
+import { firstAfter, NEWS_GAP_MS, Wakeup } from '../../../runtime/wakeup.ts';
 import { CommandError, EXIT_FAILED } from '../../command-error.ts';
 import { printJson, watchedTerminal } from '../../terminal/output.ts';
 import type { TransferView } from '../view/transfer-view.ts';
@@ -20,7 +24,6 @@ import {
 import { askedLine } from './offer-lines.ts';
 import { silentLine } from './silent-machines.ts';
 
-const LOOK_MS = 200;
 /** A likely cause of silence is told after this time. Earlier, a lost datagram could suggest a wrong one. */
 const EXPLAINED_MS = 1_000;
 /** A machine that has not answered after this time is named, although the wait continues. */
@@ -41,12 +44,11 @@ interface Sent {
   readonly told: Map<string, string>;
 }
 
-/** Offers shared contents to other machines, and tells the user how far they are. */
+/** Tells the user how far the machines are with the contents of one command. */
 export class SendToMachines {
   /** False if the user is asked about each code, and so sees it anyway. */
   showsCodes = true;
   readonly #peer: LocalPeer;
-  readonly #to: readonly string[];
   readonly #view: TransferView;
   readonly #json: boolean;
   readonly #purpose: Purpose;
@@ -59,20 +61,17 @@ export class SendToMachines {
   /** The ids of the machines that were named because their key differs. */
   readonly #leftOut = new Set<string>();
   readonly #scope = Scope.root();
+  readonly #wakeup = new Wakeup(this.#scope, () => this.#report());
   /** True if a mistake has ended the wait before anything was sent. Its error needs no further lines. */
   #isMistake = false;
 
-  /**
-   * @param to names of machines, labels, addresses, or `all`
-   */
-  constructor(peer: LocalPeer, to: readonly string[], view: TransferView, json: boolean, purpose: Purpose = 'wait') {
+  constructor(peer: LocalPeer, view: TransferView, json: boolean, purpose: Purpose = 'wait') {
     this.#peer = peer;
-    this.#to = to;
     this.#view = view;
     this.#json = json;
     this.#purpose = purpose;
     peer.deliveries.prepare();
-    this.#scope.every(LOOK_MS, () => this.#report());
+    this.#scope.defer(peer.deliveries.changes.on(() => this.#wakeup.news()));
     if (purpose === 'wait') process.on('exit', failAtExit);
     if (purpose === 'follow') return;
     view.addLines((rows) =>
@@ -80,15 +79,10 @@ export class SendToMachines {
     );
   }
 
-  /** Offers a content that everybody can get. @throws as `PeerControl.offer` */
-  async send(content: SentContent, update?: boolean): Promise<void> {
-    await this.#peer.offer(content.sha1, this.#to, { follow: this.#purpose === 'follow', update });
-    this.follow(content);
-  }
-
   /** Shows the machines of a content that is offered already, and lets `everywhere` wait for them. */
   follow(content: SentContent): void {
     this.#sent.set(content.sha1, { content, sinceMs: this.#scope.clock.now(), told: new Map() });
+    this.#wakeup.at(this.#scope.clock.now() + NEWS_GAP_MS);
   }
 
   /**
@@ -102,7 +96,7 @@ export class SendToMachines {
       machines: this.#downloads(),
       isSearchComplete: this.#sent.keys().every((sha1) => deliveries.status(sha1).isSearchComplete),
     });
-    const waited = everywhere({ status, settled: deliveries.settled }, { timeoutMs }, this.#scope);
+    const waited = everywhere({ status, changes: deliveries.changes }, { timeoutMs }, this.#scope);
     try {
       await Promise.race([waited, signalled.then(() => Promise.reject(interrupted()))]);
       process.off('exit', failAtExit);
@@ -129,21 +123,11 @@ export class SendToMachines {
     for (const advice of new Set(this.#downloads().flatMap((each) => this.#adviceOn(each)))) this.#view.warn(advice);
   }
 
-  /**
-   * Returns every machine with every content. A machine that answers for one content is silent for those that it
-   * ignores.
-   */
+  /** Returns every machine with every content. */
   #downloads(): MachineDownload[] {
-    const heard = [...this.#sent.values()].map(({ content }) => ({ content, machines: this.#machines(content) }));
-    const answering = new Map(
-      heard.flatMap(({ machines }) => machines.filter(({ host }) => host !== null).map((each) => [each.id, each])),
+    return [...this.#sent.values()].flatMap(({ content }) =>
+      this.#machines(content).map((each) => ({ ...each, content })),
     );
-    return heard.flatMap(({ content, machines }) => {
-      const ids = new Set(machines.map(({ id }) => id));
-      const unheard = [...answering.values()].filter(({ id }) => !ids.has(id));
-      const all = [...machines, ...unheard.map(({ id, name, host }) => ({ id, name, host, ...UNHEARD }))];
-      return all.map((machine) => ({ ...machine, content }));
-    });
   }
 
   #machines({ sha1 }: SentContent): MachineStatus[] {
@@ -154,15 +138,16 @@ export class SendToMachines {
   #report(): void {
     for (const sent of this.#sent.values()) {
       const waitedMs = this.#scope.clock.now() - sent.sinceMs;
-      const isLate = waitedMs > MISSED_MS;
+      this.#wakeup.at(sent.sinceMs + firstAfter(waitedMs, [EXPLAINED_MS, MISSED_MS, STALLED_MS]) + 1);
+      const isLate = waitedMs >= MISSED_MS;
       for (const machine of this.#machines(sent.content)) {
         if (isRemembered(machine) && !isLate && !this.#scope.isClosed) continue;
         const news = this.#json ? JSON.stringify(machine) : `${machine.state} ${machine.reason} ${machine.code}`;
         if (sent.told.get(machine.id) !== news) this.#tell(sent.content, machine);
         sent.told.set(machine.id, news);
-        if (isLate || (waitedMs > EXPLAINED_MS && machine.reason !== null)) this.#tellIfMissed(machine);
+        if (isLate || (waitedMs >= EXPLAINED_MS && machine.reason !== null)) this.#tellIfMissed(machine);
       }
-      if (waitedMs > STALLED_MS && !this.#scope.isClosed) this.#explainWait(sent.content);
+      if (waitedMs >= STALLED_MS && !this.#scope.isClosed) this.#explainWait(sent.content);
       if (isLate || this.#scope.isClosed) this.#tellLeftOut(sent.content);
     }
   }
@@ -248,8 +233,6 @@ export class SendToMachines {
 function failAtExit(): void {
   process.exitCode ||= EXIT_FAILED;
 }
-
-const UNHEARD = { state: 'silent', bytesDone: 0, bytesPerSecond: 0, reason: null } as const;
 
 /** The error of a command that a signal ends while it should wait for machines. */
 export function interrupted(): CommandError {

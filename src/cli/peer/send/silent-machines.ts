@@ -1,13 +1,13 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { isRemembered } from '../../../peer/control/deliveries/delivery-wait.ts';
+// A command with --background waits a moment for its machines, so that it can name a mistyped one.
+
+import { isRemembered, NotEverywhereError } from '../../../peer/control/deliveries/delivery-wait.ts';
 import type { Delivery, MachineStatus } from '../../../peer/control/peer-control.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { stateText } from './machine-lines.ts';
 
-const LOOK_MS = 50;
 /** The peer knows by then why a target is silent. */
-const LONGEST_LOOK_MS = 1_300;
+const LONGEST_WAIT_MS = 1_300;
 
 export function silentLine(machine: MachineStatus): string {
   return `${shownName(machine.name)}: ${stateText(machine, 0)}`;
@@ -15,24 +15,30 @@ export function silentLine(machine: MachineStatus): string {
 
 /** For commands that leave the sending to the background peer. */
 export async function tellHandedOver(delivery: Delivery, view: TransferView): Promise<void> {
-  await warnOfSilence(delivery, view);
-  const machines = await delivery.machines();
+  const machines = await firstAnswers(delivery);
+  for (const machine of machines.filter(isUnheard)) if (machine.reason !== null) view.warn(silentLine(machine));
   if (machines.length > 0 && machines.every(({ mistake }) => mistake))
     view.warn('nothing is sent until you correct that');
   else view.hint('Your peer sends it now. `swarmkeeper list` shows who lacks it, and any codes to compare.');
 }
 
-/** Warns of the targets that do not answer. It returns as soon as all do. */
-async function warnOfSilence(delivery: Delivery, view: TransferView): Promise<void> {
-  const endMs = performance.now() + LONGEST_LOOK_MS;
-  for (;;) {
-    const all = await delivery.machines();
-    const silent = all.filter((each) => each.host === null && !isRemembered(each));
-    if (silent.length === 0 && all.length > 0) return;
-    if (performance.now() >= endMs) {
-      for (const machine of silent) if (machine.reason !== null) view.warn(silentLine(machine));
-      return;
-    }
-    await sleep(LOOK_MS);
+/** Returns the machines as soon as all targets have answered, or the peer knows why they do not. */
+async function firstAnswers(delivery: Delivery): Promise<MachineStatus[]> {
+  const enough = new AbortController();
+  const timer = setTimeout(() => enough.abort(), LONGEST_WAIT_MS);
+  const onProgress = (all: readonly MachineStatus[]) => {
+    if (all.length > 0 && !all.some(isUnheard)) enough.abort();
+  };
+  try {
+    return await delivery.completed({ signal: enough.signal, onProgress });
+  } catch (error) {
+    if (error !== enough.signal.reason && !(error instanceof NotEverywhereError)) throw error;
+    return await delivery.machines();
+  } finally {
+    clearTimeout(timer);
   }
+}
+
+function isUnheard(machine: MachineStatus): boolean {
+  return machine.host === null && !isRemembered(machine);
 }

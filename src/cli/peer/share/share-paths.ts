@@ -76,7 +76,7 @@ async function run(
     const onWarning = (message: string) => view.warn(message);
     const links = Links && new Links(peer, { host: options.host, port: options.linkPort, onWarning });
     const purpose = options.watch ? 'follow' : options.wait ? 'wait' : 'offer';
-    const machines = options.to && new SendToMachines(peer, options.to, view, options.json === true, purpose);
+    const machines = options.to && new SendToMachines(peer, view, options.json === true, purpose);
     if (!options.private) void warnOfNobody(peer, view, options);
     try {
       await shareAll(resolved, { ...source, options, piped, link: links?.create.bind(links), machines });
@@ -104,7 +104,8 @@ async function shareAll(paths: readonly string[], sharing: Sharing): Promise<voi
         view.show(peer.content(sha1));
         view.watch(sha1);
       }
-      if (options.to) delivery = await peer.offer(sha1, options.to, { follow: options.watch, update: options.update });
+      const how = { follow: options.watch, update: options.update, keepOthers: sharing.keepOthers };
+      if (options.to) delivery = await peer.offer(sha1, options.to, how);
     } catch (error) {
       await withdrawIfNew(path, sha1, before, sharing);
       throw error;

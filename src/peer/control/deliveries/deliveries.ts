@@ -1,24 +1,32 @@
+// Takes the user's commands for deliveries in their order, and keeps one loop for each delivery. Commands, routes and
+// pages read the machines here, and listen to `changes`.
+
 import { INFO_HASH_DIGITS } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { Emitter } from '../../../runtime/emitter.ts';
 import { KeyedQueue } from '../../../runtime/queue.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import { compareNames } from '../../../runtime/text/name-order.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
+import { Wakeup } from '../../../runtime/wakeup.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { deliveryJobs } from '../../paths/entry-jobs.ts';
 import type { ContentOffers, ContentOffersOptions } from '../../sending/content-offers.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
+import type { KnownMachine } from '../../sending/machine-table.ts';
 import { circleOf, REMEMBERED_MS, type SeenMachine, SeenMachines } from '../../sending/seen-machines.ts';
 import type { Jobs } from '../../store/jobs.ts';
 import type { Peer } from '../peer.ts';
-import type { DeliverySummary, NearbyMachine } from '../peer-control.ts';
+import type { DeliverySummary, FollowerStatus, MachineStatus, NearbyMachine, SendOptions } from '../peer-control.ts';
 import { closedError, PeerError, unknownContent } from '../peer-error.ts';
+import { absentFollowers } from './absent-followers.ts';
 import { signDelivery, supersedes } from './delivered-version.ts';
 import type { Command, DeliveryLoop } from './delivery-loop.ts';
-import { type DeliveryRecord, RECORD_FORMAT } from './delivery-record.ts';
+import { type DeliveryRecord, ordersOf, RECORD_FORMAT } from './delivery-record.ts';
 import { requireDeliverable } from './delivery-request.ts';
 import type { DeliveryStatus } from './delivery-wait.ts';
 import { latecomersOf } from './latecomers.ts';
+import { withEarlierTargets } from './more-targets.ts';
 import { seenFileIn } from './remembered-machines.ts';
 
 /** A stored delivery waits for a machine as long as a label would miss it. */
@@ -33,8 +41,9 @@ export interface DeliveriesOptions extends Pick<ContentOffersOptions, 'key'> {
 
 /** The deliveries of a peer, at most one for each content. The sockets open with the first, which most peers never have. */
 export class Deliveries {
-  /** See `DeliverySource`. */
-  readonly settled = new Emitter();
+  /** Emits when the table of machines, the `status` of a delivery or any followers have changed. */
+  readonly changes = new Emitter();
+  readonly #wakeup: Wakeup;
   readonly #peer: Peer;
   readonly #scope: Scope;
   readonly #options: DeliveriesOptions;
@@ -52,6 +61,8 @@ export class Deliveries {
     this.#peer = peer;
     this.#scope = peer.scope.child();
     this.#options = options;
+    this.#wakeup = new Wakeup(this.#scope, () => this.changes.emit());
+    this.#scope.defer(peer.versions.onMachines(() => this.changes.hasListeners && this.#wakeup.news()));
   }
 
   /** Resumes the stored deliveries, and stores all later ones. @throws {StoreError} */
@@ -83,13 +94,14 @@ export class Deliveries {
   /**
    * Delivers a content, in place of its earlier delivery: the machines check it again, and ask again. A sent content is
    * offered privately, and the machines of its earlier delivery get nothing more unless this one includes them.
+   * With `keepOthers`, the earlier delivery continues for the machines that this one does not name.
    * @throws {PeerError} as `requireDeliverable`; CLOSED; NOT_FOUND if it is removed meanwhile
    */
   async deliver(
     content: PeerContent,
     to: readonly string[],
     mode: DeliveryMode,
-    command: Command = {},
+    { keepOthers, ...command }: Command & Pick<SendOptions, 'keepOthers'> = {},
     known = this.knownBefore(),
   ): Promise<void> {
     const isFollowed = mode === 'follow';
@@ -112,8 +124,10 @@ export class Deliveries {
     };
     await this.#enqueue(id, async () => {
       await this.#opened();
-      const signed = await signDelivery(this.#peer, content, record, this.#seen?.readAll() ?? []);
-      await this.#replace({ ...record, signed }, command);
+      const seen = this.#seen?.readAll() ?? [];
+      const signed = { ...record, signed: await signDelivery(this.#peer, content, record, seen) };
+      const earlier = keepOthers && this.#loops.get(id)?.remainder;
+      await this.#replace(earlier ? withEarlierTargets(signed, earlier, seen) : signed, command);
       if (this.#loops.get(id)!.isOrphan) {
         await this.#drop(id);
         throw unknownContent(content.sha1);
@@ -128,7 +142,6 @@ export class Deliveries {
     for (const id of new Set([sha1, this.#watchedAs(sha1) ?? sha1])) {
       await this.#enqueue(id, async () => {
         const loop = this.#loops.get(id);
-        await loop?.close();
         if (loop) await this.#replace({ ...loop.record, end: 'withdrawn' });
       });
     }
@@ -136,7 +149,10 @@ export class Deliveries {
 
   /** Call this when a content was added, changed or removed. */
   changed(sha1: string): void {
-    for (const id of [sha1, ...this.#followed]) this.#dropIfOrphan(id);
+    for (const id of [sha1, ...this.#followed]) {
+      this.#loops.get(id)?.wake();
+      this.#dropIfOrphan(id);
+    }
   }
 
   /** Resolves when the commands for a content so far have taken effect. */
@@ -160,11 +176,16 @@ export class Deliveries {
     return (this.#loopOf(sha1)?.leftOut ?? []).map(({ id, name, host }) => ({ id, name, host }));
   }
 
+  /** Returns the machines that were asked to follow a watched content, and are not among its followers. */
+  absentFollowers(sha1: string, followers: readonly FollowerStatus[]): MachineStatus[] {
+    return this.#watchedAs(sha1) === undefined ? [] : absentFollowers(this.status(sha1).machines, followers);
+  }
+
   /** See `PeerControl.machines`. */
   async machines(): Promise<NearbyMachine[]> {
     const machines = await (await this.#opened()).machines();
     this.#lastCommand = undefined;
-    return machines;
+    return machines.map(asNearby).sort((a, b) => compareNames(a.name, b.name) || compareNames(a.host, b.host));
   }
 
   /** Returns the machines that any command of the user has seen lately. It asks nobody. */
@@ -190,7 +211,8 @@ export class Deliveries {
     const later = this.#loops.get(id)?.record;
     for (const [other, { record, summary }] of this.#loops) {
       const mayOffer = record.end === undefined || summary.awaited !== undefined;
-      if (later && mayOffer && supersedes(later, record)) await this.withdraw(other);
+      if (later && mayOffer && ordersOf(record).every((each) => supersedes(ordersOf(later)[0], each)))
+        await this.withdraw(other);
     }
   }
 
@@ -201,14 +223,7 @@ export class Deliveries {
   /** The record is durable before anything is offered, so that no restart brings back the targets of the earlier one. */
   async #replace(record: DeliveryRecord, command?: Command): Promise<void> {
     const earlier = this.#loops.get(record.id);
-    await earlier?.close();
-    try {
-      await this.#jobs?.save(record.id, record);
-    } catch (error) {
-      // The list must show what the next start would do.
-      if (earlier) await this.#start(earlier.record);
-      throw error;
-    }
+    await (earlier ? earlier.supersede(record) : this.#jobs?.save(record.id, record));
     await this.#start(record, command);
   }
 
@@ -222,10 +237,14 @@ export class Deliveries {
       jobs: this.#jobs,
       offers: () => this.#opened(),
       seen: () => this.#seen?.readAll() ?? [],
+      onChange: (isUrgent: boolean) => this.#wakeup.news(isUrgent),
     };
     const loop = new DeliveryLoop(record, parts, command);
     await loop.start();
     this.#loops.set(record.id, loop);
+    // Its content may have changed during the first step.
+    loop.wake();
+    this.#wakeup.news();
     if (record.mode === 'follow') this.#followed.add(record.id);
     this.#dropIfOrphan(record.id);
   }
@@ -241,6 +260,7 @@ export class Deliveries {
     const loop = this.#loops.get(id)!;
     this.#loops.delete(id);
     this.#followed.delete(id);
+    this.#wakeup.news();
     await loop.close();
     if (!this.#jobs) return;
     const lacking = loop.summary.missing.map(({ name }) => shownName(name));
@@ -273,23 +293,21 @@ export class Deliveries {
     const { ContentOffers } = await import('../../sending/content-offers.ts');
     const { key, userFolder } = this.#options;
     const peer = this.#peer;
-    return await ContentOffers.open({
+    const offers = await ContentOffers.open({
       scope: this.#scope,
       discovery: peer.discovery,
       key,
       port: peer.port,
       seenFile: userFolder && seenFileIn(userFolder),
       tracker: () => peer.discovery.cluster.tracker?.host,
-      onSettled: (id) => {
-        for (const loop of id === undefined ? this.#loops.values() : [this.#loops.get(id)]) loop?.wake();
-        this.settled.emit();
-      },
       onStalled: (id, machine) => this.#connect(id, machine),
     }).catch((error) => {
       // The machine may have a network at the next attempt.
       this.#offers = undefined;
       throw error;
     });
+    offers.table.changes.on(() => this.#wakeup.news());
+    return offers;
   }
 
   /** Connects to a machine that cannot connect to this one. */
@@ -297,4 +315,11 @@ export class Deliveries {
     const content = this.#loops.get(id)?.source;
     if (content?.download?.connections.isConnectedTo(machine) === false) content.addPeers([machine]);
   }
+}
+
+function asNearby({ id, name, host, labels, contact, refusal }: KnownMachine): NearbyMachine {
+  const { version, hasKey } = contact!.hello;
+  const accepts = refusal === undefined;
+  const key = !hasKey ? 'none' : accepts ? 'same' : 'other';
+  return { id, name, host, labels: [...labels], version, key, accepts };
 }

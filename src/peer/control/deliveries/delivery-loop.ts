@@ -1,13 +1,19 @@
+// The life of one delivery: when it is offered, rests and ends, and what is stored of it. It takes a step when its
+// machines or its content have changed, and at its deadlines.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { compareNames } from '../../../runtime/text/name-order.ts';
+import { firstAfter, Wakeup } from '../../../runtime/wakeup.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
-import type { ContentOffers, Settled } from '../../sending/content-offers.ts';
-import type { Recipients, Sighting } from '../../sending/recipients.ts';
+import { isAmong, type Likeness } from '../../discovery/machine-ids.ts';
+import type { ContentOffers } from '../../sending/content-offers.ts';
+import type { KnownMachine } from '../../sending/machine-table.ts';
+import { Recipients } from '../../sending/recipients.ts';
 import type { SeenMachine } from '../../sending/seen-machines.ts';
 import type { SendingPeer } from '../../sending/sending-peer.ts';
-import { isAll, type KnownMachine } from '../../sending/silent-targets.ts';
+import { isAll } from '../../sending/targets.ts';
 import type { Jobs } from '../../store/jobs.ts';
 import { CHANGES } from '../../store/storage.ts';
 import type { DeliverySummary, MachineStatus } from '../peer-control.ts';
@@ -15,20 +21,15 @@ import type { DeliveryEnd, DeliveryRecord } from './delivery-record.ts';
 import { type RunOptions, sourceOf, startRun } from './delivery-run.ts';
 import { statusOfRow, tally, withoutRun, withoutSource } from './delivery-summary.ts';
 import { type DeliveryStatus, DeliveryWait } from './delivery-wait.ts';
-import {
-  isAmong,
-  type Latecomers,
-  latecomersAmong,
-  NO_LATECOMERS,
-  stillAwaited,
-  withoutForgotten,
-} from './latecomers.ts';
-import { Ledger } from './ledger.ts';
+import { type Latecomers, latecomersAmong, NO_LATECOMERS, stillAwaited, withoutForgotten } from './latecomers.ts';
+import type { OpenDelivery } from './more-targets.ts';
 
-/** The pause between two steps. A step can also be asked for. */
-const STEP_MS = 1_000;
-/** The same while it rests. Only its expiry needs these steps. */
-const RESTING_STEP_MS = 600_000;
+/** The pause before it tries again to open the sockets. */
+const RETRY_MS = 1_000;
+/** The reports of a run are saved at most this often. */
+const SAVE_MS = 1_000;
+/** The term is a date, and timers stand still while the machine sleeps. So none for the term is longer than this. */
+const LONGEST_SLEEP_MS = 600_000;
 
 export interface LoopParts {
   readonly scope: Scope;
@@ -41,6 +42,8 @@ export interface LoopParts {
   readonly offers: () => Promise<ContentOffers>;
   /** Returns all machines that the user has seen, and not forgotten. */
   readonly seen: () => readonly SeenMachine[];
+  /** Called when `status` has changed. @param isUrgent true if a wait for it may be over */
+  readonly onChange: (isUrgent: boolean) => void;
 }
 
 /** What only the process of the user's command has. */
@@ -53,11 +56,10 @@ interface Watch {
 }
 
 type State =
-  | { readonly name: 'held'; readonly problem: string }
+  | { readonly name: 'held'; readonly problem: string; readonly retries?: boolean }
   | {
       readonly name: 'open';
       readonly offers: ContentOffers;
-      readonly recipients: Recipients;
       readonly wait: DeliveryWait;
     }
   | {
@@ -74,11 +76,18 @@ export class DeliveryLoop {
   readonly #parts: LoopParts;
   readonly #command: Command | undefined;
   readonly #scope: Scope;
-  #ledger: Ledger;
+  readonly #recipients: Recipients;
+  readonly #wakeup: Wakeup;
   #state: State;
   #summary: DeliverySummary | undefined;
   /** The record in `peer.db`, as JSON. */
   #saved: string;
+  #savedAtMs = Number.NEGATIVE_INFINITY;
+  /** True while the record of a later command is being saved, and after that has succeeded. */
+  #isSuperseded = false;
+  /** What `onChange` last announced. */
+  #told: unknown;
+  #isUrgent = false;
   #hasWarned = false;
   /** The latecomers of the last run. One that reports from another address than it answers from still looks new. */
   #openedFor: ReadonlySet<string> = new Set();
@@ -90,15 +99,23 @@ export class DeliveryLoop {
     this.#parts = parts;
     this.#command = command;
     this.#scope = parts.scope.child();
-    this.#ledger = new Ledger(record.to, record.machines, record.until !== null);
+    this.#wakeup = new Wakeup(this.#scope, () => this.#due.resolve());
+    this.#recipients = new Recipients(record.to, this.#scope, {
+      machines: record.machines,
+      isStored: parts.jobs !== undefined,
+      isFollowed: record.mode === 'follow',
+      until: record.until,
+      isWelcome: (machine, targets) => this.#isWelcome(machine, targets),
+    });
+    this.#recipients.changes.on((isUrgent) => this.wake(isUrgent));
     this.#state = record.end ? this.#stateAfter(record.end) : ABOUT_TO_BEGIN;
     this.#saved = JSON.stringify(this.record);
-    this.#scope.signal.addEventListener('abort', () => this.wake());
+    this.#scope.signal.addEventListener('abort', () => this.#due.resolve());
   }
 
   get record(): DeliveryRecord {
     const end = 'end' in this.#state ? this.#state.end : undefined;
-    return { ...this.#wanted, machines: this.#ledger.entries, end };
+    return { ...this.#wanted, machines: this.#recipients.owed, end };
   }
 
   get source(): PeerContent | undefined {
@@ -117,16 +134,25 @@ export class DeliveryLoop {
   }
 
   get leftOut(): readonly KnownMachine[] {
-    return this.#state.name === 'open' ? this.#state.recipients.leftOut : [];
+    return this.#recipients.leftOut;
+  }
+
+  /** Undefined if it has ended, or if a run of another command could not continue it. */
+  get remainder(): OpenDelivery | undefined {
+    const { record } = this;
+    if (this.#state.name === 'ended' || this.#recipients.hasExpired) return undefined;
+    if (record.confirms || record.circle !== this.#parts.circle) return undefined;
+    const mistyped = this.#recipients.rows.filter(({ mistake }) => mistake === 'name').map(({ id }) => id);
+    const to = record.to.filter((target) => !mistyped.includes(target));
+    return { record, to, forStrangers: this.#forStrangers };
   }
 
   status(): DeliveryStatus {
-    const state = this.#state;
     const machines = this.#machines();
     const summary = this.#summarize(machines);
     if (!isDeepStrictEqual(summary, this.#summary)) this.source?.wake();
     this.#summary = summary;
-    const isSearchComplete = state.name !== 'open' || state.recipients.isSearchComplete();
+    const { isSearchComplete } = this.#recipients;
     return { machines, ...(isSearchComplete && { isSearchComplete }) };
   }
 
@@ -138,8 +164,23 @@ export class DeliveryLoop {
     await begun.promise;
   }
 
-  wake(): void {
-    this.#due.resolve();
+  /** Asks for a step, because something has changed. */
+  wake(isUrgent = false): void {
+    this.#isUrgent ||= isUrgent;
+    this.#wakeup.news(isUrgent);
+  }
+
+  /** Saves the record of a later command, and closes. @throws {StoreError}; the delivery then continues as it was */
+  async supersede(record: DeliveryRecord): Promise<void> {
+    this.#isSuperseded = true;
+    try {
+      await this.#parts.jobs?.save(record.id, record);
+    } catch (error) {
+      this.#isSuperseded = false;
+      this.wake();
+      throw error;
+    }
+    await this.close();
   }
 
   /** Ends its offers, and saves what the machines have reported. */
@@ -150,15 +191,16 @@ export class DeliveryLoop {
   async #run(onStep: () => void): Promise<void> {
     while (!this.#scope.isClosed) {
       this.#due = Promise.withResolvers();
+      const begunAtMs = this.#scope.clock.now();
+      // Before the step, so that no deadline can pass unnoticed between the two.
+      this.#wakeup.at(this.#recipients.nextChangeMs);
       await this.#step();
       const isSaved = await this.#save();
-      this.status();
+      this.#tell();
       onStep();
       if (isSaved && this.#state.name === 'ended') return;
-      const isResting = isSaved && this.#state.name === 'resting' && this.#state.watch !== undefined;
-      const timer = this.#scope.after(isResting ? RESTING_STEP_MS : STEP_MS, () => this.wake());
+      this.#wakeup.at(this.#nextDeadlineMs(begunAtMs, isSaved));
       await this.#due.promise;
-      timer.cancel();
     }
     if (this.#state.name !== 'open') return;
     const end = endOf(this.#machines());
@@ -168,6 +210,27 @@ export class DeliveryLoop {
     await this.#save();
   }
 
+  #tell(): void {
+    const news = [this.status(), this.leftOut];
+    if (!isDeepStrictEqual(news, this.#told)) this.#parts.onChange(this.#isUrgent);
+    this.#told = news;
+    this.#isUrgent = false;
+  }
+
+  #nextDeadlineMs(steppedAtMs: number, isSaved: boolean): number {
+    const { clock } = this.#scope;
+    const { until } = this.#wanted;
+    const state = this.#state;
+    const lacksSockets = state.name === 'held' ? state.retries : state.name === 'resting' && !state.watch;
+    const hasTerm = until !== null && state.name !== 'ended';
+    return Math.min(
+      ...(lacksSockets ? [clock.now() + RETRY_MS] : []),
+      ...(isSaved ? [] : [this.#savedAtMs + SAVE_MS]),
+      ...(hasTerm ? [clock.now() + Math.min(LONGEST_SLEEP_MS, until - clock.unixMs())] : []),
+      ...(hasTerm && state.name === 'open' ? [firstAfter(steppedAtMs, state.wait.deadlinesMs)] : []),
+    );
+  }
+
   async #step(): Promise<void> {
     const state = this.#state;
     if (state.name === 'ended') return;
@@ -175,7 +238,6 @@ export class DeliveryLoop {
     const end = this.#dueEnd();
     if (end) this.#enter(this.#stateAfter(end));
     else if (state.name === 'held') this.#enter(await this.#open());
-    this.#merge();
   }
 
   /** A delivery rests while a latecomer may come within its term. */
@@ -193,7 +255,7 @@ export class DeliveryLoop {
     this.#wanted = { ...this.#wanted, latecomers: withoutForgotten(latecomers, this.#parts.seen()) };
     if (this.#stateAfter(end).name === 'ended' || circle !== this.#parts.circle) return { name: 'ended', end };
     if (!watch) return { ...state, watch: await this.#watch() };
-    const late = latecomersAmong(watch.offers.present, to, this.#awaited, this.#ledger.entries);
+    const late = latecomersAmong(watch.offers.table.present, to, this.#awaited, this.#recipients.owed);
     const places = late.map(({ machine, host }) => `${machine}@${host}`);
     if (places.every((place) => this.#openedFor.has(place))) return state;
     const opened = await this.#open();
@@ -208,9 +270,10 @@ export class DeliveryLoop {
     const offers = await this.#parts.offers().catch(() => undefined);
     if (!offers) return undefined;
     const scope = this.#scope.child();
-    offers.watch(scope, () => this.wake());
+    offers.keepSearching(scope);
+    scope.defer(offers.table.changes.on((machine) => machine && this.wake()));
     // Some machines may have come already.
-    scope.after(STEP_MS, () => this.wake());
+    this.wake();
     return { offers, scope };
   }
 
@@ -219,7 +282,7 @@ export class DeliveryLoop {
   }
 
   get #awaited(): Latecomers {
-    const { open, known } = stillAwaited(this.#wanted.latecomers ?? NO_LATECOMERS, this.#ledger.entries);
+    const { open, known } = stillAwaited(this.#wanted.latecomers ?? NO_LATECOMERS, this.#recipients.owed);
     return { open: this.#meaningStrangers(open), known };
   }
 
@@ -229,13 +292,15 @@ export class DeliveryLoop {
     return isNarrowed ? targets.filter((target) => !isAll(target)) : targets;
   }
 
-  /** Returns the test of whether a machine that a target includes may get the delivery. */
-  #welcome(): (sighting: Sighting) => boolean {
-    const { to, hasRested, latecomers = NO_LATECOMERS } = this.#wanted;
-    const open = this.#meaningStrangers(hasRested ? latecomers.open : to);
-    if (open.length === to.length) return () => true;
-    const known = [...this.#ledger.entries, ...latecomers.known];
-    return (sighting) => sighting.targets.some((target) => open.includes(target)) || isAmong(sighting, known);
+  /** The targets under which a machine gets the delivery although the sender did not know it. */
+  get #forStrangers(): readonly string[] {
+    const { to, hasRested, closed = [], latecomers = NO_LATECOMERS } = this.#wanted;
+    return this.#meaningStrangers(hasRested ? latecomers.open : to.filter((target) => !closed.includes(target)));
+  }
+
+  #isWelcome(machine: Likeness, targets: readonly string[]): boolean {
+    const open = this.#forStrangers;
+    return targets.some((target) => open.includes(target)) || isAmong(machine, this.#wanted.latecomers?.known ?? []);
   }
 
   #dueEnd(): DeliveryEnd | undefined {
@@ -244,50 +309,51 @@ export class DeliveryLoop {
     const state = this.#state;
     if (until === null) return undefined;
     const machines = this.#machines();
-    const isOver =
-      state.name !== 'open' || state.wait.isOver(machines, clock.now(), state.recipients.isSearchComplete());
-    return (isOver ? endOf(machines) : undefined) ?? (clock.unixMs() >= until ? 'expired' : undefined);
+    const isOver = state.name !== 'open' || state.wait.isOver(machines, clock.now(), this.#recipients.isSearchComplete);
+    return (isOver ? endOf(machines) : undefined) ?? (this.#recipients.hasExpired ? 'expired' : undefined);
   }
 
   async #open(): Promise<State> {
-    const { peer, key, circle, jobs } = this.#parts;
+    const { peer, key, circle } = this.#parts;
     const held = (problem: string): State => ({ name: 'held', problem });
     if (circle !== this.#wanted.circle) return held(OTHER_CIRCLE);
     if (this.#hasRestarted && this.#wanted.confirms) return held(NOBODY_CONFIRMS);
     const offers = await this.#parts.offers().catch((error: Error) => error);
-    if (offers instanceof Error) return held(offers.message);
+    if (offers instanceof Error) return { name: 'held', problem: offers.message, retries: true };
     const content = this.source;
     if (!content?.download) return held(`the sender cannot supply it: ${content?.reason ?? 'its files are not open'}`);
     const record = this.#wanted;
-    const knowsAny = this.#ledger.entries.length + this.#awaited.known.length > 0;
+    const knowsAny = this.#recipients.owed.length + this.#awaited.known.length > 0;
     if (!knowsAny && this.#meaningStrangers(record.to).length === 0) return held(NOBODY_KNOWN);
     const isResumed = this.#hasRestarted || record.hasRested;
-    const settled = jobs && (() => this.#settled());
-    const recipients = startRun(offers, { ...this.#command, peer, key, record, content, settled, isResumed });
-    return { name: 'open', offers, recipients, wait: new DeliveryWait(this.#scope.clock.now()) };
+    startRun(offers, { ...this.#command, peer, key, record, content, recipients: this.#recipients, isResumed });
+    this.wake();
+    return { name: 'open', offers, wait: new DeliveryWait(this.#scope.clock.now()) };
   }
 
   #enter(state: State): void {
-    const { id, to, until } = this.#wanted;
+    const { id } = this.#wanted;
     const before = this.#state;
     if (state === before) return;
     this.#state = state;
     if (before.name === 'open') before.offers.withdraw(id);
     if (before.name === 'resting') void before.watch?.scope.close();
     if (state.name === 'resting') this.#wanted = { ...this.#wanted, hasRested: true };
-    // The reasons of the run would grow stale.
-    if ('end' in state) this.#ledger = new Ledger(to, this.#ledger.entries, until !== null);
     if (state.name !== before.name) this.#scope.logger.debug(`the delivery of ${id} is ${state.name}`);
   }
 
-  /** @returns false if the next step must try again */
+  /** @returns false if a later step must try again */
   async #save(): Promise<boolean> {
     const { jobs } = this.#parts;
-    if (!jobs) return true;
+    if (!jobs || this.#isSuperseded) return true;
     const { record } = this;
     const json = JSON.stringify(record);
+    if (json === this.#saved) return true;
+    const nowMs = this.#scope.clock.now();
+    if (this.#state.name === 'open' && nowMs < this.#savedAtMs + SAVE_MS) return false;
+    this.#savedAtMs = nowMs;
     try {
-      if (json !== this.#saved) await jobs.save(record.id, record);
+      await jobs.save(record.id, record);
       this.#saved = json;
       return true;
     } catch (error) {
@@ -297,27 +363,9 @@ export class DeliveryLoop {
     }
   }
 
-  #merge(): void {
-    if (this.#state.name !== 'open') return;
-    const { recipients } = this.#state;
-    const nowMs = this.#scope.clock.now();
-    const successorOf = (id: string) => recipients.successorOf(id);
-    this.#ledger.merge(recipients.at(nowMs), recipients.sightings(nowMs), successorOf, this.#welcome());
-  }
-
-  #settled(): Settled {
-    this.#merge();
-    const { settled, strangers } = this.#ledger;
-    return {
-      ids: new Set(settled.flatMap(({ id }) => id ?? [])).union(strangers),
-      targets: new Set(settled.flatMap(({ entry }) => [entry.name, ...entry.targets])),
-    };
-  }
-
   #machines(): MachineStatus[] {
-    this.#merge();
     const state = this.#state;
-    const machines = this.#ledger.rows.map(statusOfRow);
+    const machines = this.#recipients.rows.map(statusOfRow);
     if ('end' in state) return withoutRun(machines, 'the delivery ended before it had everything');
     if (state.name === 'held') return this.#scope.isClosed ? machines : withoutRun(machines, state.problem);
     // A watched path recovers by itself, with its next version.

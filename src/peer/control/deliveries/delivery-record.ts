@@ -1,10 +1,10 @@
 // What `peer.db` keeps of a delivery, as a job. Releases up to 0.4.0 neither read nor change these jobs.
 
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
+import type { OwedMachine } from '../../sending/recipients.ts';
 import type { DeliverySummary } from '../peer-control.ts';
 import type { DeliveredVersion } from './delivered-version.ts';
 import type { Latecomers } from './latecomers.ts';
-import type { LedgerEntry } from './ledger.ts';
 
 /** A record of a later format is left alone. */
 export const RECORD_FORMAT = 1;
@@ -28,11 +28,24 @@ export interface DeliveryRecord {
   readonly confirms: boolean;
   /** When it expires, Unix time in milliseconds; null if it lasts as long as its process or its watch. */
   readonly until: number | null;
-  readonly machines: readonly LedgerEntry[];
+  readonly machines: readonly OwedMachine[];
   /** Release 0.5.0 takes each of these as final. */
   readonly end?: DeliveryEnd | undefined;
   /** Missing if it is not stored, if it is for `follow`, or if release 0.5.0 has begun it. */
   readonly latecomers?: Latecomers | undefined;
   /** True once it has been complete or declined. From then on, it is only for `machines` and `latecomers`. */
   readonly hasRested?: boolean | undefined;
+  /** The earlier commands that it continues, the latest first. `to` ends with their targets. See `more-targets.ts`. */
+  readonly earlier?: readonly DeliveryOrder[] | undefined;
+  /** Those of their targets that were already closed to machines that the sender does not know. */
+  readonly closed?: readonly string[] | undefined;
+}
+
+/** What one command has asked for. */
+export type DeliveryOrder = Pick<DeliveryRecord, 'to' | 'mode' | 'signed'>;
+
+/** Returns the commands of a delivery, the latest first. Each target belongs to one of them. */
+export function ordersOf({ to, mode, signed, earlier = [] }: DeliveryRecord): DeliveryOrder[] {
+  const inherited = new Set(earlier.flatMap((order) => order.to));
+  return [{ to: to.filter((target) => !inherited.has(target)), mode, signed }, ...earlier];
 }

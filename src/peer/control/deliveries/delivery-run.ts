@@ -5,52 +5,71 @@ import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import type { ContentOffers, OfferedContent } from '../../sending/content-offers.ts';
 import { judged } from '../../sending/judged-report.ts';
-import type { Offer } from '../../sending/offer-messages.ts';
+import type { Offer, Report } from '../../sending/offer-messages.ts';
 import { PrivateSender, type PrivateSenderOptions } from '../../sending/private/private-sender.ts';
 import type { Recipients } from '../../sending/recipients.ts';
 import type { SendingPeer } from '../../sending/sending-peer.ts';
+import { sentAs } from '../../sending/targets.ts';
 import { asUpdate } from '../../sending/update-proof.ts';
 import { offeredVersion, outcomeNoter, signerOf } from './delivered-version.ts';
-import type { DeliveryRecord } from './delivery-record.ts';
+import { type DeliveryOrder, type DeliveryRecord, ordersOf } from './delivery-record.ts';
 
-export interface RunOptions
-  extends Pick<OfferedContent, 'settled' | 'isResumed'>,
-    Pick<PrivateSenderOptions, 'confirm'> {
+export interface RunOptions extends Pick<OfferedContent, 'isResumed'>, Pick<PrivateSenderOptions, 'confirm'> {
   readonly peer: SendingPeer;
   readonly key: MemberKey | null;
   readonly record: DeliveryRecord;
+  readonly recipients: Recipients;
   /** Its files must be open. */
   readonly content: PeerContent;
 }
 
-export function startRun(offers: ContentOffers, options: RunOptions): Recipients {
-  const { peer, key, record, content, confirm, settled, isResumed } = options;
-  const { id, to, mode } = record;
+export function startRun(offers: ContentOffers, options: RunOptions): void {
+  const { peer, key, record, content, confirm, recipients, isResumed } = options;
+  const orders = ordersOf(record);
   // Receivers compare the size with the torrent, so it includes pad files.
-  const { size, isFolder } = content.download!.info;
-  const common = { infoHash: parseInfoHash(id), name: content.name!, size, settled, isResumed };
-  if (mode === 'follow') return offers.offer({ ...common, isFollowed: true, complete: withLatest(options) }, to);
-  const demand = {
-    mode,
-    isFolder,
-    isPrivate: content.isPrivate,
-    hasEarlier: (record.signed ?? content).version?.number !== 1,
-  };
-  const signer = signerOf(peer, content, record);
-  const version = () => offeredVersion(content, record);
-  const note = outcomeNoter(peer, record);
+  const { size } = content.download!.info;
+  const isContinued = isResumed || orders.length > 1;
+  const common = { infoHash: parseInfoHash(record.id), name: content.name!, size, isResumed, isContinued };
+  if (record.mode === 'follow') {
+    offers.offer({ ...common, complete: withLatest(options) }, recipients);
+    return;
+  }
+  const terms = orders.map((order) => termsOf(order, options));
+  const termsFor = (target: string) => terms.find(({ targets }) => targets.has(target)) ?? terms[0];
   const offered: OfferedContent = {
     ...common,
-    complete: signer && mode === 'update' ? (offer) => asUpdate(offer, version()!, signer) : undefined,
-    judge: (report) => {
+    isIndividual: orders.length > 1 && orders.some(({ mode }) => mode !== 'plain'),
+    complete: (offer) => termsFor(offer.to[0]).complete(offer),
+    judge: (report) => termsFor(report.calledAs).judge(report),
+    expect: (receivers) => content.download?.connections.expect(receivers),
+  };
+  const carrier = content.sent && new PrivateSender({ peer, key, content, to: record.to, confirm, termsFor });
+  offers.offer(offered, recipients, carrier);
+}
+
+/** Returns how the machines of one command are offered the content, and how their reports count. */
+function termsOf(order: DeliveryOrder, { peer, content }: RunOptions) {
+  const { mode } = order;
+  const demand = {
+    mode,
+    isFolder: content.download!.info.isFolder,
+    isPrivate: content.isPrivate,
+    hasEarlier: (order.signed ?? content).version?.number !== 1,
+  };
+  const signer = signerOf(peer, content, order);
+  const version = () => offeredVersion(content, order);
+  const note = outcomeNoter(peer, order);
+  return {
+    targets: new Set(order.to.map(sentAs)),
+    mode,
+    signer,
+    version: version(),
+    complete: (offer: Offer) => (signer && mode === 'update' ? asUpdate(offer, version()!, signer) : offer),
+    judge: (report: Report) => {
       note(report);
       return judged(report, demand);
     },
-    expect: (receivers) => content.download?.connections.expect(receivers),
   };
-  const carrier =
-    content.sent && new PrivateSender({ peer, key, content, to, mode, confirm, signer, version: version() });
-  return offers.offer(offered, to, carrier);
 }
 
 /** Returns the content that a delivery offers now. */

@@ -1,7 +1,7 @@
 // What the user reads about the machines of a delivery. Commands and pages show the same words.
 
 import { shownName, withoutCodes } from '../../../runtime/text/visible-text.ts';
-import type { Recipient } from '../../sending/recipients.ts';
+import type { Recipient } from '../../sending/recipient-row.ts';
 import type { DeliverySummary, MachineStatus } from '../peer-control.ts';
 import { isRemembered } from './delivery-wait.ts';
 

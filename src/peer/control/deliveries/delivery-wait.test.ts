@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { Emitter } from '../../../runtime/emitter.ts';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
 import type { MachineStatus } from '../peer-control.ts';
@@ -56,7 +57,9 @@ async function outcome(t: TestContext, timeoutMs: number, machineAt: (ms: number
   const { scope, clock } = testScope(t);
   const machines = async () => [{ ...inStates('downloading')[0], name: 'pc', ...machineAt(clock.now()) }];
   const status = async () => ({ machines: await machines() });
-  const ended = everywhere({ status }, { timeoutMs }, scope).then(
+  const changes = new Emitter();
+  scope.every(200, () => isDeepStrictEqual(machineAt(clock.now()), machineAt(clock.now() - 200)) || changes.emit());
+  const ended = everywhere({ status, changes }, { timeoutMs }, scope).then(
     () => 'done',
     ({ code, message }) => `${clock.now()} ${code} ${message}`,
   );
@@ -83,12 +86,23 @@ test('a time limit spares slow and busy machines, and the wait for latecomers', 
 
 test('a complete search ends the wait with the last report, but not while a machine is silent', async (t) => {
   const { scope, clock } = testScope(t);
-  const settled = new Emitter();
+  const changes = new Emitter();
   let machines = inStates('done', 'silent');
   const status = async () => ({ machines, isSearchComplete: true });
-  const ended = everywhere({ status, settled }, {}, scope).then(() => 'done');
+  const ended = everywhere({ status, changes }, {}, scope).then(() => 'done');
   assert.equal(await Promise.race([ended, clock.advance(1_010)]), undefined);
   machines = inStates('done', 'done');
-  settled.emit();
+  changes.emit();
   assert.equal(await Promise.race([ended, clock.advance(10)]), 'done');
+});
+
+test('without news, the wait asks for the machines only once more, before it gives up', async (t) => {
+  const { scope, clock } = testScope(t);
+  const status = t.mock.fn(async () => ({ machines: inStates('done', 'silent') }));
+  const onProgress = t.mock.fn();
+  const changes = new Emitter();
+  const ended = everywhere({ status, changes }, { onProgress }, scope).catch(({ code }) => `${clock.now()} ${code}`);
+  assert.equal(await Promise.race([ended, clock.advance(2 * PATIENCE_MS)]), `${PATIENCE_MS} NOT_EVERYWHERE`);
+  assert.deepEqual([status.mock.callCount(), changes.hasListeners], [2, false]);
+  assert.ok(onProgress.mock.callCount() > 100);
 });

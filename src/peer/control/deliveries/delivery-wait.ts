@@ -1,14 +1,16 @@
-// What "done" means for contents that were offered to other machines.
+// What "done" means for contents that were offered to other machines. The wait looks at them when they have changed,
+// and when one of its own deadlines has come.
 
-import type { Emitter } from '../../../runtime/emitter.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { shownName, withoutCodes } from '../../../runtime/text/visible-text.ts';
+import { untilAborted } from '../../../runtime/until-aborted.ts';
+import { firstAfter, NEWS_GAP_MS, Wakeup } from '../../../runtime/wakeup.ts';
 import { STALL_MS } from '../../content/stall.ts';
+import { isAbsentId } from '../../discovery/machine-ids.ts';
 import type { Delivery, MachineStatus, WaitOptions } from '../peer-control.ts';
 import { PeerError, timedOut } from '../peer-error.ts';
 import { isUncountedWork } from '../progress-timeout.ts';
 
-const LOOK_MS = 200;
 /** How long to wait for a machine from the moment that it counts as silent. */
 export const PATIENCE_MS = 30_000;
 /** If it is unknown who is there, no new machine may have answered for this long before the wait ends. */
@@ -37,11 +39,11 @@ export class NotEverywhereError<Machine extends MachineStatus = MachineStatus> e
  * another id.
  */
 export function isRemembered({ id }: MachineStatus): boolean {
-  return id.includes('@');
+  return isAbsentId(id);
 }
 
 export interface DeliveryStatus<Machine extends MachineStatus = MachineStatus> {
-  /** One entry for each machine and content. */
+  /** One row for each machine and content. */
   readonly machines: Machine[];
   /** True if every machine that is there has answered, so that no latecomer is expected. */
   readonly isSearchComplete?: boolean | undefined;
@@ -49,8 +51,8 @@ export interface DeliveryStatus<Machine extends MachineStatus = MachineStatus> {
 
 export interface DeliverySource<Machine extends MachineStatus = MachineStatus> {
   status(): Promise<DeliveryStatus<Machine>>;
-  /** Emits when the wait may be over, so that it need not last until the next look. */
-  readonly settled?: Pick<Emitter, 'on'>;
+  /** Calls a listener when `status` may have another result, until the returned function is called. */
+  readonly changes: { on(listener: () => void): () => void };
 }
 
 export function delivery(source: DeliverySource, scope: Scope): Delivery {
@@ -70,29 +72,51 @@ export async function everywhere<Machine extends MachineStatus>(
   { signal, onProgress, timeoutMs = Number.POSITIVE_INFINITY }: WaitOptions<Machine[]>,
   scope: Scope,
 ): Promise<Machine[]> {
-  const wait = new DeliveryWait(scope.clock.now());
-  const timeout = new DeliveryTimeout(timeoutMs, scope.clock.now());
-  for (;;) {
-    signal?.throwIfAborted();
-    const { machines: all, isSearchComplete } = await source.status();
-    onProgress?.(all);
-    if (wait.isOver(all, scope.clock.now(), isSearchComplete)) {
-      const missing = all.filter(({ state }) => state !== 'done');
-      if (missing.length === 0 && all.length > 0) return all;
-      throw new NotEverywhereError(missing, all.length);
+  const { clock } = scope;
+  const wait = new DeliveryWait(clock.now());
+  const timeout = new DeliveryTimeout(timeoutMs, clock.now());
+  const waiting = scope.child();
+  const stop = signal ? AbortSignal.any([signal, waiting.signal]) : waiting.signal;
+  let due = Promise.withResolvers<void>();
+  let status: Promise<DeliveryStatus<Machine>> | undefined;
+  const wakeup = new Wakeup(waiting, () => due.resolve());
+  const stopListening = source.changes.on(() => {
+    status = undefined;
+    due.resolve();
+  });
+  try {
+    for (;;) {
+      stop.throwIfAborted();
+      due = Promise.withResolvers();
+      const isFresh = status === undefined;
+      status ??= source.status();
+      const { machines: all, isSearchComplete } = await status;
+      const nowMs = clock.now();
+      const isOver = wait.isOver(all, nowMs, isSearchComplete);
+      const hasTimedOut = timeout.hasPassed(all, nowMs);
+      if ((isOver || hasTimedOut) && !isFresh) {
+        // The news of a change may still be on its way.
+        status = undefined;
+        continue;
+      }
+      onProgress?.(all);
+      if (isOver) return requireAllDone(all);
+      if (hasTimedOut) throw timedOut('sending', timeoutMs, obstacles(all));
+      wakeup.at(firstAfter(nowMs, [...wait.deadlinesMs, timeout.deadlineMs]));
+      // Programs redraw in `onProgress`, and expect it several times per second.
+      if (onProgress) wakeup.at(nowMs + NEWS_GAP_MS);
+      await untilAborted(due.promise, stop);
     }
-    if (timeout.hasPassed(all, scope.clock.now())) throw timedOut('sending', timeoutMs, obstacles(all));
-    await nextLook(source, scope, signal);
+  } finally {
+    stopListening();
+    void waiting.close();
   }
 }
 
-/** @throws as `Scope.sleep` */
-async function nextLook({ settled }: DeliverySource, scope: Scope, signal: AbortSignal | undefined): Promise<void> {
-  const waiting = scope.child();
-  const news = Promise.withResolvers<void>();
-  // The reports for many contents arrive together, and need only one look.
-  if (settled) waiting.defer(settled.on(() => waiting.soon(news.resolve)));
-  await Promise.race([news.promise, waiting.sleep(LOOK_MS, signal)]).finally(() => waiting.close());
+function requireAllDone<Machine extends MachineStatus>(all: Machine[]): Machine[] {
+  const missing = all.filter(({ state }) => state !== 'done');
+  if (missing.length === 0 && all.length > 0) return all;
+  throw new NotEverywhereError(missing, all.length);
 }
 
 /** For a machine that has no reason yet, because the time limit is shorter than STALL_MS. */
@@ -118,13 +142,19 @@ class DeliveryTimeout {
   #bytesDone = 0;
   /** The most downloads that were accepted at the same time. A machine that only comes and goes makes no progress. */
   #accepted = 0;
+  /** While the machines stay as they are, their last progress is at most this old. */
+  #longestIdleMs = Number.POSITIVE_INFINITY;
 
   constructor(timeoutMs: number, nowMs: number) {
     this.#timeoutMs = timeoutMs;
     this.#progressedAtMs = nowMs;
   }
 
-  /** Must be called with every look at the machines. */
+  get deadlineMs(): number {
+    return this.#progressedAtMs + this.#timeoutMs;
+  }
+
+  /** Must be called with every change of the machines. */
   hasPassed(all: readonly MachineStatus[], nowMs: number): boolean {
     const bytesDone = all.reduce((sum, each) => sum + each.bytesDone, 0);
     const accepted = all.filter(({ state }) => state === 'downloading' || state === 'done').length;
@@ -134,17 +164,17 @@ class DeliveryTimeout {
     const isBusy = downloading.some(({ stall, bytesPerSecond }) =>
       stall ? isUncountedWork(stall) : isShort && bytesPerSecond > 0,
     );
-    if (isBusy || bytesDone !== this.#bytesDone || accepted > this.#accepted) this.#progressedAtMs = nowMs;
+    this.#progressedAtMs = Math.max(this.#progressedAtMs, nowMs - this.#longestIdleMs);
+    if (bytesDone !== this.#bytesDone || accepted > this.#accepted) this.#progressedAtMs = nowMs;
     this.#bytesDone = bytesDone;
     this.#accepted = Math.max(this.#accepted, accepted);
     // A machine without a stall has advanced within STALL_MS, perhaps with work that no byte count shows.
-    if (!isShort && downloading.some(({ stall }) => !stall)) {
-      this.#progressedAtMs = Math.max(this.#progressedAtMs, nowMs - STALL_MS);
-      return false;
-    }
+    const isAdvancing = !isShort && downloading.some(({ stall }) => !stall);
+    this.#longestIdleMs = isBusy ? 0 : isAdvancing ? STALL_MS : Number.POSITIVE_INFINITY;
+    if (isBusy || isAdvancing) return false;
     // Otherwise only the short wait for latecomers is left.
     const isAwaited = all.length === 0 || all.some(({ state }) => ['silent', 'asked', 'downloading'].includes(state));
-    return isAwaited && nowMs - this.#progressedAtMs >= this.#timeoutMs;
+    return isAwaited && nowMs >= this.deadlineMs;
   }
 }
 
@@ -161,7 +191,13 @@ export class DeliveryWait {
     this.#latestAtMs = nowMs;
   }
 
-  /** Must be called with every look at the machines. */
+  /** The times at which `isOver` may become true although no machine changes. */
+  get deadlinesMs(): number[] {
+    const silentAtMs = Math.max(this.#startedAtMs, ...this.#silentAtMs.values());
+    return [silentAtMs + PATIENCE_MS, this.#latestAtMs + LATECOMERS_MS];
+  }
+
+  /** Must be called with every change of the machines. */
   isOver(all: readonly MachineStatus[], nowMs: number, isSearchComplete = false): boolean {
     const answering = all.filter(({ host }) => host !== null).length;
     if (answering !== this.#answering) this.#latestAtMs = nowMs;
@@ -171,7 +207,7 @@ export class DeliveryWait {
     this.#silentAtMs = new Map(silent.map(({ id }) => [id, this.#silentAtMs.get(id) ?? nowMs]));
     if (all.some(({ state }) => state === 'asked' || state === 'downloading')) return false;
     const waitingSince = all.length === 0 ? [this.#startedAtMs] : [...this.#silentAtMs.values()];
-    if (waitingSince.some((atMs) => nowMs - atMs < PATIENCE_MS)) return false;
-    return isSearchComplete || nowMs - this.#latestAtMs >= LATECOMERS_MS;
+    if (waitingSince.some((atMs) => nowMs < atMs + PATIENCE_MS)) return false;
+    return isSearchComplete || nowMs >= this.#latestAtMs + LATECOMERS_MS;
   }
 }

@@ -1,9 +1,9 @@
 // All machines that were seen so far may be a small part of a room, for example after the holidays. These rules say who
 // still gets a stored delivery once those have it.
 
-import { absentOf, type Likeness, type SeenMachine } from '../../sending/seen-machines.ts';
-import { isAll } from '../../sending/silent-targets.ts';
-import { answersTo, isAddress, isSameAddress, sentAs } from '../../sending/targets.ts';
+import { absentOf, isAmong, type Likeness } from '../../discovery/machine-ids.ts';
+import type { SeenMachine } from '../../sending/seen-machines.ts';
+import { answersTo, isAddress, isAll, isSameAddress, sentAs } from '../../sending/targets.ts';
 
 /** A part of the stored record. */
 export interface Latecomers {
@@ -58,11 +58,6 @@ export function latecomersAmong(
     // A served machine is left alone at a new address too, unless there are more of its clones than were served.
     return isMeant(machine, awaited.open) && meant.filter(isAlike).length > lines.length;
   });
-}
-
-/** A new address or a new data folder does not make another machine. */
-export function isAmong({ machine, name }: Likeness, others: readonly Likeness[]): boolean {
-  return others.some((other) => other.machine === machine || other.name === name);
 }
 
 function isMeant(machine: SeenMachine, targets: readonly string[]): boolean {

@@ -40,14 +40,14 @@ type Hashed = Pick<SharedContent, 'sha1' | 'magnet' | 'skipped' | 'leftOut'>;
 export interface TorrentChoices
   extends Pick<ShareOptions, 'trackers' | 'isPrivate' | 'exclude' | 'followLinks' | 'watch'>,
     Pick<PrivateSenderOptions, 'confirm'>,
-    Pick<SendOptions, 'mirror' | 'keepEdits'> {
+    Pick<SendOptions, 'mirror' | 'keepEdits' | 'keepOthers'> {
   /** Sends it privately to these machines, instead of sharing it with everybody. */
   readonly to?: readonly string[] | undefined;
   /** True if the peer copied the files from an upload. */
   readonly areCopies?: boolean;
 }
 
-type SentChoices = Pick<TorrentChoices, 'to' | 'keepEdits'>;
+type SentChoices = Pick<TorrentChoices, 'to' | 'keepEdits' | 'keepOthers'>;
 
 /** Creates a torrent from a file or folder, and adds it to the peer. */
 export type Hash = (path: string, options: ShareOptions & TorrentChoices) => Promise<Hashed>;

@@ -42,16 +42,21 @@ export interface PrivateSenderOptions {
   readonly content: PeerContent;
   /** The machines and labels that the user named. */
   readonly to: readonly string[];
+  /** The targets may come from several commands. */
+  readonly termsFor: (calledAs: string) => Terms;
+  /** Without a key: a machine is admitted only if this resolves to true. By default it is admitted when it accepts. */
+  readonly confirm?: ((question: CodeQuestion) => Promise<boolean>) | undefined;
+}
+
+interface Terms {
   readonly mode: DeliveryMode;
   /** From `encodeVersion`. A machine updates its earlier delivery with the same key. */
   readonly version: Uint8Array | undefined;
   /** The key of that version; undefined if this peer only passes the content on. */
   readonly signer: SigningKey | undefined;
-  /** Without a key: a machine is admitted only if this resolves to true. By default it is admitted when it accepts. */
-  readonly confirm?: ((question: CodeQuestion) => Promise<boolean>) | undefined;
 }
 
-interface Guest extends Joined {
+interface Guest extends Joined, Terms {
   readonly channel: Channel;
   readonly calledAs: string;
   readonly code: string | undefined;
@@ -137,7 +142,7 @@ export class PrivateSender {
   }
 
   async #greet(channel: Channel): Promise<void> {
-    const { key, to, content, confirm, signer } = this.#options;
+    const { key, to, content, confirm, termsFor } = this.#options;
     const {
       calledAs,
       port,
@@ -150,7 +155,16 @@ export class PrivateSender {
     const code = key === null ? await pairAsSender(channel) : undefined;
     const confirms = confirm !== undefined && code !== undefined;
     const about = { channel, calledAs, code, endpoint: { host: channel.host, port }, takesPass, findsNeighbours };
-    const guest: Guest = { ...about, ...NEWCOMER, canKeepEdits, verdict: confirms ? 'unasked' : 'yes' };
+    const { mode, version, signer } = termsFor(calledAs);
+    const guest: Guest = {
+      ...about,
+      mode,
+      version,
+      signer,
+      ...NEWCOMER,
+      canKeepEdits,
+      verdict: confirms ? 'unasked' : 'yes',
+    };
     this.#guests.add(guest);
     channel.send({ kind: 'proof', bytes: channel.proofOf(content.sent!.secret) });
     const signed = signer && { signature: signChannel(channel, signer) };
@@ -167,8 +181,7 @@ export class PrivateSender {
    * Release 0.3.0 deletes what an update replaces, and 0.4.0 renames every edited file. Unless the user wants that,
    * they learn the version only when they have chosen another place.
    */
-  #mayUpdate({ takesPass, canKeepEdits }: Guest): boolean {
-    const { mode } = this.#options;
+  #mayUpdate({ takesPass, canKeepEdits, mode }: Guest): boolean {
     return mode === 'keep-edits' ? canKeepEdits : takesPass || mode === 'mirror';
   }
 
@@ -248,14 +261,12 @@ export class PrivateSender {
     this.#introduceNew(guest);
   }
 
-  #sendVersion({ channel }: Guest): void {
-    const bytes = this.#options.version;
+  #sendVersion({ channel, version: bytes }: Guest): void {
     if (bytes) channel.send({ kind: 'version', bytes });
   }
 
-  #offerTo({ channel, calledAs }: Guest, offer = this.#offerFor?.(calledAs, channel.host)): void {
+  #offerTo({ channel, calledAs, mode }: Guest, offer = this.#offerFor?.(calledAs, channel.host)): void {
     if (!offer) return;
-    const { mode } = this.#options;
     const bytes = encodeMessage({ ...offer, isMirror: mode === 'mirror', keepsEdits: mode === 'keep-edits' });
     channel.send({ kind: 'offer', bytes });
   }

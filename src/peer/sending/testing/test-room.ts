@@ -10,6 +10,7 @@ import { Network } from '../../discovery/network/network.ts';
 import type { RequestSocket, RequestSocketOptions } from '../../discovery/network/request-socket.ts';
 import { ContentOffers } from '../content-offers.ts';
 import { OfferListener } from '../offer-listener.ts';
+import { Recipients } from '../recipients.ts';
 
 export const SENDER = '192.0.2.200';
 
@@ -57,7 +58,11 @@ export class TestRoom {
     await this.lan.pass(3_000);
     const offers = await ContentOffers.open({ scope: this.lan.scope, discovery, key: this.key, port: 1, seenFile });
     return {
-      offer: (...to: string[]) => offers.offer({ infoHash: new Uint8Array(20), name: 'exam', size: 1 }, to),
+      offer: (...to: string[]) => {
+        const recipients = new Recipients(to, this.lan.scope);
+        offers.offer({ infoHash: new Uint8Array(20), name: 'exam', size: 1 }, recipients);
+        return recipients;
+      },
       async close() {
         await offers.close();
         discovery.roster.close();

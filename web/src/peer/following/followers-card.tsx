@@ -1,14 +1,14 @@
 import type { ReadonlySignal } from '@preact/signals';
 import type { FollowersView, FollowerView } from '../../../../src/api/peer/following-schemas.ts';
-import type { MachinesView, PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
+import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Card } from '../../components/card.tsx';
 import { RelativeTime } from '../../components/text.tsx';
 import { hasEnded, outlookText, remarksOf } from '../deliveries/delivery-words.ts';
 import { MachineNotes } from '../deliveries/machine-notes.tsx';
-import { usePolled } from '../live/use-polled.ts';
+import { useMachines } from '../live/use-machines.ts';
 import { MachineTile, RecipientTile } from '../machines/machine-tiles.tsx';
 import { EndDeliveryButton, OfferForm } from '../machines/offer-form.tsx';
-import { followerLook, followersText, lacking } from './following-words.ts';
+import { followerLook, followersText } from './following-words.ts';
 
 /** Shows the publisher which machine has which version, those with a problem first, and asks machines to follow. */
 export function FollowersCard({ content }: { content: ReadonlySignal<PeerContentView> }) {
@@ -16,12 +16,10 @@ export function FollowersCard({ content }: { content: ReadonlySignal<PeerContent
   const isWatched = following?.role === 'watch';
   const isPublisher = isWatched || version?.isOwn === true;
   const newest = following?.version ?? version?.number ?? null;
-  const { data } = usePolled<FollowersView>(isPublisher ? `/api/v1/contents/${sha1}/followers` : undefined);
-  const { data: offer, reload } = usePolled<MachinesView>(isWatched ? `/api/v1/contents/${sha1}/machines` : undefined);
+  const { data, reload } = useMachines<FollowersView>(isPublisher ? `/api/v1/contents/${sha1}/followers` : undefined);
   if (!isPublisher || !data || (!isWatched && data.followers.length === 0)) return null;
-  const { followers } = data;
+  const { followers, absent: others = [] } = data;
   const isOffered = isWatched && delivery !== undefined && !hasEnded(delivery);
-  const others = isWatched && offer ? lacking(offer.machines, followers) : [];
   const isFine = (follower: FollowerView) => followerLook(follower, newest).tone === 'ok';
   const end = isOffered && (
     <>

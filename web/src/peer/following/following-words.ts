@@ -38,15 +38,6 @@ export function followerLook({ state, version, problem }: FollowerView, newest: 
   return { label: 'Behind', icon: 'clock', tone: 'info' };
 }
 
-/** Returns the machines that were asked to follow, and are no followers yet. The lists have different ids, so names must do. */
-export function lacking(asked: readonly Recipient[], followers: readonly FollowerView[]): Recipient[] {
-  const following = Map.groupBy(followers, ({ name }) => name);
-  return [...Map.groupBy(asked, ({ name }) => name)].flatMap(([name, machines]) => {
-    const more = Math.max(0, machines.length - (following.get(name)?.length ?? 0));
-    return machines.filter(({ state }) => state !== 'done').slice(0, more);
-  });
-}
-
 /** Says how many machines have the newest version; undefined if none should have it. */
 export function followersText(
   followers: readonly FollowerView[],

@@ -27,6 +27,8 @@ export class PeerState {
   /** Contents that other machines want to send. */
   readonly offers = signal<readonly OfferView[]>([]);
   readonly transfer = signal<TransferView | undefined>(undefined);
+  /** Grows when a list of machines or followers must be loaded again. */
+  readonly machineChanges = signal(0);
   /** By `idOf`, in the order in which they were added. */
   readonly #contents = new Map<string, Signal<PeerContentView>>();
   /** By `idOf` and then by sha1. During an update, the peer has two versions of a content. */
@@ -50,6 +52,7 @@ export class PeerState {
       this.shares.value = shares;
       this.offers.value = offers;
       this.transfer.value = transfer;
+      this.machineChanges.value++;
     });
   }
 
@@ -57,6 +60,7 @@ export class PeerState {
     const { peer, contents = [], removedContents = [], shares = [], removedShares = [], offers, transfer } = changes;
     batch(() => {
       if (peer) this.status.value = peer;
+      if (changes.machinesChanged) this.machineChanges.value++;
       if (offers) this.offers.value = offers;
       this.#change(contents, removedContents);
       if (shares.length > 0 || removedShares.length > 0) {

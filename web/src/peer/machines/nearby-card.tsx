@@ -1,18 +1,18 @@
 import { useState } from 'preact/hooks';
-import type { NearbyMachinesView, NearbyMachineView } from '../../../../src/api/peer/machine-schemas.ts';
+import type { NearbyMachineView } from '../../../../src/api/peer/machine-schemas.ts';
 import { shownName } from '../../../../src/runtime/text/visible-text.ts';
 import { Card } from '../../components/card.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { Name } from '../../components/text.tsx';
 import { peer } from '../live/peer-live.ts';
-import { usePolled } from '../live/use-polled.ts';
+import { useNearbyMachines } from '../live/use-machines.ts';
 import { useDropTarget } from '../share/uploads.ts';
 import { groupsOf, groupText, nearbyText } from './machine-words.ts';
 import { type Destination, SendDialog } from './send-dialog.tsx';
 
 /** Lists the machines nearby. What the user drops on one or on a group, or chooses for it, is sent there privately. */
 export function NearbyCard() {
-  const { data, error } = usePolled<NearbyMachinesView>('/api/v1/machines');
+  const { data, error } = useNearbyMachines();
   const [chosen, choose] = useState<Destination>();
   const machines = data?.machines ?? [];
   const byHost = Map.groupBy(machines, ({ host }) => host);

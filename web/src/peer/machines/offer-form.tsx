@@ -1,9 +1,8 @@
 import { useState } from 'preact/hooks';
-import type { NearbyMachinesView } from '../../../../src/api/peer/machine-schemas.ts';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Button } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
-import { usePolled } from '../live/use-polled.ts';
+import { useNearbyMachines } from '../live/use-machines.ts';
 import { endDelivery, offerTo } from '../peer-actions.ts';
 import { groupsOf } from './machine-words.ts';
 
@@ -14,7 +13,7 @@ interface OfferProps {
 
 /** Offers a content that this peer has to all machines, to a label, or to named machines. */
 export function OfferForm({ content, onChange }: OfferProps) {
-  const { data } = usePolled<NearbyMachinesView>('/api/v1/machines');
+  const { data } = useNearbyMachines();
   const [names, setNames] = useState('');
   const named = names.split(/[\s,]+/).filter((name) => name !== '');
   const offer = (to: readonly string[]) => offerTo(content, to).then(onChange);

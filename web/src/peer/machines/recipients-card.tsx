@@ -5,7 +5,7 @@ import { CorrectionButton, UploadNote } from '../deliveries/correction.tsx';
 import { countText, hasEnded, notesOf, outlookText, remarksOf } from '../deliveries/delivery-words.ts';
 import { MachineNotes } from '../deliveries/machine-notes.tsx';
 import { isReceived } from '../downloads/content-words.ts';
-import { usePolled } from '../live/use-polled.ts';
+import { useMachines } from '../live/use-machines.ts';
 import { RecipientTile } from './machine-tiles.tsx';
 import { EndDeliveryButton, OfferForm } from './offer-form.tsx';
 
@@ -17,7 +17,7 @@ export function RecipientsCard({ content }: { content: ReadonlySignal<PeerConten
   const isWatched = following?.role === 'watch';
   const canOffer = state === 'seeding' && bytesDone === size && (!isPrivate || isSent);
   const path = delivery && !isWatched ? `/api/v1/contents/${sha1}/machines` : undefined;
-  const { data, reload } = usePolled<MachinesView>(path);
+  const { data, reload } = useMachines<MachinesView>(path);
   if (isWatched) return null;
   if (!delivery) {
     if (!canOffer || isReceived(view)) return null;

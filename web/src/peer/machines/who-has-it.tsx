@@ -1,8 +1,8 @@
 import type { FollowersView } from '../../../../src/api/peer/following-schemas.ts';
-import type { MachinesView, PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
+import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { byReason, countText, notesOf, outlookText } from '../deliveries/delivery-words.ts';
-import { followersText, lacking } from '../following/following-words.ts';
-import { usePolled } from '../live/use-polled.ts';
+import { followersText } from '../following/following-words.ts';
+import { useMachines } from '../live/use-machines.ts';
 
 /** Continues a line about a content: how many machines have it, and which do not. */
 export function WhoHasIt({ content: { sha1, following, delivery } }: { content: PeerContentView }) {
@@ -19,9 +19,7 @@ export function WhoHasIt({ content: { sha1, following, delivery } }: { content: 
 }
 
 function WhoFollows({ sha1, version }: { sha1: string; version: number | null }) {
-  const machines = usePolled<MachinesView>(`/api/v1/contents/${sha1}/machines`).data?.machines;
-  const followers = usePolled<FollowersView>(`/api/v1/contents/${sha1}/followers`).data?.followers;
-  if (!machines || !followers) return null;
-  const text = followersText(followers, lacking(machines, followers), version, 'it');
+  const { data } = useMachines<FollowersView>(`/api/v1/contents/${sha1}/followers`);
+  const text = data && followersText(data.followers, data.absent ?? [], version, 'it');
   return text ? <> · {text}</> : null;
 }

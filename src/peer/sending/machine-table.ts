@@ -1,0 +1,259 @@
+// The one table of the machines that this peer can send to. The search writes hellos and reports into it. Deliveries,
+// commands and pages read it, and hear of its changes.
+//
+// A machine is present while it answers. It is absent if the file of seen machines has it, and no present one stands
+// for it. `../discovery/machine-ids.ts` has the rule for clones.
+
+import { isDeepStrictEqual } from 'node:util';
+import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import type { Clock } from '../../runtime/clock.ts';
+import { Emitter } from '../../runtime/emitter.ts';
+import { absentIdOf, absentOf, MachineIds } from '../discovery/machine-ids.ts';
+import type { Hello, Report } from './offer-messages.ts';
+import type { SeenMachine, SeenMachines } from './seen-machines.ts';
+import { answersTo, isAddress, isSameAddress, sentAs } from './targets.ts';
+
+/** A machine is present for this long after a hello. */
+const PRESENT_MS = 12_000;
+/** The same after a report. It reports every second. */
+export const SILENT_MS = 5_000;
+/** The file of seen machines is written at most this often, unless a search begins or ends. */
+const SAVE_MS = 5_000;
+/** A machine that keeps answering is saved again after this time. */
+const RENEW_MS = 3_600_000;
+
+/** A row of the table. A change replaces the object. */
+export interface KnownMachine extends SeenMachine {
+  /** The same in all deliveries, until this process ends. An absent machine has that of `absentIdOf`. */
+  readonly id: string;
+  readonly isPresent: boolean;
+  /** Why it ignores this peer's offers: only one side has a key, or the keys differ. */
+  readonly refusal?: string | undefined;
+  /** Only if it has answered a call. Release 0.2.0 only reports. */
+  readonly contact?: { readonly hello: Hello; readonly mailbox: PeerEndpoint } | undefined;
+}
+
+export interface MachineTableOptions {
+  readonly clock: Clock;
+  readonly network: { isOnLink(host: string): boolean; isOwnAddress(host: string): boolean };
+  /** Without it, no machine of an earlier process is missed. */
+  readonly seen?: SeenMachines | undefined;
+  /** Returns the host of the tracker, if one answers. */
+  readonly tracker?: (() => string | undefined) | undefined;
+  /** Whether this peer has a key for sending. */
+  readonly hasKey: boolean;
+}
+
+interface Row {
+  machine: KnownMachine;
+  greetedAtMs: number;
+  presentUntilMs: number;
+}
+
+export class MachineTable {
+  /** Emits a machine that reads offers when it comes or changes, and undefined for any other change. */
+  readonly changes = new Emitter<KnownMachine | undefined>();
+  readonly #options: MachineTableOptions;
+  /** The present machines by id. Those with another key are kept apart, so that a stranger can displace nobody. */
+  readonly #accepting = { ids: new MachineIds(), rows: new Map<string, Row>() };
+  readonly #refusing = { ids: new MachineIds(), rows: new Map<string, Row>() };
+  /** The file, as of the last `recall`. */
+  #remembered: readonly SeenMachine[] = [];
+  /** What the file still lacks, by id. */
+  readonly #unsaved = new Map<string, KnownMachine>();
+  #savedAtMs = Number.NEGATIVE_INFINITY;
+  #tracker: string | undefined;
+  /** Undefined after a change. */
+  #absent: readonly KnownMachine[] | undefined;
+
+  constructor(options: MachineTableOptions) {
+    this.#options = options;
+  }
+
+  /** The present machines that read this peer's offers. */
+  get present(): KnownMachine[] {
+    return Array.from(this.#accepting.rows.values(), ({ machine }) => machine);
+  }
+
+  /** The present machines that do not. */
+  get refusing(): KnownMachine[] {
+    return Array.from(this.#refusing.rows.values(), ({ machine }) => machine);
+  }
+
+  /** The machines of this network that have read this peer's offers lately, and do not now. */
+  get absent(): readonly KnownMachine[] {
+    this.#absent ??= this.#findAbsent();
+    return this.#absent;
+  }
+
+  /** True if a tracker has led to machines before. It may be slow to answer today. */
+  get remembersTracker(): boolean {
+    return this.#remembered.some(({ tracker }) => tracker !== undefined);
+  }
+
+  /** Returns one of `present`. */
+  get(id: string): KnownMachine | undefined {
+    return this.#accepting.rows.get(id)?.machine;
+  }
+
+  /** Returns the id of a process that has spoken before. */
+  idOf({ machine, instance }: Pick<Report, 'machine' | 'instance'>): string | undefined {
+    return instance && this.#accepting.ids.find(machine, instance);
+  }
+
+  /** Returns the id under which a machine that has fallen silent has probably returned, at a new address. */
+  movedTo(id: string): string | undefined {
+    return this.get(id) ? undefined : this.#accepting.ids.successorOf(id);
+  }
+
+  /** Returns whether a target includes a machine. The former address of an absent one may be another's by now. */
+  includes(machine: KnownMachine, target: string): boolean {
+    if (!isAddress(target)) return answersTo(machine, sentAs(target));
+    if (!machine.contact) return false;
+    if (isSameAddress(machine.host, target)) return true;
+    // Outside this network, many machines have the same address, such as that of a bridge for containers.
+    const { network } = this.#options;
+    const isUnique = network.isOnLink(target) && !network.isOwnAddress(target);
+    return isUnique && machine.contact.hello.addresses.some((address) => isSameAddress(address, target));
+  }
+
+  /**
+   * Takes a hello.
+   * @param accepts whether both sides have the same key, or none
+   * @returns the row before and after, which are one object if nothing is new; undefined if the hello does not count
+   */
+  greeted(hello: Hello, mailbox: PeerEndpoint, accepts: boolean) {
+    const nowMs = this.#options.clock.now();
+    const isSameProcess = (machine?: KnownMachine) =>
+      isDeepStrictEqual(machine?.contact?.hello.instance, hello.instance);
+    // A machine with a key sends each hello both sealed and plain.
+    if (!accepts && isSameProcess(this.get(this.idOf(hello) ?? ''))) return undefined;
+    const { ids, rows } = accepts ? this.#accepting : this.#refusing;
+    const id = ids.of(hello.machine, hello.instance, mailbox.host, hello.addresses);
+    if (id === undefined) return undefined;
+    const row = rows.get(id);
+    const before = row?.machine;
+    // A machine with several addresses keeps the one that works.
+    const isElsewhere = row && isSameProcess(before) && row.machine.host !== mailbox.host;
+    if (isElsewhere && nowMs - row.greetedAtMs < PRESENT_MS / 2) return undefined;
+    const contact = { hello, mailbox };
+    const times = { greetedAtMs: nowMs, presentUntilMs: nowMs + PRESENT_MS };
+    if (before && isDeepStrictEqual(before.contact, contact)) {
+      rows.set(id, { machine: before, ...times });
+      return { before, machine: before };
+    }
+    const refusal = accepts ? undefined : refusalOf(hello, this.#options.hasKey);
+    const machine: KnownMachine = { ...this.#describe(id, hello, mailbox.host, hello.labels), refusal, contact };
+    // The process has proven its key, or has taken the port of an earlier one.
+    const isReplaced = (other: KnownMachine) =>
+      other.host === mailbox.host && other.contact?.mailbox.port === mailbox.port;
+    for (const other of this.refusing)
+      if (isReplaced(other) || isSameProcess(other)) this.#refusing.rows.delete(other.id);
+    for (const other of accepts ? this.present : []) if (isReplaced(other)) rows.delete(other.id);
+    rows.set(id, { machine, ...times });
+    this.#changed(accepts ? machine : undefined);
+    return { before, machine };
+  }
+
+  /** Takes a report as a sign of life. @returns undefined if there are too many machines */
+  reported(report: Report, host: string): KnownMachine | undefined {
+    const { ids, rows } = this.#accepting;
+    const { instance, challenge, name, calledAs, alsoCalled = [] } = report;
+    const id = instance ? ids.of(report.machine, instance, host) : ids.ofUnnamed(report.machine, challenge, host);
+    if (id === undefined) return undefined;
+    const presentUntilMs = this.#options.clock.now() + SILENT_MS;
+    const row = rows.get(id);
+    if (row) {
+      row.presentUntilMs = Math.max(row.presentUntilMs, presentUntilMs);
+      return row.machine;
+    }
+    // Without a hello, only the targets that it answers to reveal its labels.
+    const labels = [calledAs, ...alsoCalled].filter((target) => !answersTo({ name, labels: [] }, target));
+    const machine = this.#describe(id, report, host, labels);
+    rows.set(id, { machine, greetedAtMs: Number.NEGATIVE_INFINITY, presentUntilMs });
+    this.#changed(machine);
+    return machine;
+  }
+
+  /** Reads the file again when a search begins. Other commands add machines to it, and the user forgets some. */
+  recall(): void {
+    this.save();
+    const unsaved = [...this.#unsaved.values()].map(asSeen);
+    this.#remembered = [...unsaved, ...absentOf(this.#options.seen?.read() ?? [], unsaved)];
+    this.#changed();
+  }
+
+  /** Removes the machines that have stopped answering, and keeps the file fresh. Call it with each round of offers. */
+  expire(): void {
+    const { clock, tracker } = this.#options;
+    if (clock.now() - this.#savedAtMs >= SAVE_MS) this.save();
+    for (const { rows } of [this.#accepting, this.#refusing]) {
+      for (const [id, { machine, presentUntilMs }] of rows) {
+        if (clock.now() <= presentUntilMs) continue;
+        rows.delete(id);
+        if (!machine.refusal) this.#forgetIfMoved(machine);
+        this.#changed();
+      }
+    }
+    for (const [id, row] of this.#accepting.rows) {
+      if (clock.unixMs() - row.machine.seenAt <= RENEW_MS) continue;
+      row.machine = { ...row.machine, seenAt: clock.unixMs() };
+      this.#unsaved.set(id, row.machine);
+    }
+    if (this.#tracker === tracker?.()) return;
+    this.#tracker = tracker?.();
+    this.#changed();
+  }
+
+  save(): void {
+    if (this.#unsaved.size === 0) return;
+    const { clock, seen } = this.#options;
+    this.#savedAtMs = clock.now();
+    // All present ones go together, so that a new clone does not replace the line of another.
+    const machines = new Set([...this.present, ...this.#unsaved.values()]);
+    if (seen?.add([...machines].map(asSeen)) ?? true) this.#unsaved.clear();
+  }
+
+  #changed(machine?: KnownMachine): void {
+    this.#absent = undefined;
+    if (machine) this.#unsaved.set(machine.id, machine);
+    this.changes.emit(machine);
+  }
+
+  #describe(id: string, claim: Hello | Report, host: string, labels: readonly string[]): KnownMachine {
+    const { clock, network } = this.#options;
+    const machine = Buffer.from(claim.machine).toString('hex');
+    const tracker = network.isOnLink(host) ? undefined : this.#options.tracker?.();
+    return { id, machine, name: claim.name, host, labels, tracker, seenAt: clock.unixMs(), isPresent: true };
+  }
+
+  /** A machine that has changed its address within seconds was present twice, and would be missed for days. */
+  #forgetIfMoved(former: KnownMachine): void {
+    if (!this.get(this.movedTo(former.id) ?? '')) return;
+    this.save();
+    const clones = this.#remembered.filter(({ machine }) => machine === former.machine);
+    this.#options.seen?.moved(former, Math.max(1, clones.length));
+  }
+
+  #findAbsent(): KnownMachine[] {
+    const { network, tracker } = this.#options;
+    const { refusing } = this;
+    // A laptop in another network does not miss the machines of the first.
+    const isHere = (each: SeenMachine) => (each.tracker ? each.tracker === tracker?.() : network.isOnLink(each.host));
+    const absent = absentOf(this.#remembered, this.present).filter(isHere);
+    return absent.map((each) => {
+      const refusal = refusing.find(({ machine, host }) => machine === each.machine && host === each.host)?.refusal;
+      return { ...each, id: absentIdOf(each), isPresent: false, refusal };
+    });
+  }
+}
+
+function asSeen({ machine, name, host, labels, tracker, seenAt }: KnownMachine): SeenMachine {
+  return { machine, name, host, labels, tracker, seenAt };
+}
+
+function refusalOf(hello: Hello, hasKey: boolean): string {
+  if (!hello.hasKey) return 'it has no key, but you have one; add --without-key, or give it your key';
+  if (hasKey) return 'it has another key than yours; compare `swarmkeeper key` on both machines';
+  return 'it needs its key; run `swarmkeeper key FILE` once, or add --key-file FILE';
+}

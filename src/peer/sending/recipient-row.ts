@@ -1,0 +1,93 @@
+// What the user reads about one machine of a delivery. It follows from the machine's last report, and from its age.
+
+import { STALL_MS } from '../content/stall.ts';
+import { SILENT_MS } from './machine-table.ts';
+import type { Report, ReportState } from './offer-messages.ts';
+import { progressedAtMs, type RecipientStall, reportedStall, silentStall } from './recipient-stall.ts';
+import type { Silence } from './silent-targets.ts';
+
+/** A machine that was offered a content. */
+export interface Recipient extends Pick<Silence, 'mistake'> {
+  /** Distinguishes machines of the same name, and several peers on one machine. */
+  readonly id: string;
+  /** The machine's name. If nothing has answered yet, the name that the user gave. */
+  readonly name: string;
+  /** Its address; undefined until it answers. */
+  readonly host: string | undefined;
+  /** `silent`: no report for a while, or none yet. */
+  readonly state: ReportState | 'silent';
+  readonly bytesDone: number;
+  readonly bytesPerSecond: number;
+  /** Why it does not continue. For a complete one, why that is not certain. */
+  readonly reason: string | undefined;
+  /** Set after STALL_MS without progress, unless it is complete, paused or has declined. */
+  readonly stall?: RecipientStall;
+  /** For both users to compare, if the content is private and there is no key. */
+  readonly code?: string;
+  readonly replaced?: { readonly folder: string; readonly files: number };
+  /** See `MachineStatus`. */
+  readonly savedAs?: string;
+  readonly isBeside?: boolean;
+  readonly edits?: { readonly kept: number; readonly setAside: number };
+}
+
+/** What is stored of a machine that has the content, or has declined. */
+export type FinalOutcome = Pick<Recipient, 'state' | 'bytesDone' | 'reason'> & ArrivalDetails;
+type ArrivalDetails = Pick<Recipient, 'savedAs' | 'isBeside' | 'edits' | 'replaced'>;
+
+export interface LastReport {
+  readonly report: Report;
+  readonly code: string | undefined;
+  readonly atMs: number;
+  readonly progressedAtMs: number;
+}
+
+export const UNHEARD = {
+  host: undefined,
+  state: 'silent',
+  bytesDone: 0,
+  bytesPerSecond: 0,
+  reason: undefined,
+} as const;
+const UNCHECKED = 'its release does not check whether the files are still there';
+
+export function lastReport(report: Report, code: string | undefined, atMs: number, before?: LastReport): LastReport {
+  const isUnchecked = !report.instance && report.state === 'done' && (!before || before.report.reason === UNCHECKED);
+  const counted = isUnchecked ? { ...report, reason: UNCHECKED } : report;
+  return { report: counted, code, atMs, progressedAtMs: progressedAtMs(report, atMs, before) };
+}
+
+export function finalOutcomeOf({ report }: LastReport): FinalOutcome | undefined {
+  const { state, bytesDone, reason } = report;
+  return state === 'done' || state === 'declined' ? { state, bytesDone, reason, ...arrivalIn(report) } : undefined;
+}
+
+/** Describes a machine without a final outcome. @param epochMs the Unix time at which the clock of `nowMs` was 0 */
+export function progressOf(last: LastReport, nowMs: number, epochMs: number): Omit<Recipient, 'id' | 'name' | 'host'> {
+  const { report } = last;
+  const { state, bytesDone, bytesPerSecond, reason } = report;
+  const isSilent = nowMs - last.atMs > SILENT_MS;
+  const activity = isSilent
+    ? { state: 'silent' as const, bytesPerSecond: 0, reason: undefined }
+    : { state, bytesPerSecond, reason };
+  const row = { ...activity, bytesDone, ...arrivalIn(report) };
+  if (last.progressedAtMs > nowMs - STALL_MS) return row;
+  const stall = isSilent ? silentStall(true) : reportedStall(report);
+  return stall ? { ...row, stall: { ...stall, since: Math.round(epochMs + last.progressedAtMs) } } : row;
+}
+
+/** Returns the times after which `progressOf` may change without another report. */
+export function deadlinesOf(last: LastReport): number[] {
+  return [last.atMs + SILENT_MS, last.progressedAtMs + STALL_MS];
+}
+
+function arrivalIn(report: Report): ArrivalDetails {
+  const { savedAs, isBeside, editsKept: kept = 0, editsSetAside: setAside = 0 } = report;
+  const { replacedIn: folder, replacedFiles: files } = report;
+  return {
+    ...(savedAs !== undefined && { savedAs }),
+    ...(isBeside && { isBeside }),
+    ...(kept + setAside > 0 && { edits: { kept, setAside } }),
+    ...(folder && files ? { replaced: { folder, files } } : {}),
+  };
+}

@@ -92,6 +92,17 @@ for (const atomic of [false, true]) {
     await completes(late, 2);
   });
 
+  simulate(`the wait of a follower outlasts a first version whose torrent never arrives${variant}`, async (lab) => {
+    const { teacher, early, open, write, has, taskOf } = await lesson(lab);
+    const late = await open('late');
+    const first = await late.call((peer) => peer.get('lesson', { follow: true, atomic, paused: true }));
+    write('two');
+    await has(teacher, 2);
+    await has(early, 2);
+    const [complete] = await late.call((peer) => Promise.all([first.completed(), peer.resume(first.id)]));
+    assert.deepEqual([complete.id, taskOf(late)], [first.id, 'two']);
+  });
+
   simulate(`a follower that has begun with the newest version takes the whole one${variant}`, async (lab) => {
     const { teacher, open, addFilm, fetches, waitsWith, taskOf, completes } = await lesson(lab);
     await addFilm(2);

@@ -1,6 +1,6 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
-import { ErrorSchema, Sha1ParamsSchema } from '../schemas.ts';
+import { ErrorSchema } from '../schemas.ts';
 import { tellContent } from './content-events.ts';
 import type { EventStreams } from './event-stream.ts';
 import {
@@ -13,7 +13,14 @@ import {
   MAX_FILES_PAGE,
 } from './file-schemas.ts';
 import { refuse } from './peer-errors.ts';
-import { PeerContentSchema, PeersSchema, PiecesSchema, StallQuerySchema, StallReplySchema } from './peer-schemas.ts';
+import {
+  ContentParamsSchema,
+  PeerContentSchema,
+  PeersSchema,
+  PiecesSchema,
+  StallQuerySchema,
+  StallReplySchema,
+} from './peer-schemas.ts';
 
 /** Routes for the details of one content: its pieces, peers and files. */
 export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPluginAsyncZod {
@@ -26,7 +33,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
       schema: {
         operationId: 'getPieces',
         summary: 'Get the pieces that the peer has',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         response: { 200: PiecesSchema, 404: ErrorSchema, 409: ErrorSchema },
       },
       handler: async ({ params: { sha1 } }) => {
@@ -41,7 +48,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
       schema: {
         operationId: 'getPeers',
         summary: 'List the connected peers',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         response: { 200: PeersSchema, 404: ErrorSchema },
       },
       handler: async ({ params: { sha1 } }) => ({ peers: (await present(sha1)).peers }),
@@ -54,7 +61,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         operationId: 'getStall',
         summary:
           'Get the reason if there was no progress for a given time. The content itself has it after ten seconds',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         querystring: StallQuerySchema,
         response: { 200: StallReplySchema, 400: ErrorSchema, 404: ErrorSchema },
       },
@@ -67,7 +74,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
       schema: {
         operationId: 'getFiles',
         summary: 'List the files and how much of each is complete',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         querystring: FilesQuerySchema,
         response: { 200: FilesSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema },
       },
@@ -83,7 +90,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
       schema: {
         operationId: 'getContentFolder',
         summary: 'List a folder inside the content, and how much of each entry is wanted and complete',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         querystring: ContentFolderQuerySchema,
         response: { 200: ContentFolderSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema },
       },
@@ -97,7 +104,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
       schema: {
         operationId: 'chooseFiles',
         summary: 'Choose which files to download, before or during the download',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         body: ChooseFilesSchema,
         response: { 200: PeerContentSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema, 422: ErrorSchema },
       },
@@ -114,7 +121,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         operationId: 'getDeletableFiles',
         summary:
           'List the files that can be deleted with the content: this peer created them, and nobody changed them since',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         response: { 200: DeletableFilesSchema, 404: ErrorSchema, 422: ErrorSchema },
       },
       handler: async ({ params: { sha1 } }) => {
@@ -127,7 +134,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
     app.route({
       method: 'GET',
       url: '/api/v1/contents/:sha1/torrent',
-      schema: { operationId: 'getTorrent', summary: 'Get the torrent file', params: Sha1ParamsSchema },
+      schema: { operationId: 'getTorrent', summary: 'Get the torrent file', params: ContentParamsSchema },
       handler: async ({ params: { sha1 } }, reply) => {
         const torrent = Buffer.from(await peer.torrent(sha1));
         return reply.type('application/x-bittorrent').send(torrent);
@@ -142,7 +149,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         operationId: 'listenToContent',
         summary:
           'Server-sent events: first a `snapshot` of the pieces and peers, then `changes`, and finally `removed`',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
       },
       handler: async ({ params: { sha1 } }, reply) => {
         tellContent(await present(sha1), streams.open(reply.raw));

@@ -180,6 +180,10 @@ export const PeerContentSchema = z
   .meta({ id: 'PeerContent' });
 export type PeerContentView = z.infer<typeof PeerContentSchema>;
 
+export const ContentParamsSchema = z.object({
+  sha1: Sha1Schema.meta({ description: 'The sha1 of a content, or its `id`, which stands for its newest version' }),
+});
+
 export const PeerContentsSchema = z.object({ contents: z.array(PeerContentSchema) }).meta({ id: 'PeerContents' });
 
 const saveAs = text.optional().meta({
@@ -269,6 +273,13 @@ export const AddedContentSchema = PeerContentSchema.extend({
     .optional()
     .meta({ description: 'Things that the user should know; omitted if there are none' }),
 }).meta({ id: 'AddedContent' });
+
+export const AddContentQuerySchema = z.object({
+  strict: flag.meta({
+    description:
+      'Fails, and changes nothing, if the peer has the content in another folder, or without a match for `files`, or complete from another `publisher`',
+  }),
+});
 
 /** The same options for an uploaded torrent file. */
 export const AddTorrentQuerySchema = z.object({

@@ -4,11 +4,11 @@ import { z } from 'zod';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
 import { ApiError } from '../api-errors.ts';
-import { Sha1Schema } from '../schemas.ts';
 import { parseRange } from './byte-range.ts';
 import { fileHeaders } from './file-headers.ts';
 import { refuse } from './peer-errors.ts';
 import { readableContent } from './peer-routes.ts';
+import { ContentParamsSchema } from './peer-schemas.ts';
 
 /** A reader may pause for this long, or wait this long for a missing piece, before the connection is closed. */
 const SILENCE_MS = 10 * 60 * 1_000;
@@ -23,15 +23,17 @@ export function fileDataRoutes(peer: LocalPeer, service: PeerService): FastifyPl
         operationId: 'getFileData',
         summary:
           'Get a file by its path inside the content. If it is incomplete, the reply waits for missing parts, which are downloaded first. Supports Range',
-        params: z.object({ sha1: Sha1Schema, '*': z.string() }),
+        params: ContentParamsSchema.extend({ '*': z.string() }),
         querystring: z.object({
           save: z.string().optional().meta({ description: 'If present, browsers save the file instead of showing it' }),
         }),
       },
       handler: async ({ params: { sha1, '*': path }, query: { save }, headers, method }, reply) => {
-        const file = (await readableContent(peer, service, sha1)).file(path);
+        const content = await readableContent(peer, service, sha1);
+        const file = content.file(path);
         const { size: length, index } = file;
-        const tag = `"${sha1}-${index}"`;
+        // An ID outlives these bytes, so it must not be in the tag.
+        const tag = `"${content.status.sha1}-${index}"`;
         const isSame = headers['if-range'] === undefined || headers['if-range'] === tag;
         const range = isSame ? parseRange(headers.range, length) : undefined;
         if (range === 'unsatisfiable') {

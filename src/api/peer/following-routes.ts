@@ -4,8 +4,8 @@ import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
 import { isTorrentPath } from '../../peer/control/torrent-path.ts';
 import { ApiError } from '../api-errors.ts';
-import { ErrorSchema, Sha1ParamsSchema } from '../schemas.ts';
-import { AwaitNameSchema } from './content-schemas.ts';
+import { ErrorSchema } from '../schemas.ts';
+import { AwaitNameSchema, ContentParamsSchema } from './content-schemas.ts';
 import { AwaitedNameSchema, AwaitedNamesSchema, FollowersSchema } from './following-schemas.ts';
 import { isOwnProgram } from './peer-access.ts';
 import { refuse } from './peer-errors.ts';
@@ -19,7 +19,7 @@ export function followingRoutes(peer: LocalPeer, service: PeerService): FastifyP
       schema: {
         operationId: 'listFollowers',
         summary: 'List the machines that follow a content of this peer, with the version that each of them has',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         response: { 200: FollowersSchema, 404: ErrorSchema },
       },
       handler: async ({ params: { sha1 } }) => {
@@ -35,7 +35,7 @@ export function followingRoutes(peer: LocalPeer, service: PeerService): FastifyP
       schema: {
         operationId: 'stopFollowing',
         summary: 'Stop watching or following; the content stays in the list with the version that it has',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         response: { 204: z.void(), 404: ErrorSchema, 422: ErrorSchema },
       },
       handler: async ({ params: { sha1 } }, reply) => {

@@ -10,6 +10,7 @@ import { isOwnProgram } from './peer-access.ts';
 import { refuse } from './peer-errors.ts';
 import {
   AcceptOfferSchema,
+  ContentParamsSchema,
   MachinesSchema,
   OfferQuerySchema,
   OffersSchema,
@@ -101,13 +102,13 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
       schema: {
         operationId: 'sendToMachines',
         summary: 'Offer a complete content to other machines where a peer runs, for at most 8 days',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         body: OfferToSchema,
         response: { 200: MachinesSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema },
       },
       handler: async ({ params: { sha1 }, body: { to, ...options } }) => {
         await peer.offer(sha1, to, options);
-        return peer.deliveries.status(sha1);
+        return machinesOf(peer, sha1);
       },
     });
 
@@ -117,11 +118,11 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
       schema: {
         operationId: 'stopSending',
         summary: 'Stop offering a content; machines that have begun to download it continue',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         response: { 204: z.void() },
       },
       handler: async ({ params: { sha1 } }, reply) => {
-        await peer.deliveries.withdraw(sha1);
+        for (const each of peer.sha1sOf(sha1)) await peer.deliveries.withdraw(each);
         return reply.status(204).send();
       },
     });
@@ -132,10 +133,16 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
       schema: {
         operationId: 'listMachines',
         summary: 'List the machines that a content was offered to, with their progress',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         response: { 200: MachinesSchema },
       },
-      handler: async ({ params: { sha1 } }) => peer.deliveries.status(sha1),
+      handler: async ({ params: { sha1 } }) => machinesOf(peer, sha1),
     });
   };
+}
+
+/** Returns the first delivery among the contents of an entry. */
+function machinesOf(peer: LocalPeer, id: string): ReturnType<LocalPeer['deliveries']['status']> {
+  const all = peer.sha1sOf(id).map((sha1) => peer.deliveries.status(sha1));
+  return all.find(({ to }) => to.length > 0) ?? all[0];
 }

@@ -3,20 +3,22 @@ import type { FastifyRequest } from 'fastify';
 import type { FastifyPluginAsyncZod, ZodTypeProvider } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import { MAX_METAINFO_BYTES } from '../../bittorrent/metainfo.ts';
-import { pathOf } from '../../peer/control/completion.ts';
+import { awaitedId, pathOf } from '../../peer/control/completion.ts';
 import type { LocalContent } from '../../peer/control/local-content.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
 import { isDigestPath, isTorrentPath, isWebUrl } from '../../peer/control/torrent-path.ts';
 import { ApiError } from '../api-errors.ts';
-import { ErrorSchema, Sha1ParamsSchema } from '../schemas.ts';
+import { ErrorSchema } from '../schemas.ts';
 import { RemoveQuerySchema } from './file-schemas.ts';
 import { isOwnProgram, isOwnUser } from './peer-access.ts';
 import { refuse } from './peer-errors.ts';
 import {
+  AddContentQuerySchema,
   AddContentSchema,
   AddedContentSchema,
   AddTorrentQuerySchema,
+  ContentParamsSchema,
   PeerContentSchema,
   PeerContentsSchema,
   RatesChangeSchema,
@@ -54,6 +56,7 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
         operationId: 'addContent',
         summary:
           'Download a content; if the peer has it already, this changes nothing but adds `files` to its wanted files',
+        querystring: AddContentQuerySchema,
         body: AddContentSchema,
         response: { 201: AddedContentSchema, 400: ErrorSchema, ...REFUSED, 422: ErrorSchema, 503: ErrorSchema },
       },
@@ -68,11 +71,19 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
           options.sha256 !== undefined && isDigestPath(options.sha256)
             ? await folders.toRead(options.sha256, 'sha256, unless it has 64 hexadecimal digits or is a URL,')
             : options.sha256;
-        const how = { folder, sha256, isUnattended: true, isConfined: !(await isOwnUser(request)) };
+        const how = {
+          folder,
+          sha256,
+          isStrict: request.query.strict,
+          isUnattended: true,
+          isConfined: !(await isOwnUser(request)),
+        };
         // A web server may be slow to send a torrent or a list. Those requests have their own limits.
         if (isWebUrl(text)) reply.raw.setTimeout(0);
-        const { sha1, warnings } = await peer.get(what, { ...options, ...how }).catch(refuse);
-        const added = { ...(await peer.status(sha1)), ...(warnings.length > 0 && { warnings: [...warnings] }) };
+        const download = await peer.get(what, { ...options, ...how }).catch(refuse);
+        const { warnings } = download;
+        const status = await peer.status(awaitedId(download, options.follow));
+        const added = { ...status, ...(warnings.length > 0 && { warnings: [...warnings] }) };
         return reply.status(201).send(added);
       },
     });
@@ -109,7 +120,7 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
       schema: {
         operationId: 'getContent',
         summary: 'Get one content',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         response: { 200: PeerContentSchema, 404: ErrorSchema },
       },
       handler: async ({ params: { sha1 } }) => await peer.status(sha1),
@@ -121,7 +132,7 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
       schema: {
         operationId: 'removeContent',
         summary: 'Remove a content from the peer; its files stay on disk, unless you ask to delete them',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         querystring: RemoveQuerySchema,
         response: { ...DONE, 400: ErrorSchema, 422: ErrorSchema },
       },
@@ -137,7 +148,7 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
       schema: {
         operationId: 'pauseContent',
         summary: 'Pause a content until it is resumed, even if the peer restarts',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         response: DONE,
       },
       handler: async ({ params: { sha1 } }, reply) => {
@@ -152,7 +163,7 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
       schema: {
         operationId: 'resumeContent',
         summary: 'Resume a content that the user or an error has paused',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         body: ResumeSchema,
         response: { ...DONE, 400: ErrorSchema, 422: ErrorSchema },
       },
@@ -173,7 +184,7 @@ export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
       schema: {
         operationId: 'recheckContent',
         summary: 'Check the files on disk again; the state is `checking` until this is finished',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         response: { 202: PeerContentSchema, ...REFUSED, 409: ErrorSchema },
       },
       handler: async ({ params: { sha1 }, log }, reply) => {

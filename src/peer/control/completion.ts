@@ -25,6 +25,8 @@ export const RETRY_MS = 2_000;
 const CANNOT_FOLLOW = new Set(['NO_VERSIONS', 'DISPUTED', 'OTHER_PUBLISHER']);
 
 export interface StartedDownload {
+  /** Of its entry. Undefined if the peer runs release 0.5.0 or earlier. */
+  readonly id: string | undefined;
   readonly sha1: string;
   readonly warnings: readonly string[];
   /** The patterns that chose its files, if any. */
@@ -43,21 +45,26 @@ export interface StartedDownload {
 export function contentHandle(peer: PeerControl, download: StartedDownload, scope: Scope): ContentHandle {
   const { sha1, warnings, files, publisher } = download;
   return {
+    id: download.id ?? sha1,
     sha1,
     warnings,
     async completed(options = {}): Promise<CompleteContent> {
       const content = await seeding(peer, download, options, scope);
-      if (files && !(await peer.files(content.sha1)).some(({ isWanted }) => isWanted)) {
+      if (files && !(await peer.files(awaitedId(download, download.isFollowed))).some(({ isWanted }) => isWanted)) {
         throw noMatch(content.name, files);
       }
       const path = pathOf(content);
       if (publisher !== undefined && content.version?.key !== publisher) {
-        const message = `${path} is complete, but nothing shows that it is from the publisher ${publisher}; check the key before you use these files`;
-        throw new PeerError('OTHER_PUBLISHER', message);
+        throw unprovenPublisher(path, publisher);
       }
       return { ...content, path };
     },
   };
+}
+
+/** A follower waits for any version of its entry. Any other download waits for the bytes that it has asked for. */
+export function awaitedId({ id, sha1 }: Pick<StartedDownload, 'id' | 'sha1'>, isFollowed: boolean | undefined): string {
+  return isFollowed ? (id ?? sha1) : sha1;
 }
 
 /**
@@ -137,6 +144,11 @@ export function requireInFolder(
   throw new PeerError('ELSEWHERE', `the peer already has ${name ?? sha1} in ${content.folder}; ${advice}`);
 }
 
+export function unprovenPublisher(path: string, publisher: string): PeerError {
+  const message = `${path} is complete, but nothing shows that it is from the publisher ${publisher}; check the key before you use these files`;
+  return new PeerError('OTHER_PUBLISHER', message);
+}
+
 export function noMatch(name: string | null, patterns: readonly string[]): PeerError {
   return new PeerError('NO_SUCH_FILE', `${name} has no file that matches ${patterns.join(' or ')}; check --files`);
 }
@@ -188,12 +200,12 @@ export async function sharedContent(
   if (isPausedByUser) await peer.resume(sha1);
   const { name, size, reason } = isPausedByUser ? await peer.status(sha1) : first;
   if (reason !== null) throw new PeerError('CANNOT_SHARE', `${path} cannot be shared: ${reason}`);
-  return { ...hashed, name: name ?? sha1, size: size ?? 0 };
+  return { ...hashed, id: first.id ?? sha1, name: name ?? sha1, size: size ?? 0 };
 }
 
 async function seeding(
   peer: PeerControl,
-  { sha1, follow, hope, isFollowed, stallAfter }: StartedDownload,
+  { id, sha1, follow, hope, isFollowed, stallAfter }: StartedDownload,
   { signal, onProgress, timeoutMs }: WaitOptions<ContentStatus>,
   parent: Scope,
 ): Promise<ContentStatus> {
@@ -204,7 +216,7 @@ async function seeding(
   const look = async () => {
     try {
       // An event may be older than a `resume` that the caller has just made, so only the present status counts.
-      const content = await peer.status(sha1);
+      const content = await peer.status(awaitedId({ id, sha1 }, isFollowed));
       if (!scope.isClosed) onProgress?.(content);
       const following = isFollowed ? content.following : undefined;
       if (following && endsTheWait(following)) {

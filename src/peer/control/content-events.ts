@@ -5,7 +5,7 @@ import type { ContentStatus, FollowingStatus, PeerEvent } from './peer-control.t
 type Listener = (event: PeerEvent) => void;
 
 /** What the listeners know about a content. */
-interface Reported extends Pick<ContentStatus, 'state' | 'reason' | 'stall'> {
+interface Reported extends Pick<ContentStatus, 'id' | 'state' | 'reason' | 'stall'> {
   /** `bytesDone` when it was last complete. */
   readonly completeBytes: number | undefined;
   readonly takenCount: number;
@@ -85,17 +85,18 @@ export class ContentEvents {
   }
 
   remove(sha1: string): void {
+    const id = this.#reported.get(sha1)?.id;
     this.#reported.delete(sha1);
-    this.#emit({ type: 'removed', sha1 }, [undefined, sha1]);
+    this.#emit({ type: 'removed', id, sha1 }, [undefined, sha1]);
   }
 
   close(): void {
     this.#emit({ type: 'closed' }, [...this.#listeners.keys()]);
   }
 
-  #remember({ sha1, state, reason, stall, bytesDone, taken }: ContentStatus): void {
+  #remember({ id, sha1, state, reason, stall, bytesDone, taken }: ContentStatus): void {
     const completeBytes = state === 'seeding' || taken ? bytesDone : this.#reported.get(sha1)?.completeBytes;
-    this.#reported.set(sha1, { state, reason, stall, completeBytes, takenCount: taken?.count ?? 0 });
+    this.#reported.set(sha1, { id, state, reason, stall, completeBytes, takenCount: taken?.count ?? 0 });
   }
 
   #emit(event: PeerEvent, to: readonly (string | undefined)[]): void {

@@ -130,10 +130,11 @@ export class LocalPeer implements PeerControl {
     const web = await this.#loadWeb();
     const request = { ...options, signal: this.#signal(options.signal) };
     if (needsTorrent) return await this.#getContent(what, options, () => web.torrent(what, request));
-    const id = await web.get(what, request);
-    if (typeof id !== 'string') return await this.#getContent(id, options);
-    const follow = (listener: (event: PeerEvent) => void) => this.#events.on(listener, id);
-    const started = { sha1: id, warnings: [], files: undefined, follow, stallAfter: this.stallAfter };
+    const sha1 = await web.get(what, request);
+    if (typeof sha1 !== 'string') return await this.#getContent(sha1, options);
+    const id = this.#peer.paths.entries.withSha1(this.#sha1Of(sha1))?.id;
+    const follow = (listener: (event: PeerEvent) => void) => this.#events.on(listener, sha1);
+    const started = { id, sha1, warnings: [], files: undefined, follow, stallAfter: this.stallAfter };
     return contentHandle(this, started, this.#scope);
   }
 
@@ -179,11 +180,11 @@ export class LocalPeer implements PeerControl {
   }
 
   async pause(id: string): Promise<void> {
-    await Promise.all(this.#rowsOf(id).map((sha1) => this.#pause(sha1)));
+    await Promise.all(this.sha1sOf(id).map((sha1) => this.#pause(sha1)));
   }
 
   async resume(id: string, options: ResumeOptions = {}): Promise<void> {
-    const [first, ...others] = this.#rowsOf(id);
+    const [first, ...others] = this.sha1sOf(id);
     const isPaused = (sha1: string) => {
       const { state, reason, following } = this.#statuses.get(sha1) ?? {};
       return state === 'paused' && reason === null && !following && !this.#peer.contents.get(sha1)?.isHeldByUpdate;
@@ -284,6 +285,13 @@ export class LocalPeer implements PeerControl {
   /** Returns whether this is the ID of a file from a URL that is no content, and so has no details. */
   isOnlyFile(sha1: string): boolean {
     return this.#webStatus(sha1) !== undefined;
+  }
+
+  /** Resolves the ID of an entry, a sha1 or `WebStatus.id`. Returns at least one sha1, which may be unknown. */
+  sha1sOf(id: string): string[] {
+    const entry = this.#peer.paths.entries.get(id);
+    const rows = entry ? rowsOf(entry, this.#statuses) : [];
+    return rows.length > 0 ? rows : [this.#web?.sha1Of(id) ?? id];
   }
 
   has(sha1: string): boolean {
@@ -418,14 +426,7 @@ export class LocalPeer implements PeerControl {
   }
 
   #sha1Of(id: string): string {
-    return this.#rowsOf(id)[0];
-  }
-
-  /** Resolves the ID of an entry, a sha1 or `WebStatus.id`. Returns at least one sha1, which may be unknown. */
-  #rowsOf(id: string): string[] {
-    const entry = this.#peer.paths.entries.get(id);
-    const rows = entry ? rowsOf(entry, this.#statuses) : [];
-    return rows.length > 0 ? rows : [this.#web?.sha1Of(id) ?? id];
+    return this.sha1sOf(id)[0];
   }
 
   readonly #hash: Hash = (path, options) =>

@@ -330,6 +330,46 @@ export function peerControlConformance(
       await assert.rejects(peer.get('no term', { previous: true }), { code: 'NO_EARLIER' });
     });
 
+    test('keeps the ID of a path through its versions, and takes it in place of a sha1', async (t) => {
+      const events: PeerEvent[] = [];
+      t.after(peer.on((event) => events.push(event)));
+      const shared = await peer.share(await write('own/plan'));
+      const sharedAgain = await peer.share(await write('own/plan'));
+      const download = await peer.get(await seeded('week/task'), fromSeeder());
+      await download.completed();
+      const update = await peer.get(await seeded('week/task'), { ...fromSeeder(), update: true });
+      assert.deepEqual([sharedAgain.id, (await update.completed()).id], [shared.id, download.id]);
+      assert.equal((await peer.status(update.id)).id, download.id);
+      for (const [id, sha1] of [
+        [shared.id, sharedAgain.sha1],
+        [download.id, update.sha1],
+      ]) {
+        assert.deepEqual(await peer.files(id), await peer.files(sha1));
+        assert.deepEqual(await peer.torrent(id), await peer.torrent(sha1));
+        const delivery = await peer.offer(id, ['nobody']);
+        assert.equal((await delivery.machines())[0].name, 'nobody');
+        await peer.pause(id);
+        assert.equal((await peer.status(sha1)).state, 'paused');
+        await waitFor('its state', () => events.some((each) => each.type === 'state' && each.content.sha1 === sha1));
+        await peer.resume(id);
+        await peer.remove(id);
+        await waitFor('its removal', () =>
+          events.some((each) => each.type === 'removed' && each.sha1 === sha1 && each.id === id),
+        );
+        await assert.rejects(peer.status(id), { code: 'NOT_FOUND' });
+      }
+    });
+
+    test('leaves an edited download alone if it is asked for in another folder', async () => {
+      const sha1 = await seeded('essay');
+      await (await peer.get(sha1, fromSeeder())).completed();
+      const edited = await readFile(await write('downloads/essay', 10));
+      await peer.get(sha1, { ...fromSeeder(), folder: path('downloads/other'), overwrite: true });
+      assert.notEqual((await peer.status(sha1)).state, 'downloading');
+      await peer.remove(sha1);
+      assert.deepEqual(await readFile(path('downloads/essay')), edited);
+    });
+
     test('downloads a file from a URL under an ID, which then stands for its content', async (t) => {
       const site = await TestSite.start(t, { stops: ['hold'] });
       const events: PeerEvent[] = [];
@@ -348,6 +388,7 @@ export function peerControlConformance(
       const complete = await download.completed();
       assert.deepEqual(await readFile(complete.path), site.bytes);
       assert.deepEqual([complete.name, complete.web?.isShared], ['model.bin', true]);
+      assert.equal(complete.id, download.id);
       assert.equal(complete.web?.fromServer, site.bytes.length);
       const listed = (await peer.list()).filter((each) => each.web).map(({ sha1 }) => sha1);
       assert.deepEqual(listed, [complete.sha1]);

@@ -9,6 +9,9 @@
  * Errors have a `code`. Methods that take a sha1 reject with NOT_FOUND if the peer does not have the content, and all
  * reject with CLOSED after `close`.
  *
+ * Each method that takes a sha1 also takes `ContentStatus.id`. `pause`, `resume` and `remove` then act on all contents
+ * of that path, and the others on its newest version: the public one, if the path is both shared and sent.
+ *
  * A watched or followed path gets another sha1 with each version. `status`, `pause`, `resume`, `remove`,
  * `stopFollowing` and `followers` also take its first sha1 and its recent ones, and act on its present version.
  *
@@ -333,7 +336,8 @@ export type PeerEvent =
   | { readonly type: 'following'; readonly content: ContentStatus }
   /** A watched path has published a version, or a followed one has a new version whole. */
   | { readonly type: 'version'; readonly content: ContentStatus }
-  | { readonly type: 'removed'; readonly sha1: string }
+  /** A content has left the list. If a new version has replaced it, that one has the same `id`. */
+  | { readonly type: 'removed'; readonly id?: string | undefined; readonly sha1: string }
   /** The last event: the peer has stopped, or the connection to it has ended. */
   | { readonly type: 'closed' };
 
@@ -407,6 +411,8 @@ export interface ShareOptions extends SourceChoices {
 }
 
 export interface SharedContent {
+  /** See `ContentStatus.id`. With a peer of release 0.5.0 or earlier, it is the sha1. */
+  readonly id: string;
   readonly sha1: string;
   readonly name: string;
   readonly size: number;
@@ -504,6 +510,8 @@ export interface GetOptions {
 }
 
 export interface ContentHandle {
+  /** See `ContentStatus.id`. With a peer of release 0.5.0 or earlier, it is the sha1. */
+  readonly id: string;
   readonly sha1: string;
   /** Things that the user should know, for example that other contents have the same name. */
   readonly warnings: readonly string[];

@@ -1,7 +1,7 @@
 // What `get` starts: a plain download, an update, the previous version, or a follower.
 
 import { hash } from 'node:crypto';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import type { Scope } from '../../runtime/scope.ts';
@@ -14,7 +14,7 @@ import { checkedName, findWanted, type WantedContent, wantedTorrent } from '../c
 import { type Directory, nobodyHas } from '../discovery/directory.ts';
 import { findUpdate, startUpdate } from '../paths/update/find-update.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
-import type { StartedDownload } from './completion.ts';
+import { noMatch, requireInFolder, type StartedDownload, unprovenPublisher } from './completion.ts';
 import type { Peer } from './peer.ts';
 import type { GetOptions } from './peer-control.ts';
 import { PeerError, unknownContent } from './peer-error.ts';
@@ -33,6 +33,8 @@ export interface LocalGetOptions extends GetOptions {
    * as `whenSuperseded` if a name leads elsewhere before the download is complete.
    */
   readonly givesUp?: boolean | undefined;
+  /** Rejects, and changes nothing, if the peer has the content but not as it is asked for. See `requireAsAsked`. */
+  readonly isStrict?: boolean | undefined;
   /** See `pauseIfSuperseded`. It applies to a plain download by name. */
   readonly isUnattended?: boolean | undefined;
   /** With `givesUp`: is told if a link or torrent probably needs the DHT. */
@@ -69,7 +71,7 @@ interface Request extends LocalGetOptions {
   readonly take: (asked: Asked) => Promise<boolean | undefined>;
 }
 
-interface Started extends Pick<StartedDownload, 'sha1' | 'hope' | 'publisher'> {
+interface Started extends Pick<StartedDownload, 'id' | 'sha1' | 'hope' | 'publisher'> {
   readonly warnings: string[];
   /** True if the peer had the content already. */
   readonly isKnown?: boolean | undefined;
@@ -95,7 +97,7 @@ export async function startDownload(peer: Peer, request: Request): Promise<Start
   const place = { folder, savedAs: checkedName(text.replace(/\/+$/, '')) };
   await request.take(place);
   const { sha1 } = await peer.paths.at(place).revert();
-  return { sha1, warnings: [] };
+  return { id: peer.paths.entries.withSha1(sha1)?.id, sha1, warnings: [] };
 }
 
 async function startOnce(peer: Peer, request: Request): Promise<Started> {
@@ -133,7 +135,13 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
     wants: files ? fileFilter(files) : () => true,
   };
   const start = request.paused ? 'paused' : request.preview ? 'preview' : 'run';
-  const isKnown = peer.contents.get(formatInfoHash(found.infoHash)) !== undefined;
+  const known = peer.contents.get(formatInfoHash(found.infoHash));
+  const isKnown = known !== undefined;
+  // An update of an earlier download makes its own checks.
+  if (known && (!update || update.path === 'none')) {
+    if (isFollowed) requireOwnDownload(known, request.folder);
+    else if (request.isStrict) requireAsAsked(known, request);
+  }
   const policy = FILE_POLICIES[isFollowed ? 'get --follow' : 'get --update'];
   const content = update
     ? await startUpdate(
@@ -146,6 +154,7 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   if (
     isKnown &&
     !update &&
+    isIn(content, request.folder) &&
     start === 'run' &&
     !peer.paths.statusOf(content.sha1) &&
     asksForUserModified(content, files)
@@ -172,7 +181,8 @@ async function startOnce(peer: Peer, request: Request): Promise<Started> {
   if (request.isUnattended && !isUpdate && found.saveAs !== undefined) pauseIfSuperseded(named, peer.contents);
   const hope = (over: AbortSignal) =>
     Promise.all([needsCluster && locate(), found.saveAs !== undefined && whenSuperseded(named, over)]);
-  return { sha1: content.sha1, warnings, publisher, isKnown, hope: request.givesUp ? hope : undefined };
+  const id = peer.paths.entries.of(content)?.id;
+  return { id, sha1: content.sha1, warnings, publisher, isKnown, hope: request.givesUp ? hope : undefined };
 }
 
 async function startFollowing(peer: Peer, request: Request): Promise<Started> {
@@ -186,7 +196,7 @@ async function startFollowing(peer: Peer, request: Request): Promise<Started> {
   // A download of another publisher takes an update, which ends with an error unless a peer proves the new key.
   const isUsable =
     publisher === undefined || known?.versions.has(publisher) || known?.versions.awaitedKey !== undefined;
-  const { sha1, warnings, isKnown, hope }: Started =
+  const { sha1, warnings, isKnown, hope }: Omit<Started, 'id'> =
     known && isUsable ? { sha1: known.sha1, warnings: [] } : await startOnce(peer, request);
   const content = peer.contents.get(sha1);
   if (!content) throw unknownContent(sha1);
@@ -196,8 +206,10 @@ async function startFollowing(peer: Peer, request: Request): Promise<Started> {
     const message = `nothing shows that ${content.name ?? sha1} is from the publisher ${publisher}; check the key`;
     throw new PeerError('OTHER_PUBLISHER', message);
   }
+  // The follower may replace this content at once.
+  const entryId = peer.paths.entries.of(content)?.id;
   await peer.paths.follow(content, { peers, files, isAtomic }, publisher, id);
-  return { sha1, warnings, isKnown, hope };
+  return { id: entryId, sha1, warnings, isKnown, hope };
 }
 
 /** Returns the content of the folder that the same request has followed before. */
@@ -236,9 +248,32 @@ function requireOwnDownload(content: PeerContent, folder: string | undefined): v
   if (sharedPath !== undefined) {
     throw new PeerError('SHARED', `this peer shares ${name} from ${sharedPath}, so it cannot follow it too`);
   }
-  if (folder === undefined || realFolder(resolve(folder)) === realFolder(content.folder)) return;
+  if (isIn(content, folder)) return;
   const message = `the peer already has ${name} in ${content.folder}; follow it there, or first run \`swarmkeeper remove ${sha1}\``;
   throw new PeerError('ELSEWHERE', message);
+}
+
+/** Refuses early what a command would refuse after the request. @throws {PeerError} ELSEWHERE, NO_SUCH_FILE, OTHER_PUBLISHER */
+function requireAsAsked(content: PeerContent, request: Request): void {
+  const { files, publisher } = request;
+  const { download, folder, savedAs, versions } = content;
+  requireInFolder(content, folderOf(request));
+  if (!download) return;
+  if (files) {
+    const matches = fileFilter(files);
+    const hasMatch = download.info.files.some((file, index, all) => file.kind === 'file' && matches(file, index, all));
+    if (!hasMatch) throw noMatch(download.info.name, files);
+  }
+  // An unfinished download takes the key, and waits for a peer that proves it.
+  const isComplete = download.picker.isDone && versions.awaitedKey === undefined;
+  if (publisher !== undefined && isComplete && !versions.has(publisher)) {
+    throw unprovenPublisher(join(folder, savedAs!), publisher);
+  }
+}
+
+/** @param folder undefined if the caller has named none, and so means any */
+function isIn(content: PeerContent, folder: string | undefined): boolean {
+  return folder === undefined || realFolder(resolve(folder)) === realFolder(content.folder);
 }
 
 async function clusterOrNeighbours(peer: Peer, content: PeerContent): Promise<void> {

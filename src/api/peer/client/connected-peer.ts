@@ -6,6 +6,7 @@ import type { NameRequest } from '../../../peer/control/awaited-names.ts';
 import { contentHandle, sharedContent } from '../../../peer/control/completion.ts';
 import { ContentEvents } from '../../../peer/control/content-events.ts';
 import { delivery } from '../../../peer/control/deliveries/delivery-wait.ts';
+import type { LocalGetOptions } from '../../../peer/control/local-peer.ts';
 import type {
   ContentHandle,
   ContentStatus,
@@ -34,7 +35,7 @@ import { Emitter } from '../../../runtime/emitter.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { HandInsSchema, type HandInsView } from '../delivery-schemas.ts';
 import { FilesSchema, type FilesView, MAX_FILES_PAGE } from '../file-schemas.ts';
-import { AwaitedNamesSchema, type AwaitedNameView, FollowersSchema } from '../following-schemas.ts';
+import { AwaitedNameSchema, AwaitedNamesSchema, type AwaitedNameView, FollowersSchema } from '../following-schemas.ts';
 import { LinkSchema, type LinkView } from '../links/link-schemas.ts';
 import { NearbyMachinesSchema } from '../machine-schemas.ts';
 import {
@@ -157,7 +158,7 @@ export class ConnectedPeer implements PeerControl {
     throw signal.reason;
   }
 
-  async get(text: string, options: GetOptions = {}): Promise<ContentHandle> {
+  async get(text: string, options: GetOptions & Pick<LocalGetOptions, 'isStrict'> = {}): Promise<ContentHandle> {
     const { folder, saveAs, files, peers, sequential, overwrite, update, previous, paused, sha256, signal } = options;
     // A name that ends in .torrent, but is no file here, may be in the cluster's list.
     const content =
@@ -180,7 +181,13 @@ export class ConnectedPeer implements PeerControl {
       headers: options.headers,
       share: options.share || undefined,
     };
-    const { sha1, warnings = [] } = await this.#json('POST', '/contents', AddedContentSchema, {
+    // Earlier releases ignore an unknown query, but refuse an unknown field.
+    const path = options.isStrict ? '/contents?strict=true' : '/contents';
+    const {
+      id,
+      sha1,
+      warnings = [],
+    } = await this.#json('POST', path, AddedContentSchema, {
       body,
       signal,
       isSlow: Boolean(update || previous || options.follow || options.atomic || isWebUrl(text)),
@@ -189,7 +196,7 @@ export class ConnectedPeer implements PeerControl {
     const follow = (listener: (event: PeerEvent) => void) => this.#listen(listener, isFollowed ? undefined : sha1);
     const publisher = previous || isFollowed ? undefined : options.publisher;
     const stallAfter = this.#stallAfter;
-    return contentHandle(this, { sha1, warnings, files, publisher, follow, isFollowed, stallAfter }, this.#scope);
+    return contentHandle(this, { id, sha1, warnings, files, publisher, follow, isFollowed, stallAfter }, this.#scope);
   }
 
   readonly #stallAfter: StallAfter = async (sha1, ms) => {
@@ -204,10 +211,10 @@ export class ConnectedPeer implements PeerControl {
     }
   };
 
-  /** Lets the peer follow a name once somebody shares it. */
-  async awaitName({ name, folder, peers, files, sequential, atomic, publisher }: NameRequest): Promise<void> {
+  /** Lets the peer follow a name once somebody shares it. Returns the ID of its entry. */
+  async awaitName({ name, folder, peers, files, sequential, atomic, publisher }: NameRequest): Promise<string> {
     const body = { name, folder: resolve(folder), peers: addresses(peers), files, sequential, atomic, publisher };
-    await this.#bytes('POST', '/awaited-names', { body });
+    return (await this.#json('POST', '/awaited-names', AwaitedNameSchema, { body })).id;
   }
 
   async awaitedNames(): Promise<AwaitedNameView[]> {
@@ -324,10 +331,10 @@ export class ConnectedPeer implements PeerControl {
     offer: Pick<OfferView, 'sha1' | 'id'>,
     { folder }: Pick<GetOptions, 'folder'> = {},
   ): Promise<ContentHandle> {
-    const { sha1, following } = await this.accept(offer.sha1, folder, offer.id);
+    const { id, sha1, following } = await this.accept(offer.sha1, folder, offer.id);
     const isFollowed = following?.role === 'follow';
     const follow = (listener: (event: PeerEvent) => void) => this.#listen(listener, isFollowed ? undefined : sha1);
-    const started = { sha1, warnings: [], files: undefined, follow, isFollowed, stallAfter: this.#stallAfter };
+    const started = { id, sha1, warnings: [], files: undefined, follow, isFollowed, stallAfter: this.#stallAfter };
     return contentHandle(this, started, this.#scope);
   }
 
@@ -434,7 +441,7 @@ export class ConnectedPeer implements PeerControl {
   }
 }
 
-/** Returns the path of a content in the API. @throws {PeerError} NOT_FOUND if the text is not a sha1 */
+/** Returns the path of a content in the API. @throws {PeerError} NOT_FOUND if the text is no sha1 or ID */
 function at(sha1: string): string {
   if (!/^[0-9a-f]{40}$/.test(sha1)) throw unknownContent(sha1);
   return `/contents/${sha1}`;

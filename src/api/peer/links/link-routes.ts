@@ -2,9 +2,10 @@ import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { PeerService } from '../../../peer/control/service/peer-service.ts';
-import { ErrorSchema, Sha1ParamsSchema } from '../../schemas.ts';
+import { ErrorSchema } from '../../schemas.ts';
 import { refuse } from '../peer-errors.ts';
 import { readableContent } from '../peer-routes.ts';
+import { ContentParamsSchema } from '../peer-schemas.ts';
 import { ContentLinkSchema, LinkSchema, NewLinkSchema } from './link-schemas.ts';
 import type { Links } from './links.ts';
 
@@ -19,10 +20,12 @@ export function linkRoutes(peer: LocalPeer, service: PeerService, links: Links):
       schema: {
         operationId: 'getLink',
         summary: 'Get the link of a content, if it has one',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         response: { 200: ContentLinkSchema, 404: ErrorSchema },
       },
-      handler: async ({ params: { sha1 } }) => ({ link: links.find(sha1) ?? null }),
+      handler: async ({ params: { sha1 } }) => ({
+        link: peer.sha1sOf(sha1).flatMap((each) => links.find(each) ?? [])[0] ?? null,
+      }),
     });
 
     app.route({
@@ -31,13 +34,13 @@ export function linkRoutes(peer: LocalPeer, service: PeerService, links: Links):
       schema: {
         operationId: 'createLink',
         summary: 'Serve a complete content by HTTP at a secret address, until the link is ended or the content removed',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         body: NewLinkSchema,
         response: { 200: LinkSchema, 403: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema, 422: ErrorSchema },
       },
       handler: async ({ params: { sha1 }, body }) => {
-        await readableContent(peer, service, sha1);
-        return await links.create(sha1, body?.port).catch(refuse);
+        const { status } = await readableContent(peer, service, sha1);
+        return await links.create(status.sha1, body?.port).catch(refuse);
       },
     });
 
@@ -47,11 +50,11 @@ export function linkRoutes(peer: LocalPeer, service: PeerService, links: Links):
       schema: {
         operationId: 'endLink',
         summary: 'End the link of a content, and break off its downloads',
-        params: Sha1ParamsSchema,
+        params: ContentParamsSchema,
         response: { 204: z.void(), 422: ErrorSchema },
       },
       handler: async ({ params: { sha1 } }, reply) => {
-        await links.end(sha1).catch(refuse);
+        for (const each of peer.sha1sOf(sha1)) await links.end(each).catch(refuse);
         return reply.status(204).send();
       },
     });

@@ -64,7 +64,7 @@ export class FollowingNews {
     let update = former;
     if (state === 'updating' && newest !== null && newest !== update?.number && content.state !== 'seeding') {
       update = { number: newest, sinceMs: performance.now() };
-      this.#view.say([], { event: 'updating', path, version: newest, sha1 });
+      this.#view.say([], { event: 'updating', id: content.id, path, version: newest, sha1 });
     }
     const problem = this.#tellProblem(content, following, told);
     this.#tellKept(content, following, before);
@@ -79,7 +79,17 @@ export class FollowingNews {
   #tellPublished(content: ContentStatus, { version, key }: FollowingStatus): void {
     const { sha1, name, size } = content;
     const path = pathOf(content);
-    const event = { event: 'published', path, name, version, sha1, size, key, ...this.#options.published?.(content) };
+    const event = {
+      event: 'published',
+      id: content.id,
+      path,
+      name,
+      version,
+      sha1,
+      size,
+      key,
+      ...this.#options.published?.(content),
+    };
     this.#view.say([`${shownPath(path)}  ${formatBytes(size)}  published version ${version}`], event);
   }
 
@@ -92,6 +102,7 @@ export class FollowingNews {
     const cost = fetched === 0 ? '' : `; downloaded ${formatBytes(fetched)}`;
     const event = {
       event: 'updated',
+      id: content.id,
       path,
       name,
       version,

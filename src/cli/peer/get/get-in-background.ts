@@ -3,7 +3,14 @@
 
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
-import { hasBegun, hasFailed, isFromPublisher, isUnshared, requireInFolder } from '../../../peer/control/completion.ts';
+import {
+  awaitedId,
+  hasBegun,
+  hasFailed,
+  isFromPublisher,
+  isUnshared,
+  requireInFolder,
+} from '../../../peer/control/completion.ts';
 import type { CompleteContent, ContentHandle, ContentStatus } from '../../../peer/control/peer-control.ts';
 import { PausedError } from '../../../peer/control/peer-error.ts';
 import { withoutSecrets } from '../../../peer/control/torrent-path.ts';
@@ -64,17 +71,18 @@ export async function addInBackground(peer: ConnectedPeer, text: string, options
     tellGuess(error, view);
   });
   if (!content) {
-    await peer.awaitName({ ...choicesOf(options), name: text });
+    const id = await peer.awaitName({ ...choicesOf(options), name: text });
     const line = `Nobody shares ${text} yet; your peer waits for its publisher. See \`swarmkeeper list\``;
-    return tellWaiting(line, text, options.output, view);
+    return tellWaiting(line, text, options.output, view, id);
   }
-  const { sha1, state, folder } = content;
+  const { id, sha1, state, folder } = content;
   if (options.update || options.previous || options.atomic) tellKept(content, view);
   const job = options.follow ? 'keep its newest version in' : 'download it to';
   const outcome = state === 'seeding' && !options.follow ? 'is complete in' : `is added; your peer will try to ${job}`;
   const what = options.previous ? 'has its previous version again in' : outcome;
   view.say([`${content.savedAs ?? content.name ?? sha1} ${what} ${shownPath(folder)}; see \`swarmkeeper list\``], {
     event: 'added',
+    id,
     sha1,
     name: content.name,
     folder,
@@ -93,7 +101,7 @@ async function begin(
   const isHash = /^(?:magnet:|[0-9a-f]{40}$)/i.test(text);
   const patienceMs = isHash && !options.peer && !options.files ? UNKNOWN_SOURCE_MS : FILE_LIST_MS;
   const isChecked = await hasBegun(download, patienceMs, Scope.root());
-  const content = await peer.status(download.sha1);
+  const content = await peer.status(awaitedId(download, options.follow));
   if (!isChecked && options.files && !options.follow) {
     view.warn(`no peer has sent the list of files of ${content.name ?? content.sha1} yet, so --files is not checked`);
   }
@@ -107,18 +115,20 @@ async function handOver(
   options: GetOptions,
   view: TransferView,
 ): Promise<ContentHandle> {
-  const download = await peer.get(text, choicesOf(options));
+  const download = await peer.get(text, { ...choicesOf(options), isStrict: true });
   const { sha1, warnings } = download;
   for (const warning of warnings) view.warn(warning);
-  let content = await peer.status(sha1);
+  const id = awaitedId(download, options.follow);
+  let content = await peer.status(id);
+  // A peer of an earlier release is not strict.
   requireInFolder(content, options.output);
   const { size, bytesDone, bytesLeft } = content;
   const isPartlyWanted = size !== null && bytesLeft !== null && bytesDone + bytesLeft < size;
   if (isPartlyWanted && !options.files && !options.previous && !options.follow) await peer.choose(sha1, [''], true);
-  if (content.state === 'paused') await peer.resume(sha1, { overwrite: options.overwrite });
+  if (content.state === 'paused') await peer.resume(id, { overwrite: options.overwrite });
   const isUnchecked =
     options.publisher !== undefined && !(await isFromPublisher(download, options.publisher, Scope.root()));
-  content = await peer.status(sha1);
+  content = await peer.status(id);
   if (hasFailed(content)) throw reportPause(content, view);
   if (isUnchecked)
     view.warn(

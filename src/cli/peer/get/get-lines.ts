@@ -18,8 +18,9 @@ export function tellGuess({ message, meant }: Error & { meant?: string }, view: 
   if (meant !== undefined) view.warn(message);
 }
 
-export function tellWaiting(line: string, name: string, folder: string, view: TransferView): void {
-  view.say([line], { event: 'waiting', name, folder: resolve(folder) });
+/** @param id only the background peer has an entry for a name that it awaits */
+export function tellWaiting(line: string, name: string, folder: string, view: TransferView, id?: string): void {
+  view.say([line], { event: 'waiting', id, name, folder: resolve(folder) });
 }
 
 export function tellDone(content: CompleteContent, ms: number, options: GetOptions, view: TransferView): void {
@@ -45,6 +46,7 @@ export function tellDone(content: CompleteContent, ms: number, options: GetOptio
   const how = options.previous ? 'previous version restored' : isUpdated ? `updated, ${transfer}` : transfer;
   view.say([`${shownPath(path)}  ${formatBytes(bytes)}  done: ${how}`], {
     event: 'done',
+    id: content.id,
     sha1,
     bytes,
     seconds,
@@ -72,6 +74,6 @@ export function tellRemarks(content: CompleteContent, view: TransferView): void 
 }
 
 /** Tells programs that a problem has stopped a download. */
-export function tellPaused({ sha1, reason, reasonCode }: ContentStatus, view: TransferView): void {
-  view.say([], { event: 'paused', sha1, reason, code: reasonCode ?? undefined });
+export function tellPaused({ id, sha1, reason, reasonCode }: ContentStatus, view: TransferView): void {
+  view.say([], { event: 'paused', id, sha1, reason, code: reasonCode ?? undefined });
 }

@@ -3,7 +3,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
-import { isUnshared, RETRY_MS } from '../../../peer/control/completion.ts';
+import { awaitedId, isUnshared, RETRY_MS } from '../../../peer/control/completion.ts';
 import type { LocalGetOptions, LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { CompleteContent, ContentStatus } from '../../../peer/control/peer-control.ts';
 import { PausedError, timedOut } from '../../../peer/control/peer-error.ts';
@@ -19,7 +19,6 @@ import { peerSettings } from '../peer-settings.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
 import { choicesOf, type GetOptions } from './get-choices.ts';
-import { addInBackground, getInBackground } from './get-in-background.ts';
 import { tellDone, tellGuess, tellPaused, tellRemarks, tellWaiting } from './get-lines.ts';
 import { checkTargetFolder } from './target-folder.ts';
 import { serveWaiting, tellOthersHow, UrlNews } from './url-news.ts';
@@ -36,6 +35,7 @@ export async function getToFolder(
   checkTargetFolder(options.output);
   if (options.background) {
     const { withBackgroundPeer } = await import('../running/background-peer.ts');
+    const { addInBackground } = await import('./get-in-background.ts');
     await withBackgroundPeer(options, peerSettings(command, null, 'given'), (peer, view) =>
       forEach(wanted, view, (text) => addInBackground(peer, text, options, view)),
     );
@@ -78,6 +78,7 @@ async function getAll(
     getInTurn(text)
       .catch(async (error) => {
         if (error.code !== 'IN_BACKGROUND') throw error;
+        const { getInBackground } = await import('./get-in-background.ts');
         await getInBackground(text, options, command, view, stop.signal);
       })
       .catch((error) => {
@@ -134,7 +135,7 @@ async function getOne(
       );
     const download = await (versions ? versions.whenMounted(start, signal, options.timeout) : start());
     for (const warning of download.warnings) view.warn(warning);
-    if (versions) await versions.add(download.sha1);
+    if (versions) await versions.add(download.id);
     else if (!peer.isOnlyFile(download.sha1)) view.show(peer.content(download.sha1));
     const onProgress = isWebUrl(text) ? news.update : undefined;
     try {
@@ -142,8 +143,8 @@ async function getOne(
     } catch (error) {
       if (!(error instanceof SupersededError)) throw error;
       view.warn(`${error.message}; downloading that`);
-      view.say([], { event: 'superseded', sha1: download.sha1, by: error.sha1 });
-      request = await requestForSuccessor(peer, download.sha1, request, error);
+      view.say([], { event: 'superseded', id: download.id, sha1: download.sha1, by: error.sha1 });
+      request = await requestForSuccessor(peer, awaitedId(download, options.follow), request, error);
     }
   }
   const { sha1, name } = content;
@@ -198,8 +199,8 @@ async function requestForSuccessor(
   request: GetRequest,
   { sha1, key, saveAs }: SupersededError,
 ): Promise<GetRequest> {
-  const { savedAs } = await peer.status(former);
-  if (savedAs === null) await peer.remove(former);
+  const { savedAs, sha1: formerSha1 } = await peer.status(former);
+  if (savedAs === null) await peer.remove(formerSha1);
   // An update checks by itself that a name leads to a later version.
   if (request.update || request.follow || request.atomic) return request;
   const publisher = request.publisher ?? key;

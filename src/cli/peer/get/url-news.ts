@@ -18,19 +18,19 @@ export class UrlNews {
 
   /** Ignores a content that is not from a URL. */
   readonly update = (status: ContentStatus): void => {
-    const { name, web } = status;
+    const { id, name, web } = status;
     if (!web) return;
     const { id: sha1, notes, fetcher } = web;
     this.#view.showFile(status);
     for (const message of notes.slice(this.#notes)) {
       this.#view.warn(`${name}: ${message}`);
-      this.#view.say([], { event: 'note', sha1, name, message });
+      this.#view.say([], { event: 'note', id, sha1, name, message });
     }
     this.#notes = notes.length;
     if (!fetcher || this.#fetchers.has(fetcher.name)) return;
     this.#fetchers.add(fetcher.name);
     const lines = this.#view.isDrawing ? [] : [`${fetcher.name} fetches ${name} for this network; waiting for it`];
-    this.#view.say(lines, { event: 'fetcher', sha1, name, machine: fetcher.name });
+    this.#view.say(lines, { event: 'fetcher', id, sha1, name, machine: fetcher.name });
   };
 }
 

@@ -83,9 +83,9 @@ async function send(
     confirm,
   };
   const content = await peer.send(path, options.to, choices).finally(row.end);
-  const { sha1, name, size } = content;
+  const { id, sha1, name, size } = content;
   tellLeftOut(path, content, view);
   const line = `Sending ${shownPath(path)} (${formatBytes(size)}) to ${options.to.join(', ')}`;
-  view.say([line], { event: 'sending', sha1, name, size, path, port });
+  view.say([line], { event: 'sending', id, sha1, name, size, path, port });
   return content;
 }

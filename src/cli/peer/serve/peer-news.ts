@@ -44,16 +44,16 @@ export class PeerNews {
 
   hasArrived(content: ContentStatus): void {
     if (content.following) return;
-    const { sha1, name, bytesDone: bytes, isManifestMissing, notCopied } = content;
+    const { id, sha1, name, bytesDone: bytes, isManifestMissing, notCopied } = content;
     const path = pathOf(content);
     for (const { line, event } of content.update?.kept.map(keptNews) ?? []) this.#print(() => line, event);
     const replaced = content.update?.replaced;
     if (replaced) {
       const line = `${replacedFiles(replaced.files)} of ${path} ${replaced.files === 1 ? 'is' : 'are'} kept in ${replaced.folder}`;
-      this.#print(() => line, { event: 'replaced', sha1, path, ...replaced });
+      this.#print(() => line, { event: 'replaced', id, sha1, path, ...replaced });
     }
     const text = isManifestMissing ? `${missingManifest(path)}.` : `${path} (${formatBytes(bytes)}) has arrived.`;
-    this.#print(() => text, { event: 'arrived', sha1, name, bytes, path, isManifestMissing, notCopied });
+    this.#print(() => text, { event: 'arrived', id, sha1, name, bytes, path, isManifestMissing, notCopied });
     if (!this.#json) for (const line of notCopiedLines(path, notCopied)) this.#print(() => line, {});
   }
 

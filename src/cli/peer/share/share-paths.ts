@@ -183,7 +183,7 @@ async function hash(path: string, { isOwn, peer, view, options, piped, signal }:
  */
 async function publish(path: string, content: SharedContent, sharing: Sharing): Promise<void> {
   const { peer, port, view, options, piped } = sharing;
-  const { sha1, name, size, magnet } = content;
+  const { id, sha1, name, size, magnet } = content;
   const { torrents } = options;
   const torrent = torrentPath(sha1, options);
   const status = await peer.status(sha1);
@@ -203,9 +203,9 @@ async function publish(path: string, content: SharedContent, sharing: Sharing): 
       `  torrent  ${torrent}`,
       ...(options.watch ? [`  key      ${key}`] : []),
     ],
-    { event: 'seeding', sha1, name, size, path: path === piped ? PIPE : path, magnet, torrent, port, version, key },
+    { event: 'seeding', id, sha1, name, size, path: path === piped ? PIPE : path, magnet, torrent, port, version, key },
   );
-  if (link) lines?.printLink(sha1, link, view);
+  if (link) lines?.printLink(content, link, view);
 }
 
 /**

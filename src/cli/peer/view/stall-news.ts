@@ -31,17 +31,17 @@ export class StallNews {
   }
 
   update(content: ContentStatus): void {
-    const { sha1, name, state, stall } = content;
+    const { id, sha1, name, state, stall } = content;
     const reported = this.#reported.get(sha1) ?? { code: undefined, warnedOf: new Set() };
     if (state === 'seeding' || state === 'paused') this.#reported.delete(sha1);
     if (stall?.code === reported.code) return;
     reported.code = stall?.code;
     if (!stall) {
-      this.#output.say([], { event: 'stall-ended', sha1, state });
+      this.#output.say([], { event: 'stall-ended', id, sha1, state });
       return;
     }
     const { code, message, since } = stall;
-    this.#output.say([], { event: 'stalled', sha1, name, code, message, since });
+    this.#output.say([], { event: 'stalled', id, sha1, name, code, message, since });
     if (!reported.warnedOf.has(code)) this.#output.warn(stallLine(content, stall));
     reported.warnedOf.add(code);
     this.#reported.set(sha1, reported);

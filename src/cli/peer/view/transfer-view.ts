@@ -165,9 +165,9 @@ export class TransferView {
     this.#watched.add(sha1);
   }
 
-  #tellUnshared({ sha1, name, reason, following, sentBy }: ContentStatus): void {
+  #tellUnshared({ id, sha1, name, reason, following, sentBy }: ContentStatus): void {
     if (!this.#watched.has(sha1) || following) return;
-    if (this.#json) printJson({ event: 'paused', sha1, reason });
+    if (this.#json) printJson({ event: 'paused', id, sha1, reason });
     this.warn(
       `${name ?? sha1} is no longer ${sentBy === undefined ? 'shared' : 'sent'}: ${reason}; then run this command again`,
     );
@@ -266,6 +266,7 @@ export class TransferView {
   #report(): void {
     this.#forgetRemoved();
     for (const {
+      id,
       sha1,
       state,
       bytesDone: bytes,
@@ -276,16 +277,18 @@ export class TransferView {
       web,
     } of this.#files.values()) {
       const event = state === 'checking' ? 'checking' : 'progress';
-      printJson({ event, sha1, bytes, size, bytesPerSecond, stall, peers, step: web!.step, fetcher: web!.fetcher });
+      printJson({ event, id, sha1, bytes, size, bytesPerSecond, stall, peers, step: web!.step, fetcher: web!.fetcher });
     }
     for (const [sha1, content] of this.#contents) {
       const transfer = transferOf(content);
+      const { id } = transfer;
       const { state, done, total, downSpeed, peers, webSeeds } = transfer;
       const kinds = { utpPeers: transfer.utpPeers, encryptedPeers: transfer.encryptedPeers };
-      if (state === 'seeding') this.#reportSharing(sha1, transfer, kinds);
+      if (state === 'seeding') this.#reportSharing(id, sha1, transfer, kinds);
       if (state !== 'downloading' && state !== 'checking') continue;
       printJson({
         event: state === 'downloading' ? 'progress' : 'checking',
+        id,
         sha1,
         bytes: done,
         size: total,
@@ -297,12 +300,12 @@ export class TransferView {
   }
 
   /** Reports once per second while data is being sent, and once more when sending stops. */
-  #reportSharing(sha1: string, { sent, upSpeed, peers }: Transfer, kinds: PeerKinds): void {
+  #reportSharing(id: string | undefined, sha1: string, { sent, upSpeed, peers }: Transfer, kinds: PeerKinds): void {
     const bytesPerSecond = Math.round(upSpeed);
     const line = JSON.stringify([sent, bytesPerSecond, peers]);
     if (sent === 0 || this.#reported.get(sha1) === line) return;
     this.#reported.set(sha1, line);
-    printJson({ event: 'sharing', sha1, sent, bytesPerSecond, peers, ...kinds });
+    printJson({ event: 'sharing', id, sha1, sent, bytesPerSecond, peers, ...kinds });
   }
 }
 
@@ -314,11 +317,12 @@ function fileTransferOf({ name, state, stall, size, bytesDone: done, downSpeed, 
   return { ...NOTHING, name: name!, state, stall, done, total: size ?? 0, downSpeed, peers, web };
 }
 
-function transferOf({ status, activity }: LocalContent): Transfer & PeerKinds {
+function transferOf({ status, activity }: LocalContent): Transfer & PeerKinds & Pick<ContentStatus, 'id'> {
   const { sha1, name, state, reason, uploaded: sent, peers, isPrivate, stall } = status;
   const webSeeds = status.webSeeds?.filter((each) => each.state === 'active').length ?? 0;
   return {
     ...activity,
+    id: status.id,
     name: name ?? sha1,
     state,
     reason: reason ?? undefined,

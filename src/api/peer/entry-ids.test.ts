@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { TestPeerApi } from './testing/test-peer-api.ts';
+
+test('every route of a content answers its ID as it answers its sha1', async (t) => {
+  const peer = await TestPeerApi.start(t, { links: { host: '127.0.0.1', port: 0 } });
+  const { id, sha1 } = await peer.control.share(await peer.write('downloads/plan', 100));
+  assert.notEqual(id, sha1);
+  assert.equal((await peer.ask('PUT', `/contents/${id}/link`, {})).status, 200);
+  assert.deepEqual((await peer.ask('PUT', `/contents/${id}/machines`, { to: ['pc'] })).body.to, ['pc']);
+  const read = async (path: string) => {
+    const reply = await fetch(`${peer.url}/contents/${path}`);
+    assert.equal(reply.status, 200, path);
+    return [reply.headers.get('etag'), await reply.text()];
+  };
+  const routes = [
+    'pieces',
+    'peers',
+    'stall?afterMs=0',
+    'files',
+    'folder',
+    'deletable',
+    'torrent',
+    'followers',
+    'link',
+    'data/plan',
+  ];
+  for (const route of routes) assert.deepEqual(await read(`${id}/${route}`), await read(`${sha1}/${route}`), route);
+
+  for (const route of ['link', 'machines']) await peer.ask('DELETE', `/contents/${id}/${route}`);
+  assert.equal((await peer.ask('GET', `/contents/${sha1}/link`)).body.link, null);
+  assert.deepEqual((await peer.ask('GET', `/contents/${sha1}/machines`)).body.to, []);
+});

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { TestSite } from './testing/test-site.ts';
 import { UrlUser } from './testing/url-user.ts';
 
@@ -20,6 +21,18 @@ for (const [outcome, options] of Object.entries(REPEATS)) {
     user.assertHas(site);
   });
 }
+
+test('a repeated request that is paused or fails leaves one row, and shares nothing meanwhile', async (t) => {
+  const site = await TestSite.start(t);
+  const user = await UrlUser.open(t, 'everything');
+  for (const options of [REPEATS['is paused'], REPEATS.fails]) {
+    const { id, sha1 } = await user.get(site.url());
+    await user.peer.get(site.url(), options);
+    await waitFor('the content to leave', () => !user.peer.has(sha1));
+    const rows = user.peer.contents.map((each) => `${each.id} ${each.state}`);
+    assert.deepEqual(rows, [`${id} paused`]);
+  }
+});
 
 test('a private download is no longer called so once the user shares its file', async (t) => {
   const site = await TestSite.start(t);

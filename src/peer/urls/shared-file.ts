@@ -53,11 +53,15 @@ export async function forgetContent({ contents, manager }: UrlParts, sha1: strin
   else if (!content && (await manager.storage.storedVersion(sha1))) await manager.storage.remove(sha1, false);
 }
 
-/** Withdraws what an earlier request has shared from the path, if the last one is private. @throws {StoreError} */
-export async function withdrawIfPrivate({ entries, contents }: UrlParts, job: UrlJob): Promise<void> {
-  const { request, file } = job;
-  const isShared = request ? request.isShared : file?.sha1 !== undefined;
-  if (isShared || !file) return;
+/** Returns whether the user's last command lets neighbours get the file. */
+export function mayShare({ request, file, isPaused }: UrlJob): boolean {
+  return request ? request.isShared && !isPaused : file?.sha1 !== undefined;
+}
+
+/** Stops sharing the file that this request or an earlier one has brought. The file stays. @throws {StoreError} */
+export async function withdrawFile({ entries, contents }: UrlParts, job: UrlJob): Promise<void> {
+  const { file } = job;
+  if (!file) return;
   for (const { sha1, name, sharedPath } of entries.at(job).contents) {
     if (name === torrentNameOf(file.sha256) && sharedPath === undefined) await contents.remove(sha1);
   }

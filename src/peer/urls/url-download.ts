@@ -11,7 +11,7 @@ import { isSameState } from '../disk/file-layer.ts';
 import { orNothing } from '../disk/system-errors.ts';
 import type { Held, Meeting, Seeker } from './meeting.ts';
 import type { Reply } from './reply.ts';
-import { stayForWaiting, waitingFor, withdrawIfPrivate } from './shared-file.ts';
+import { mayShare, stayForWaiting, waitingFor, withdrawFile } from './shared-file.ts';
 import type { UrlJob, UrlParts, VerifiedFile } from './url-job.ts';
 import { UrlProgress } from './url-progress.ts';
 import { type RunOptions, SMALL_FILE_BYTES, UrlRun } from './url-run.ts';
@@ -107,7 +107,7 @@ export class UrlDownload {
         file: isSamePath ? this.#job.file : undefined,
         isPaused: job?.isPaused,
       });
-      await withdrawIfPrivate(this.#parts, this.#job);
+      if (!mayShare(this.#job)) await withdrawFile(this.#parts, this.#job);
       if (job) this.#progress = new UrlProgress(this.#parts.scope.clock);
       if (reply) this.#progress.size = reply.file.size;
       if (this.#job.isPaused) begun.resolve();
@@ -128,14 +128,18 @@ export class UrlDownload {
       await this.#stop({ name: 'paused' });
       const { size, bytesDone } = this.#progress;
       await this.#save({ ...this.#job, isPaused: true, shown: { size, bytesDone } });
+      await withdrawFile(this.#parts, this.#job);
     });
   }
 
-  /** Its content, if it has one, must be removed by itself. @throws also as `WorkFolder` */
+  /** The content of a complete one must be removed by itself. @throws also as `WorkFolder` */
   remove(deletesFiles: boolean): Promise<void> {
     return this.#command(async () => {
       const { state } = this;
-      if (state.name !== 'complete') await this.#stop({ name: 'paused' });
+      if (state.name !== 'complete') {
+        await this.#stop({ name: 'paused' });
+        await withdrawFile(this.#parts, this.#job);
+      }
       if (deletesFiles) await deleteWorkFolder(this.path);
       if (deletesFiles && state.name === 'complete' && this.#isUntouched(state.file)) rmSync(this.path);
       await this.#owner.save(this, undefined);
@@ -214,7 +218,7 @@ export class UrlDownload {
       .run(work)
       .then(
         (file) => end(() => this.#complete(file, run.isFetcher)),
-        (error) => end(() => this.#stop({ name: 'failed', ...this.#problemOf(error) })),
+        (error) => end(() => this.#fail(error)),
       )
       .catch((error) => scope.logger.debug(`url ${this.path}: ${error.message}`))
       .finally(begun);
@@ -228,6 +232,11 @@ export class UrlDownload {
     this.#state = { name: 'complete', file, isFetcher };
     this.#parts.scope.logger.debug(`url ${this.path}: complete`);
     this.followContent();
+  }
+
+  async #fail(error: Error): Promise<void> {
+    await this.#stop({ name: 'failed', ...this.#problemOf(error) });
+    await withdrawFile(this.#parts, this.#job);
   }
 
   #problemOf(error: Error & { syscall?: string }): { code: string; message: string } {

@@ -15,7 +15,7 @@ import { shownUrl } from '../swarm/web/web-error.ts';
 import { type Asking, askForEither, askForFile, findDigest } from './first-reply.ts';
 import { Reply } from './reply.ts';
 import { FIRST_REQUEST, Retries } from './retries.ts';
-import { withdrawIfPrivate } from './shared-file.ts';
+import { mayShare, withdrawFile } from './shared-file.ts';
 import { type Address, checkedHeaders, fileNameOf, isPrivate, parseUrl } from './typed-url.ts';
 import { UrlDownload, type UrlDownloadOwner } from './url-download.ts';
 import { UrlError } from './url-error.ts';
@@ -92,7 +92,8 @@ export class UrlDownloads {
 
   /** Returns whether a content is only a step of a download. */
   isStep(content: PeerContent): boolean {
-    return isWorkFolder(content.folder) || this.of(content)?.state.name === 'running';
+    const download = this.of(content);
+    return isWorkFolder(content.folder) || (download !== undefined && download.state.name !== 'complete');
   }
 
   on(listener: (download: UrlDownload) => void): () => void {
@@ -106,7 +107,7 @@ export class UrlDownloads {
     for (const { sha1, folder } of contents.all) if (isWorkFolder(folder)) await contents.remove(sha1);
     if (!this.#remembers) return;
     for (const { id, ...job } of entries.jobs().sort((a, b) => a.addedMs - b.addedMs)) {
-      await withdrawIfPrivate(this.#parts, job);
+      if (!mayShare(job)) await withdrawFile(this.#parts, job);
       const isGone = !job.request && job.file?.sha1 !== undefined && !contents.get(job.file.sha1);
       if (isGone) entries.end(id);
       else this.#resume(this.#enter(id, job));

@@ -110,12 +110,14 @@ export class Entries implements ContentOwner {
     this.#bySha1.set(sha1, { entry, content: contents.get(sha1) });
     if (from === entry) return;
     const taken = from && this.#takeOut(sha1, from);
-    if (from && from.contents.length === 0 && !from.saved?.url) this.#passId(from, entry);
+    // A download that moves is still the same item. Two shared paths with equal bytes are not.
+    const isShare = from?.place !== undefined && contents.get(sha1)?.wanted.sharedMs !== undefined;
+    if (from && !isShare && from.contents.length === 0 && !from.saved?.url) this.#passId(from, entry);
     entry.sha1s = entry.sha1s.concat(sha1);
     if (taken) records.set(entry, merged(entry.saved, taken));
     if (!entry.place && entry.saved?.sha1 !== sha1) records.set(entry, { ...entry.saved, sha1 });
     if (!entry.saved) records.set(entry, NO_FIELDS);
-    if (from) this.endIfEmpty(from);
+    if (from && !isShare) this.endIfEmpty(from);
     this.#write();
   }
 

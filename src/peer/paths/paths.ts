@@ -229,6 +229,7 @@ export class Paths {
         ...this.#parts,
         scope: this.#shares,
         closing: scope.signal,
+        isWatched: (other) => this.isWatched(other),
         remove: (sha1) => this.#discard(sha1, false, isInLoop ? entry : undefined),
         asTask: (task) => {
           isInLoop = true;

@@ -1,3 +1,5 @@
+// Sharing a path hashes it, and makes the result its next version. That version takes the place of the earlier ones.
+
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { contentBytes } from '../../bittorrent/content-layout.ts';
@@ -18,6 +20,7 @@ import {
 } from '../store/create-torrent/make-torrent.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import type { PathParts } from './path-parts.ts';
+import { mustGiveWay } from './same-bytes.ts';
 
 export interface ShareOptions extends Omit<MakeTorrentOptions, 'scope' | 'sent' | 'isWatched'> {
   /** The name of this machine, to make it a sent content (`PeerContent.sent`). Needs `PeerOptions.pathKeys`. */
@@ -40,6 +43,7 @@ export interface SharingPeer
   /** Aborted when the paths close, which is before the contents do. */
   readonly closing: AbortSignal;
   remove(sha1: string): Promise<void>;
+  isWatched(path: string): boolean;
   /** Runs the step that changes the contents of the path after its other tasks. */
   asTask(task: () => Promise<SharedPath>): Promise<SharedPath>;
   /** Tells the path of its new version, before the earlier ones are removed. */
@@ -51,22 +55,40 @@ const copiesOf = new WeakMap<PeerContent, FileCopies>();
 
 /**
  * The steps of `Paths.share`: hashes a path, and makes the result its next version.
- * @throws as `makeTorrent`; {@link StoreError}; ABORTED also if the content is removed while its files are opened or
- * checked
+ * @throws as `makeTorrent` and `mustGiveWay`; {@link StoreError}; ABORTED also if the content is removed while its files
+ * are opened or checked
  */
 export async function sharePath(path: string, options: ShareOptions, peer: SharingPeer): Promise<SharedPath> {
   const { sentBy, signal } = options;
   const sent = sentBy === undefined ? undefined : (info: Uint8Array) => peer.keys!.sent(sentBy, info);
   // Only a watcher brings a scan of its own.
   const isWatched = options.source !== undefined;
+  const begunMs = peer.scope.clock.unixMs();
   const torrent = await makeTorrent(path, { ...options, scope: peer.scope, sent, isWatched, memory: peer.hashes });
-  const listed = peer.contents.get(formatInfoHash(readMetainfo(torrent.metainfo).info.infoHash));
-  if (listed) await settleListed(listed, path, options, peer);
-  return await peer
-    .asTask(() => replaceVersion(path, torrent, options, peer))
-    .catch((error) => {
-      throw signal?.aborted && error === signal.reason ? cancelled(path) : error;
+  const { info } = readMetainfo(torrent.metainfo);
+  const sha1 = formatInfoHash(info.infoHash);
+  const first = peer.contents.get(sha1);
+  if (first) await settleListed(first, path, options, peer);
+  const here = { path: join(torrent.folder, info.name), isForWatcher: isWatched, isWatched: peer.isWatched };
+  const replace = () => replaceVersion(path, torrent, options, peer);
+  const share = async () => {
+    const listed = peer.contents.get(sha1);
+    if (listed?.isOpening) await unlessCancelled(listed.settled(), path, signal);
+    if (!listed || !(await mustGiveWay(listed, here)) || isSharedSince(listed, begunMs)) return await replace();
+    // Its links and its open delivery continue from this path.
+    return await peer.contents.replacing(sha1, async () => {
+      if (peer.contents.get(sha1) === listed) await peer.remove(sha1);
+      return await replace();
     });
+  };
+  return await peer.asTask(share).catch((error) => {
+    throw signal?.aborted && error === signal.reason ? cancelled(path) : error;
+  });
+}
+
+/** One command may name several paths with the same files. The first one serves them, and its caller still needs it. */
+function isSharedSince({ sharedAt = -1, scope }: PeerContent, sinceMs: number): boolean {
+  return sharedAt >= sinceMs && sharedAt <= scope.clock.unixMs();
 }
 
 /**
@@ -125,14 +147,14 @@ async function replaceVersion(
     await peer.remove(sha1);
     throw changedMeanwhile(path);
   }
-  // A download keeps the manifest of its publisher.
-  if (!isNew && content.download?.isShared) await manager.storage.saveManifest(sha1, manifest);
+  // A download keeps the manifest of its publisher, and another path keeps its own.
+  if (!isNew && content.sharedPath === hashed.path) await manager.storage.saveManifest(sha1, manifest);
   if (content.download?.isShared === false) await manager.storage.keepAsOriginals(sha1);
   if (options.source) await peer.keys?.lineages.noteWatched(hashed.path);
   if (version) publisher?.publish(hashed, version, content);
   peer.adopt(content);
   const replaced: string[] = [];
-  for (const other of manager.contents.sharedFrom(content.sharedPath ?? '').filter((each) => each !== content)) {
+  for (const other of manager.contents.sharedFrom(hashed.path).filter((each) => each !== content)) {
     // The same data may be shared twice, for example as a private torrent too.
     if (hasKeyOf(other, version) || !(await hasSameFiles(other, torrent, peer))) replaced.push(other.sha1);
   }

@@ -1,11 +1,11 @@
 // The version that the offers of a delivery carry. It may have the key of an earlier folder of the same name, while the
-// content keeps the version of its own path. It is signed once, at the user's command, so no restart can put last
+// content keeps the version of its own path. It is numbered once, at the user's command, so no restart can put last
 // night's delivery above tonight's.
 
 import { basename } from 'node:path';
 import type { SigningKey } from '../../../runtime/ed25519.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
-import { encodeVersion, succession, type Version } from '../../base/versions/version.ts';
+import { encodeVersion, signVersion, succession, type Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import type { DeliveredName } from '../../content/signing/lineages.ts';
 import { mayExist } from '../../paths/may-exist.ts';
@@ -67,10 +67,20 @@ export function signerOf(
   return origin === undefined ? undefined : keys?.keyOf(origin, content.sent ? 'sent' : 'public');
 }
 
-/** The content's own version wins if it is later, as it is after its publisher has repaired a lost counter. */
-export function offeredVersion(content: PeerContent, { signed }: SignedDelivery): Uint8Array | undefined {
-  const isOwn = !signed || (content.version && succession(signed.version, content.version) === 'newer');
-  return isOwn ? content.encodedVersion : encodeVersion(signed.version);
+/** Returns the version that a run offers now, from `encodeVersion`. */
+export function offeredVersion(
+  peer: SendingPeer,
+  first: PeerContent,
+  delivery: SignedDelivery,
+): Uint8Array | undefined {
+  const content = peer.contents.get(first.sha1) ?? first;
+  const own = content.version;
+  const signed = delivery.signed?.version;
+  // Its own version is the later one after the publisher has repaired a lost counter.
+  if (!signed || !own || succession(signed, own) === 'newer') return content.encodedVersion;
+  if (signed.manifest === own.manifest) return encodeVersion(signed);
+  // The same bytes were shared again with other times. The number stays, so that later deliveries still come after it.
+  return encodeVersion(signVersion(signerOf(peer, content, delivery)!, { ...signed, manifest: own.manifest }));
 }
 
 /** Returns a listener for the reports of a run. It notes on which machines the key has the name. */

@@ -57,7 +57,7 @@ function termsOf(order: DeliveryOrder, { peer, content }: RunOptions) {
     hasEarlier: (order.signed ?? content).version?.number !== 1,
   };
   const signer = signerOf(peer, content, order);
-  const version = () => offeredVersion(content, order);
+  const version = () => offeredVersion(peer, content, order);
   const note = outcomeNoter(peer, order);
   return {
     targets: new Set(order.to.map(sentAs)),

@@ -1,0 +1,44 @@
+// A peer lists each sha1 once, and a share must be served from its own path. So a content that has the same bytes at
+// another path must give way, or the share is refused.
+
+import { realpath } from 'node:fs/promises';
+import { join } from 'node:path';
+import { CodedError } from '../../runtime/coded-error.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import { mayExist } from './may-exist.ts';
+
+export interface SameBytes {
+  /** The absolute path that the user shares now. */
+  readonly path: string;
+  readonly isForWatcher: boolean;
+  readonly isWatched: (path: string) => boolean;
+}
+
+/**
+ * Returns whether the content with the sha1 of a share must leave the list first. Its files stay.
+ * @throws ELSEWHERE if the user would lose a download or a watched path by that
+ */
+export async function mustGiveWay(listed: PeerContent, { path, isForWatcher, isWatched }: SameBytes): Promise<boolean> {
+  const { folder, savedAs, sharedPath, sha1 } = listed;
+  const refusal = (how: string) =>
+    new CodedError('ELSEWHERE', `${path} cannot be published, because the peer ${how}; remove ${sha1} first`);
+  if (savedAs === undefined) {
+    if (listed.reason === undefined) throw refusal(`is about to download the same files to ${folder}`);
+    // Its files cannot be opened.
+    return true;
+  }
+  const other = join(folder, savedAs);
+  if (other === path) return false;
+  if (sharedPath === undefined) {
+    if (await isSameFile(other, path)) return false;
+    throw refusal(`${listed.state === 'seeding' ? 'has downloaded' : 'is downloading'} the same files to ${other}`);
+  }
+  // A watcher acts unasked, so it ends no other share.
+  if (isForWatcher || isWatched(other)) throw refusal(`shares the same files from ${other}`);
+  return true;
+}
+
+/** Links give a file several paths. */
+async function isSameFile(other: string, path: string): Promise<boolean> {
+  return (await mayExist(other)) && (await realpath(other)) === (await realpath(path));
+}

@@ -49,3 +49,11 @@ simulate('only the shared part of a download stays', async (lab) => {
   await ben.call((peer) => peer.share('/home/work/a'));
   assert.deepEqual(await leftAfterRemoval(ben), ['/home/work/a/one']);
 });
+
+simulate('an atomic download stays after share', async (lab) => {
+  const { sha1, leftAfterRemoval } = await copied(lab, '/home/work/thesis');
+  const carl = await lab.add('carl');
+  await carl.call(async (peer) => (await peer.get(sha1, { folder: '/home', update: true, atomic: true })).completed());
+  await carl.call((peer) => peer.share('/home/work'));
+  assert.deepEqual(await leftAfterRemoval(carl), ['/home/work/thesis']);
+});

@@ -202,7 +202,7 @@ export class Paths {
 
   /** @param caller the entry whose loop calls this, if any */
   async #discard(sha1: string, deletesFiles: boolean, caller?: Entry): Promise<void> {
-    const { contents, versions } = this.#parts;
+    const { contents, versions, manager } = this.#parts;
     const content = contents.get(sha1);
     if (!content) return await contents.removed(sha1);
     if (content.version) versions.withdraw(content.version);
@@ -212,9 +212,11 @@ export class Paths {
     if (isReplaced || isNext) await (entry === caller ? entry.versions.cancel() : entry.cancel());
     // A switch under way has finished, so the path that the user means has another sha1 now.
     if (isReplaced && entry.present !== sha1) return await this.#discard(entry.present!, deletesFiles, caller);
+    // With `--atomic`, the files that the user has shared lie among the versions.
+    const hasOriginals = deletesFiles && entry && (await manager.storage.recordAt(entry.place))?.hasOriginals;
     await contents.remove(sha1, deletesFiles);
     const wasLive = isReplaced || (!isNext && content.savedAs !== undefined);
-    if (deletesFiles && wasLive) await entry?.deleteVersions();
+    if (deletesFiles && wasLive && !hasOriginals) await entry?.deleteVersions();
   }
 
   /** @param isWatcher true if the entry's loop calls this. Other shares hash first, so that they hold up nothing */

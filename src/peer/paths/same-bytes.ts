@@ -5,6 +5,7 @@ import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { CodedError } from '../../runtime/coded-error.ts';
 import type { PeerContent } from '../content/peer-content.ts';
+import type { Storage } from '../store/storage.ts';
 import { mayExist } from './may-exist.ts';
 
 export interface SameBytes {
@@ -12,24 +13,24 @@ export interface SameBytes {
   readonly path: string;
   readonly isForWatcher: boolean;
   readonly isWatched: (path: string) => boolean;
+  readonly storage: Pick<Storage, 'recordAt'>;
 }
 
 /**
  * Returns whether the content with the sha1 of a share must leave the list first. Its files stay.
  * @throws ELSEWHERE if the user would lose a download or a watched path by that
  */
-export async function mustGiveWay(listed: PeerContent, { path, isForWatcher, isWatched }: SameBytes): Promise<boolean> {
-  const { folder, savedAs, sharedPath, sha1 } = listed;
+export async function mustGiveWay(listed: PeerContent, share: SameBytes): Promise<boolean> {
+  const { path, isForWatcher, isWatched, storage } = share;
+  const { folder, place, download, sha1 } = listed;
   const refusal = (how: string) =>
     new CodedError('ELSEWHERE', `${path} cannot be published, because the peer ${how}; remove ${sha1} first`);
-  if (savedAs === undefined) {
-    if (listed.reason === undefined) throw refusal(`is about to download the same files to ${folder}`);
-    // Its files cannot be opened.
-    return true;
-  }
-  const other = join(folder, savedAs);
-  if (other === path) return false;
-  if (sharedPath === undefined) {
+  if (!place) throw refusal(`is about to download the same files to ${folder}`);
+  const other = join(place.folder, place.savedAs);
+  // If its files could not be opened before, it starts anew.
+  if (other === path) return !download && !listed.isStaged;
+  const isShared = download?.isShared ?? (await storage.recordAt(place))?.isShared;
+  if (!isShared) {
     if (await isSameFile(other, path)) return false;
     throw refusal(`${listed.state === 'seeding' ? 'has downloaded' : 'is downloading'} the same files to ${other}`);
   }

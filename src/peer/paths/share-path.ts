@@ -69,7 +69,12 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
   const sha1 = formatInfoHash(info.infoHash);
   const first = peer.contents.get(sha1);
   if (first) await settleListed(first, path, options, peer);
-  const here = { path: join(torrent.folder, info.name), isForWatcher: isWatched, isWatched: peer.isWatched };
+  const here = {
+    path: join(torrent.folder, info.name),
+    isForWatcher: isWatched,
+    isWatched: peer.isWatched,
+    storage: peer.manager.storage,
+  };
   const replace = () => replaceVersion(path, torrent, options, peer);
   const share = async () => {
     const listed = peer.contents.get(sha1);

@@ -67,6 +67,8 @@ export interface NewRecord extends StoredRecord {
 export interface PlacedRecord {
   readonly sha1: string;
   readonly isShared: boolean;
+  /** True also for a download that the user has shared since. */
+  readonly hasOriginals: boolean;
   /** The mount point of one of its disks that is away. */
   readonly away: string | undefined;
 }
@@ -79,7 +81,8 @@ export function recordAt(database: PeerDatabase, { folder, savedAs }: Place): Pl
     .map(({ sha1 }) => ({ sha1, isShared: database.saved(sha1)!.isShared, added: database.added(sha1) ?? 0 }));
   const [last] = all.sort((a, b) => Number(b.isShared) - Number(a.isShared) || b.added - a.added);
   const files = () => knownInfo(storedVersion(database, last.sha1)!).files;
-  return last && { ...last, away: awayDisk(database.mounts(last.sha1, folder) ?? [], folder, files) };
+  const hasOriginals = all.some(({ sha1 }) => database.sharedAs(sha1) === 'originals');
+  return last && { ...last, hasOriginals, away: awayDisk(database.mounts(last.sha1, folder) ?? [], folder, files) };
 }
 
 /** @throws {UpdateError} NO_EARLIER */

@@ -73,6 +73,44 @@ export const FAULTS = {
       ],
     },
   },
+  'key-of-the-folder': {
+    focus: { story: 'nightly', actions: ['rename the source'] },
+    edits: {
+      'control/deliveries/choose-origin.ts': [
+        { right: 'if (held.some(isOwn)) return source;', wrong: 'return source;' },
+      ],
+    },
+  },
+  'original-deleted': {
+    focus: { story: 'original', actions: ['save over it'] },
+    edits: {
+      'store/ownership/originals.ts': [{ right: "() => sharedAs === 'originals'", wrong: '() => false' }],
+    },
+  },
+  'private-stays-shared': {
+    focus: { story: 'url', actions: ['get in private'] },
+    edits: {
+      'urls/shared-file.ts': [{ right: 'if (isShared || !file) return;', wrong: 'return;' }],
+      'control/status-list.ts': [{ right: ' && entry.contents.every((content) => content.isPrivate)', wrong: '' }],
+    },
+  },
+  'copy-elsewhere-counts': {
+    focus: { story: 'twins', actions: ['trial and release'] },
+    edits: {
+      'sending/destination.ts': [{ right: 'if (same && !entry && isInPlace(same, own, arrival))', wrong: 'if (same)' }],
+    },
+  },
+  'undo-loses-folder': {
+    focus: { story: 'nightly', actions: ['interrupt and undo'] },
+    edits: {
+      'sending/destination.ts': [
+        {
+          right: "keep : { action: 'cancel', entry }",
+          wrong: "keep : { action: 'update', entry, obsolete: [content] }",
+        },
+      ],
+    },
+  },
 } satisfies Record<string, PlantedFault>;
 
 export type FaultName = keyof typeof FAULTS;

@@ -11,6 +11,8 @@ import { Violation } from '../world/world.ts';
 import { APP, type Build, describePath, holds, save } from './builds.ts';
 import type { Steps } from './steps.ts';
 
+const LIKE_A_COMMAND = { keepOthers: true };
+
 /** `offer` and `update` are public, as with `share --to`. */
 export type Mode = 'offer' | 'update' | 'send' | 'mirror' | 'keep-edits';
 
@@ -99,9 +101,9 @@ export class Sender {
     if (isPublic(mode)) {
       const { sha1 } = await peer.share(source, { signal });
       this.#shipped.set(build, sha1);
-      return await peer.offer(sha1, namesOf(to), { update: mode === 'update' });
+      return await peer.offer(sha1, namesOf(to), { ...LIKE_A_COMMAND, update: mode === 'update' });
     }
-    const options = { signal, mirror: mode === 'mirror', keepEdits: mode === 'keep-edits' };
+    const options = { ...LIKE_A_COMMAND, signal, mirror: mode === 'mirror', keepEdits: mode === 'keep-edits' };
     const sent = await peer.send(source, namesOf(to), options);
     this.#shipped.set(build, sent.sha1);
     return sent;

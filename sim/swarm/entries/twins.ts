@@ -19,9 +19,9 @@ const TRIALS = '/trials';
 const LOOK_MS = 300;
 /** What the reason of an impossible update must mention. */
 const CAUSES = {
-  sameBytes: /(another|other) (folder|place|path|name)|elsewhere/,
+  sameBytes: /has the same files in another/,
   olderRelease: /release/,
-  otherSender: /taken|(another|other) (sender|publisher)|exists/,
+  otherSender: /taken .* another sender/,
 };
 
 export class Twins implements EntryStory {

@@ -6,6 +6,7 @@ import type { Program, Row } from './program.ts';
 
 interface Sighting {
   readonly path: string;
+  readonly sha1: string;
   /** A new entry is listed before it is stored, so a restart may lose it. One that was complete must survive. */
   readonly wasComplete: boolean;
 }
@@ -25,6 +26,8 @@ export class EntryCheck {
   readonly #seen = new Map<string, Sighting>();
   /** The rows whose removal is under way. */
   readonly #removals = new Set<Row>();
+  /** The IDs that may be missing from the list. See `displaces`. */
+  readonly #displaced = new Set<string>();
   #run = 0;
 
   constructor(program: Program) {
@@ -35,7 +38,9 @@ export class EntryCheck {
   /** The path of an entry that has vanished by itself. An update may hide one for a moment, so ask at rest. */
   get lost(): string | undefined {
     const listed = new Set(this.#program.contents.map(({ id }) => id));
-    for (const [id, { path, wasComplete }] of this.#seen) if (wasComplete && !listed.has(id)) return path;
+    for (const [id, { path, wasComplete }] of this.#seen) {
+      if (wasComplete && !listed.has(id) && !this.#displaced.has(id)) return path;
+    }
     return undefined;
   }
 
@@ -51,11 +56,16 @@ export class EntryCheck {
     if (starts !== this.#run) this.#forgetUnstored(contents);
     this.#run = starts;
     const rows = contents.filter((row) => pathOf(row) && !this.#removals.values().some(({ id }) => id === row.id));
-    for (const row of rows) {
-      const wasComplete = row.state === 'seeding' || this.#seen.get(row.id)?.wasComplete === true;
-      this.#seen.set(row.id, { path: pathOf(row)!, wasComplete });
-    }
+    for (const row of rows) this.#remember(row);
     for (const row of rows) this.#checkRow(row, rows);
+  }
+
+  #remember(row: Row): void {
+    const { id, sha1, state } = row;
+    const wasComplete = state === 'seeding' || this.#seen.get(id)?.wasComplete === true;
+    for (const [other, sighting] of this.#seen) if (displaces(row, sighting)) this.#displaced.add(other);
+    this.#displaced.delete(id);
+    this.#seen.set(id, { path: pathOf(row)!, sha1, wasComplete });
   }
 
   #forgetUnstored(rows: readonly Row[]): void {
@@ -77,4 +87,12 @@ export class EntryCheck {
     const { world, name } = this.#program.machine;
     world.fail(new Violation(check, `${name} ${message}`));
   }
+}
+
+/**
+ * A peer lists each sha1 once, so an entry gives way in two cases: the user shares its bytes from another path, or it is
+ * a numbered copy whose sender delivers them under their own name.
+ */
+function displaces(row: Row, { sha1, path }: Sighting): boolean {
+  return row.sha1 === sha1 && (row.isShared === true || path.startsWith(`${pathOf(row)} (`));
 }

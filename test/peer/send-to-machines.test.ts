@@ -247,5 +247,7 @@ test('`list`, `stop` and `remove` name the machine that lacks a delivery, also a
   assert.match(await run('stop'), /1 of 2 machines has it.*\n {2}switched-off: /);
   await startPeer(stage, 'boss', ...key);
   assert.match(await run('list'), /^scene +sending +1 of 2 .*\n {2}switched-off: /ms);
+  await run('send', stage.path('scene'), '--to', 'visitor', '--background', ...key);
+  assert.match(await run('list'), /^scene +sending +1 of 3 /m);
   assert.match(await run('remove', 'scene'), /had not reached switched-off/);
 });

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { Emitter } from '../../runtime/emitter.ts';
-import { absentIdOf, absentOf, MachineIds } from '../discovery/machine-ids.ts';
+import { absentIdOf, absentOf, MachineIds, pairUp } from '../discovery/machine-ids.ts';
 import type { Hello, Report } from './offer-messages.ts';
 import type { SeenMachine, SeenMachines } from './seen-machines.ts';
 import { answersTo, isAddress, isSameAddress, sentAs } from './targets.ts';
@@ -187,14 +187,7 @@ export class MachineTable {
   expire(): void {
     const { clock, tracker } = this.#options;
     if (clock.now() - this.#savedAtMs >= SAVE_MS) this.save();
-    for (const { rows } of [this.#accepting, this.#refusing]) {
-      for (const [id, { machine, presentUntilMs }] of rows) {
-        if (clock.now() <= presentUntilMs) continue;
-        rows.delete(id);
-        if (!machine.refusal) this.#forgetIfMoved(machine);
-        this.#changed();
-      }
-    }
+    this.#removeSilent();
     for (const [id, row] of this.#accepting.rows) {
       if (clock.unixMs() - row.machine.seenAt <= RENEW_MS) continue;
       row.machine = { ...row.machine, seenAt: clock.unixMs() };
@@ -212,6 +205,22 @@ export class MachineTable {
     // All present ones go together, so that a new clone does not replace the line of another.
     const machines = new Set([...this.present, ...this.#unsaved.values()]);
     if (seen?.add([...machines].map(asSeen)) ?? true) this.#unsaved.clear();
+  }
+
+  #removeSilent(): void {
+    const nowMs = this.#options.clock.now();
+    const rows = [...this.#accepting.rows.values(), ...this.#refusing.rows.values()];
+    const silent = new Set(rows.filter(({ presentUntilMs }) => nowMs > presentUntilMs).map(({ machine }) => machine));
+    if (silent.size === 0) return;
+    // A machine is missed with the labels that it had last.
+    const pairs = pairUp(this.#remembered, this.present);
+    this.#remembered = this.#remembered.map((each) => {
+      const latest = pairs.get(each);
+      return latest?.contact && silent.has(latest) ? asSeen(latest) : each;
+    });
+    for (const { id, refusal } of silent) (refusal ? this.#refusing : this.#accepting).rows.delete(id);
+    for (const machine of silent) if (!machine.refusal) this.#forgetIfMoved(machine);
+    this.#changed();
   }
 
   #changed(machine?: KnownMachine): void {

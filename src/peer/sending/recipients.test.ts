@@ -249,9 +249,11 @@ test('a remembered clone is missed beside one that answers, also behind the same
 });
 
 test('a remembered machine that returns without the label is owed nothing', (t) => {
-  const { hello, lines } = stored(t, [], [seenAt(A)]);
+  const { hello, lines, pass } = stored(t, [], [seenAt(A)]);
   assert.deepEqual(lines(), ['pc silent']);
   hello('pc', A, { labels: [] });
+  assert.deepEqual(lines(), ['lab silent']);
+  pass(GONE_MS);
   assert.deepEqual(lines(), ['lab silent']);
 });
 

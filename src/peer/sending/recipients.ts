@@ -119,7 +119,7 @@ export class Recipients {
     const searchedMs = nowMs - this.#searchedSinceMs;
     const machines = Array.from(this.#lines.values(), (line) => {
       if (line.outcome || line.last) return this.#reportedRow(line, nowMs);
-      const machine = table?.get(line.id) ?? absent.get(absentIdOf(line));
+      const machine = isAbsentId(line.id) ? absent.get(absentIdOf(line)) : table?.get(line.id);
       const reason = this.#options.isFollowed ? whyNoFollower(machine) : undefined;
       const silence = reason ? { reason } : machine && silenceOf(line.targets[0], [machine], searchedMs);
       return this.#unheardRow(line.id, line.name, silence, nowMs);
@@ -198,7 +198,7 @@ export class Recipients {
     const stopListening = table.changes.on((machine) => {
       if (machine) this.#meet(table, [machine]);
       this.#needsReview = true;
-      this.changes.emit(machine === undefined);
+      this.changes.emit(machine === undefined && search.isComplete);
     });
     this.#run = { search, begunAtMs: clock.now(), epochMs: clock.unixMs() - clock.now(), stopListening };
     this.#meet(table, table.present);
@@ -309,10 +309,9 @@ export class Recipients {
       this.#lines.delete(id);
     }
     const away = [...this.#lines.values()].filter(({ id }) => !table.get(id));
-    const meant = table.absent.filter(
-      (each) => this.#lines.has(each.id) || this.#admits(each, this.#targetsOf(table, each)),
-    );
-    for (const each of absentOf(meant, away)) this.#addAbsent({ ...each, targets: this.#targetsOf(table, each) });
+    const absent = table.absent.map((each) => ({ ...each, targets: this.#targetsOf(table, each) }));
+    const meant = absent.filter((each) => this.#admits(each, each.targets));
+    for (const each of absentOf(meant, away)) this.#addAbsent(each);
     // A machine that was only remembered with a label, and returns without it, is owed nothing.
     const unheard = away.filter(({ id, outcome, targets }) => isAbsentId(id) && !outcome && !targets.some(isAddress));
     const others = table.present.filter(({ id, contact }) => contact && !this.#lines.has(id));

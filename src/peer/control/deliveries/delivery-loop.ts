@@ -26,7 +26,7 @@ import type { OpenDelivery } from './more-targets.ts';
 
 /** The pause before it tries again to open the sockets. */
 const RETRY_MS = 1_000;
-/** The reports of a run are saved at most this often. */
+/** While machines are at work, their reports are saved at most this often. */
 const SAVE_MS = 1_000;
 /** The term is a date, and timers stand still while the machine sleeps. So none for the term is longer than this. */
 const LONGEST_SLEEP_MS = 600_000;
@@ -350,7 +350,7 @@ export class DeliveryLoop {
     const json = JSON.stringify(record);
     if (json === this.#saved) return true;
     const nowMs = this.#scope.clock.now();
-    if (this.#state.name === 'open' && nowMs < this.#savedAtMs + SAVE_MS) return false;
+    if (this.#recipients.unfinished > 0 && nowMs < this.#savedAtMs + SAVE_MS) return false;
     this.#savedAtMs = nowMs;
     try {
       await jobs.save(record.id, record);

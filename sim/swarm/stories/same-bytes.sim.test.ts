@@ -67,8 +67,20 @@ for (const first of ['a watched path', 'a download']) {
     const before = listed();
     await assert.rejects(
       user.call((peer) => peer.share('/b/app')),
-      { code: 'ELSEWHERE', message: /\/a\/app/ },
+      { code: 'CANNOT_SHARE', message: /\/a\/app/ },
     );
     assert.deepEqual(listed(), before);
   });
 }
+
+simulate('sharing again succeeds once an edit is undone', async (lab) => {
+  const anna = await twins(lab);
+  const { sha1 } = await anna.call((peer) => peer.share('/a/app'));
+  lab.write(anna, '/a/app/main', 'edit');
+  const ben = await lab.add('ben');
+  await ben.call((peer) => peer.get(sha1));
+  await lab.until('the pause', () => anna.contents[0].state === 'paused');
+  lab.write(anna, '/a/app/main', 'same');
+  await anna.call((peer) => peer.share('/a/app'));
+  await lab.until('the download', () => ben.contents[0].state === 'seeding');
+});

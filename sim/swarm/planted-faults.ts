@@ -90,7 +90,7 @@ export const FAULTS = {
   'private-stays-shared': {
     focus: { story: 'url', actions: ['get in private'] },
     edits: {
-      'urls/shared-file.ts': [{ right: 'if (isShared || !file) return;', wrong: 'return;' }],
+      'urls/shared-file.ts': [{ right: 'request ? request.isShared && !isPaused', wrong: 'request ? !isPaused' }],
       'control/status-list.ts': [{ right: ' && entry.contents.every((content) => content.isPrivate)', wrong: '' }],
     },
   },

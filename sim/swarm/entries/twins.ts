@@ -148,7 +148,7 @@ export class Twins implements EntryStory {
     throw new Violation('wrong-cause', `an update fails with "${reason}", which does not match ${cause}`);
   }
 
-  /** Accepts the owner's plain deliveries into the folder for trials, and everything else as it comes. */
+  /** Accepts the owner's plain deliveries into the folder for trials, and all others into the default folder. */
   async #keepAccepting(): Promise<never> {
     const { program, machine } = this.#receiver;
     for (;;) {

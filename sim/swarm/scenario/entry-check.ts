@@ -1,5 +1,5 @@
 // A path has at most one entry, which keeps its ID until the user removes it. This check reads a peer's list whenever
-// the peer reports news, and remembers the IDs across restarts.
+// the peer reports news or ends a command, and remembers the IDs across restarts.
 
 import { Violation } from '../world/world.ts';
 import type { Program, Row } from './program.ts';
@@ -32,7 +32,7 @@ export class EntryCheck {
 
   constructor(program: Program) {
     this.#program = program;
-    program.listChanged.on(() => this.#check());
+    program.listChanged.on(() => this.check());
   }
 
   /** The path of an entry that has vanished by itself. An update may hide one for a moment, so ask at rest. */
@@ -51,7 +51,9 @@ export class EntryCheck {
     await command().finally(() => this.#removals.delete(row));
   }
 
-  #check(): void {
+  /** Ends the run if it finds a fault. */
+  check(): void {
+    if (this.#program.state !== 'running') return;
     const { contents, starts } = this.#program;
     if (starts !== this.#run) this.#forgetUnstored(contents);
     this.#run = starts;

@@ -216,6 +216,7 @@ export class User {
       return undefined;
     } finally {
       this.pending.delete(command);
+      this.entries.check();
     }
   }
 }

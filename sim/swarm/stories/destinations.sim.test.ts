@@ -88,7 +88,7 @@ for (const command of UPDATING) {
     const { write, deliver, refuses } = await pair(lab, command, { key: null });
     write('second');
     await deliver('done', '/trials');
-    await refuses(/same files in another download/);
+    await refuses(/same files elsewhere/);
   });
 }
 
@@ -103,7 +103,7 @@ for (const command of ['share', 'share --update']) {
     const { sha1 } = await boss.call((peer) => peer.share(SOURCE));
     await node.call((peer) => peer.get(sha1, { folder: '/elsewhere' }));
     await lab.until('the download', () => lab.read(node, '/elsewhere/exam/task'));
-    await refuses(/same files in another download/);
+    await refuses(/same files elsewhere/);
   });
 }
 
@@ -129,3 +129,19 @@ simulate('share --update takes over equal files that are not in the list, but no
   write('second');
   await refuses(/has paused the earlier version/);
 });
+
+for (const earlier of ['get', 'offer']) {
+  simulate(`share --update leaves the user's files that have stopped an earlier ${earlier}`, async (lab) => {
+    const { boss, node, copy, write, deliver, refuses, forget } = await pair(lab, 'share --update');
+    await forget();
+    write('my own work', node, copy);
+    if (earlier === 'get') await node.call((peer) => peer.get('exam'));
+    else await boss.call((peer) => peer.offer(peer.contents[0].sha1, ['node']));
+    await lab.until('the stop', () => node.contents[0]?.state === 'paused');
+    write('second');
+    await refuses(/taken there by its user's own files/);
+    node.machine.disk.rename(copy, '/downloads/mine');
+    await forget();
+    await deliver();
+  });
+}

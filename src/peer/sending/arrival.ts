@@ -15,6 +15,7 @@ import {
   type OfferDestination,
   USERS_FILES,
 } from './destination.ts';
+import { isBlocked } from './received-content.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 export interface StartedArrival {
@@ -58,8 +59,7 @@ export async function requireAdopted({ paths }: SendingPeer, content: PeerConten
     content.scope.defer(resolve);
     await promise.finally(content.on(() => hasLooked() && resolve()));
   }
-  const isBlocked = content.reasonCode === 'FILE_EXISTS' || content.reasonCode === 'FOLDER_EXISTS';
-  if (!isBlocked || content.scope.isClosed) return;
+  if (!isBlocked(content) || content.scope.isClosed) return;
   await paths.discard(content.sha1);
   throw nameTaken(USERS_FILES);
 }

@@ -15,7 +15,7 @@ import { visibleName } from '../store/ownership/saved-name.ts';
 import { type DeliveryMode, isExact, policyOf } from './delivery-mode.ts';
 import { followedBy } from './followed-offer.ts';
 import { OfferError } from './offer-error.ts';
-import { changesOf, hasOwnName, nameOnDisk } from './received-content.ts';
+import { changesOf, hasOwnName, isBlocked, nameOnDisk } from './received-content.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 /** What an offer asks of this peer, whatever its route and its sender's release. */
@@ -45,6 +45,7 @@ export type OfferDestination =
   | { readonly action: 'add' | 'adopt'; readonly obsolete: readonly PeerContent[] };
 
 export const USERS_FILES = "its user's own files, which are not in its list";
+const BLOCKED = "its user's own files, and by a download that they have stopped";
 
 /** @throws {OfferError} NAME_TAKEN, ELSEWHERE, SHARED, OUTDATED, PAUSED; as `changesOf` */
 export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promise<OfferDestination> {
@@ -74,8 +75,12 @@ export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promis
   const obsolete = mode === 'plain' ? [] : own.filter((each) => each !== same && !hasBegun(each));
   if (same && !givesWay(same, own, entry?.place.folder ?? options.folder)) throw elsewhere(same);
   if (same) obsolete.push(same);
-  if (entry) return updateOf(entry, mode, obsolete);
-  return { action: isExact(mode) ? await requireName(peer, arrival, obsolete) : 'add', obsolete };
+  if (entry) return await updateOf(entry, mode, obsolete);
+  const action = isExact(mode) ? await requireName(peer, arrival, obsolete) : 'add';
+  // An earlier run has begun this very download, which keeps its entry.
+  const isRepeated = same?.folder === options.folder && own.includes(same) && !hasBegun(same);
+  if (isRepeated && action === 'add' && obsolete.length === 1) return { action: 'keep', content: same };
+  return { action, obsolete };
 }
 
 /** Returns whether the sender has proven that it is the publisher of a download that the offer can mean. */
@@ -90,7 +95,7 @@ export function nameTaken(by: string): OfferError {
 
 /** A followed path is left out, because its follower updates it. */
 function isEarlierDelivery({ paths }: SendingPeer, arrival: Arrival, content: PeerContent): boolean {
-  return isSenders(arrival, content) && !content.versionDispute && !paths.entries.of(content)?.source;
+  return isSenders(arrival, content) && !content.versionDispute && !paths.statusOf(content.sha1);
 }
 
 /** Chooses among the sender's earlier deliveries: by the name, then by the folder, and then the latest. */
@@ -125,7 +130,7 @@ async function withinEntry(
     return entry.next === content.sha1 && hasSamePolicy ? keep : { action: 'cancel', entry };
   }
   if (mode === 'plain' || !content.download || content.isPausedByHand) return keep;
-  return (await needsRepair(content, options.version!, mode)) ? updateOf(entry, mode, []) : keep;
+  return (await needsRepair(content, options.version!, mode)) ? await updateOf(entry, mode, []) : keep;
 }
 
 async function needsRepair(content: PeerContent, version: Version, mode: DeliveryMode): Promise<boolean> {
@@ -136,14 +141,27 @@ async function needsRepair(content: PeerContent, version: Version, mode: Deliver
   return missing.length > 0 || (isExact(mode) && edited.length > 0) || isBefore(content, version);
 }
 
-function updateOf(entry: PlacedEntry, mode: DeliveryMode, obsolete: readonly PeerContent[]): OfferDestination {
+async function updateOf(
+  entry: PlacedEntry,
+  mode: DeliveryMode,
+  obsolete: readonly PeerContent[],
+): Promise<OfferDestination> {
   if (entry.contents.some(({ sharedPath }) => sharedPath !== undefined)) {
     throw new OfferError('SHARED', 'its user shares the earlier version, so nobody else may change it');
   }
   if (mode === 'update' && entry.contents.some(({ isPausedByHand }) => isPausedByHand)) {
     throw new OfferError('PAUSED', 'its user has paused the earlier version');
   }
+  if (mode === 'update' && entry.contents.every(hasOnlyUsersFiles) && (await mayExist(entry.path))) {
+    throw nameTaken(BLOCKED);
+  }
   return { action: 'update', entry, obsolete };
+}
+
+/** Returns true for a download that has found its path taken, and has delivered nothing. */
+function hasOnlyUsersFiles(content: PeerContent): boolean {
+  const { download } = content;
+  return isBlocked(content) && download?.bytesDone === 0 && download.userModified.length === 0;
 }
 
 /** Returns whether the offered bytes are where this offer could have put them, although it has no entry to update. */
@@ -188,7 +206,8 @@ async function requireName(
 
 function describeHolder({ paths }: SendingPeer, holder: PeerContent, { mode, options }: Arrival): string {
   if (holder.sharedPath) return 'something that its user shares';
-  if (paths.entries.of(holder)?.source) return 'something that its user follows';
+  if (paths.statusOf(holder.sha1)) return 'something that its user follows';
+  if (hasOnlyUsersFiles(holder)) return BLOCKED;
   if (!holder.download && holder.reason !== undefined) return 'a download whose files cannot be opened';
   if (holder.isPrivate !== (mode === 'mirror')) return `a download that --${mode} cannot replace`;
   if (holder.versionDispute) return 'a download that two publishers claim';
@@ -202,7 +221,7 @@ function elsewhere({ sharedPath, isPausedByHand }: PeerContent): OfferError {
   const limit = 'and a peer lists the same files only once; that user must first remove them from the list';
   if (sharedPath) return new OfferError('SHARED', `its user shares the same files, ${limit}`);
   const has = isPausedByHand ? 'has paused' : 'has';
-  return new OfferError('ELSEWHERE', `its user ${has} the same files in another download, ${limit}`);
+  return new OfferError('ELSEWHERE', `its user ${has} the same files elsewhere, ${limit}`);
 }
 
 /** Returns false for a new download that still waits for its torrent, and so has nothing on the disk. */

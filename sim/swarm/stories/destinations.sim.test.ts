@@ -88,7 +88,7 @@ for (const command of UPDATING) {
     const { write, deliver, refuses } = await pair(lab, command, { key: null });
     write('second');
     await deliver('done', '/trials');
-    await refuses(/same files elsewhere/);
+    await refuses(/same files in another download/);
   });
 }
 
@@ -103,7 +103,7 @@ for (const command of ['share', 'share --update']) {
     const { sha1 } = await boss.call((peer) => peer.share(SOURCE));
     await node.call((peer) => peer.get(sha1, { folder: '/elsewhere' }));
     await lab.until('the download', () => lab.read(node, '/elsewhere/exam/task'));
-    await refuses(/same files elsewhere/);
+    await refuses(/same files in another download/);
   });
 }
 

@@ -7,15 +7,7 @@ import { requireAsOffered } from '../content/offered-as.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { PlacedEntry } from '../paths/entry.ts';
 import { policyOf } from './delivery-mode.ts';
-import {
-  type Arrival,
-  destinationOf,
-  isSenders,
-  nameTaken,
-  type OfferDestination,
-  USERS_FILES,
-} from './destination.ts';
-import { isBlocked } from './received-content.ts';
+import { type Arrival, destinationOf, isSenders, type OfferDestination } from './destination.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 export interface StartedArrival {
@@ -45,23 +37,6 @@ export async function recognize(peer: SendingPeer, arrival: Arrival): Promise<Pe
   // The same files may come with other modes or links.
   if (isSenders(arrival, content) && !content.versionDispute) content.expectVersion(arrival.options.version!);
   return content;
-}
-
-/**
- * Waits until a new download has looked at the files that were there, and drops it if they are in its way. The next
- * update would otherwise take the user's files for an earlier delivery.
- * @throws {OfferError} NAME_TAKEN
- */
-export async function requireAdopted({ paths }: SendingPeer, content: PeerContent): Promise<void> {
-  const hasLooked = (): boolean => content.state !== 'metadata' && content.state !== 'checking';
-  if (!hasLooked() && !content.scope.isClosed) {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    content.scope.defer(resolve);
-    await promise.finally(content.on(() => hasLooked() && resolve()));
-  }
-  if (!isBlocked(content) || content.scope.isClosed) return;
-  await paths.discard(content.sha1);
-  throw nameTaken(USERS_FILES);
 }
 
 async function start(peer: SendingPeer, arrival: Arrival): Promise<StartedArrival> {

@@ -15,7 +15,7 @@ import { visibleName } from '../store/ownership/saved-name.ts';
 import { type DeliveryMode, isExact, policyOf } from './delivery-mode.ts';
 import { followedBy } from './followed-offer.ts';
 import { OfferError } from './offer-error.ts';
-import { changesOf, hasOwnName, isBlocked, nameOnDisk } from './received-content.ts';
+import { changesOf, hasOwnName, nameOnDisk } from './received-content.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 /** What an offer asks of this peer, whatever its route and its sender's release. */
@@ -41,10 +41,10 @@ export type OfferDestination =
   /** The entry's update is no longer wanted. It may yet switch, so the rest is decided once it has ended. */
   | { readonly action: 'cancel'; readonly entry: PlacedEntry }
   | { readonly action: 'update'; readonly entry: PlacedEntry; readonly obsolete: readonly PeerContent[] }
-  /** A new entry. `adopt`: files that are not in the list have its name, and only their hashes tell if they fit. */
-  | { readonly action: 'add' | 'adopt'; readonly obsolete: readonly PeerContent[] };
+  /** A new entry. */
+  | { readonly action: 'add'; readonly obsolete: readonly PeerContent[] };
 
-export const USERS_FILES = "its user's own files, which are not in its list";
+const USERS_FILES = "its user's own files, which are not in its list";
 const BLOCKED = "its user's own files, and by a download that they have stopped";
 
 /** @throws {OfferError} NAME_TAKEN, ELSEWHERE, SHARED, OUTDATED, PAUSED; as `changesOf` */
@@ -76,11 +76,11 @@ export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promis
   if (same && !givesWay(same, own, entry?.place.folder ?? options.folder)) throw elsewhere(same);
   if (same) obsolete.push(same);
   if (entry) return await updateOf(entry, mode, obsolete);
-  const action = isExact(mode) ? await requireName(peer, arrival, obsolete) : 'add';
+  if (isExact(mode)) await requireName(peer, arrival, obsolete);
   // An earlier run has begun this very download, which keeps its entry.
   const isRepeated = same?.folder === options.folder && own.includes(same) && !hasBegun(same);
-  if (isRepeated && action === 'add' && obsolete.length === 1) return { action: 'keep', content: same };
-  return { action, obsolete };
+  if (isRepeated && obsolete.length === 1) return { action: 'keep', content: same };
+  return { action: 'add', obsolete };
 }
 
 /** Returns whether the sender has proven that it is the publisher of a download that the offer can mean. */
@@ -89,7 +89,7 @@ export function isSenders({ options, isInReach, isOriginOf }: Arrival, content: 
   return !content.sharedPath && isInReach(content) && isOriginOf(content);
 }
 
-export function nameTaken(by: string): OfferError {
+function nameTaken(by: string): OfferError {
   return new OfferError('NAME_TAKEN', `the name is taken there by ${by}; you can deliver it under another name`);
 }
 
@@ -159,9 +159,9 @@ async function updateOf(
 }
 
 /** Returns true for a download that has found its path taken, and has delivered nothing. */
-function hasOnlyUsersFiles(content: PeerContent): boolean {
-  const { download } = content;
-  return isBlocked(content) && download?.bytesDone === 0 && download.userModified.length === 0;
+function hasOnlyUsersFiles({ download, reasonCode }: PeerContent): boolean {
+  const isBlocked = reasonCode === 'FILE_EXISTS' || reasonCode === 'FOLDER_EXISTS';
+  return isBlocked && download?.bytesDone === 0 && download.userModified.length === 0;
 }
 
 /** Returns whether the offered bytes are where this offer could have put them, although it has no entry to update. */
@@ -183,11 +183,7 @@ function givesWay(same: PeerContent, own: readonly PeerContent[], folder: string
 }
 
 /** Makes sure that a new entry gets the offered name, and no numbered one. */
-async function requireName(
-  peer: SendingPeer,
-  arrival: Arrival,
-  obsolete: readonly PeerContent[],
-): Promise<'add' | 'adopt'> {
+async function requireName(peer: SendingPeer, arrival: Arrival, obsolete: readonly PeerContent[]): Promise<void> {
   const { mode, wanted, options } = arrival;
   const savedAs = visibleName(wanted.name);
   const namesakes = peer.contents.all.filter((each) => each.folder === options.folder && nameOnDisk(each) === savedAs);
@@ -196,12 +192,14 @@ async function requireName(
   if (holder) throw nameTaken(describeHolder(peer, holder, arrival));
   const entry = peer.paths.at({ folder: options.folder, savedAs });
   const record = await entry.record();
-  if (record?.sha1 === formatInfoHash(wanted.infoHash)) return 'add';
+  if (record?.sha1 === formatInfoHash(wanted.infoHash)) return;
   if (record) throw nameTaken("its user's own download");
-  if (!(await mayExist(entry.path))) return 'add';
-  // A private content never joins existing files. And no copy may leave the list for an attempt that can fail.
-  if (mode === 'mirror' || obsolete.some(hasBegun)) throw nameTaken(USERS_FILES);
-  return 'adopt';
+  if (!(await mayExist(entry.path))) return;
+  // A private content never joins existing files.
+  if (mode === 'mirror') throw nameTaken(USERS_FILES);
+  // Many peers only receive, and never need the code that makes torrents.
+  const { isEmptyOrEqual } = await import('./unlisted-files.ts');
+  if (!(await isEmptyOrEqual(entry.path, wanted, peer.scope))) throw nameTaken(USERS_FILES);
 }
 
 function describeHolder({ paths }: SendingPeer, holder: PeerContent, { mode, options }: Arrival): string {
@@ -221,7 +219,7 @@ function elsewhere({ sharedPath, isPausedByHand }: PeerContent): OfferError {
   const limit = 'and a peer lists the same files only once; that user must first remove them from the list';
   if (sharedPath) return new OfferError('SHARED', `its user shares the same files, ${limit}`);
   const has = isPausedByHand ? 'has paused' : 'has';
-  return new OfferError('ELSEWHERE', `its user ${has} the same files elsewhere, ${limit}`);
+  return new OfferError('ELSEWHERE', `its user ${has} the same files in another download, ${limit}`);
 }
 
 /** Returns false for a new download that still waits for its torrent, and so has nothing on the disk. */

@@ -70,11 +70,6 @@ export function hasOwnName(content: PeerContent): boolean {
   return name !== undefined && [name, visibleName(name)].includes(nameOnDisk(content)!);
 }
 
-/** Returns whether files of the user are in its way. */
-export function isBlocked({ reasonCode }: PeerContent): boolean {
-  return reasonCode === 'FILE_EXISTS' || reasonCode === 'FOLDER_EXISTS';
-}
-
 /** Returns the paths of the files that are known to be edited. */
 export function editsOf({ download }: PeerContent): string[] {
   const edited = download?.userModified.filter(({ isMissing }) => !isMissing) ?? [];

@@ -8,7 +8,7 @@ import type { KeyedQueue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import { receive, recognize, requireAdopted, type StartedArrival } from './arrival.ts';
+import { receive, recognize, type StartedArrival } from './arrival.ts';
 import { type DeliveryMode, modeOf } from './delivery-mode.ts';
 import { destinationOf } from './destination.ts';
 import { firstSha1, followedBy, followerProgress, isLater, keyOf, yieldToFollower } from './followed-offer.ts';
@@ -186,7 +186,6 @@ export class ReceivedOffer {
     const accepted: Accepted = { name: 'accepted', entryId: this.#entryIdOf(content), remark };
     this.#hasUpdated ||= action === 'update';
     this.#leaveAfter(starting, async () => {
-      if (action === 'adopt') await requireAdopted(this.#reception.peer, content);
       if (action !== 'keep' || this.mode === 'follow') return accepted;
       const checked = await checkAgain(content, true, this.mode);
       return checked === 'needs consent' ? accepted : { ...accepted, ...checked };

@@ -47,7 +47,7 @@ simulate('an open update of the first path continues from the second', async (la
   await lab.until('the delivery', () => anna.contents[0].delivery?.done === 1);
 });
 
-simulate('both paths can be shared at once', async (lab) => {
+simulate('both paths can be shared at the same time', async (lab) => {
   const anna = await twins(lab);
   await anna.call((peer) =>
     Promise.all(['/a/app', '/b/app'].map(async (path) => peer.torrent((await peer.share(path)).sha1))),

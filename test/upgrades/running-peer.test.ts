@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connectPeer } from '../../src/index.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { mixedPeers } from './mixed-peers.ts';
 import { LAST_RELEASE, releaseOf } from './releases.ts';
 
@@ -45,4 +46,15 @@ test(`a peer of ${LAST_RELEASE.version} still does what it can, and commands say
     assert.ok(stderr.includes(`still runs release ${LAST_RELEASE.version}; `), stderr);
     assert.match(stderr, RESTART);
   }
+});
+
+test(`a program hears from a peer of ${LAST_RELEASE.version} that its delivery is complete`, async (t) => {
+  await using peers = await mixedPeers(t, LAST_RELEASE);
+  await Promise.all([peers.peer('old'), peers.peer('new', '--label', 'room'), peers.stage.write('exam', 1_000)]);
+  await using sender = await connectPeer({ data: peers.stage.path('old') });
+  const sent = await sender.send(peers.stage.path('exam'), ['room']);
+  const completed = sent.completed({ signal: t.signal });
+  await waitFor('the question', async () => (await sent.machines())[0].state === 'asked');
+  await peers.control('new', 'accept', '--all').ended();
+  assert.partialDeepStrictEqual(await completed, [{ state: 'done' }]);
 });

@@ -152,3 +152,11 @@ for (const isClone of [false, true]) {
     assert.deepEqual(hosts.sort(), [...(isClone ? ['192.0.2.1'] : []), '192.0.2.33']);
   });
 }
+
+test('the search does not take a clone behind the same address for a restart', async (t) => {
+  const room = await roomOf(t, 1);
+  await room.machine(1);
+  const recipients = (await room.sender()).offer('lab');
+  assert.notDeepEqual(await foundAfter(QUICK_MS, room, recipients), ['pc-1']);
+  assert.deepEqual(await foundAfter(QUICK_MS, room, recipients), ['pc-1', 'pc-1']);
+});

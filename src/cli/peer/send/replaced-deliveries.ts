@@ -14,12 +14,21 @@ export async function warningOfReplaced(
   to: readonly string[],
   handOver: () => Promise<void>,
 ): Promise<void> {
-  const before = (await peer.list()).filter(isUndelivered);
+  const before = (await peer.list()).filter((each) => each.isShared || isUndelivered(each));
   await handOver();
   if (before.length === 0) return;
-  const after = Map.groupBy(await peer.list(), pathOf);
+  const listed = await peer.list();
+  const after = Map.groupBy(listed, pathOf);
+  const bySha1 = new Map(listed.map((each) => [each.sha1, each]));
   for (const content of before) {
-    const path = pathOf(content);
+    const former = pathOf(content);
+    const path = pathOf(bySha1.get(content.sha1) ?? content);
+    if (path !== former) {
+      view.warn(
+        `${shownPath(path)} has the same files as ${shownPath(former)}, and takes its place in your peer's list`,
+      );
+    }
+    if (!isUndelivered(content)) continue;
     const dropped = droppedOf(content, after.get(path) ?? []);
     if (dropped.length > 0) {
       view.warn(`this ends the earlier delivery of ${shownPath(path)}, which had not reached ${namesOf(dropped)}`);

@@ -71,7 +71,8 @@ export class TestRoom {
   }
 
   #open(host: string, { port, group, onDatagram }: RequestSocketOptions): RequestSocket {
-    const here = { host, port: port || this.#ports++ };
+    const isFree = port && !this.#sockets.has(formatEndpoint({ host, port }));
+    const here = { host, port: isFree ? port : this.#ports++ };
     const name = formatEndpoint(here);
     const send = (datagram: Uint8Array, to: PeerEndpoint) => {
       if (to.host === group) return void this.toGroup.push(datagram);

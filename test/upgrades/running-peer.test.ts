@@ -40,8 +40,12 @@ test(`a peer of ${LAST_RELEASE.version} still does what it can, and commands say
   await using peers = await mixedPeers(t, LAST_RELEASE);
   const run = await besideOldPeer(peers);
   const sent = await run('send', peers.stage.path('exam'), '--to', 'room', '--keep-edits');
-  const removed = await peers.control('old', 'remove', 'exam').ended();
-  for (const { code, stderr } of [sent, removed]) {
+  const sha1 = '7'.repeat(40);
+  const added = await run('get', sha1, '--follow', '-o', peers.stage.path('old-in'));
+  const listed = await peers.control('old', 'list').ended();
+  assert.match(listed.stdout, /exam.*\n.*7777777/);
+  const removed = await peers.control('old', 'remove', 'exam', sha1).ended();
+  for (const { code, stderr } of [sent, added, removed]) {
     assert.equal(code, 0, stderr);
     assert.ok(stderr.includes(`still runs release ${LAST_RELEASE.version}; `), stderr);
     assert.match(stderr, RESTART);

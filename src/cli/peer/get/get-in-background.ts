@@ -20,7 +20,7 @@ import { peerSettings } from '../peer-settings.ts';
 import { stillPaused } from '../running/still-paused.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { choicesOf, type GetOptions } from './get-choices.ts';
-import { tellDone, tellGuess, tellKept, tellPaused, tellRemarks, tellWaiting } from './get-lines.ts';
+import { tellDone, tellGuess, tellKept, tellMissing, tellPaused, tellWaiting } from './get-lines.ts';
 
 /** A peer nearby sends its list of files within this time. */
 const FILE_LIST_MS = 5_000;
@@ -51,7 +51,8 @@ export async function getInBackground(
     // That peer also remembers what it did for earlier commands.
     const earlier = before.find(({ sha1, state }) => sha1 === content.sha1 && state === 'seeding');
     const news = earlier ? since(earlier, content) : content;
-    tellRemarks(news, view);
+    tellMissing(news, view);
+    tellKept(news, view);
     tellDone(news, performance.now() - startedMs, options, view);
   });
 }
@@ -76,6 +77,7 @@ export async function addInBackground(peer: ConnectedPeer, text: string, options
     return tellWaiting(line, text, options.output, view, id);
   }
   const { id, sha1, state, folder } = content;
+  if (state === 'seeding') tellMissing(content, view);
   if (options.update || options.previous || options.atomic) tellKept(content, view);
   const job = options.follow ? 'keep its newest version in' : 'download it to';
   const outcome = state === 'seeding' && !options.follow ? 'is complete in' : `is added; your peer will try to ${job}`;

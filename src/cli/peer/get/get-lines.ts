@@ -1,6 +1,7 @@
 // What `get` says about a download, whichever peer does the work.
 
 import { resolve } from 'node:path';
+import { pathOf } from '../../../peer/control/completion.ts';
 import type { CompleteContent, ContentStatus } from '../../../peer/control/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
@@ -65,12 +66,11 @@ export function tellKept({ update }: ContentStatus, view: TransferView): void {
   for (const { line, event } of update?.kept.map(keptNews) ?? []) view.say([line], event);
 }
 
-/** Names what a complete download lacks, and the user's files that it has renamed. */
-export function tellRemarks(content: CompleteContent, view: TransferView): void {
-  const path = shownPath(content.path);
+/** Names what a complete download lacks. */
+export function tellMissing(content: ContentStatus, view: TransferView): void {
+  const path = shownPath(pathOf(content));
   if (content.isManifestMissing) view.warn(missingManifest(path));
   for (const line of notCopiedLines(path, content.notCopied)) view.warn(line);
-  tellKept(content, view);
 }
 
 /** Tells programs that a problem has stopped a download. */

@@ -19,7 +19,7 @@ import { peerSettings } from '../peer-settings.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
 import { choicesOf, type GetOptions } from './get-choices.ts';
-import { tellDone, tellGuess, tellPaused, tellRemarks, tellWaiting } from './get-lines.ts';
+import { tellDone, tellGuess, tellKept, tellMissing, tellPaused, tellWaiting } from './get-lines.ts';
 import { checkTargetFolder } from './target-folder.ts';
 import { serveWaiting, tellOthersHow, UrlNews } from './url-news.ts';
 import { waitForTurn } from './wait-for-turn.ts';
@@ -154,7 +154,8 @@ async function getOne(
         `${name} has no file that matches ${pattern}; --files cannot choose a link or an empty folder by itself`,
       );
     }
-    tellRemarks(content, view);
+    tellMissing(content, view);
+    tellKept(content, view);
   }
   if (content.web?.isShared) view.show(peer.content(sha1));
   if (options.seed) view.watch(sha1);

@@ -140,7 +140,8 @@ async function withdrawIfNew(
     const content = await peer.status(sha1);
     const isEarlier = (each: ContentStatus) =>
       pathOf(each) === pathOf(content) && each.sentBy === undefined && each.isPrivate === content.isPrivate;
-    if (before.some(isEarlier)) view.warn(`${shownPath(path)} was in your peer's list before, so it stays shared`);
+    const wasListed = before.some((each) => each.sha1 === content.sha1 || isEarlier(each));
+    if (wasListed) view.warn(`your peer had ${content.name} before, so ${shownPath(path)} stays shared`);
     // The running peer has its own copy of the standard input.
     else await peer.remove(sha1, { deleteFiles: path === piped });
   } catch (error) {

@@ -68,9 +68,7 @@ export const FAULTS = {
   'version-overtakes-switch': {
     focus: { story: 'follow', actions: ['version overtakes'] },
     edits: {
-      'paths/following/follower.ts': [
-        { right: 'overtaken?.update?.kept.length && !this.#hasArrived(overtaken)', wrong: 'false' },
-      ],
+      'paths/following/follower.ts': [{ right: 'renamed.length > 0 && !this.#hasArrived(overtaken!)', wrong: 'false' }],
     },
   },
   'key-of-the-folder': {

@@ -1,3 +1,7 @@
+// One content that this peer shares or downloads: the bytes of one sha1. Its entry knows what the user's item is, and what
+// an update has done there. Commands only change what is wanted. The loop (`content-loop.ts`) changes the state, and the
+// announces, the connections and the events follow that.
+
 import { addAbortListener } from 'node:events';
 import { join } from 'node:path';
 import { contentBytes } from '../../bittorrent/content-layout.ts';
@@ -13,7 +17,6 @@ import type { Version } from '../base/versions/version.ts';
 import type { AnnouncedContent, AnnouncingStatus, Progress } from '../discovery/announcement.ts';
 import type { Place } from '../disk/work-folders/place.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
-import type { UpdateStatus } from '../store/stage/update-status.ts';
 import { CHANGES, type Storage } from '../store/storage.ts';
 import type { StoreError } from '../store/threads/storage-messages.ts';
 import { Candidates, type KnownPeer } from '../swarm/connecting/candidates.ts';
@@ -60,10 +63,6 @@ export interface ContentHost {
   wake(content: PeerContent): void;
 }
 
-/**
- * One content that this peer shares or downloads. Its commands only change what is wanted. Its loop (`content-loop.ts`)
- * changes the state, and the announces, the connections and the events follow that.
- */
 export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedContent {
   readonly scope: Scope;
   readonly infoHash: Uint8Array;
@@ -72,8 +71,6 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   readonly folder: string;
   /** Known addresses of its peers, from all sources. The search for metadata and the download both use them. */
   readonly candidates = new Candidates((host) => isOnLink(host, this.#manager.scope.clock));
-  /** Set by its `VersionedPath` if it replaces an earlier download. */
-  update: UpdateStatus | undefined;
   readonly versions: VersionKeeper;
   readonly stalls = new StallWatch(this, () => this.#events.emit({ type: 'stall' }));
   /** The search for its metadata. It also holds the connections while the files are opened and checked. */

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import type { ContentStatus, DeliverySummary, FollowingStatus, TakenStatus } from './peer-control.ts';
+import type { ContentStatus, TakenStatus } from './peer-control.ts';
 
 const MAX_TAKEN_LISTED = 100;
 
@@ -38,11 +38,10 @@ export interface ConnectedPeer {
   readonly amInterested: boolean;
 }
 
+/** The second parameter has what only its entry knows. */
 export function contentStatus(
   content: PeerContent,
-  id: string | undefined,
-  following: FollowingStatus | undefined,
-  delivery?: DeliverySummary,
+  { id, update, following, delivery }: Pick<ContentStatus, 'id' | 'update' | 'following' | 'delivery'>,
 ): ContentStatus {
   const { version, sharedPath } = content;
   const { sha1, name, size, folder, savedAs, state, reason, reasonCode, isPrivate, download, announcing } = content;
@@ -85,7 +84,7 @@ export function contentStatus(
     trackerWarning: announcing?.warning ?? null,
     wrongPieces: judge?.wrongPieces ?? 0,
     wrongFrom: judge?.lastFault ? formatEndpoint(judge.lastFault.peer) : null,
-    ...(content.update && { update: content.update }),
+    ...(update && { update }),
     ...(webSeeds?.length ? { webSeeds } : {}),
     ...(version && { version: { number: version.number, key: version.key, isOwn: sharedPath !== undefined } }),
     ...(following && { following }),

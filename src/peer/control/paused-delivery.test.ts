@@ -32,7 +32,7 @@ it('keeps a pause that comes while a repeated offer checks the files', async (t)
   const content = await accept(peer);
   for (let steps = 0; steps < 20; steps++) {
     await content.resume();
-    const checked = checkAgain(content, true);
+    const checked = checkAgain(content, undefined, true);
     for (let step = 0; step < steps; step++) await undefined;
     content.pause();
     await checked;

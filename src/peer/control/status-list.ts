@@ -55,12 +55,12 @@ export class StatusList {
   readonly of = (content: PeerContent): ContentStatus => {
     const { sha1 } = content;
     const { paths } = this.#peer;
-    const status = contentStatus(
-      content,
-      paths.entries.of(content)?.id,
-      paths.statusOf(sha1),
-      this.#deliveries.summary(sha1),
-    );
+    const status = contentStatus(content, {
+      id: paths.entries.of(content)?.id,
+      update: paths.updateOf(content),
+      following: paths.statusOf(sha1),
+      delivery: this.#deliveries.summary(sha1),
+    });
     return this.#web()?.describe(content, status) ?? status;
   };
 

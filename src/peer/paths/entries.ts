@@ -9,6 +9,7 @@ import type { PeerContent } from '../content/peer-content.ts';
 import type { Place } from '../disk/work-folders/place.ts';
 import { Entry, type EntryParts, PlacedEntry } from './entry.ts';
 import { type EntryRecord, withValue } from './entry-record.ts';
+import { mayExist } from './may-exist.ts';
 
 const ID_BYTES = 20;
 const NO_FIELDS: EntryRecord = {};
@@ -94,13 +95,16 @@ export class Entries implements ContentOwner {
   }
 
   /** Ends the entries of earlier runs of which nothing was resumed. */
-  prune(): void {
+  async prune(): Promise<void> {
     for (const [sha1, { entry, content }] of this.#bySha1) {
       const { contents, url } = entry.saved ?? NO_FIELDS;
       if (!content && !contents?.[sha1] && url?.id !== sha1) this.leave(sha1);
     }
     // The disk of an update may be away.
-    for (const entry of this.all) if (entry.saved && !entry.saved.update) this.endIfEmpty(entry);
+    for (const entry of this.all.filter(({ isEmpty, saved }) => isEmpty && saved && !saved.update)) {
+      // A path whose bytes are served from another one keeps its ID for its next version.
+      if (entry.path === undefined || !(await mayExist(entry.path))) this.endIfEmpty(entry);
+    }
   }
 
   /** Gives a sha1 to an entry, with all that is stored about it. Its content may come later. */

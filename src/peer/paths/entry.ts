@@ -7,6 +7,7 @@ import type { WantedContent } from '../content/wanted-content.ts';
 import { type Place, pathOfPlace } from '../disk/work-folders/place.ts';
 import type { Dropped } from '../store/stage/locked-place.ts';
 import type { PlacedRecord } from '../store/stage/records.ts';
+import type { UpdateStatus } from '../store/stage/update-status.ts';
 import { EntryLoop, type LoopOwner } from './entry-loop.ts';
 import type { EntryRecord, EntryRecords, RecordedEntry } from './entry-record.ts';
 import type { VersionSource } from './following/policy.ts';
@@ -121,6 +122,10 @@ export class PlacedEntry extends Entry {
   /** What the update under way does with the user's files. */
   get nextPolicy(): FilePolicy | undefined {
     return this.#versions?.nextPolicy;
+  }
+
+  updateOf(content: PeerContent): UpdateStatus | undefined {
+    return this.#versions?.updateOf(content);
   }
 
   record(): Promise<PlacedRecord | undefined> {

@@ -68,7 +68,7 @@ export class Paths {
     });
     for (const entry of this.entries.all.filter(({ saved }) => saved?.source)) await this.#sources.restore(entry);
     await updates.listFailed();
-    this.entries.prune();
+    await this.entries.prune();
   }
 
   /**
@@ -136,6 +136,11 @@ export class Paths {
     if (!entry) return undefined;
     const { id, role } = entry.source!.saved;
     return { id, role, ...entry.loop.status! };
+  }
+
+  /** See `VersionedPath`. */
+  updateOf(content: PeerContent): UpdateStatus | undefined {
+    return this.#placed(content.sha1)?.updateOf(content);
   }
 
   /** Pauses a content, or the whole path if it is watched or followed. */

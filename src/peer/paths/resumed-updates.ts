@@ -68,9 +68,7 @@ export class ResumedUpdates {
   }
 
   async #resume(entry: PlacedEntry): Promise<void> {
-    const unreported = this.#parts.unreported.get(entry.versions);
-    const content = unreported && this.#parts.contents.get(entry.present!);
-    if (content) content.update = unreported;
+    entry.versions.showUnreported();
     const update = this.#resumed(entry.saved?.update ?? {});
     if (!update) return;
     try {

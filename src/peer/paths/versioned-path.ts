@@ -60,6 +60,7 @@ export class VersionedPath {
   readonly #parts: VersionedPathParts;
   #state = IDLE;
   #present: string | undefined;
+  #updates: WeakMap<PeerContent, UpdateStatus> | undefined;
 
   constructor(entry: OwningEntry, parts: VersionedPathParts) {
     this.place = entry.place;
@@ -80,6 +81,18 @@ export class VersionedPath {
 
   get nextPolicy(): FilePolicy | undefined {
     return this.#state.name === 'updating' ? this.#state.policy : undefined;
+  }
+
+  /** Returns what the update to a content does or has done here; undefined if it has replaced nothing in this run. */
+  updateOf(content: PeerContent | undefined): UpdateStatus | undefined {
+    return content && this.#updates?.get(content);
+  }
+
+  /** Shows a switch of an earlier run with its content. Call this once the contents are open. */
+  showUnreported(): void {
+    const status = this.#parts.unreported.get(this);
+    const content = this.#listed(this.#present);
+    if (status && content) this.#show(content, status);
   }
 
   /** Takes note of a new version that the user has shared. */
@@ -197,9 +210,10 @@ export class VersionedPath {
     });
     const { sha1, metainfo } = handOver.record;
     const content = await this.download({ infoHash: parseInfoHash(sha1), metainfo, trackers: [], peers: [] });
-    content.update = this.#switched(handOver);
+    const status = this.#switched(handOver);
+    this.#show(content, status);
     this.#parts.manager.reportNotCopied(sha1, handOver.notCopied);
-    if (handOver.lacking.length > 0) throw partlyRestored(this.path, handOver.lacking, content.update);
+    if (handOver.lacking.length > 0) throw partlyRestored(this.path, handOver.lacking, status);
     return content;
   }
 
@@ -300,7 +314,7 @@ export class VersionedPath {
       onSwitched: (handOver) => {
         const status = this.#switched(handOver);
         const state = { name: 'switched', stage } as const;
-        if (from !== undefined) contents.get(sha1)!.update = status;
+        if (from !== undefined) this.#show(contents.get(sha1)!, status);
         this.#enter(state, `${sha1} is in place`);
         // A work folder that cannot be tidied up does no harm.
         const tidied = this.#entry.loop.run(async () => this.#state === state && (await this.#cancel('staged')));
@@ -422,9 +436,14 @@ export class VersionedPath {
     return content?.folder === folder && (content.savedAs ?? savedAs) === savedAs ? content : undefined;
   }
 
+  #show(content: PeerContent, status: UpdateStatus): void {
+    this.#updates ??= new WeakMap();
+    this.#updates.set(content, status);
+  }
+
   #describe(content: PeerContent): PeerContent {
-    if (this.next !== undefined && this.#present !== undefined)
-      content.update ??= { from: this.#present, state: 'updating', kept: [] };
+    if (this.next !== undefined && this.#present !== undefined && !this.updateOf(content))
+      this.#show(content, { from: this.#present, state: 'updating', kept: [] });
     return content;
   }
 

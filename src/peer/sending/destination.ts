@@ -130,11 +130,16 @@ async function withinEntry(
     return entry.next === content.sha1 && hasSamePolicy ? keep : { action: 'cancel', entry };
   }
   if (mode === 'plain' || !content.download || content.isPausedByHand) return keep;
-  return (await needsRepair(content, options.version!, mode)) ? await updateOf(entry, mode, []) : keep;
+  return (await needsRepair(entry, content, options.version!, mode)) ? await updateOf(entry, mode, []) : keep;
 }
 
-async function needsRepair(content: PeerContent, version: Version, mode: DeliveryMode): Promise<boolean> {
-  const { missing, edited } = await changesOf(content);
+async function needsRepair(
+  entry: PlacedEntry,
+  content: PeerContent,
+  version: Version,
+  mode: DeliveryMode,
+): Promise<boolean> {
+  const { missing, edited } = await changesOf(content, entry);
   if (content.state === 'paused') return !content.isPausedByHand;
   if (content.state !== 'seeding') return false;
   // A later version of the same sha1 may have other links and modes.

@@ -6,7 +6,9 @@ import { codeOf } from '../../runtime/coded-error.ts';
 import { forEachAtOnce } from '../../runtime/for-each-at-once.ts';
 import { Queue } from '../../runtime/queue.ts';
 import type { PeerContent } from '../content/peer-content.ts';
+import type { Entry } from '../paths/entry.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
+import type { UpdateStatus } from '../store/stage/update-status.ts';
 import type { DeliveryMode } from './delivery-mode.ts';
 import type { Report } from './offer-messages.ts';
 
@@ -47,9 +49,9 @@ function stallOf({ download, sent, stall }: PeerContent): Partial<Progress> {
   return stall ? { stallCode: stall.code, reason: stall.message } : { isProgressing: true };
 }
 
-/** Returns what a complete content has become on this disk. @param hasUpdated false if its last update is no news */
-export function outcomeOf(content: PeerContent, hasUpdated: boolean): Partial<Report> {
-  const { kept, replaced } = (hasUpdated ? content.update : undefined) ?? {};
+/** Returns what a complete content has become on this disk. @param update undefined if it is no news */
+export function outcomeOf(content: PeerContent, update: UpdateStatus | undefined): Partial<Report> {
+  const { kept, replaced } = update ?? {};
   return {
     savedAs: content.savedAs,
     isBeside: hasOwnName(content) ? undefined : true,
@@ -80,10 +82,13 @@ export function editsOf({ download }: PeerContent): string[] {
  * Looks for the wanted files that are missing or edited. Unchanged files are not read.
  * @throws as `checkAgain`
  */
-export async function changesOf(content: PeerContent): Promise<{ missing: string[]; edited: string[] }> {
+export async function changesOf(
+  content: PeerContent,
+  entry: Entry | undefined,
+): Promise<{ missing: string[]; edited: string[] }> {
   await content.download?.settled();
   // Until an update is complete, the folder has the files of the earlier version.
-  if (content.update?.state === 'updating') return { missing: [], edited: [] };
+  if (entry?.next === content.sha1) return { missing: [], edited: [] };
   const { missing, longer } = await survey(content);
   if (missing.length === 0 || !content.download?.isShared) await content.verify();
   // Hashes say nothing about bytes that were appended.
@@ -110,16 +115,26 @@ const checks = new WeakMap<PeerContent, Queue>();
  * @param mayDownload false if the sender is a stranger and the user has not accepted
  * @throws {StoreError}; an error that names a file that cannot be examined
  */
-export function checkAgain(content: PeerContent, mayDownload: boolean, mode: DeliveryMode = 'plain'): Promise<Checked> {
+export function checkAgain(
+  content: PeerContent,
+  entry: Entry | undefined,
+  mayDownload: boolean,
+  mode: DeliveryMode = 'plain',
+): Promise<Checked> {
   const queue = checks.get(content) ?? new Queue();
   checks.set(content, queue);
-  return queue.run(() => check(content, mayDownload, mode));
+  return queue.run(() => check(content, entry, mayDownload, mode));
 }
 
-async function check(content: PeerContent, mayDownload: boolean, mode: DeliveryMode): Promise<Checked> {
+async function check(
+  content: PeerContent,
+  entry: Entry | undefined,
+  mayDownload: boolean,
+  mode: DeliveryMode,
+): Promise<Checked> {
   await content.download?.settled();
   if (content.isPausedByHand) return {};
-  const { missing, edited } = await changesOf(content);
+  const { missing, edited } = await changesOf(content, entry);
   if (missing.length > 0 && content.download?.isShared) {
     return { failure: `its user shares the same content, but ${missing[0]} no longer exists there` };
   }

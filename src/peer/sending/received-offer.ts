@@ -187,7 +187,7 @@ export class ReceivedOffer {
     this.#hasUpdated ||= action === 'update';
     this.#leaveAfter(starting, async () => {
       if (action !== 'keep' || this.mode === 'follow') return accepted;
-      const checked = await checkAgain(content, true, this.mode);
+      const checked = await checkAgain(content, this.#reception.peer.paths.entries.of(content), true, this.mode);
       return checked === 'needs consent' ? accepted : { ...accepted, ...checked };
     });
     return content;
@@ -301,7 +301,7 @@ export class ReceivedOffer {
     });
     if (!content) return asking;
     const entryId = this.#entryIdOf(content);
-    const checked = await checkAgain(content, false, this.mode);
+    const checked = await checkAgain(content, this.#reception.peer.paths.entries.of(content), false, this.mode);
     const needsSender = content.state !== 'seeding';
     if (checked === 'needs consent' || (needsSender && !route.maySupply(content))) return asking;
     if (needsSender && route.awaitsConfirmation && checked.failure === undefined) return { name: 'comparing', entryId };
@@ -331,10 +331,10 @@ export class ReceivedOffer {
   #report(): void {
     if (this.#scope.isClosed) return;
     if (this.#fetchedByUser?.isPreview === false) this.#considerStranger();
-    const { listener, key } = this.#reception;
+    const { listener, key, peer } = this.#reception;
     const listed = this.#listed;
     this.#watch(listed);
-    this.#hasUpdated ||= listed?.update?.state === 'updating';
+    this.#hasUpdated ||= listed !== undefined && peer.paths.updateOf(listed)?.state === 'updating';
     const content = listed && this.#isInEntry(listed) ? listed : undefined;
     const progress = this.#progress(content);
     const about = listener.reportOf(this.offer, [...this.#names], progress);
@@ -349,7 +349,8 @@ export class ReceivedOffer {
     const editsKept = Math.max(this.#accepted?.edits ?? 0, editsOf(content).length) || undefined;
     if (state === 'paused') return { editsKept };
     const hasUpdated = this.#hasUpdated || this.offer.isResumed === true;
-    return { editsKept, reason: reason ?? this.#accepted?.remark, ...outcomeOf(content, hasUpdated) };
+    const update = hasUpdated ? this.#reception.peer.paths.updateOf(content) : undefined;
+    return { editsKept, reason: reason ?? this.#accepted?.remark, ...outcomeOf(content, update) };
   }
 
   /** Reports the changes of a content immediately. The next offer may take a second. */

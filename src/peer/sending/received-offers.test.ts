@@ -116,7 +116,7 @@ test('a file that cannot be examined is not called missing', { skip: process.pla
   const content = sender.contents.get(sha1)!;
   rmSync(content.sharedPath!);
   symlinkSync('big.iso', content.sharedPath!);
-  await assert.rejects(checkAgain(content, true), { message: 'big.iso cannot be read there (ELOOP)' });
+  await assert.rejects(checkAgain(content, undefined, true), { message: 'big.iso cannot be read there (ELOOP)' });
 });
 
 test('a peer still takes new offers after it has decided about many', () => {

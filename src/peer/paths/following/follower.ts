@@ -308,7 +308,7 @@ export class Follower implements VersionSource {
     if (!this.#mayTakeOver(entry)) return false;
     const { versions: path, source: former } = entry;
     // A former follower that is paused may not have seen the last switch.
-    const lastSwitch = this.#parts.contents.get(path.present ?? '')?.update;
+    const lastSwitch = path.updateOf(this.#parts.contents.get(path.present ?? ''));
     const kept = former ? joinKept(former.state.kept, lastSwitch?.kept ?? []) : this.#saved.kept;
     if (entry.contents.includes(content)) path.adopt(content.sha1);
     this.#path = path;
@@ -346,7 +346,7 @@ export class Follower implements VersionSource {
 
   async #arrive(content: PeerContent, version: Version): Promise<void> {
     if (this.#hasArrived(content) && version.number === this.#saved.version?.number) return;
-    const kept = await keptList(this.#saved.kept, content.update?.kept ?? []);
+    const kept = await keptList(this.#saved.kept, this.#path?.updateOf(content)?.kept ?? []);
     this.#saved = { ...this.#saved, version, kept };
     this.#progress = { name: 'whole', content };
     this.#retry = {};
@@ -386,8 +386,9 @@ export class Follower implements VersionSource {
       if (overtaken) this.#fallback.overtake(overtaken);
       // Its switch may have ended meanwhile. It will never count as arrived, but the user must hear what it has
       // renamed.
-      if (overtaken?.update?.kept.length && !this.#hasArrived(overtaken)) {
-        const kept = await keptList(this.#saved.kept, overtaken.update.kept);
+      const renamed = path.updateOf(overtaken)?.kept ?? [];
+      if (renamed.length > 0 && !this.#hasArrived(overtaken!)) {
+        const kept = await keptList(this.#saved.kept, renamed);
         this.#saved = { ...this.#saved, kept };
       }
     } else {

@@ -103,7 +103,7 @@ export async function startUpdate(
   if (publisher === undefined || content.isPausedByHand) return content;
   await publisherChecked(peer, content, signal);
   const savedAs = content.savedAs ?? content.saveAs;
-  const isUnproven = content.versions.awaitedKey !== undefined && content.update?.state === 'updating';
+  const isUnproven = content.versions.awaitedKey !== undefined && peer.paths.updateOf(content)?.state === 'updating';
   if (!isUnproven || savedAs === undefined) return content;
   const updated = peer.paths.at({ folder, savedAs });
   await updated.cancel();

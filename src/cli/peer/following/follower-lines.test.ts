@@ -42,7 +42,7 @@ test('never takes more rows than there are', () => {
 });
 
 test('a machine that was asked to follow, and is off, has a row with the reason', () => {
-  const off = { id: 'd@192.0.2.4', name: 'd', host: null, state: 'silent', reason: 'it was last seen today' };
+  const off = { name: 'd', host: null, text: 'no answer; it was last seen today' };
   const lines = followerLines('lesson', FOLLOWERS, 3, 10, [off]);
   assert.match(lines[1], /^d .* no answer; it was last seen today$/);
   assert.match(lines.at(-1), /; 1 missing$/);

@@ -1,7 +1,6 @@
 // The table of `share --watch`: the followers, and the machines that were asked to follow and do not.
 
-import { stateInWords } from '../../../peer/control/deliveries/delivery-summary.ts';
-import type { FollowerStatus, MachineStatus } from '../../../peer/control/peer-control.ts';
+import type { FollowerStatus } from '../../../peer/control/peer-control.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { type Column, shortTableLines } from '../../terminal/table.ts';
 
@@ -15,7 +14,7 @@ export function followerLines(
   followers: readonly FollowerStatus[],
   newest: number | null,
   rows: number,
-  absent: readonly MachineStatus[] = [],
+  absent: readonly Omit<Row, 'version'>[] = [],
 ): string[] {
   const columns: Column<Row>[] = [
     { title: 'MACHINE', align: 'left', cell: (each) => each.name },
@@ -24,7 +23,7 @@ export function followerLines(
     { title: 'STATE', align: 'left', cell: ({ text }) => text },
   ];
   const all: Row[] = [
-    ...absent.map((each) => ({ name: shownName(each.name), host: each.host, version: null, text: stateInWords(each) })),
+    ...absent.map((each) => ({ ...each, name: shownName(each.name), version: null })),
     ...followers.map((each) => ({ ...each, text: stateText(each, newest) })),
   ];
   const rank = ({ version, text }: Row) => (version ?? 0) + Number(text === UP_TO_DATE);

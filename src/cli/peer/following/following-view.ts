@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathOf } from '../../../peer/control/completion.ts';
+import { stateInWords } from '../../../peer/control/deliveries/delivery-summary.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { ContentHandle, ContentStatus, FollowerStatus } from '../../../peer/control/peer-control.ts';
 import { timedOut } from '../../../peer/control/peer-error.ts';
@@ -99,15 +100,11 @@ export class FollowingView {
   #lines(rows: number): string[] {
     const watched = [...this.#shown.values()].filter(({ content }) => content.following?.role === 'watch');
     const each = Math.max(1, Math.floor(rows / watched.length));
-    const lines = watched.flatMap(({ content: { sha1, name, following }, followers }) =>
-      followerLines(
-        name ?? '',
-        followers,
-        following!.version,
-        each,
-        this.#peer.deliveries.absentFollowers(sha1, followers),
-      ),
-    );
+    const lines = watched.flatMap(({ content: { sha1, name, following }, followers }) => {
+      const absent = this.#peer.deliveries.absentFollowers(sha1, followers);
+      const described = absent.map((machine) => ({ ...machine, text: stateInWords(machine) }));
+      return followerLines(name ?? '', followers, following!.version, each, described);
+    });
     return lines.slice(0, rows);
   }
 }

@@ -1,5 +1,4 @@
 import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
-import { forgetMachines, rememberedNames } from '../../../peer/control/deliveries/remembered-machines.ts';
 import type { NearbyMachine } from '../../../peer/control/peer-control.ts';
 import { peerFolder } from '../../../peer/control/peer-folder.ts';
 import { didYouMean } from '../../../runtime/text/did-you-mean.ts';
@@ -28,7 +27,7 @@ export function machinesCommand() {
     .action(async (options) => {
       const { forget, json = false, tracker, host } = options;
       const data = peerFolder(options.data);
-      if (forget) return forgetAll(data, forget, json);
+      if (forget) return await forgetAll(data, forget, json);
       const key = await sendingKey(options);
       const cluster = { ...clusterChoice(options), instances: tracker && [tracker] };
       const { openPeer } = await import('../../../peer/control/open-peer.ts');
@@ -55,7 +54,8 @@ function acceptance({ key, accepts }: NearbyMachine): string {
 }
 
 /** @throws {CommandError} NOT_FOUND */
-function forgetAll(data: string, targets: readonly string[], json: boolean): void {
+async function forgetAll(data: string, targets: readonly string[], json: boolean): Promise<void> {
+  const { forgetMachines, rememberedNames } = await import('../../../peer/control/deliveries/remembered-machines.ts');
   const unknown: string[] = [];
   for (const target of targets) {
     const names = forgetMachines(data, target);

@@ -42,7 +42,7 @@ export interface LoopParts {
   readonly offers: () => Promise<ContentOffers>;
   /** Returns all machines that the user has seen, and not forgotten. */
   readonly seen: () => readonly SeenMachine[];
-  /** Called when `status` has changed. @param isUrgent true if a wait for it may be over */
+  /** Called when `status` may have changed. @param isUrgent true if a wait for it may be over */
   readonly onChange: (isUrgent: boolean) => void;
 }
 
@@ -85,8 +85,6 @@ export class DeliveryLoop {
   #savedAtMs = Number.NEGATIVE_INFINITY;
   /** True while the record of a later command is being saved, and after that has succeeded. */
   #isSuperseded = false;
-  /** What `onChange` last announced. */
-  #told: unknown;
   #isUrgent = false;
   #hasWarned = false;
   /** The latecomers of the last run. One that reports from another address than it answers from still looks new. */
@@ -210,10 +208,10 @@ export class DeliveryLoop {
     await this.#save();
   }
 
+  /** It also tells of a change that was undone since the last step, because a reader may have seen it. */
   #tell(): void {
-    const news = [this.status(), this.leftOut];
-    if (!isDeepStrictEqual(news, this.#told)) this.#parts.onChange(this.#isUrgent);
-    this.#told = news;
+    this.status();
+    this.#parts.onChange(this.#isUrgent);
     this.#isUrgent = false;
   }
 

@@ -108,7 +108,7 @@ simulate('correcting a mistyped name leaves nothing to wait for', async (lab) =>
 simulate(
   'a delivery that is refused, or cannot be saved, leaves the open one and its code as they were',
   async (lab) => {
-    const { Jobs } = await import('../../../src/peer/store/jobs.ts');
+    const { EntryRecords } = await import('../../../src/peer/paths/entry-record.ts');
     const exam = await Exam.open(lab, { key: null });
     const anna = await exam.pupil('anna');
     const sha1 = await exam.send('anna');
@@ -117,7 +117,7 @@ simulate(
     const offer = (options) =>
       exam.teacher.call((peer) => peer.offer(sha1, ['ben'], options).catch(({ code }) => code));
     assert.equal(await offer({ update: true }), 'BAD_REQUEST');
-    const save = mock.method(Jobs.prototype, 'save', () => Promise.reject({ code: 'DISK_FULL' }));
+    const save = mock.method(EntryRecords.prototype, 'write', () => Promise.reject({ code: 'DISK_FULL' }));
     assert.equal(await offer({}).finally(() => save.mock.restore()), 'DISK_FULL');
     await lab.sleep(NOTICED_MS);
     assert.deepEqual([exam.summary, offersOf(anna)], before);

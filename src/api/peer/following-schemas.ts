@@ -56,12 +56,9 @@ export type FollowerView = z.infer<typeof FollowerSchema>;
 export const FollowersSchema = z
   .object({
     followers: z.array(FollowerSchema),
-    absent: MachinesSchema.shape.machines
-      .optional()
-      .meta({
-        description:
-          'The machines that were asked to follow, and are not among the followers; missing if there are none',
-      }),
+    absent: MachinesSchema.shape.machines.optional().meta({
+      description: 'The machines that were asked to follow, and are not among the followers; missing if there are none',
+    }),
   })
   .meta({ id: 'Followers' });
 export type FollowersView = z.infer<typeof FollowersSchema>;

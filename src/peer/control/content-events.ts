@@ -5,7 +5,7 @@ import type { ContentStatus, FollowingStatus, PeerEvent } from './peer-control.t
 type Listener = (event: PeerEvent) => void;
 
 /** What the listeners know about a content. */
-interface Reported extends Pick<ContentStatus, 'id' | 'state' | 'reason' | 'stall'> {
+interface Reported extends Pick<ContentStatus, 'id' | 'folder' | 'state' | 'reason' | 'stall'> {
   /** `bytesDone` when it was last complete. */
   readonly completeBytes: number | undefined;
   readonly takenCount: number;
@@ -59,12 +59,13 @@ export class ContentEvents {
     for (const content of contents) this.update(content);
   }
 
-  /** Reports a content if it is new or has another state. */
+  /** Reports a content if it is new, has moved, or has another state. */
   update(content: ContentStatus): void {
     const { sha1, state, reason, bytesDone, downloaded, reused = 0, taken } = content;
     const before = this.#reported.get(sha1);
     this.#remember(content);
-    if (before?.state !== state || before.reason !== reason) this.#emit({ type: 'state', content }, [undefined, sha1]);
+    const isChanged = before?.state !== state || before.reason !== reason || before.folder !== content.folder;
+    if (isChanged) this.#emit({ type: 'state', content }, [undefined, sha1]);
     if (before?.stall?.message !== content.stall?.message) this.#emit({ type: 'stall', content }, [undefined, sha1]);
     const hasArrived = state === 'seeding' && downloaded + reused > 0 && bytesDone > (before?.completeBytes ?? -1);
     if (hasArrived) this.#emit({ type: 'done', content }, [undefined, sha1]);
@@ -94,9 +95,9 @@ export class ContentEvents {
     this.#emit({ type: 'closed' }, [...this.#listeners.keys()]);
   }
 
-  #remember({ id, sha1, state, reason, stall, bytesDone, taken }: ContentStatus): void {
+  #remember({ id, folder, sha1, state, reason, stall, bytesDone, taken }: ContentStatus): void {
     const completeBytes = state === 'seeding' || taken ? bytesDone : this.#reported.get(sha1)?.completeBytes;
-    this.#reported.set(sha1, { id, state, reason, stall, completeBytes, takenCount: taken?.count ?? 0 });
+    this.#reported.set(sha1, { id, folder, state, reason, stall, completeBytes, takenCount: taken?.count ?? 0 });
   }
 
   #emit(event: PeerEvent, to: readonly (string | undefined)[]): void {

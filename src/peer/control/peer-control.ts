@@ -324,7 +324,7 @@ export interface FileStatus {
 
 /** Later releases may add types. Over a connection, states that last less than 0.1 s may be left out. */
 export type PeerEvent =
-  /** A content was added, or its state has changed. */
+  /** A content was added, or its state or folder has changed. */
   | { readonly type: 'state'; readonly content: ContentStatus }
   /** A download has become complete. */
   | { readonly type: 'done'; readonly content: ContentStatus }

@@ -206,7 +206,7 @@ async function startFollowing(peer: Peer, request: Request): Promise<Started> {
     const message = `nothing shows that ${content.name ?? sha1} is from the publisher ${publisher}; check the key`;
     throw new PeerError('OTHER_PUBLISHER', message);
   }
-  // The follower may replace this content at once.
+  // The follower may replace this content immediately.
   const entryId = peer.paths.entries.of(content)?.id;
   await peer.paths.follow(content, { peers, files, isAtomic }, publisher, id);
   return { id: entryId, sha1, warnings, isKnown, hope };

@@ -1,6 +1,7 @@
 // The files of the stories about entries. A build is a value, so a user can return to it, or save it at a second path.
 // Its main file has a label, by which a check can tell whose build a disk holds.
 
+import { posix } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Random } from '../../../src/runtime/testing/random.ts';
 import { noise, readTree } from '../scenario/source.ts';
@@ -56,8 +57,7 @@ export function save({ machine, program }: User, path: string, { label, files }:
   machine.log(`user: saves ${label} as ${path}`);
   program.chunks.userModified.add(path);
   for (const name of present.keys()) if (!files.has(name)) disk.remove(`${path}/${name}`);
-  for (const [name, bytes] of files)
-    if (!present.get(name)?.equals(bytes)) disk.save(name ? `${path}/${name}` : path, bytes);
+  for (const [name, bytes] of files) if (!present.get(name)?.equals(bytes)) disk.save(posix.join(path, name), bytes);
 }
 
 /** Moves a path, if it exists, into a new folder. @returns its new path */
@@ -77,6 +77,11 @@ export function holds({ machine }: User, path: string, { files }: Build): boolea
   const found = readTree(machine.disk, path);
   found.delete(NOTES);
   return isDeepStrictEqual(found, files);
+}
+
+/** Returns the absolute paths of those files of a build that exist at a path. */
+export function filesOf({ machine }: User, path: string, { files }: Build): string[] {
+  return Array.from(files.keys(), (name) => posix.join(path, name)).filter((file) => machine.disk.find(file));
 }
 
 export function labelAt({ machine }: User, path: string): string | undefined {

@@ -13,6 +13,9 @@ import { checkRefusal } from './refusals.ts';
 import { isExact, type Mode, Sender, type Shipment } from './sender.ts';
 import type { EntryStory, Steps } from './steps.ts';
 
+/** An open delivery reaches a machine within this time. */
+const OFFERED_MS = 2_500;
+
 export class Nightly implements EntryStory {
   readonly #random: Random;
   readonly #steps: Steps;
@@ -82,6 +85,7 @@ export class Nightly implements EntryStory {
     if (this.#excused.size > 0) await this.#deliver(this.#builds.next());
     for (const receiver of this.#excused) await this.#clearUp(receiver);
     await this.#deliver(this.#anyBuild());
+    if (this.#random.chance(0.3)) await this.#reviveOldOffers();
     const destination = this.#destination;
     const build = this.#build;
     for (const receiver of this.#receivers) {
@@ -137,6 +141,12 @@ export class Nightly implements EntryStory {
       if (holds(absent, destination, shipment.build)) return;
       yield ['cancelled', `${shipment.build.label} went to one more machine, and ${describePath(absent, destination)}`];
     });
+  }
+
+  /** The stored delivery of an earlier folder must not bring its build back. */
+  async #reviveOldOffers(): Promise<void> {
+    await this.#steps.restartAny();
+    await this.#sender.user.machine.world.sleep(OFFERED_MS);
   }
 
   #excuseAny(): User {

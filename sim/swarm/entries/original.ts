@@ -5,14 +5,14 @@ import type { LocalPeer } from '../../../src/peer/control/local-peer.ts';
 import type { Random } from '../../../src/runtime/testing/random.ts';
 import { DOWNLOADS } from '../peer-process.ts';
 import { eventually, isWorking } from '../scenario/checks.ts';
-import { rowsAt } from '../scenario/entry-check.ts';
+import { pathOf, rowsAt } from '../scenario/entry-check.ts';
 import { describe, type Row } from '../scenario/program.ts';
 import type { Room } from '../scenario/room.ts';
-import { readTree } from '../scenario/source.ts';
 import type { User } from '../scenario/user.ts';
 import { Violation } from '../world/world.ts';
-import { APP, type Build, Builds, describePath, holds, moveAway, save } from './builds.ts';
+import { APP, type Build, Builds, describePath, filesOf, holds, moveAway, save } from './builds.ts';
 import { checkRefusal } from './refusals.ts';
+import { removeShared, shareAndRemove } from './shared-files.ts';
 import type { EntryStory, Steps } from './steps.ts';
 
 const HOME = '/home';
@@ -75,8 +75,9 @@ export class Original implements EntryStory {
     if (rows.length > 1) throw new Violation('second-row', `ann has ${rows.map(describe).join('; ')}`);
   }
 
-  end(): Promise<void> {
-    return this.#removeAll();
+  async end(): Promise<void> {
+    await this.#removeAll();
+    await shareAndRemove(this.#neighbour, `${DOWNLOADS}/${APP}`, this.#build);
   }
 
   get #publicRows(): Row[] {
@@ -85,7 +86,13 @@ export class Original implements EntryStory {
 
   async #share(path: string): Promise<void> {
     save(this.#author, path, this.#build);
-    await this.#author.add(`share ${path}`, (peer) => peer.share(path));
+    const shared = await this.#author.add(`share ${path}`, (peer) => peer.share(path));
+    const isServed = rowsAt(this.#author.program, path).some(
+      ({ sha1, state }) => sha1 === shared?.sha1 && state === 'seeding',
+    );
+    if (isServed || !this.#steps.isCalm) return;
+    const rows = this.#author.program.contents.map((row) => `${pathOf(row)}: ${describe(row)}`);
+    throw new Violation(shared ? 'false-success' : 'recovery', `after "share ${path}", ann has ${rows.join('; ')}`);
   }
 
   #saveOver(path: string): void {
@@ -99,7 +106,7 @@ export class Original implements EntryStory {
     const author = this.#author;
     const { program, machine } = author;
     const [row] = this.#publicRows;
-    const path = this.#random.pick(this.#filesAt(ORIGINAL));
+    const path = this.#random.pick(filesOf(author, ORIGINAL, this.#build));
     if (!row) return;
     if (path) damage(path);
     await author.give('recheck', (peer) => peer.content(row.sha1).recheck());
@@ -112,16 +119,6 @@ export class Original implements EntryStory {
   }
 
   async #removeAll(): Promise<void> {
-    const author = this.#author;
-    const before = [...this.#filesAt(ORIGINAL), ...this.#filesAt(COPY)];
-    for (const row of author.program.contents) await author.order('remove', row, this.#random.pick(['id', 'sha1']));
-    const lost = before.find((path) => !author.machine.disk.find(path));
-    if (lost) throw new Violation('lost-original', `a removal has deleted ${lost}, which the user had shared`);
-  }
-
-  /** Returns the paths of the build's files that exist. */
-  #filesAt(path: string): string[] {
-    const names = [...readTree(this.#author.machine.disk, path).keys()];
-    return names.filter((name) => this.#build.files.has(name)).map((name) => (name ? `${path}/${name}` : path));
+    for (const path of [ORIGINAL, COPY]) await removeShared(this.#author, path, this.#build);
   }
 }

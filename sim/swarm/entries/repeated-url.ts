@@ -14,6 +14,7 @@ import { Violation } from '../world/world.ts';
 import { APP, type Build, Builds, describePath, holds, moveAway } from './builds.ts';
 import { checkPrivacy } from './privacy.ts';
 import { checkRefusal } from './refusals.ts';
+import { shareAndRemove } from './shared-files.ts';
 import type { EntryStory, Steps } from './steps.ts';
 
 const URL = `https://files.example/${APP}`;
@@ -74,6 +75,7 @@ export class RepeatedUrl implements EntryStory {
   async end(): Promise<void> {
     await this.#checkPrivacy();
     await this.#get(this.#random.chance(0.5));
+    await shareAndRemove(this.#user, `${DOWNLOADS}/${APP}`, this.#build);
   }
 
   #start(folder: string, share: boolean): Promise<ContentHandle | undefined> {

@@ -29,7 +29,7 @@ export class Steps {
   /** Closes or kills a peer at any moment of a step, and starts it again. */
   async withRestart(step: () => Promise<unknown>): Promise<void> {
     this.isCalm = false;
-    await Promise.all([step(), this.#restartAny()]);
+    await Promise.all([step(), this.restartAny()]);
     await this.#room.startAll();
     this.isCalm = true;
   }
@@ -44,7 +44,7 @@ export class Steps {
     return this.#faults.atActivity(program, /-> downloading/, 1, () => {});
   }
 
-  async #restartAny(): Promise<void> {
+  async restartAny(): Promise<void> {
     const { random } = this.#room.world;
     const user = random.pick(this.#room.users);
     await this.anyMoment(user);

@@ -7,7 +7,7 @@ import type { Room } from '../scenario/room.ts';
 import type { User } from '../scenario/user.ts';
 import { olderMachines } from '../stand-ins/offer-messages.ts';
 import { Violation } from '../world/world.ts';
-import { APP, type Build, Builds, describePath, labelAt } from './builds.ts';
+import { APP, type Build, Builds, describePath, holds, labelAt, save } from './builds.ts';
 import { checkPrivacy } from './privacy.ts';
 import { type Mode, Sender, type Shipment } from './sender.ts';
 import type { EntryStory, Steps } from './steps.ts';
@@ -17,6 +17,7 @@ const TEST = `/home/test/${APP}`;
 const TRIALS = '/trials';
 /** How often the receiver's user looks for offers. */
 const LOOK_MS = 300;
+const GET_LIMIT_MS = 10_000;
 /** What the reason of an impossible update must mention. */
 const CAUSES = {
   sameBytes: /has the same files in another/,
@@ -63,6 +64,7 @@ export class Twins implements EntryStory {
     interrupt: () => this.#owner.interrupt(this.#shipment(this.#builds.next())),
     trial: () => this.#try(this.#builds.next()),
     'trial and release': () => this.#tryAndRelease(),
+    'trial and get': () => this.#tryAndGet(),
     'remove the copies': () => this.#removeCopies(),
     'older release': () => this.#releaseToOlderPeer(),
     'rival updates': () => this.#rivalUpdates(),
@@ -105,6 +107,28 @@ export class Twins implements EntryStory {
     const build = this.#builds.next();
     await this.#try(build);
     await this.#release(build);
+  }
+
+  /** The receiver asks for the update itself. */
+  async #tryAndGet(): Promise<void> {
+    if (this.#exactMode !== 'update') return;
+    const owner = this.#owner.user;
+    const receiver = this.#receiver;
+    const build = this.#builds.next();
+    await this.#try(build);
+    save(owner, STABLE, build);
+    const shared = await owner.add(`share ${STABLE}`, (peer) => peer.share(STABLE));
+    if (!shared) return;
+    const what = this.#random.pick([APP, shared.sha1]);
+    const complete = await receiver.add(`get ${what} --update`, async (peer) => {
+      const handle = await peer.get(what, { update: true });
+      return await handle.completed({ timeoutMs: GET_LIMIT_MS });
+    });
+    if (complete?.sha1 !== shared.sha1 || holds(receiver, this.#destination, build)) return;
+    throw new Violation(
+      'false-success',
+      `get --update has ${build.label}, but ${describePath(receiver, this.#destination)}`,
+    );
   }
 
   async #releaseToOlderPeer(): Promise<void> {

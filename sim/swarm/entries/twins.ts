@@ -121,7 +121,8 @@ export class Twins implements EntryStory {
     if (!shared) return;
     const what = this.#random.pick([APP, shared.sha1]);
     const complete = await receiver.add(`get ${what} --update`, async (peer) => {
-      const handle = await peer.get(what, { update: true });
+      // A sha1 alone would name the entry of the trial.
+      const handle = await peer.get(what, { update: true, saveAs: APP });
       return await handle.completed({ timeoutMs: GET_LIMIT_MS });
     });
     if (complete?.sha1 !== shared.sha1 || holds(receiver, this.#destination, build)) return;

@@ -84,3 +84,18 @@ simulate('sharing again succeeds once an edit is undone', async (lab) => {
   await anna.call((peer) => peer.share('/a/app'));
   await lab.until('the download', () => ben.contents[0].state === 'seeding');
 });
+
+simulate('a kill at any commit of the second share leaves one of the two listed', async (lab) => {
+  for (let commit = 1, isKilled = true; isKilled; commit++) {
+    const anna = await twins(lab);
+    await anna.call((peer) => peer.share('/a/app'));
+    let left = commit;
+    const disarm = anna.activity.on((access) => access === 'commit' && --left === 0 && anna.kill('is killed'));
+    await anna.call((peer) => peer.share('/b/app')).catch((error) => assert.equal(error.code, 'ESRCH'));
+    disarm();
+    isKilled = anna.state === 'down';
+    await anna.start();
+    await lab.until(`a share after commit ${commit}`, () => anna.contents[0]?.state === 'seeding');
+    await anna.stop();
+  }
+});

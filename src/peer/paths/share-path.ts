@@ -39,7 +39,7 @@ export interface SharedPath extends Pick<MadeTorrent, 'metainfo' | 'skipped' | '
 
 /** The parts of a `Peer` that sharing needs. */
 export interface SharingPeer
-  extends Pick<PathParts, 'scope' | 'manager' | 'contents' | 'publisher' | 'keys' | 'hashes'> {
+  extends Pick<PathParts, 'scope' | 'manager' | 'contents' | 'publisher' | 'keys' | 'hashes' | 'versions'> {
   /** Aborted when the paths close, which is before the contents do. */
   readonly closing: AbortSignal;
   remove(sha1: string): Promise<void>;
@@ -82,7 +82,7 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
     if (!listed || !(await mustGiveWay(listed, here)) || isSharedSince(listed, begunMs)) return await replace();
     // Its links and its open delivery continue from this path.
     return await peer.contents.replacing(sha1, async () => {
-      if (peer.contents.get(sha1) === listed) await peer.remove(sha1);
+      if (peer.contents.get(sha1) === listed) await giveWay(listed, peer);
       return await replace();
     });
   };
@@ -91,9 +91,16 @@ export async function sharePath(path: string, options: ShareOptions, peer: Shari
   });
 }
 
+/** The rows of an open share stay until the new one overwrites them, so a kill in between does not lose the share. */
+async function giveWay(listed: PeerContent, peer: SharingPeer): Promise<void> {
+  if (listed.sharedPath === undefined) return await peer.remove(listed.sha1);
+  if (listed.version) peer.versions.withdraw(listed.version);
+  await peer.contents.retire(listed, true);
+}
+
 /** One command may name several paths with the same files. The first one serves them, and its caller still needs it. */
 function isSharedSince({ sharedAt = -1, scope }: PeerContent, sinceMs: number): boolean {
-  return sharedAt >= sinceMs && sharedAt <= scope.clock.unixMs();
+  return sharedAt > sinceMs && sharedAt <= scope.clock.unixMs();
 }
 
 /**

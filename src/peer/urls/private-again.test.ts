@@ -42,3 +42,16 @@ test('a private download is no longer called so once the user shares its file', 
   const rows = user.peer.contents.map((each) => `${each.id} ${each.isPrivate}`);
   assert.deepEqual(new Set(rows), new Set([`${id} false`]));
 });
+
+for (const share of [false, true]) {
+  test(`no removal deletes a ${share ? 'public' : 'private'} download that the user has shared since`, async (t) => {
+    const site = await TestSite.start(t);
+    const user = await UrlUser.open(t, 'everything');
+    const { id, path } = await user.get(site.url(), { headers, share });
+    const { sha1 } = await user.peer.share(path);
+    await user.peer.remove(sha1);
+    await user.restart();
+    await user.peer.remove(id, { deleteFiles: true });
+    user.assertHas(site);
+  });
+}

@@ -147,6 +147,20 @@ export class UrlDownload {
     });
   }
 
+  /** Makes a finished file the user's own if the user shares or sends it, so that no removal deletes it. */
+  async leaveToUserIfShared(): Promise<void> {
+    const isShared = this.#parts.entries.at(this.#job).contents.some(({ sharedPath }) => sharedPath !== undefined);
+    if (!isShared || !this.#job.file?.isOurs) return;
+    await this.#command(async () => {
+      if (this.#state.name === 'running' || !this.#job.file) return;
+      const file = { ...this.#job.file, isOurs: false };
+      // It holds for this run even if it cannot be saved.
+      this.#job = { ...this.#job, file };
+      if (this.#state.name === 'complete') this.#state = { ...this.#state, file };
+      await this.#save(this.#job);
+    });
+  }
+
   /** Call this when its content has changed. It claims the file only while that is whole and shared. */
   followContent(): void {
     if (this.#state.name !== 'complete') return;

@@ -223,11 +223,19 @@ export class UrlDownloads {
       this.#byId.delete(download.id);
       this.#parts.entries.end(download.id);
       for (const [sha1, each] of this.#bySha1) if (each === download) this.#bySha1.delete(sha1);
-    }
+    } else this.#noteShares(download);
     this.#changes.emit(download);
   }
 
+  #noteShares(download: UrlDownload | undefined): void {
+    if (!download || download.state.name === 'running') return;
+    const { logger } = this.#parts.scope;
+    download.leaveToUserIfShared().catch((error) => logger.debug(`url ${download.path}: ${error.message}`));
+  }
+
   #contentChanged(sha1: string): void {
+    const { sharedPath, folder = '', savedAs = '' } = this.#parts.contents.get(sha1) ?? {};
+    if (sharedPath !== undefined) this.#noteShares(this.#at({ folder, name: savedAs }));
     const download = this.#bySha1.get(sha1);
     if (download?.state.name !== 'complete' || download.state.file.sha1 !== sha1) return;
     download.followContent();

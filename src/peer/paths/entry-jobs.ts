@@ -3,20 +3,34 @@
 import type { Jobs } from '../store/jobs.ts';
 import type { UrlEntries } from '../urls/url-job.ts';
 import type { Entries } from './entries.ts';
+import type { Entry } from './entry.ts';
 import { withValue } from './entry-record.ts';
 
 /** A delivery has the sha1 of its content as its ID, unless it names a watched path. */
 export function deliveryJobs<State extends { readonly path?: string | undefined }>(entries: Entries): Jobs<State> {
   return {
     async all() {
-      return new Map(entries.all.flatMap(({ saved }) => Object.entries(saved?.deliveries ?? {}) as [string, State][]));
+      const jobs = new Map<string, State>();
+      for (const entry of entries.all) {
+        for (const [id, state] of Object.entries(entry.saved?.deliveries ?? {})) {
+          jobs.set(id, state as State);
+          // The last run may have ended while the content was moving to another path.
+          const owner = entries.withSha1(id) ?? entry;
+          if (owner !== entry) await Promise.all([saveIn(owner, id, state), saveIn(entry, id, undefined)]);
+        }
+      }
+      return jobs;
     },
     async save(id, state) {
       const named = state?.path === undefined ? entries.withSha1(id) : entries.atPath(state.path);
       const entry = named ?? entries.all.find(({ saved }) => saved?.deliveries?.[id]);
-      await entry?.save({ deliveries: withValue(entry.saved?.deliveries, id, state) });
+      if (entry) await saveIn(entry, id, state);
     },
   };
+}
+
+function saveIn(entry: Entry, id: string, delivery: object | undefined): Promise<void> {
+  return entry.save({ deliveries: withValue(entry.saved?.deliveries, id, delivery) });
 }
 
 export function urlEntries(entries: Entries): UrlEntries {

@@ -6,6 +6,7 @@ import { connectPeer } from '../../../index.ts';
 import { peerControlConformance } from '../../../peer/control/peer-control.conformance.ts';
 import { lastingFolder } from '../../../peer/control/peer-folder.ts';
 import { Logger, SILENT } from '../../../runtime/logger.ts';
+import { MAX_STREAMS } from '../event-stream.ts';
 import { type PeerApi, startPeerApi } from '../peer-server.ts';
 import { TestPeerApi } from '../testing/test-peer-api.ts';
 import { leaveNote } from './peer-note.ts';
@@ -39,4 +40,23 @@ test('only the peer that left a note counts as running, and its end ends every w
   const download = await peer.get('7'.repeat(40));
   await assert.rejects(download.completed({ onProgress: () => void api.close() }), { code: 'CLOSED' });
   await noPeer();
+});
+
+test('the wait for a delivery hears of changes although all event streams are taken', async (t) => {
+  const { api, control, folder } = await TestPeerApi.start(t, { token: TOKEN });
+  await mkdir(lastingFolder(folder));
+  await note(folder, api);
+  await using others = new AsyncDisposableStack();
+  for (let count = 0; count < MAX_STREAMS; count++) {
+    const other = others.use(await connectPeer({ data: folder }));
+    other.on(() => {});
+    await other.list();
+  }
+  await writeFile(join(folder, 'exam'), 'questions');
+  const { sha1 } = await control.share(join(folder, 'exam'));
+  await using peer = await connectPeer({ data: folder });
+  const delivery = await peer.offer(sha1, ['away']);
+  const waiting = Promise.withResolvers();
+  const ended = assert.rejects(delivery.completed({ onProgress: waiting.resolve }), { code: 'NOT_FOUND' });
+  await Promise.all([ended, waiting.promise.then(() => control.remove(sha1))]);
 });

@@ -56,6 +56,8 @@ import { type Asking, type PeerConnection, parsed } from './peer-connection.ts';
 /** How soon, and how seldom at most, to ask how far a share is. */
 const LOOK_DELAYS = { firstMs: 10, longestMs: 250 };
 /** A snapshot has these fields too. */
+const NO_STREAM_MS = 500;
+
 const ContentNewsSchema = PeerChangesSchema.pick({ contents: true, removedContents: true, machinesChanged: true });
 
 /** Release 0.3.0 has no such field. */
@@ -409,7 +411,7 @@ export class ConnectedPeer implements PeerControl {
       const scope = this.#scope.child();
       this.#stream = { ready: ready.promise, scope };
       // Without its events, a listener would wait forever, so the end of the stream is the end of the connection.
-      void this.#follow(scope.signal, ready.resolve)
+      void this.#followWhenAdmitted(scope, ready.resolve)
         .catch(() => {})
         .then(() => (scope.isClosed ? undefined : this.close()))
         .then(ready.resolve);
@@ -420,6 +422,20 @@ export class ConnectedPeer implements PeerControl {
       void this.#stream?.scope.close();
       this.#stream = undefined;
     };
+  }
+
+  /** A peer has a limited number of streams. Until one is free, the wait for a delivery asks at intervals instead. */
+  async #followWhenAdmitted(scope: Scope, ready: () => void): Promise<void> {
+    for (;;) {
+      try {
+        return await this.#follow(scope.signal, ready);
+      } catch (error) {
+        if (codeOf(error) !== 'TOO_MANY' || this.#events.hasListeners) throw error;
+      }
+      ready();
+      await scope.sleep(NO_STREAM_MS);
+      this.#machineChanges.emit();
+    }
   }
 
   async #follow(stop: AbortSignal, ready: () => void): Promise<void> {
@@ -434,7 +450,7 @@ export class ConnectedPeer implements PeerControl {
       for (const sha1 of removedContents) this.#events.remove(sha1);
       tellsOfMachines ||= machinesChanged;
       // Releases up to 0.5.0 do not tell, but send their transfer every second.
-      if (!isFirst && (machinesChanged || !tellsOfMachines)) this.#machineChanges.emit();
+      if (machinesChanged || !tellsOfMachines) this.#machineChanges.emit();
       isFirst = false;
       ready();
     }

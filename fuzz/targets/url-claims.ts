@@ -1,22 +1,22 @@
 import assert from 'node:assert/strict';
 import { MAX_INTRODUCED, MAX_NAME_BYTES } from '../../src/peer/discovery/members/member-messages.ts';
-import { CLAIMS_FORMAT, type Claim, MAX_PASSED_ON } from '../../src/peer/urls/claims.ts';
 import { Election } from '../../src/peer/urls/election.ts';
+import { type FetchStatus, MAX_PASSED_ON, STATUS_FORMAT } from '../../src/peer/urls/fetch-status.ts';
 import { anyList, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
 const SIZE = 1_000_000;
-const OWN: Claim = { id: '80'.repeat(8), name: 'own', beat: 0, phase: 'waiting', bytes: 0 };
+const OWN: FetchStatus = { id: '80'.repeat(8), name: 'own', beat: 0, phase: 'waiting', bytes: 0 };
 
 /** What the machines that want the file of a URL tell each other. */
 export const urlClaims: Target = {
   name: 'url-claims',
-  covers: ['peer/urls/claims.ts'],
+  covers: ['peer/urls/fetch-status.ts'],
   refusals: [],
   tokens: ['i-1e', 'i3e', 'i4e', 'i9007199254740992e', '1:bl', '1:od', '1:h20:', 'le', 'de'],
   sample(random) {
     const hex = (length: number) => Buffer.from(exactBytes(random, length)).toString('hex');
-    const claim = (): Claim => ({
+    const claim = (): FetchStatus => ({
       id: hex(8),
       name: anyText(random).toWellFormed(),
       beat: random.integer(0, 2 ** 31),
@@ -25,15 +25,15 @@ export const urlClaims: Target = {
       sha1: random.pick([undefined, hex(20)]),
     });
     const port = random.integer(0, 65_535);
-    return CLAIMS_FORMAT.encode({
+    return STATUS_FORMAT.encode({
       state: { port, isAlone: random.chance(0.5), own: claim(), best: anyList(random, 5, claim) },
       members: anyList(random, 6, () => ({ host: random.pick(['192.0.2.1', 'fd00::1']), port })),
     });
   },
   check(input) {
-    const message = CLAIMS_FORMAT.parse(input);
+    const message = STATUS_FORMAT.parse(input);
     if (!message) return;
-    assert.deepEqual(CLAIMS_FORMAT.parse(CLAIMS_FORMAT.encode(message)), message);
+    assert.deepEqual(STATUS_FORMAT.parse(STATUS_FORMAT.encode(message)), message);
     const { state, members = [] } = message;
     assert.ok(members.length <= MAX_INTRODUCED);
     if (!state) return;

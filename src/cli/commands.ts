@@ -2,7 +2,7 @@ import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { CommandName } from './command-names.ts';
 
 /** What is known about a command without its code. */
-export interface CommandEntry {
+export interface CommandNote {
   /** The top help lists the command under this heading. */
   readonly heading: string;
   /** Its line in the top help and in the completion of shells. */
@@ -162,4 +162,4 @@ export const COMMANDS = {
     summary: 'Print a script that lets your shell complete commands',
     load: async (program) => (await import('./completion/completion-command.ts')).completionCommand(program),
   },
-} satisfies Record<CommandName, CommandEntry>;
+} satisfies Record<CommandName, CommandNote>;

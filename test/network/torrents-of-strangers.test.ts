@@ -8,7 +8,7 @@ import { writeCompactPeer } from '../../src/bittorrent/compact-peers.ts';
 import type { PeerEndpoint } from '../../src/bittorrent/magnet.ts';
 import { parseIp } from '../../src/net/address.ts';
 import { announceTo } from '../../src/peer/discovery/testing/announce-to.ts';
-import { TestContent } from '../../src/peer/discovery/testing/test-content.ts';
+import { AnnouncedTestContent } from '../../src/peer/discovery/testing/test-content.ts';
 import { TrackerClient } from '../../src/peer/discovery/trackers/tracker-client.ts';
 import { WebClient } from '../../src/peer/swarm/web/web-client.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
@@ -51,9 +51,9 @@ async function open(t: TestContext): Promise<Lan> {
 }
 
 /** Announces to a torrent's tracker and waits until that succeeds or fails. */
-async function announce(url: string): Promise<TestContent> {
+async function announce(url: string): Promise<AnnouncedTestContent> {
   const client = new TrackerClient();
-  const content = new TestContent(6881);
+  const content = new AnnouncedTestContent(6881);
   announceTo(client, content, [[url]], content);
   await waitFor('an answer or a failure', () => content.answers.length + content.failures.length > 0);
   await client.close();

@@ -1,6 +1,6 @@
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import { openPeer } from '../../peer/control/open-peer.ts';
-import { claimMachineFolder } from '../../peer/control/peer-folder.ts';
+import { reserveMachineFolder } from '../../peer/control/peer-folder.ts';
 import { openLog } from '../terminal/log.ts';
 import { returnFreedMemory } from './freed-memory.ts';
 import { type PeerCommandOptions, type PeerPurpose, peerOptionsOf } from './peer-options.ts';
@@ -22,7 +22,7 @@ export async function withPeer(
   try {
     const logger = openLog(options.logLevel, 'peer');
     if (logger.writes('info') && process.stderr.isTTY) view.stopDrawing();
-    const notice = claimMachineFolder(options.data);
+    const notice = reserveMachineFolder(options.data);
     if (notice) view.warn(notice);
     const logging = logger.settings;
     const peer = await openPeer(

@@ -7,7 +7,7 @@ import { encode } from '../../bittorrent/bencode.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { peersOfLink } from '../discovery/peers-of-link.ts';
 import { announceTo } from '../discovery/testing/announce-to.ts';
-import { TestContent } from '../discovery/testing/test-content.ts';
+import { AnnouncedTestContent } from '../discovery/testing/test-content.ts';
 import { TestUdpTracker } from '../discovery/trackers/testing/test-udp-tracker.ts';
 import { type AnnounceOptions, TrackerClient } from '../discovery/trackers/tracker-client.ts';
 import { clusterMayTellOf, mayAdvertise, mayTellOf, refusalToAsk, refusalToFetch } from './named-by-strangers.ts';
@@ -118,10 +118,10 @@ async function service(): Promise<AsyncDisposable & { readonly port: number; rea
 }
 
 /** Announces until a tracker replies or is refused. */
-async function announce(url: string, options: AnnounceOptions = {}): Promise<TestContent> {
+async function announce(url: string, options: AnnounceOptions = {}): Promise<AnnouncedTestContent> {
   const lookUp = async () => [{ address: '127.0.0.1', family: 4 }];
   const client = new TrackerClient({ lookUp });
-  const content = new TestContent(6881);
+  const content = new AnnouncedTestContent(6881);
   announceTo(client, content, [[url]], content, options);
   await waitFor('an answer or a refusal', () => content.answers.length + content.failures.length > 0);
   await client.close();

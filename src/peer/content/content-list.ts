@@ -12,7 +12,7 @@ import { ContentVersion } from '../swarm/versions/content-version.ts';
 import { type ContentOwner, jobOf } from './content-job.ts';
 import type { PeerContentOptions, StartMode } from './content-options.ts';
 import type { DownloadManager } from './download-manager.ts';
-import type { GetOptions } from './get-options.ts';
+import type { ContentGetOptions } from './get-options.ts';
 import type { PeerContent, PeerSources } from './peer-content.ts';
 import { checkedName, type WantedContent } from './wanted-content.ts';
 
@@ -140,7 +140,7 @@ export class ContentList {
    */
   async download(
     wanted: WantedContent,
-    { start, onFailure, folder, peers = [], ...options }: GetOptions,
+    { start, onFailure, folder, peers = [], ...options }: ContentGetOptions,
   ): Promise<PeerContent> {
     if (wanted.saveAs !== undefined) checkedName(wanted.saveAs);
     const metainfo =

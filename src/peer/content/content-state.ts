@@ -6,7 +6,7 @@ export type ContentState = 'metadata' | DownloadState;
 /** A download that ends stays connected to its peers. A content that was complete at its start has none yet. */
 type ShownAtTheEnd = 'checking' | 'downloading';
 
-/** It stays in these states until the user, or the policy of its path, tries again. */
+/** It stays in these states until the user, or the source of its entry, tries again. */
 export type Obstacle =
   | { readonly name: 'failed'; readonly problem: Problem }
   /** The user has moved or deleted all files of a finished download. */

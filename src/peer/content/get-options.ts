@@ -5,7 +5,7 @@ import type { VersionOptions } from '../swarm/versions/content-version.ts';
 import type { PeerContentOptions, StartMode } from './peer-content.ts';
 
 /** The options of `ContentList.download`. */
-export interface GetOptions
+export interface ContentGetOptions
   extends Pick<VersionOptions, 'version' | 'publisher'>,
     Pick<PeerContentOptions, 'beforeOpening' | 'pendingUpdate' | 'place'> {
   /** The folder for its files. */

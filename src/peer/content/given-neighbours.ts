@@ -20,7 +20,7 @@ const STEP_MS = 100;
 /** The cluster replies to a completed download with all that are not yet done. They have their neighbours too. */
 const AFTER_COMPLETION_MS = 2_000;
 
-export interface NeighboursOwner {
+export interface GivenNeighboursOwner {
   supply(): Supply;
   peersInNetwork(): number;
   addPeers(peers: readonly KnownPeer[]): void;
@@ -35,7 +35,7 @@ export interface NeighboursOwner {
  */
 export class GivenNeighbours {
   readonly #neighbours: readonly KnownPeer[];
-  readonly #owner: NeighboursOwner;
+  readonly #owner: GivenNeighboursOwner;
   /** Open while the download relies on them. */
   readonly #scope: Scope;
   #reserve: readonly KnownPeer[] = [];
@@ -43,7 +43,7 @@ export class GivenNeighbours {
   readonly #waitedMs = new Map<Supply, number>();
   #enoughUntilMs = Number.POSITIVE_INFINITY;
 
-  constructor(neighbours: readonly KnownPeer[], owner: NeighboursOwner, scope: Scope) {
+  constructor(neighbours: readonly KnownPeer[], owner: GivenNeighboursOwner, scope: Scope) {
     this.#neighbours = neighbours;
     this.#owner = owner;
     this.#scope = scope.child();

@@ -20,7 +20,7 @@ const MAX_WATCHED = 8;
 /** For each question to the cluster. */
 const MAX_SIMILAR = 200;
 
-export interface Sources {
+export interface NameSources {
   readonly directory: Pick<Directory, 'find' | 'search' | 'nearbyNames'>;
   readonly cluster: Pick<PeerInfoRequester, 'tracker' | 'notice'>;
   readonly network: Pick<Network, 'settings' | 'scope'>;
@@ -33,14 +33,14 @@ interface Survey {
 }
 
 /** The number of searches under way in each directory. */
-const searches = new WeakMap<Sources['directory'], number>();
+const searches = new WeakMap<NameSources['directory'], number>();
 
 /**
  * Finds a name as `Directory.find` does. If nobody has it but somebody has nearly the same, it fails early and names
  * that.
  * @param onWaiting is told if nobody seems to have the name, while the search continues
  */
-export function withGuesses(sources: Sources, onWaiting?: (message: string) => void): Pick<Directory, 'find'> {
+export function withGuesses(sources: NameSources, onWaiting?: (message: string) => void): Pick<Directory, 'find'> {
   return {
     async find(name, match = 'start') {
       const answered = Promise.withResolvers<void>();
@@ -62,7 +62,7 @@ export function withGuesses(sources: Sources, onWaiting?: (message: string) => v
  * @param finding settles when there is nothing more to guess
  */
 async function earlyGuess(
-  sources: Sources,
+  sources: NameSources,
   name: string,
   match: NameMatch,
   finding: Promise<unknown>,
@@ -85,7 +85,7 @@ async function earlyGuess(
 }
 
 /** The error has the nearest name as `meant`, also in a reply of the peer's API. */
-function mistyped({ cluster }: Sources, name: string, nearest: string): TrackerError {
+function mistyped({ cluster }: NameSources, name: string, nearest: string): TrackerError {
   const message = `nothing shared is named ${JSON.stringify(name)}; did you mean ${JSON.stringify(nearest)}?`;
   return Object.assign(new TrackerError(cluster.tracker ? 'NO_SUCH_CONTENT' : 'NO_TRACKER', message), {
     meant: nearest,
@@ -93,7 +93,10 @@ function mistyped({ cluster }: Sources, name: string, nearest: string): TrackerE
 }
 
 /** Completes the error of `nobodyHas`. Firewalls are to blame only if no machine has answered. */
-export async function withAdvice({ directory, cluster, network }: Sources, error: TrackerError): Promise<TrackerError> {
+export async function withAdvice(
+  { directory, cluster, network }: NameSources,
+  error: TrackerError,
+): Promise<TrackerError> {
   const nearby = error.code === 'NO_TRACKER' ? await directory.nearbyNames() : undefined;
   if (!nearby) return error;
   const advice = nearby.isAnswered
@@ -110,7 +113,11 @@ export async function withAdvice({ directory, cluster, network }: Sources, error
 }
 
 /** Returns undefined if the lists cannot be read. */
-async function surveyFor({ directory, cluster }: Sources, name: string, match: NameMatch): Promise<Survey | undefined> {
+async function surveyFor(
+  { directory, cluster }: NameSources,
+  name: string,
+  match: NameMatch,
+): Promise<Survey | undefined> {
   try {
     const names = [...((await directory.nearbyNames())?.names ?? [])];
     // A cluster's list may be huge. One mistake leaves the start or the end of a name intact.

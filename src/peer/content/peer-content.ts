@@ -32,7 +32,7 @@ import { type ContentState, isStopped, problemOf, shownState } from './content-s
 import { isHeldByUpdate, stopOf } from './next-state.ts';
 import { type OfferedAs, requireAsOffered } from './offered-as.ts';
 import { fallbackPublicationOf, publicationOf } from './signing/publications.ts';
-import { type Stall, StallWatch } from './stall.ts';
+import { type ContentStall, StallWatch } from './stall.ts';
 
 export type { AddOptions, ContentState, PeerContentOptions, PeerSources, StartMode };
 
@@ -131,7 +131,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   }
 
   /** Why it makes no progress, although it is neither paused nor complete. */
-  get stall(): Stall | undefined {
+  get stall(): ContentStall | undefined {
     return this.stalls.current;
   }
 

@@ -5,8 +5,8 @@ import { type StalledContent, type StallReason, stallReason } from './stall-reas
 /** After this long without progress, a transfer says why. */
 export const STALL_MS = 10_000;
 
-/** Why a transfer makes no progress. The library declares this type too. */
-export interface Stall extends StallReason {
+/** Why a transfer makes no progress. */
+export interface ContentStall extends StallReason {
   /** The last progress, Unix time in milliseconds. */
   readonly since: number;
 }
@@ -26,7 +26,7 @@ export class StallWatch {
   #progress: Progress | undefined;
   /** The bytes that each source had sent at the last look. */
   #received: WeakMap<BlockSource, number> | undefined;
-  #current: Stall | undefined;
+  #current: ContentStall | undefined;
 
   /** @param changed is called when a tick has changed `current` */
   constructor(content: StalledContent, changed: () => void) {
@@ -34,7 +34,7 @@ export class StallWatch {
     this.#changed = changed;
   }
 
-  get current(): Stall | undefined {
+  get current(): ContentStall | undefined {
     return this.#current;
   }
 
@@ -58,7 +58,7 @@ export class StallWatch {
   }
 
   /** Returns the reason if there has been no progress for this long. */
-  after(ms: number): Stall | undefined {
+  after(ms: number): ContentStall | undefined {
     const progress = this.#lastProgress();
     if (!progress || this.#content.scope.clock.now() - progress.atMs < ms) return undefined;
     return { ...stallReason(this.#content), since: progress.unixMs };

@@ -3,7 +3,7 @@
 import { join, resolve } from 'node:path';
 import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
-import { NEEDS_THE_USER } from '../paths/following/policy.ts';
+import { NEEDS_THE_USER } from '../paths/following/version-source.ts';
 import { PUBLISHER_VERDICT_MS } from '../swarm/versions/publisher-check.ts';
 import type {
   CompleteContent,

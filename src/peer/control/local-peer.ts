@@ -10,7 +10,7 @@ import { modeFrom } from './deliveries/delivery-request.ts';
 import { delivery } from './deliveries/delivery-wait.ts';
 import { rowsOf } from './entry-rows.ts';
 import { LocalContent } from './local-content.ts';
-import type { Peer, PeerEvent as PeerNotice } from './peer.ts';
+import type { Peer, PeerNotice } from './peer.ts';
 import type {
   ContentHandle,
   ContentStatus,

@@ -6,7 +6,7 @@ import type { Address } from './peer-control.ts';
 export type { ClusterLookup };
 
 /** Milliseconds, or `brief` where nobody expects a tracker. */
-export type Patience = number | 'brief';
+export type SearchPatience = number | 'brief';
 
 /** A brief search asks after 0, 100, 300 and 700 ms, which outlasts a usual election. The last two use broadcast too. */
 const BRIEF_MS = 850;
@@ -16,7 +16,7 @@ const BRIEF_GROUP_ALONE_MS = 150;
  * Finds the master as a peer does, without opening one.
  * @throws {TrackerError} NO_TRACKER if nothing answers in time; BAD_INTERFACE if no interface can be used
  */
-export async function locateTracker(lookup: ClusterLookup, patience?: Patience): Promise<Address> {
+export async function locateTracker(lookup: ClusterLookup, patience?: SearchPatience): Promise<Address> {
   const network = new Network(lookup);
   const groupAloneMs = patience === 'brief' ? BRIEF_GROUP_ALONE_MS : undefined;
   const requester = new PeerInfoRequester(network, { groupAloneMs, ...lookup });

@@ -31,9 +31,9 @@ export function machineFolder(data: string | undefined): string {
   return sharedHome(data)?.find() ?? peerFolder(data);
 }
 
-/** See `SharedHome.claim`. */
-export function claimMachineFolder(data: string | undefined): string | undefined {
-  return sharedHome(data)?.claim();
+/** See `SharedHome.reserve`. */
+export function reserveMachineFolder(data: string | undefined): string | undefined {
+  return sharedHome(data)?.reserve();
 }
 
 /** See `SharedHome.lockDownload`. */

@@ -19,7 +19,7 @@ import { poolOf } from '../store/threads/thread-pool.ts';
  * What changed around the peer. After an outage or a move, it has told the trackers immediately, or will when one
  * answers.
  */
-export type PeerEvent =
+export type PeerNotice =
   | DiscoveryEvent
   | PublisherWarning
   /** A tracker has a message for the user, for example that it does not list this peer. */
@@ -78,14 +78,14 @@ export class Peer {
   readonly paths: Paths;
   /** See `PeerOptions.pathKeys`. */
   readonly keys: PathKeys | undefined;
-  readonly #events: Emitter<PeerEvent>;
+  readonly #events: Emitter<PeerNotice>;
   #closed: Promise<void> | undefined;
 
   /** @throws {TrackerError} BAD_INTERFACE {@link PeerTransportError} {@link StoreError} */
   static async open(given: PeerOptions): Promise<Peer> {
     const options = { ...given, scope: given.scope ?? Scope.root() };
     const { scope } = options;
-    const events = new Emitter<PeerEvent>();
+    const events = new Emitter<PeerNotice>();
     const transport = options.peerTransport?.(scope) ?? openPeerTransport(options.transport ?? 'both', scope);
     const discovery = new Discovery(options, transport, (event) => events.emit(event));
     const manager = new DownloadManager({
@@ -114,7 +114,7 @@ export class Peer {
     { dataFolder, pathKeys: keys, hashes, own, remembers = false, scope }: PeerOptions & { readonly scope: Scope },
     manager: DownloadManager,
     discovery: Discovery,
-    events: Emitter<PeerEvent>,
+    events: Emitter<PeerNotice>,
   ) {
     const { cluster, trackers, neighbours, network } = discovery;
     network.onMoved((addresses) => this.#moved(addresses));
@@ -149,7 +149,7 @@ export class Peer {
   }
 
   /** The listener also learns what blocks multicast DNS already. @returns a function that removes it */
-  on(listener: (event: PeerEvent) => void): () => void {
+  on(listener: (event: PeerNotice) => void): () => void {
     const { blocked } = this.discovery.network;
     if (blocked) listener(blocked);
     return this.#events.on(listener);

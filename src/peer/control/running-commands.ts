@@ -15,7 +15,7 @@ const FILE = 'commands.db';
 const ID_BYTES = 16;
 
 /**
- * An ITEM has the status of a content, or is a claim. `names` is a JSON list of what it stands for: a path, and a sha1
+ * An ITEM has the status of a content, or is a reservation. `names` is a JSON list of what it stands for: a path, and a sha1
  * in a folder.
  */
 const FORMAT: SqliteFormat = {
@@ -51,7 +51,7 @@ export interface Item {
 }
 
 /** The entry of this process. All methods but `close` throw `StorageError`. */
-export class CommandEntry {
+export class CommandNote {
   readonly #id: string;
   readonly #folder: string;
   readonly #db: DatabaseSync;
@@ -85,7 +85,7 @@ export class CommandEntry {
    * Saves an item that writes, unless another command writes to one of its names.
    * @returns that command, or else one that only reads there
    */
-  claim(id: string, names: readonly string[]): OtherCommand | undefined {
+  reserve(id: string, names: readonly string[]): OtherCommand | undefined {
     const others = `SELECT name, pid, writes FROM ITEM JOIN COMMAND ON COMMAND.id = command WHERE command <> ?
       AND EXISTS (SELECT 1 FROM json_each(names) WHERE value IN (SELECT value FROM json_each(?))) ORDER BY writes DESC`;
     const find = () => this.#db.prepare(others).get(this.#id, JSON.stringify(names));

@@ -17,7 +17,7 @@ function newHome(t) {
   };
   const peer = (...machine) => {
     const shared = command(...machine);
-    shared.claim();
+    shared.reserve();
     return shared;
   };
   return { home, data, command, peer, folderOf: (name) => join(data, 'by-machine', name) };
@@ -43,8 +43,8 @@ test('the data follows a user to another machine, and survives a new name while 
 test('machines that have run together keep their folders, in whatever order they start later', (t) => {
   const { data, command, peer, folderOf } = newHome(t);
   const first = peer('a');
-  assert.match(command('b').claim(), /^a has the same home folder/);
-  assert.equal(command('b').claim(), undefined);
+  assert.match(command('b').reserve(), /^a has the same home folder/);
+  assert.equal(command('b').reserve(), undefined);
   first.close();
   const folders = ['c', 'b', 'a'].map((name) => peer(name, `second boot of ${name}`).find());
   assert.deepEqual(folders, [folderOf('c'), folderOf('b'), data]);

@@ -7,7 +7,7 @@ import { existsSync, statfsSync, statSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
-import { lockForMachine, type Machine, type MachineLock, thisMachine } from '../disk/machine-lock.ts';
+import { type LockingMachine, lockForMachine, type MachineLock, thisMachine } from '../disk/machine-lock.ts';
 import { NETWORK_DISKS } from '../paths/following/network-disks.ts';
 
 const LOCK_FILE = 'machine.db';
@@ -17,11 +17,11 @@ const TURNS_FOLDER = 'get/turns';
 /** The default data folder of a user, as one machine sees it. */
 export class SharedHome {
   readonly data: string;
-  readonly #machine: Machine;
+  readonly #machine: LockingMachine;
   readonly #ownFolder: string;
   #lock: MachineLock | undefined;
 
-  constructor(data: string, machine: Machine = thisMachine()) {
+  constructor(data: string, machine: LockingMachine = thisMachine()) {
     this.data = data;
     this.#machine = machine;
     this.#ownFolder = join(data, MACHINES_FOLDER, encodeURIComponent(machine.name));
@@ -38,7 +38,7 @@ export class SharedHome {
    * @returns a message for the user if this machine has just got a folder of its own
    * @throws {StorageError}; the system's error
    */
-  claim(): string | undefined {
+  reserve(): string | undefined {
     if (existsSync(this.#ownFolder) || this.#takeData()) return undefined;
     makeFolder(this.#ownFolder, PRIVATE_FOLDER);
     const holder = this.#lock?.isHeld === false ? this.#lock.holder : 'another machine';

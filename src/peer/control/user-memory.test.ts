@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { openPeer } from './open-peer.ts';
-import { CommandEntry, runningCommands } from './running-commands.ts';
+import { CommandNote, runningCommands } from './running-commands.ts';
 
 const DOWNLOADS = 100;
 
@@ -17,7 +17,7 @@ test('a new download writes its own entry for `list`, and not those of all other
   const where = { host: '127.0.0.1', localDiscovery: false, cluster };
   const peer = await openPeer({ data, keeps: 'downloads', downloads: folder, ...where });
   t.after(() => peer.close().finally(() => rmSync(folder, { recursive: true })));
-  const save = t.mock.method(CommandEntry.prototype, 'save');
+  const save = t.mock.method(CommandNote.prototype, 'save');
 
   for (let index = 0; index < DOWNLOADS; index++) await peer.get(hash('sha1', `${folder} ${index}`));
 

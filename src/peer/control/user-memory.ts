@@ -7,7 +7,7 @@ import { isBetter, type StoredDownload, storedDownloads, storedRequests } from '
 import type { ContentStatus } from './peer-control.ts';
 import { PeerError } from './peer-error.ts';
 import { downloadsFolder, lastingFolder, realFolder } from './peer-folder.ts';
-import { CommandEntry, type Item } from './running-commands.ts';
+import { CommandNote, type Item } from './running-commands.ts';
 
 const PUBLISH_MS = 1_000;
 /** Another `get` locks the folder of a stopped background peer for a moment. */
@@ -46,11 +46,11 @@ export class UserMemory {
   readonly #watch: () => Watch;
   readonly #isBackground: boolean;
   readonly #scope: Scope;
-  /** The IDs of the items in `#entry`. Those of claims are not sha1s. */
-  readonly #claims = new Set<string>();
+  /** The IDs of the items in `#note`. Those of reservations are not sha1s. */
+  readonly #reservations = new Set<string>();
   readonly #published = new Set<string>();
   #changes: Watch | undefined;
-  #entry: CommandEntry | undefined;
+  #note: CommandNote | undefined;
   #requests = 0;
 
   constructor(options: UserMemoryOptions, entries: Entries, watch: () => Watch, scope: Scope) {
@@ -63,7 +63,7 @@ export class UserMemory {
     scope.every(PUBLISH_MS, () => this.publish('take')).unref();
   }
 
-  /** Runs a request that may `take` downloads. Its claims last until the statuses of its contents replace them. */
+  /** Runs a request that may `take` downloads. Its reservations last until the statuses of its contents replace them. */
   async request<Result>(work: () => Promise<Result>): Promise<Result> {
     this.#requests++;
     try {
@@ -98,20 +98,20 @@ export class UserMemory {
     if (names.length === 0) return false;
     const path = join(asked.folder, found?.name ?? asked.savedAs ?? asked.name ?? asked.sha1!);
     this.#changes ??= this.#watch();
-    const other = this.#openEntry().claim(names.join(), names);
+    const other = this.#openNote().reserve(names.join(), names);
     if (other?.name === 'peer') throw inBackground(path);
     if (other?.writes) {
       const who = `\`swarmkeeper ${other.name}\` (process ${other.pid})`;
       throw new PeerError('IN_USE', `${who} has ${path}; stop that command first, or choose another folder`);
     }
-    this.#claims.add(names.join());
+    this.#reservations.add(names.join());
     if (from === undefined) return false;
     // Few downloads ever move, and that code loads the schemas of earlier releases.
     const { moveDownload } = await import('../store/move-download.ts');
     const lock = this.#isBackground ? undefined : await lockBackground(from, path, this.#scope);
     try {
       this.#scope.signal.throwIfAborted();
-      // It may have moved before the claim.
+      // It may have moved before the reservation.
       const download = look(from);
       const isTaken = download !== undefined && this.#move(moveDownload, download, from, asked, other !== undefined);
       if (isTaken) await this.#takeRequests(download, from, asked.folder);
@@ -137,24 +137,24 @@ export class UserMemory {
         this.#published.add(sha1);
       } else if (this.#published.delete(sha1)) items.push([sha1, undefined]);
     }
-    for (const id of this.#requests === 0 ? this.#claims : []) items.push([id, undefined]);
+    for (const id of this.#requests === 0 ? this.#reservations : []) items.push([id, undefined]);
     try {
-      const entry = this.#openEntry();
-      if (items.length > 0) entry.save(items);
-      if (this.#requests === 0) this.#claims.clear();
+      const note = this.#openNote();
+      if (items.length > 0) note.save(items);
+      if (this.#requests === 0) this.#reservations.clear();
     } catch (error) {
       this.#scope.logger.debug(`cannot update the list of running commands: ${(error as Error).message}`);
     }
   }
 
-  /** Gives up the claims. Call it after the scope has closed, and the peer has stopped writing. */
+  /** Gives up the reservations. Call it after the scope has closed, and the peer has stopped writing. */
   release(): void {
-    this.#entry?.close();
+    this.#note?.close();
   }
 
-  #openEntry(): CommandEntry {
-    this.#entry ??= new CommandEntry(this.#options.data, this.#options.command, this.#scope.random);
-    return this.#entry;
+  #openNote(): CommandNote {
+    this.#note ??= new CommandNote(this.#options.data, this.#options.command, this.#scope.random);
+    return this.#note;
   }
 
   /**

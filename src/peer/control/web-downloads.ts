@@ -10,7 +10,7 @@ import type { PeerContent } from '../content/peer-content.ts';
 import { STALL_MS } from '../content/stall.ts';
 import { urlEntries } from '../paths/entry-jobs.ts';
 import { shownUrl } from '../swarm/web/web-error.ts';
-import { Meetings } from '../urls/meetings.ts';
+import { UrlMeetings } from '../urls/meetings.ts';
 import type { UrlDownload } from '../urls/url-download.ts';
 import { UrlDownloads } from '../urls/url-downloads.ts';
 import { realWeb, type Web } from '../urls/web.ts';
@@ -43,7 +43,7 @@ export class WebDownloads {
     const { manager, contents, port } = peer;
     const { cluster, neighbours, network } = peer.discovery;
     const { peerId, transport } = manager;
-    const meetings = new Meetings({
+    const meetings = new UrlMeetings({
       peerId,
       port,
       transport,

@@ -3,7 +3,7 @@ import type { RandomSource } from '../../runtime/random-source.ts';
 import type { AnnouncedContent, AnnounceFields } from './announcement.ts';
 
 /** What to announce about a content now, and whether its download was completed here. */
-export interface Report {
+export interface AnnounceReport {
   readonly fields: AnnounceFields;
   /** True if the content was incomplete at the first announce and is complete now. */
   readonly isCompleted: boolean;
@@ -22,7 +22,7 @@ export class ContentReport {
   }
 
   /** Returns a snapshot of the fields, so that a repeated announce says the same as the first. */
-  take(): Report {
+  take(): AnnounceReport {
     const { infoHash, peerId, port, numWant } = this.content;
     const { uploaded, downloaded, left } = this.content.progress();
     if (left !== 0) this.#wasIncomplete = true;

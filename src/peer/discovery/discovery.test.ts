@@ -5,7 +5,7 @@ import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transpo
 import { AnnouncingEverywhere } from './announce-everywhere.ts';
 import { Discovery } from './discovery.ts';
 import { TestNetwork } from './local/testing/test-network.ts';
-import { COMPLETE, TestContent } from './testing/test-content.ts';
+import { AnnouncedTestContent, COMPLETE } from './testing/test-content.ts';
 
 for (const stayMs of [0, 300, 20_000]) {
   test(`discovery uses only the given network, and leaves nothing running after ${stayMs} ms`, async (t) => {
@@ -14,7 +14,7 @@ for (const stayMs of [0, 300, 20_000]) {
     const options = { scope: network.scope, network: network.attach('pc', [host]), cluster: { group: DEFAULT_GROUP } };
     const discovery = new Discovery(options, new MemoryPeerNetwork().transport(host), () => {});
     await discovery.cluster.open();
-    const content = new TestContent(1, { name: 'film', current: COMPLETE });
+    const content = new AnnouncedTestContent(1, { name: 'film', current: COMPLETE });
     const tiers = [['udp://192.0.2.9:1'], ['udp://tracker.invalid:1'], ['http://192.0.2.9/announce']];
     new AnnouncingEverywhere(content, { ...discovery, tiers, everyTier: true }, content);
     for (const meeting of discovery.meetings) meeting.wait(2, () => true);

@@ -16,7 +16,7 @@ import { AmbiguousNameError, type FoundContent, findContent } from './cluster/fi
 import { Network } from './network/network.ts';
 import { PeerInfoRequester, type RequesterOptions } from './peer-info-requester.ts';
 import { HurriedClock } from './testing/hurried-clock.ts';
-import { COMPLETE, TestContent } from './testing/test-content.ts';
+import { AnnouncedTestContent, COMPLETE } from './testing/test-content.ts';
 import { TrackerError } from './trackers/tracker-error.ts';
 
 const LOOPBACK = '127.0.0.1';
@@ -34,8 +34,8 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
   test('finds the master by multicast, and lets peers find each other', async () => {
     await using a = await open(cluster());
     await using b = await open(cluster());
-    const seeder = new TestContent(1001, { current: COMPLETE, name: 'two peers', size: 7 });
-    const leecher = new TestContent(1002, { infoHash: seeder.infoHash });
+    const seeder = new AnnouncedTestContent(1001, { current: COMPLETE, name: 'two peers', size: 7 });
+    const leecher = new AnnouncedTestContent(1002, { infoHash: seeder.infoHash });
     a.requester.announce(seeder, seeder);
     await waitFor('the seeder to be told', () => seeder.answers.length > 0);
     b.requester.announce(leecher, leecher);
@@ -49,17 +49,17 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
 
   test('tells the first peer about one that arrives a moment later', async () => {
     await using a = await open(cluster());
-    const leecher = new TestContent(1003);
+    const leecher = new AnnouncedTestContent(1003);
     a.requester.announce(leecher, leecher);
     await waitFor('the first answer', () => leecher.answers.length > 0);
-    const seeder = new TestContent(1004, { infoHash: leecher.infoHash, current: COMPLETE });
+    const seeder = new AnnouncedTestContent(1004, { infoHash: leecher.infoHash, current: COMPLETE });
     a.requester.announce(seeder, seeder);
     await waitFor('the leecher to hear of the seeder', () => leecher.ports.has(1004));
   });
 
   test('counts a completed download once, and removes a peer that stops', async () => {
     await using a = await open(cluster());
-    const content = new TestContent(1005);
+    const content = new AnnouncedTestContent(1005);
     const announcing = a.requester.announce(content, content);
     const known = async () => new TrackerApi(await cluster().master()).content(content.infoHash);
     await waitFor('the leecher', async () => (await known())?.leechers === 1);
@@ -75,7 +75,7 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
 
   test('counts a download that completes before its first announce', async () => {
     await using a = await open(cluster());
-    const content = new TestContent(1006);
+    const content = new AnnouncedTestContent(1006);
     const announcing = a.requester.announce(content, content);
     content.current = COMPLETE;
     announcing.changed();
@@ -86,7 +86,7 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
 
   test('does not announce a private content', async () => {
     await using a = await open(cluster());
-    const content = new TestContent(1008, { isPrivate: true });
+    const content = new AnnouncedTestContent(1008, { isPrivate: true });
     assert.throws(() => a.requester.announce(content, content), { code: 'PRIVATE' });
   });
 
@@ -94,7 +94,7 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
     await using a = await open(cluster());
     const unique = randomBytes(6).toString('hex');
     const names = [`${unique} film.mkv`, `${unique} film.mkv.nfo`, `${unique} Música 🎬`, 'x'.repeat(300)];
-    const contents = names.map((name, i) => new TestContent(1100 + i, { name, size: i, current: COMPLETE }));
+    const contents = names.map((name, i) => new AnnouncedTestContent(1100 + i, { name, size: i, current: COMPLETE }));
     for (const content of contents) a.requester.announce(content, content);
     await waitFor('all answers', () => contents.every(({ answers }) => answers.length > 0));
     const sha1 = (i: number) => formatInfoHash(contents[i].infoHash);
@@ -133,7 +133,7 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
       stranger.send(Buffer.from('d8:intervali1ee'), from.port, from.address);
     });
     try {
-      const content = new TestContent(1010);
+      const content = new AnnouncedTestContent(1010);
       a.requester.announce(content, content);
       await waitFor('the answer', () => content.answers.length > 0);
       assert.ok(heard > 0);
@@ -146,11 +146,11 @@ describe('a requester in a cluster of three', { concurrency: 1 }, () => {
   // This must be the last test, because it kills an instance.
   test('loses none of hundreds of announces if the master fails meanwhile, and finds names at the next master', async () => {
     await using idle = await open(cluster());
-    const named = new TestContent(2004, { name: 'still there', current: COMPLETE });
+    const named = new AnnouncedTestContent(2004, { name: 'still there', current: COMPLETE });
     idle.requester.announce(named, named);
     await waitFor('the answer', () => named.answers.length > 0);
     await using a = await open(cluster());
-    const contents = Array.from({ length: 500 }, (_, i) => new TestContent(2100 + i, { current: COMPLETE }));
+    const contents = Array.from({ length: 500 }, (_, i) => new AnnouncedTestContent(2100 + i, { current: COMPLETE }));
     for (const content of contents) a.requester.announce(content, content);
     const answered = () => contents.filter(({ answers }) => answers.length > 0).length;
     await waitFor('some answers', () => answered() > 50);
@@ -175,8 +175,8 @@ describe('a requester whose master fails', () => {
   test('switches to the next master without losing an announce', async () => {
     await heal(cluster);
     await using a = await open(cluster);
-    const first = new TestContent(2001, { name: 'before', current: COMPLETE });
-    const loading = new TestContent(2002);
+    const first = new AnnouncedTestContent(2001, { name: 'before', current: COMPLETE });
+    const loading = new AnnouncedTestContent(2002);
     a.requester.announce(first, first);
     const announcing = a.requester.announce(loading, loading);
     await waitFor('both to be told', () => first.answers.length > 0 && loading.answers.length > 0);
@@ -184,7 +184,7 @@ describe('a requester whose master fails', () => {
     await old.stop('SIGKILL');
 
     // While there is no master: a new content, a completed one and a regular announce.
-    const later = new TestContent(2003, { infoHash: first.infoHash });
+    const later = new AnnouncedTestContent(2003, { infoHash: first.infoHash });
     a.requester.announce(later, later);
     loading.current = COMPLETE;
     announcing.changed();
@@ -212,7 +212,7 @@ describe('a requester whose master fails', () => {
     await heal(cluster);
     const [slave] = await cluster.slaves();
     await using a = await open(cluster, { instances: [{ host: 'localhost', port: slave.clientPort }] });
-    const content = new TestContent(2005);
+    const content = new AnnouncedTestContent(2005);
     a.requester.announce(content, content);
     await waitFor('an answer', () => content.answers.length > 0);
     assert.equal(a.requester.tracker?.port, slave.clientPort);
@@ -231,7 +231,7 @@ describe('a requester with one tracker', () => {
     await using a = await open(tracker);
     const contents = Array.from(
       { length: PAGE + 1 },
-      (_, i) => new TestContent(1009, { name: `many ${i}`, current: COMPLETE }),
+      (_, i) => new AnnouncedTestContent(1009, { name: `many ${i}`, current: COMPLETE }),
     );
     for (const content of contents) a.requester.announce(content, content);
     await waitFor('all answers', () => contents.every(({ answers }) => answers.length > 0));
@@ -255,7 +255,7 @@ describe('a requester with one tracker', () => {
 
   test('announces at the interval that the tracker sets, never earlier', async () => {
     await using tracker = await startSwarmkeeper({ args: ['--interval', '1'] });
-    const content = new TestContent(3001, { current: COMPLETE });
+    const content = new AnnouncedTestContent(3001, { current: COMPLETE });
     // The first announce waits for the disk. If that takes a second, it counts as an outage, after which everything is
     // announced again.
     await using first = await open(tracker);
@@ -273,7 +273,7 @@ describe('a requester with one tracker', () => {
     const args = ['--interval', '1'];
     await using tracker = await startSwarmkeeper({ args, network });
     await using a = await open(tracker);
-    const content = new TestContent(3002, { current: COMPLETE });
+    const content = new AnnouncedTestContent(3002, { current: COMPLETE });
     const announcing = a.requester.announce(content, content);
     await waitFor('an answer', () => content.answers.length > 0);
     const connects = () => new TrackerApi(tracker).metric('udp_connects_total');
@@ -292,10 +292,10 @@ describe('a requester with one tracker', () => {
     const network = testNetwork();
     await using a = await open({ network });
     await assert.rejects(a.requester.locate(200), { code: 'NO_TRACKER' });
-    const unheard = new TestContent(3003);
+    const unheard = new AnnouncedTestContent(3003);
     const announcing = a.requester.announce(unheard, unheard);
     assert.equal(await announcing.stop(200), true);
-    const content = new TestContent(3004);
+    const content = new AnnouncedTestContent(3004);
     a.requester.announce(content, content);
     await using _ = await startSwarmkeeper({ network });
     await waitFor('the answer', () => content.answers.length > 0);
@@ -313,12 +313,12 @@ describe('a requester with one tracker', () => {
   test('passes on once that the tracker does not list it, until it does', async () => {
     await using tracker = await startSwarmkeeper({ args: ['--address-peers-per-content', '1'] });
     await using a = await open(tracker);
-    const first = new TestContent(3006, { current: COMPLETE });
+    const first = new AnnouncedTestContent(3006, { current: COMPLETE });
     const listed = a.requester.announce(first, first);
     await waitFor('the first answer', () => first.answers.length > 0);
     const warnings: string[] = [];
     let answers = 0;
-    const second = new TestContent(3007, { infoHash: first.infoHash, current: COMPLETE });
+    const second = new AnnouncedTestContent(3007, { infoHash: first.infoHash, current: COMPLETE });
     const announcing = a.requester.announce(second, { peers: () => answers++, warned: (text) => warnings.push(text) });
     const again = async () => {
       await waitFor('the answer', () => announcing.status.state === 'waiting');
@@ -338,7 +338,7 @@ describe('a requester with one tracker', () => {
     await using tracker = await startSwarmkeeper();
     await new TrackerApi(tracker).setAdmissionMode('allow');
     await using a = await open(tracker);
-    const content = new TestContent(3005);
+    const content = new AnnouncedTestContent(3005);
     const announcing = a.requester.announce(content, content);
     await waitFor('the refusal', () => content.failures.length > 0);
     assert.equal(content.failures[0].code, 'REFUSED');

@@ -19,7 +19,7 @@ const WRITE_MS = 100;
 /** How often to try to write the first name. Other processes hold an empty file only for a moment. */
 const FIRST_NAME_TRIES = 30;
 
-export interface Machine {
+export interface LockingMachine {
   readonly name: string;
   /** Stays the same until the machine restarts, even if it gets another name. Empty if the system does not tell. */
   readonly boot: string;
@@ -29,7 +29,7 @@ export type MachineLock =
   | { readonly isHeld: true; release(): void }
   | { readonly isHeld: false; readonly holder: string };
 
-export function thisMachine(): Machine {
+export function thisMachine(): LockingMachine {
   // Containers have the kernel in common, but usually not the network.
   const boot = orNothing(() => readFileSync('/proc/sys/kernel/random/boot_id') + readlinkSync('/proc/self/ns/net'));
   return { name: hostname(), boot: boot ?? '' };
@@ -40,7 +40,7 @@ export function thisMachine(): Machine {
  * @param mayTakeOver false leaves the lock to the machine that had it last, even if that has released it
  * @throws {StorageError}
  */
-export function lockForMachine(path: string, machine: Machine, mayTakeOver = true): MachineLock {
+export function lockForMachine(path: string, machine: LockingMachine, mayTakeOver = true): MachineLock {
   let db: DatabaseSync | undefined;
   try {
     makeFolder(dirname(path), PRIVATE_FOLDER);
@@ -62,12 +62,12 @@ export function lockForMachine(path: string, machine: Machine, mayTakeOver = tru
   }
 }
 
-function isSame(one: Machine, other: Machine): boolean {
+function isSame(one: LockingMachine, other: LockingMachine): boolean {
   return one.name === other.name || (one.boot !== '' && one.boot === other.boot);
 }
 
 /** @returns the machine that was first @throws {StorageError} */
-function writeFirstName(db: DatabaseSync, path: string, machine: Machine): Machine {
+function writeFirstName(db: DatabaseSync, path: string, machine: LockingMachine): LockingMachine {
   for (let tries = 1; tries <= FIRST_NAME_TRIES; tries++) {
     const holder = rename(db, machine, WRITE_MS);
     if (holder) return holder;
@@ -77,14 +77,14 @@ function writeFirstName(db: DatabaseSync, path: string, machine: Machine): Machi
 }
 
 /** Returns the machine that the file names, and keeps others from changing that. */
-function hold(db: DatabaseSync): Machine | undefined {
+function hold(db: DatabaseSync): LockingMachine | undefined {
   db.exec(`PRAGMA busy_timeout = ${READ_MS}; BEGIN`);
   const isNew = db.prepare('SELECT 1 FROM sqlite_schema').get() === undefined;
-  return isNew ? undefined : (db.prepare('SELECT name, boot FROM HOLDER').get() as Machine | undefined);
+  return isNew ? undefined : (db.prepare('SELECT name, boot FROM HOLDER').get() as LockingMachine | undefined);
 }
 
 /** Names a machine in the file, unless somebody holds the lock. @returns as `hold` */
-function rename(db: DatabaseSync, { name, boot }: Machine, patienceMs: number): Machine | undefined {
+function rename(db: DatabaseSync, { name, boot }: LockingMachine, patienceMs: number): LockingMachine | undefined {
   try {
     db.exec(`ROLLBACK; PRAGMA busy_timeout = ${patienceMs}; BEGIN EXCLUSIVE`);
   } catch (error) {

@@ -5,7 +5,7 @@
 import type { Scope } from '../../runtime/scope.ts';
 import type { ResumeOptions } from '../content/content-list.ts';
 import { SourceError } from '../disk/tree/source.ts';
-import type { FollowingState, VersionSource } from './following/policy.ts';
+import type { FollowingState, VersionSource } from './following/version-source.ts';
 import type { PathParts } from './path-parts.ts';
 
 /** This many former sha1s still name a path, besides the first one. The library promises that. */

@@ -11,7 +11,7 @@ import type { Place } from '../disk/work-folders/place.ts';
 import type { EntryRow } from '../store/entry-table.ts';
 import type { Storage } from '../store/storage.ts';
 import type { StoredUrlJob } from '../urls/url-job.ts';
-import type { SavedSource } from './following/policy.ts';
+import type { SavedSource } from './following/version-source.ts';
 import type { UpdateJob } from './update/update-job.ts';
 
 /** A request to follow a name that nobody has shared yet. `GetOptions` of the library describes the options. */

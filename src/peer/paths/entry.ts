@@ -10,7 +10,7 @@ import type { PlacedRecord } from '../store/stage/records.ts';
 import type { UpdateStatus } from '../store/stage/update-status.ts';
 import { EntryLoop, type LoopOwner } from './entry-loop.ts';
 import type { EntryRecord, EntryRecords, RecordedEntry } from './entry-record.ts';
-import type { VersionSource } from './following/policy.ts';
+import type { VersionSource } from './following/version-source.ts';
 import type { UpdateOptions } from './update/update-job.ts';
 import { VersionedPath, type VersionedPathParts } from './versioned-path.ts';
 

@@ -17,11 +17,11 @@ import { DAMAGED } from '../swarm/damage-check.ts';
 import { Entries } from './entries.ts';
 import { type Entry, type EntryParts, PlacedEntry } from './entry.ts';
 import { EntryRecords } from './entry-record.ts';
-import type { FollowingState, SavedSource } from './following/policy.ts';
+import type { FollowingState, SavedSource } from './following/version-source.ts';
 import type { WatchOptions } from './following/watcher.ts';
 import type { PathParts } from './path-parts.ts';
 import { ResumedUpdates } from './resumed-updates.ts';
-import type { SharedPath, ShareOptions, SharingPeer } from './share-path.ts';
+import type { SharedPath, SharePathOptions, SharingPeer } from './share-path.ts';
 import { type FollowOptions, Sources } from './sources.ts';
 import { pendingUpdateOf, type UpdateInOptions } from './update/update-job.ts';
 
@@ -75,7 +75,7 @@ export class Paths {
    * Creates a torrent from a file or folder, and shares it in place of its earlier version.
    * @throws as `sharePath`
    */
-  share(path: string, options: ShareOptions = {}): Promise<SharedPath> {
+  share(path: string, options: SharePathOptions = {}): Promise<SharedPath> {
     return this.#share(this.entries.atPath(path), path, options, false);
   }
 
@@ -225,7 +225,7 @@ export class Paths {
   }
 
   /** @param isWatcher true if the entry's loop calls this. Other shares hash first, so that they hold up nothing */
-  #share(entry: PlacedEntry, typed: string, options: ShareOptions, isWatcher: boolean): Promise<SharedPath> {
+  #share(entry: PlacedEntry, typed: string, options: SharePathOptions, isWatcher: boolean): Promise<SharedPath> {
     const { own, scope } = this.#parts;
     return this.#shares.run(async (closing) => {
       // Many peers only receive.

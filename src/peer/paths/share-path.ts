@@ -22,7 +22,7 @@ import { readMetainfo } from '../store/local-metainfo.ts';
 import type { PathParts } from './path-parts.ts';
 import { mustGiveWay } from './same-bytes.ts';
 
-export interface ShareOptions extends Omit<MakeTorrentOptions, 'scope' | 'sent' | 'isWatched'> {
+export interface SharePathOptions extends Omit<MakeTorrentOptions, 'scope' | 'sent' | 'isWatched'> {
   /** The name of this machine, to make it a sent content (`PeerContent.sent`). Needs `PeerOptions.pathKeys`. */
   readonly sentBy?: string | undefined;
   /** See `AddOptions.areCopies`. */
@@ -58,7 +58,7 @@ const copiesOf = new WeakMap<PeerContent, FileCopies>();
  * @throws as `makeTorrent` and `mustGiveWay`; {@link StoreError}; ABORTED also if the content is removed while its files
  * are opened or checked
  */
-export async function sharePath(path: string, options: ShareOptions, peer: SharingPeer): Promise<SharedPath> {
+export async function sharePath(path: string, options: SharePathOptions, peer: SharingPeer): Promise<SharedPath> {
   const { sentBy, signal } = options;
   const sent = sentBy === undefined ? undefined : (info: Uint8Array) => peer.keys!.sent(sentBy, info);
   // Only a watcher brings a scan of its own.
@@ -107,7 +107,7 @@ function isSharedSince({ sharedAt = -1, scope }: PeerContent, sinceMs: number): 
  * Deals with a content that has the new sha1 already: removes it if it cannot supply the files, and lets an update to it
  * open. Both may need tasks of the path, so this is not part of one.
  */
-async function settleListed(listed: PeerContent, path: string, options: ShareOptions, peer: SharingPeer) {
+async function settleListed(listed: PeerContent, path: string, options: SharePathOptions, peer: SharingPeer) {
   const { signal, source } = options;
   // The user may have moved a download here.
   if (listed.download?.isShared === false) await unlessCancelled(listed.verify(), path, signal);
@@ -122,7 +122,7 @@ async function settleListed(listed: PeerContent, path: string, options: ShareOpt
 async function replaceVersion(
   path: string,
   torrent: MadeTorrent,
-  options: ShareOptions,
+  options: SharePathOptions,
   peer: SharingPeer,
 ): Promise<SharedPath> {
   const { scope, manager, contents, publisher } = peer;

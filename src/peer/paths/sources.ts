@@ -6,9 +6,9 @@ import type { PeerContent } from '../content/peer-content.ts';
 import type { Entries } from './entries.ts';
 import { type Entry, type EntryParts, PlacedEntry } from './entry.ts';
 import { Follower, type FollowerParts } from './following/follower.ts';
-import type { SavedFollow, SavedWatch, VersionSource } from './following/policy.ts';
+import type { SavedFollow, SavedWatch, VersionSource } from './following/version-source.ts';
 import type { Watcher, WatchOptions } from './following/watcher.ts';
-import type { SharedPath, ShareOptions } from './share-path.ts';
+import type { SharedPath, SharePathOptions } from './share-path.ts';
 
 /** Of `FollowingStatus.id`. */
 const ID_BYTES = 8;
@@ -17,7 +17,7 @@ export type FollowOptions = Pick<SavedFollow, 'peers' | 'files' | 'isAtomic'>;
 
 /** See `Paths`. Sources call these from within the loop of the given entry. */
 export interface SourceCommands extends Pick<FollowerParts, 'updateIn'> {
-  share(entry: PlacedEntry, options: ShareOptions): Promise<SharedPath>;
+  share(entry: PlacedEntry, options: SharePathOptions): Promise<SharedPath>;
   discard(sha1: string, entry: Entry): Promise<void>;
 }
 

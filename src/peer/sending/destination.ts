@@ -6,7 +6,7 @@
 
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { succession, type Version } from '../base/versions/version.ts';
-import type { GetOptions } from '../content/get-options.ts';
+import type { ContentGetOptions } from '../content/get-options.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { WantedContent } from '../content/wanted-content.ts';
 import type { PlacedEntry } from '../paths/entry.ts';
@@ -25,7 +25,7 @@ export interface Arrival {
   readonly from: string;
   readonly wanted: WantedContent & { readonly name: string };
   /** For a new download. Without a `version`, nothing is updated. */
-  readonly options: Pick<GetOptions, 'folder' | 'sent' | 'version' | 'publisher'>;
+  readonly options: Pick<ContentGetOptions, 'folder' | 'sent' | 'version' | 'publisher'>;
   /** Returns whether the sender may learn that the peer has this content. */
   readonly maySee: (content: PeerContent) => boolean;
   /** Returns whether a download is in a folder that this offer can mean. */

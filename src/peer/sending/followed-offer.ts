@@ -6,7 +6,7 @@ import { untilAborted } from '../../runtime/until-aborted.ts';
 import { parseVersion, uncheckedVersion } from '../base/versions/version.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { Offer } from './offer-messages.ts';
-import { NOTHING, type Progress, progressOf } from './received-content.ts';
+import { NOTHING, progressOf, type ReportedProgress } from './received-content.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 /** A follower hears of a version within a second or two. After this time, the offer is of another publisher. */
@@ -61,7 +61,7 @@ export async function yieldToFollower(
   timer.cancel();
 }
 
-export function followerProgress({ paths }: SendingPeer, content: PeerContent): Progress {
+export function followerProgress({ paths }: SendingPeer, content: PeerContent): ReportedProgress {
   const { state, version, problem } = paths.statusOf(content.sha1)!;
   // Anybody may ask, and the message has paths.
   if (state === 'paused' || state === 'waiting') return { ...NOTHING, state: 'paused', reason: problem?.code };

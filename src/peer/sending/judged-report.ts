@@ -4,7 +4,7 @@ import { shownName } from '../../runtime/text/visible-text.ts';
 import { type DeliveryMode, isExact } from './delivery-mode.ts';
 import type { Report } from './offer-messages.ts';
 
-export interface Demand {
+export interface DeliveryDemand {
   readonly mode: DeliveryMode;
   readonly isPrivate: boolean;
   readonly isFolder: boolean;
@@ -19,7 +19,7 @@ const OTHER_NAME = 'you can deliver it under another name';
 /** Releases up to 0.4.0. */
 const NO_PLACE = 'its release cannot say where it saved it';
 
-export function judged(report: Report, demand: Demand): Report {
+export function judged(report: Report, demand: DeliveryDemand): Report {
   const shortfall = report.state === 'done' ? shortfallOf(report, demand) : undefined;
   if (shortfall !== undefined) return { ...report, state: 'paused', reason: shortfall };
   if (report.state === 'done' && report.savedAs === undefined) return { ...report, reason: report.reason ?? NO_PLACE };
@@ -32,7 +32,7 @@ export function judged(report: Report, demand: Demand): Report {
   return { ...report, reason: `${reason}; ${advice}` };
 }
 
-function shortfallOf({ savedAs, isBeside }: Report, demand: Demand): string | undefined {
+function shortfallOf({ savedAs, isBeside }: Report, demand: DeliveryDemand): string | undefined {
   if (savedAs === undefined) {
     if (suitsOlderRelease(demand)) return isExact(demand.mode) ? `${NO_PLACE}; upgrade it` : undefined;
     return `its release cannot do --${demand.mode} for this, so any earlier copy there is unchanged; upgrade it`;
@@ -41,7 +41,7 @@ function shortfallOf({ savedAs, isBeside }: Report, demand: Demand): string | un
   return `it arrived as ${shownName(savedAs)}, because its own name is taken by something that you cannot update; ${OTHER_NAME}`;
 }
 
-function suitsOlderRelease({ mode, isFolder, hasEarlier }: Demand): boolean {
+function suitsOlderRelease({ mode, isFolder, hasEarlier }: DeliveryDemand): boolean {
   if (mode === 'mirror') return isFolder || !hasEarlier;
   return mode === 'keep-edits' ? !hasEarlier : mode !== 'update';
 }

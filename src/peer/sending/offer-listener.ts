@@ -12,7 +12,7 @@ import type { Network } from '../discovery/network/network.ts';
 import type { RequestSocket } from '../discovery/network/request-socket.ts';
 import { keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
 import { type Call, type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
-import type { Progress } from './received-content.ts';
+import type { ReportedProgress } from './received-content.ts';
 import type { Named } from './targets.ts';
 
 /**
@@ -32,7 +32,7 @@ const NO_CHALLENGE = new Uint8Array(TOKEN_BYTES);
 const NO_REPLY = { kind: 'none', atMs: Number.NEGATIVE_INFINITY } as const;
 
 /** The machine that receives offers. */
-export interface Machine extends Named {
+export interface OwnMachine extends Named {
   /** Distinguishes several peers of one machine: the data folder. */
   readonly folder: string;
 }
@@ -42,7 +42,7 @@ export interface OfferListenerOptions {
   readonly scope: Scope;
   readonly discovery: Pick<Discovery, 'network' | 'meetings'>;
   readonly key: MemberKey | null;
-  readonly machine: Machine;
+  readonly machine: OwnMachine;
   /** This peer's port for other peers. */
   readonly port: number;
   /** @param isDirect true if it was sent to this machine alone */
@@ -108,7 +108,7 @@ export class OfferListener {
   }
 
   /** @param names the targets of the offer that include this machine */
-  reportOf({ infoHash, run }: Offer, names: readonly string[], progress: Progress): Report {
+  reportOf({ infoHash, run }: Offer, names: readonly string[], progress: ReportedProgress): Report {
     const [calledAs, ...alsoCalled] = names;
     const about = { ...this.#identity, port: this.#options.port, calledAs, alsoCalled };
     return { kind: 'report', infoHash, run, challenge: NO_CHALLENGE, ...about, ...progress };

@@ -12,7 +12,7 @@ import type { UpdateStatus } from '../store/stage/update-status.ts';
 import type { DeliveryMode } from './delivery-mode.ts';
 import type { Report } from './offer-messages.ts';
 
-export type Progress = Pick<
+export type ReportedProgress = Pick<
   Report,
   'state' | 'bytesDone' | 'bytesPerSecond' | 'reason' | 'stallCode' | 'isProgressing'
 >;
@@ -20,7 +20,7 @@ export type Progress = Pick<
 export const NOTHING = { bytesDone: 0, bytesPerSecond: 0 } as const;
 const FILES_AT_ONCE = 64;
 
-export function progressOf(content: PeerContent, mode: DeliveryMode = 'plain'): Progress {
+export function progressOf(content: PeerContent, mode: DeliveryMode = 'plain'): ReportedProgress {
   const { download, reason } = content;
   const bytesDone = download?.bytesDone ?? 0;
   if (content.isPreview && reason === undefined) return { ...NOTHING, state: 'asked' };
@@ -43,7 +43,7 @@ export function progressOf(content: PeerContent, mode: DeliveryMode = 'plain'): 
   return { state: 'downloading', bytesDone, bytesPerSecond, ...stallOf(content) };
 }
 
-function stallOf({ download, sent, stall }: PeerContent): Partial<Progress> {
+function stallOf({ download, sent, stall }: PeerContent): Partial<ReportedProgress> {
   // A peer that hides a private content pretends to wait for the torrent, and must not differ from one that does.
   if (!download && !sent) return {};
   return stall ? { stallCode: stall.code, reason: stall.message } : { isProgressing: true };

@@ -22,8 +22,8 @@ import {
   type Findings,
   NOTHING,
   outcomeOf,
-  type Progress,
   progressOf,
+  type ReportedProgress,
 } from './received-content.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
@@ -344,7 +344,7 @@ export class ReceivedOffer {
     this.route.report(report, content && { content, isSenderAccepted });
   }
 
-  #outcome(content: PeerContent, { state, reason }: Progress): Partial<Report> {
+  #outcome(content: PeerContent, { state, reason }: ReportedProgress): Partial<Report> {
     if (this.offer.follow || (state !== 'done' && state !== 'paused')) return {};
     const editsKept = Math.max(this.#accepted?.edits ?? 0, editsOf(content).length) || undefined;
     if (state === 'paused') return { editsKept };
@@ -363,7 +363,7 @@ export class ReceivedOffer {
     };
   }
 
-  #progress(content: PeerContent | undefined): Progress {
+  #progress(content: PeerContent | undefined): ReportedProgress {
     const { peer } = this.#reception;
     const present = content && (this.offer.follow ? followerProgress(peer, content) : progressOf(content, this.mode));
     const bytesDone = present?.bytesDone ?? 0;

@@ -11,7 +11,7 @@ import { DatagramRoute, type DatagramRouteOptions } from './datagram-route.ts';
 import type { DeliveryMode } from './delivery-mode.ts';
 import { keyOf } from './followed-offer.ts';
 import { OfferError } from './offer-error.ts';
-import { type Machine, OfferListener } from './offer-listener.ts';
+import { OfferListener, type OwnMachine } from './offer-listener.ts';
 import type { Offer } from './offer-messages.ts';
 import type { OfferRoute } from './offer-route.ts';
 import { PrivateReceiver } from './private/private-receiver.ts';
@@ -48,7 +48,7 @@ export type { UndecidedOffer };
 export interface ReceivedOffersOptions
   extends ReceivingOptions,
     Pick<DatagramRouteOptions, 'downloads' | 'exclusively'> {
-  readonly machine: Machine;
+  readonly machine: OwnMachine;
 }
 
 /**

@@ -27,7 +27,7 @@ import { MAX_CACHED_FILES } from './cached-files.ts';
 import { LOOK_MS } from './ownership/sealed-files.ts';
 import { PartNames, partName, partTag } from './part-names.ts';
 import { PIECE, TestCopy } from './testing/test-copy.ts';
-import { Download } from './testing/test-download.ts';
+import { KillableDownload } from './testing/test-download.ts';
 
 const SHA1 = '0123456789abcdef0123456789abcdef01234567';
 const MINE = 'my own notes';
@@ -207,7 +207,7 @@ describe("A user's file under the final name", { concurrency: true }, () => {
 
   it('is replaced by the next run, and its part can be deleted, after a kill in the first group', (t) => {
     for (const correct of [0, 1]) {
-      const download = new Download(t, [{ path: [], length: 3 * PIECE }], PIECE);
+      const download = new KillableDownload(t, [{ path: [], length: 3 * PIECE }], PIECE);
       const mine = Buffer.from(download.content.bytes).fill('x', correct * PIECE);
       const path = download.write('content', mine);
       download.restart();
@@ -254,7 +254,7 @@ describe("A user's file under the final name", { concurrency: true }, () => {
     assert.deepEqual(readdirSync(files.folder).sort(), ['b', 'c']);
     assert.equal(readFileSync(join(files.folder, 'b'), 'utf8'), 'b');
 
-    const download = new Download(t, [{ path: [], length: 100 }]);
+    const download = new KillableDownload(t, [{ path: [], length: 100 }]);
     download.putAll();
     linkSync(join(download.folder, 'content'), join(download.folder, ...download.store.names.partPath(0)));
     download.restart();

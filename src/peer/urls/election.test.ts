@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Claim } from './claims.ts';
 import {
   type Decision,
   Election,
@@ -13,21 +12,22 @@ import {
   SILENCE_MS,
   SLOWEST,
 } from './election.ts';
+import type { FetchStatus } from './fetch-status.ts';
 
 const SIZE = 100 * SLOWEST;
 const STEP_MS = 50;
 const HOUR_MS = 3_600_000;
-/** All budgets together, against claims at the slowest speed. */
+/** All budgets together, against statuses at the slowest speed. */
 const LONGEST_WAIT_MS = MOST_IDLE_MS + (1_000 * MOST_AWAITED_COPIES * SIZE) / SLOWEST + 2 * SILENCE_MS;
 const COMPLETE = { phase: 'complete', bytes: SIZE, sha1: 'a'.repeat(40) } as const;
 
-/** What the neighbours claim at a time. By default a claim waits, and has a lower ID than this machine. */
-type Others = (ms: number) => Partial<Claim>[];
+/** What the neighbours say at a time. By default a status waits, and has a lower ID than this machine. */
+type Others = (ms: number) => Partial<FetchStatus>[];
 
 /** One machine that follows its election. */
 class Voter {
   readonly election: Election;
-  own: Claim = { id: '5', name: 'own', beat: 0, phase: 'waiting', bytes: 0 };
+  own: FetchStatus = { id: '5', name: 'own', beat: 0, phase: 'waiting', bytes: 0 };
   nowMs = 0;
   /** Bytes per second from the server. */
   speed = 10 * SLOWEST;
@@ -41,7 +41,7 @@ class Voter {
   step(others: Others): Decision {
     this.nowMs += STEP_MS;
     const usual = { id: '1', name: 'other', beat: this.nowMs, phase: 'waiting', bytes: 0 } as const;
-    for (const claim of others(this.nowMs)) this.election.hear({ ...usual, ...claim }, this.nowMs);
+    for (const status of others(this.nowMs)) this.election.hear({ ...usual, ...status }, this.nowMs);
     const decision = this.election.decide(this.own, this.nowMs);
     if (decision.action === 'fetch') {
       this.own = { ...this.own, phase: 'fetching', bytes: this.own.bytes + (this.speed * STEP_MS) / 1_000 };
@@ -76,7 +76,7 @@ function assertNear(ms: number, expectedMs: number): void {
 }
 
 describe('the ranking', () => {
-  it('has a complete claim first, then the most bytes, then one that fetches, then the lowest ID', () => {
+  it('has a complete status first, then the most bytes, then one that fetches, then the lowest ID', () => {
     const voter = new Voter();
     voter.step(() => [
       { id: '2' },
@@ -88,7 +88,7 @@ describe('the ranking', () => {
     assert.equal(Array.from(voter.election.ranking(voter.nowMs), ({ id }) => id).join(''), '98712');
   });
 
-  it('leaves out machines that copy, and claims of more bytes than the file can have', () => {
+  it('leaves out machines that copy, and statuses of more bytes than the file can have', () => {
     assert.deepEqual(
       new Voter().during(1_000, () => [{ phase: 'copying' }, { id: '2', bytes: SIZE + 1 }]),
       ['listen'],
@@ -98,7 +98,7 @@ describe('the ranking', () => {
     assert.equal(unstated.step(() => [{ bytes: MOST_UNSTATED_BYTES }]).action, 'wait');
   });
 
-  it('drops a claim that is only repeated with its old beat', () => {
+  it('drops a status that is only repeated with its old beat', () => {
     assertNear(
       new Voter().until('listen', () => [{ ...COMPLETE, beat: 1 }]),
       SILENCE_MS,
@@ -163,14 +163,14 @@ describe('among honest machines', () => {
   });
 });
 
-describe('a false claim', () => {
+describe('a false status', () => {
   const round = (ms: number, everyMs: number) => Math.floor(ms / everyMs);
   /** Leads for a moment, just before this machine has listened for long enough. */
-  const flicker = (claims: Others): Others => {
+  const flicker = (statuses: Others): Others => {
     const everyMs = LISTEN_MS - 100;
     return (ms) => {
       const id = `0${round(ms, everyMs)}`;
-      return [{ id, ...(ms % everyMs < 2 * STEP_MS ? claims(ms % everyMs)[0] : { phase: 'copying' }) }];
+      return [{ id, ...(ms % everyMs < 2 * STEP_MS ? statuses(ms % everyMs)[0] : { phase: 'copying' }) }];
     };
   };
   const ONCE_MS = SILENCE_MS + LISTEN_MS + 4 * STEP_MS;

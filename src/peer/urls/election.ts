@@ -1,16 +1,16 @@
 // Decides whether this machine fetches a file, waits for another one, or copies from one that has it. It does no I/O.
 //
-// All machines rank the same claims in the same way, so one of them finds itself first. Nothing is agreed or promised:
-// if two fetch, the one that is behind stops when it hears of the other. A claim counts only while it keeps its word,
-// and each kind of waiting has a budget. So a false claim costs a limited time.
+// All machines rank the same statuses in the same way, so one of them finds itself first. Nothing is agreed or promised:
+// if two fetch, the one that is behind stops when it hears of the other. A status counts only while it keeps its word,
+// and each kind of waiting has a budget. So a false status costs a limited time.
 
 import { RecentMap } from '../../runtime/recent-map.ts';
 import { SpeedMeter } from '../swarm/exchange/speed-meter.ts';
-import type { Claim } from './claims.ts';
+import type { FetchStatus } from './fetch-status.ts';
 
 /** A machine fetches after it has been first for this time. */
 export const LISTEN_MS = 1_500;
-/** A claim is dropped after this time without a beat. A leader has as long to show progress. */
+/** A status is dropped after this time without a beat. A leader has as long to show progress. */
 export const SILENCE_MS = 6_000;
 /** Bytes per second. A slower fetcher is replaced, unless this machine has found that it does no better. */
 export const SLOWEST = 256 * 1024;
@@ -26,17 +26,17 @@ export const MOST_FAILED_COPIES = 3;
 export const MOST_UNSTATED_BYTES = 4 * 2 ** 30;
 /** A fetcher with this share of the file finishes, even if a neighbour turns up with all of it. */
 const NEARLY_DONE = 0.75;
-const MAX_CLAIMS = 256;
+const MAX_STATUSES = 256;
 
 export type Decision =
   | { readonly action: 'fetch' }
-  /** This machine is first, but a better claim may still arrive. */
+  /** This machine is first, but a better status may still arrive. */
   | { readonly action: 'listen' }
-  | { readonly action: 'wait' | 'copy'; readonly leader: Claim };
+  | { readonly action: 'wait' | 'copy'; readonly leader: FetchStatus };
 
-/** A claim, and what it has done in its present phase. */
+/** A status, and what it has done in its present phase. */
 interface Heard {
-  claim: Claim;
+  status: FetchStatus;
   heardMs: number;
   readonly sinceMs: number;
   readonly meter: SpeedMeter;
@@ -47,9 +47,9 @@ interface Heard {
 }
 
 export class Election {
-  /** No claim may have more bytes. */
+  /** No status may have more bytes. */
   readonly mostBytes: number;
-  readonly #heard = new RecentMap<string, Heard>(MAX_CLAIMS);
+  readonly #heard = new RecentMap<string, Heard>(MAX_STATUSES);
   #own: Heard | undefined;
   /** When this machine last fetched for long enough. */
   #measured: { readonly bytesPerSecond: number; readonly atMs: number } | undefined;
@@ -65,29 +65,29 @@ export class Election {
     this.#decidedMs = nowMs;
   }
 
-  /** Takes the claim of another machine. */
-  hear(claim: Claim, nowMs: number): void {
-    const before = this.#heard.get(claim.id);
-    if (claim.bytes > this.mostBytes || claim.beat <= (before?.claim.beat ?? -1)) return;
-    this.#heard.set(claim.id, updated(before, claim, nowMs));
+  /** Takes the status of another machine. */
+  hear(status: FetchStatus, nowMs: number): void {
+    const before = this.#heard.get(status.id);
+    if (status.bytes > this.mostBytes || status.beat <= (before?.status.beat ?? -1)) return;
+    this.#heard.set(status.id, updated(before, status, nowMs));
   }
 
-  /** Returns the claims that count, the best first. */
-  ranking(nowMs: number): Claim[] {
+  /** Returns the statuses that count, the best first. */
+  ranking(nowMs: number): FetchStatus[] {
     const counting = this.#heard.values().filter((each) => this.#counts(each, nowMs));
-    return Array.from(counting, ({ claim }) => claim).sort(compare);
+    return Array.from(counting, ({ status }) => status).sort(compare);
   }
 
   /** Call this several times a second. @param own as the others have last been told, so that all compare the same */
-  decide(own: Claim, nowMs: number): Decision {
+  decide(own: FetchStatus, nowMs: number): Decision {
     const passedMs = nowMs - this.#decidedMs;
     this.#decidedMs = nowMs;
     this.#measure(own, nowMs);
     if (this.#failedCopies >= MOST_FAILED_COPIES) return { action: 'fetch' };
     const isFetching = own.phase === 'fetching';
-    const leader = this.ranking(nowMs).find((claim) => {
-      if (claim.phase === 'complete') return !isFetching || own.bytes < NEARLY_DONE * this.mostBytes;
-      return compare(claim, own) < 0 && (claim.phase === 'fetching' || !isFetching);
+    const leader = this.ranking(nowMs).find((status) => {
+      if (status.phase === 'complete') return !isFetching || own.bytes < NEARLY_DONE * this.mostBytes;
+      return compare(status, own) < 0 && (status.phase === 'fetching' || !isFetching);
     });
     if (!leader) return { action: isFetching || this.#hasListened(passedMs, nowMs) ? 'fetch' : 'listen' };
     this.#firstSinceMs = undefined;
@@ -97,9 +97,9 @@ export class Election {
     return { action: 'wait', leader };
   }
 
-  /** The machines that claim this torrent now do not deliver it. Others may, later. */
+  /** The machines that name this torrent now do not deliver it. Others may, later. */
   copyStalled(sha1: string, nowMs: number): void {
-    for (const each of this.#heard.values()) each.hasFailed ||= each.claim.sha1 === sha1;
+    for (const each of this.#heard.values()) each.hasFailed ||= each.status.sha1 === sha1;
     this.#failedCopies++;
     this.#decidedMs = nowMs;
   }
@@ -109,7 +109,7 @@ export class Election {
     this.#failedCopies = MOST_FAILED_COPIES;
   }
 
-  /** Claims that come and go could otherwise keep a machine listening permanently. */
+  /** Statuses that come and go could otherwise keep a machine listening permanently. */
   #hasListened(passedMs: number, nowMs: number): boolean {
     this.#firstSinceMs ??= nowMs;
     this.#idleMs += passedMs;
@@ -117,7 +117,7 @@ export class Election {
   }
 
   #counts(heard: Heard, nowMs: number): boolean {
-    const { phase } = heard.claim;
+    const { phase } = heard.status;
     if (nowMs - heard.heardMs >= SILENCE_MS || phase === 'copying') return false;
     if (phase === 'complete') return !heard.hasFailed && this.#failedCopies < MOST_FAILED_COPIES;
     if (this.#advances(heard, nowMs)) return this.#awaitedBytes < MOST_AWAITED_COPIES * this.mostBytes;
@@ -126,11 +126,11 @@ export class Election {
   }
 
   /** On a slow uplink, every machine would otherwise replace the fetcher, and make it slower still. */
-  #advances({ claim, meter }: Heard, nowMs: number): boolean {
+  #advances({ status, meter }: Heard, nowMs: number): boolean {
     const speed = meter.bytesPerSecond(nowMs);
     const own = this.#measured;
     const slowest = own && nowMs - own.atMs < OWN_SPEED_MS ? Math.min(SLOWEST, own.bytesPerSecond / 2) : SLOWEST;
-    return claim.phase === 'fetching' && speed > 0 && speed >= slowest;
+    return status.phase === 'fetching' && speed > 0 && speed >= slowest;
   }
 
   #charge(leader: Heard, passedMs: number, nowMs: number): void {
@@ -139,7 +139,7 @@ export class Election {
     else this.#idleMs += passedMs;
   }
 
-  #measure(own: Claim, nowMs: number): void {
+  #measure(own: FetchStatus, nowMs: number): void {
     this.#own = updated(this.#own, own, nowMs);
     const { sinceMs, meter } = this.#own;
     if (own.phase !== 'fetching' || nowMs - sinceMs < SILENCE_MS) return;
@@ -147,18 +147,18 @@ export class Election {
   }
 }
 
-function updated(before: Heard | undefined, claim: Claim, nowMs: number): Heard {
-  if (before?.claim.phase !== claim.phase) {
-    return { claim, heardMs: nowMs, sinceMs: nowMs, meter: new SpeedMeter(nowMs), awaitedMs: 0, hasFailed: false };
+function updated(before: Heard | undefined, status: FetchStatus, nowMs: number): Heard {
+  if (before?.status.phase !== status.phase) {
+    return { status, heardMs: nowMs, sinceMs: nowMs, meter: new SpeedMeter(nowMs), awaitedMs: 0, hasFailed: false };
   }
-  before.meter.add(nowMs, Math.max(0, claim.bytes - before.claim.bytes));
-  before.claim = claim;
+  before.meter.add(nowMs, Math.max(0, status.bytes - before.status.bytes));
+  before.status = status;
   before.heardMs = nowMs;
   return before;
 }
 
-/** The better claim first: a complete one, then the most bytes, then one that fetches, then the lowest ID. */
-function compare(one: Claim, other: Claim): number {
-  const has = (phase: Claim['phase']) => Number(other.phase === phase) - Number(one.phase === phase);
+/** The better status first: a complete one, then the most bytes, then one that fetches, then the lowest ID. */
+function compare(one: FetchStatus, other: FetchStatus): number {
+  const has = (phase: FetchStatus['phase']) => Number(other.phase === phase) - Number(one.phase === phase);
   return has('complete') || other.bytes - one.bytes || has('fetching') || (one.id < other.id ? -1 : 1);
 }

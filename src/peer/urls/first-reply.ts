@@ -12,7 +12,7 @@ import { listedDigest } from './digests.ts';
 import { ACCEPT_TORRENT, Reply } from './reply.ts';
 import type { Retries } from './retries.ts';
 import { MESSAGE_BYTES, serverMessage } from './server-message.ts';
-import { type Address, namesIn, parseUrl } from './typed-url.ts';
+import { namesIn, parseUrl, type WebAddress } from './typed-url.ts';
 import { cannotFetch, UrlError } from './url-error.ts';
 import type { Web } from './web.ts';
 
@@ -26,7 +26,7 @@ const LONGEST_FETCH_MS = 10 * 60_000;
 const BENCODED = /^d[1-9]\d?:[a-z][ -~]{0,98}?(?:\d+:|[dl]\d|ll|i\d+e)/;
 const MARKUP = /^(?:\xef\xbb\xbf)?\s*(?:<\?xml[^>]*>\s*)?<(?:!doctype html|html|head)\b/i;
 
-export interface Asking {
+export interface ServerAsking {
   readonly web: Web;
   readonly retries: Retries;
   /** The requests end with it. */
@@ -36,12 +36,12 @@ export interface Asking {
 }
 
 /** Returns the reply of a server that has a file. @throws {UrlError} CANNOT_FETCH; the reason of the scope's signal */
-export function askForFile(address: Address, asking: Asking): Promise<Reply> {
+export function askForFile(address: WebAddress, asking: ServerAsking): Promise<Reply> {
   return ask(address, {}, asking, async (reply) => reply);
 }
 
 /** Returns a torrent file, or the reply that carries any other file. @throws as `askForFile` and `requireFile` */
-export function askForEither(address: Address, asking: Asking): Promise<Uint8Array | Reply> {
+export function askForEither(address: WebAddress, asking: ServerAsking): Promise<Uint8Array | Reply> {
   return ask(address, ACCEPT_TORRENT, asking, async (reply) => {
     if (!(await isTorrent(address, reply))) {
       await requireFile(address, reply);
@@ -56,12 +56,12 @@ export function askForEither(address: Address, asking: Asking): Promise<Uint8Arr
  * Without a digest, nothing else tells a login page or a refusal from the file.
  * @throws {UrlError} NOT_A_TORRENT {@link WebError}
  */
-export async function requireFile(address: Address, reply: Reply): Promise<void> {
+export async function requireFile(address: WebAddress, reply: Reply): Promise<void> {
   await refuseMessage(address, reply, false);
   await refusePage(address, reply);
 }
 
-async function refuseMessage(address: Address, reply: Reply, shouldBeTorrent: boolean): Promise<void> {
+async function refuseMessage(address: WebAddress, reply: Reply, shouldBeTorrent: boolean): Promise<void> {
   if ((reply.file.size ?? 0) >= MESSAGE_BYTES) return;
   const start = await startOf(reply);
   if (MARKUP.test(start) || BENCODED.test(start)) return;
@@ -69,7 +69,7 @@ async function refuseMessage(address: Address, reply: Reply, shouldBeTorrent: bo
   if (message !== undefined) throw noDownload(address.url, message, 'this reply');
 }
 
-async function refusePage({ url }: Address, reply: Reply): Promise<void> {
+async function refusePage({ url }: WebAddress, reply: Reply): Promise<void> {
   const { 'content-type': type = '', 'content-disposition': disposition = '' } = reply.headers;
   const name = namesIn(new URL(url)).at(-1) ?? '';
   if (/\.x?html?$/i.test(name) || /^attachment/i.test(disposition) || reply.file.sha256) return;
@@ -94,7 +94,7 @@ function noDownload(url: string, why: string, what: string): UrlError {
  * @param text the digest, or the path or URL of a list
  * @throws {UrlError} BAD_DIGEST; as `askForFile`
  */
-export async function findDigest(text: string, file: Address, asking: Asking): Promise<string> {
+export async function findDigest(text: string, file: WebAddress, asking: ServerAsking): Promise<string> {
   const digest = typedDigest(text);
   if (digest) return digest;
   const fileUrl = new URL(file.url);
@@ -118,9 +118,9 @@ async function readList(path: string): Promise<string> {
 }
 
 async function ask<Result>(
-  address: Address,
+  address: WebAddress,
   headers: Record<string, string>,
-  { web, retries, scope, onData }: Asking,
+  { web, retries, scope, onData }: ServerAsking,
   use: (reply: Reply) => Promise<Result>,
 ): Promise<Result> {
   const once = async () => {
@@ -140,7 +140,7 @@ async function ask<Result>(
   });
 }
 
-async function isTorrent({ url }: Address, reply: Reply): Promise<boolean> {
+async function isTorrent({ url }: WebAddress, reply: Reply): Promise<boolean> {
   const { 'content-type': type = '', 'content-disposition': disposition = '' } = reply.headers;
   if (/\.torrent$/i.test(new URL(url).pathname) || /\.torrent"?\s*(?:;|$)/i.test(disposition)) return true;
   return /^application\/x-bittorrent/i.test(type) || BENCODED.test(await startOf(reply));

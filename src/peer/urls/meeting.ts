@@ -6,8 +6,8 @@ import type { MemberLink } from '../discovery/members/member-link.ts';
 import { ID_BYTES } from '../discovery/members/member-messages.ts';
 import { MemberSearch, type MemberSources } from '../discovery/members/member-search.ts';
 import { Members, type SwarmHost } from '../discovery/members/members.ts';
-import { CLAIMS_FORMAT, type Claim, type ClaimMessage, MAX_PASSED_ON, type Phase } from './claims.ts';
 import type { Election } from './election.ts';
+import { type FetchStatus, MAX_PASSED_ON, type Phase, STATUS_FORMAT, type StatusMessage } from './fetch-status.ts';
 
 /** News waits at most this long at each member. */
 const TICK_MS = 100;
@@ -28,19 +28,19 @@ export interface Seeker {
 }
 
 /**
- * One member's part in the swarm of a file. It tells its neighbours its own claim, and the best ones that it has heard.
+ * One member's part in the swarm of a file. It tells its neighbours its own status, and the best ones that it has heard.
  * A member that has the file keeps links only to those that lack it, and has no timer without them.
  */
-export class Meeting {
-  readonly members: Members<ClaimMessage>;
+export class UrlMeeting {
+  readonly members: Members<StatusMessage>;
   readonly #host: MeetingHost;
   readonly #scope: Scope;
   readonly #search: MemberSearch;
   readonly #searchDelay = new Backoff(SEARCHES);
   /** Undefined once it has the file. */
   #seeker: Seeker | undefined;
-  #own: Claim;
-  #best: readonly Claim[] = [];
+  #own: FetchStatus;
+  #best: readonly FetchStatus[] = [];
   #beatAtMs = 0;
   #searchAtMs: number;
   #timer: Timer | undefined;
@@ -52,14 +52,14 @@ export class Meeting {
     const id = scope.random.bytes(ID_BYTES).toString('hex');
     const own = { id, name: host.machine, beat: 0 };
     this.#seeker = 'election' in role ? role : undefined;
-    this.#own = 'election' in role ? { ...own, phase: 'waiting', bytes: role.bytes() } : { ...own, ...claimOf(role) };
+    this.#own = 'election' in role ? { ...own, phase: 'waiting', bytes: role.bytes() } : { ...own, ...statusOf(role) };
     this.#searchAtMs = scope.clock.now() + this.#searchDelay.next();
     const events = {
-      opened: (member: MemberLink<ClaimMessage>) => this.#greet(member),
-      heard: (member: MemberLink<ClaimMessage>, message: ClaimMessage) => this.#hear(member, message),
+      opened: (member: MemberLink<StatusMessage>) => this.#greet(member),
+      heard: (member: MemberLink<StatusMessage>, message: StatusMessage) => this.#hear(member, message),
       closed: () => {},
     };
-    this.members = new Members(infoHash, CLAIMS_FORMAT, host, events, scope);
+    this.members = new Members(infoHash, STATUS_FORMAT, host, events, scope);
     this.#search = new MemberSearch(this, host, host, this.#seeker !== undefined);
     this.#search.joinCluster();
     scope.signal.addEventListener('abort', () => this.#search.close());
@@ -67,7 +67,7 @@ export class Meeting {
   }
 
   /** As the neighbours have last been told. */
-  get own(): Claim {
+  get own(): FetchStatus {
     return this.#own;
   }
 
@@ -91,14 +91,14 @@ export class Meeting {
 
   /** @param sha1 for `copying` */
   setPhase(phase: Exclude<Phase, 'complete'>, sha1?: string): void {
-    if (phase !== this.#own.phase) this.#claim({ phase, sha1 });
+    if (phase !== this.#own.phase) this.#announce({ phase, sha1 });
   }
 
   /** Call this once the torrent is shared. */
   hold(held: Held): void {
     this.#seeker = undefined;
     this.#best = [];
-    this.#claim(claimOf(held));
+    this.#announce(statusOf(held));
     this.#search.setLeecher(false);
   }
 
@@ -108,23 +108,23 @@ export class Meeting {
     this.members.moved();
   }
 
-  #claim(changes: Partial<Claim>): void {
+  #announce(changes: Partial<FetchStatus>): void {
     const bytes = this.#seeker?.bytes() ?? this.#own.bytes;
     this.#own = { ...this.#own, bytes, ...changes, beat: this.#own.beat + 1 };
     this.#beatAtMs = this.#scope.clock.now() + BEAT_MS;
     this.#tellAll();
   }
 
-  #greet(member: MemberLink<ClaimMessage>): void {
+  #greet(member: MemberLink<StatusMessage>): void {
     this.#startTicking();
     this.#tell(member);
   }
 
-  #hear(member: MemberLink<ClaimMessage>, { state }: ClaimMessage): void {
+  #hear(member: MemberLink<StatusMessage>, { state }: StatusMessage): void {
     if (!state) return;
     if (!this.#seeker && state.own.phase === 'complete') member.close('both have the file');
-    for (const claim of [state.own, ...state.best]) {
-      if (claim.id !== this.#own.id) this.#seeker?.election.hear(claim, this.#scope.clock.now());
+    for (const status of [state.own, ...state.best]) {
+      if (status.id !== this.#own.id) this.#seeker?.election.hear(status, this.#scope.clock.now());
     }
   }
 
@@ -135,7 +135,7 @@ export class Meeting {
   #tick(nowMs: number): void {
     if (this.#seeker) this.#seek(this.#seeker, nowMs);
     else for (const member of this.members.all) member.tick(nowMs);
-    if (nowMs >= this.#beatAtMs) this.#claim({});
+    if (nowMs >= this.#beatAtMs) this.#announce({});
     if (this.#seeker || this.members.all.size > 0) return;
     this.#timer?.cancel();
     this.#timer = undefined;
@@ -144,7 +144,7 @@ export class Meeting {
   #seek({ election }: Seeker, nowMs: number): void {
     this.members.tick(nowMs);
     const best = election.ranking(nowMs).slice(0, MAX_PASSED_ON);
-    const isNews = best.length !== this.#best.length || best.some((claim, index) => claim !== this.#best[index]);
+    const isNews = best.length !== this.#best.length || best.some((status, index) => status !== this.#best[index]);
     this.#best = best;
     if (isNews) this.#tellAll();
     if (nowMs < this.#searchAtMs || (!this.isPublisher && this.members.count > 0)) return;
@@ -157,7 +157,7 @@ export class Meeting {
     for (const member of this.members.all) this.#tell(member);
   }
 
-  #tell(member: MemberLink<ClaimMessage>): void {
+  #tell(member: MemberLink<StatusMessage>): void {
     const isAlone = this.#seeker !== undefined && this.members.count === 0;
     member.tell({ port: this.#host.port, isAlone, beats: true, own: this.#own, best: this.#best });
   }
@@ -169,6 +169,6 @@ export interface Held {
   readonly size: number;
 }
 
-function claimOf({ sha1, size }: Held): Pick<Claim, 'phase' | 'bytes' | 'sha1'> {
+function statusOf({ sha1, size }: Held): Pick<FetchStatus, 'phase' | 'bytes' | 'sha1'> {
   return { phase: 'complete', bytes: size, sha1 };
 }

@@ -7,12 +7,12 @@ import { hiddenInfoHash } from '../base/encryption/mse-keys.ts';
 import type { PeerLink, PeerLinkEvents } from '../base/transport/peer-transport.ts';
 import type { OtherSwarms } from '../content/download-manager.ts';
 import { swarmHost } from '../discovery/members/members.ts';
-import { type Held, Meeting, type MeetingHost, type Seeker } from './meeting.ts';
+import { type Held, type MeetingHost, type Seeker, UrlMeeting } from './meeting.ts';
 
 /** Connections that others have opened, for all files together. */
 const MAX_INCOMING = boundByDescriptors(200, 1 / 10);
 
-export type MeetingsOptions = Omit<MeetingHost, 'incoming' | 'admit'>;
+export type UrlMeetingsOptions = Omit<MeetingHost, 'incoming' | 'admit'>;
 
 /** Returns the info-hash of the swarm in which the machines that want a file meet. It does not reveal the digest. */
 export function swarmOf(sha256: string): string {
@@ -20,13 +20,13 @@ export function swarmOf(sha256: string): string {
 }
 
 /** The swarms of the files that this peer wants or has. */
-export class Meetings implements OtherSwarms {
+export class UrlMeetings implements OtherSwarms {
   readonly #host: MeetingHost;
   /** By their info-hashes, plain and hidden. */
-  readonly #plain = new Map<string, Meeting>();
-  readonly #hidden = new Map<string, Meeting>();
+  readonly #plain = new Map<string, UrlMeeting>();
+  readonly #hidden = new Map<string, UrlMeeting>();
 
-  constructor(options: MeetingsOptions) {
+  constructor(options: UrlMeetingsOptions) {
     const host = swarmHost({ ...options, admit: (endpoint) => options.neighbours?.admit(endpoint) }, MAX_INCOMING);
     this.#host = { ...options, ...host };
   }
@@ -35,12 +35,12 @@ export class Meetings implements OtherSwarms {
    * @param scope the membership ends with it
    * @returns undefined if another download of this peer has the same digest. A peer is a member only once
    */
-  join(sha256: string, role: Seeker | Held, scope: Scope): Meeting | undefined {
+  join(sha256: string, role: Seeker | Held, scope: Scope): UrlMeeting | undefined {
     const id = swarmOf(sha256);
     if (this.#plain.has(id) || scope.isClosed) return undefined;
     const infoHash = parseInfoHash(id);
     const hidden = formatInfoHash(hiddenInfoHash(infoHash));
-    const meeting = new Meeting(infoHash, this.#host, role, scope);
+    const meeting = new UrlMeeting(infoHash, this.#host, role, scope);
     this.#plain.set(id, meeting);
     this.#hidden.set(hidden, meeting);
     scope.signal.addEventListener('abort', () => {

@@ -15,7 +15,7 @@ import type { Place } from '../disk/work-folders/place.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { type Election, SILENCE_MS } from './election.ts';
 import { FileHashes, type HashedFile, torrentNameOf } from './file-hashes.ts';
-import type { Meeting } from './meeting.ts';
+import type { UrlMeeting } from './meeting.ts';
 import type { UrlParts } from './url-job.ts';
 import type { UrlProgress } from './url-progress.ts';
 import { isWorkFolder } from './work-folder.ts';
@@ -38,7 +38,7 @@ export interface CopyOptions {
   /** Of the entry that the copy is for. */
   readonly place: Place;
   readonly peers: readonly PeerEndpoint[];
-  readonly meeting: Meeting;
+  readonly meeting: UrlMeeting;
   readonly election: Election;
   readonly progress: UrlProgress;
 }
@@ -119,7 +119,7 @@ async function arrives(content: PeerContent, { manager }: UrlParts, options: Cop
     const isOwnWork = state === 'checking' || download?.picker.isDone;
     const step = Math.min(COPY_PACE.bytes, manager.rates.download);
     if (isOwnWork || received - mark.bytes >= step) mark = { bytes: received, atMs: nowMs };
-    const isClaimed = election.ranking(nowMs).some((claim) => claim.sha1 === sha1);
+    const isClaimed = election.ranking(nowMs).some((status) => status.sha1 === sha1);
     if (nowMs - mark.atMs >= (isClaimed ? COPY_PACE.withinMs : SILENCE_MS)) return false;
   }
 }

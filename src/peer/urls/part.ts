@@ -4,13 +4,13 @@ import { replaceFile } from '../../runtime/files/replace-file.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { thisMachine } from '../disk/machine-lock.ts';
 import { FileHashes, type HashedFile } from './file-hashes.ts';
-import type { ServedFile } from './reply.ts';
+import type { ServerFile } from './reply.ts';
 
 const FORMAT = 1;
 const CHECKPOINT_MS = 2_000;
 
 /** Which file of which server the bytes are from. `sha256` is the expected digest, whoever has stated it. */
-export interface PartVersion extends ServedFile {
+export interface PartVersion extends ServerFile {
   /** See `sourceOf`. */
   readonly source: string;
 }

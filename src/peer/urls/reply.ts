@@ -5,7 +5,7 @@ import { untilAborted } from '../../runtime/until-aborted.ts';
 import { retryAfterMs, statedRange } from '../swarm/web/range-reply.ts';
 import { statusError, WebError } from '../swarm/web/web-error.ts';
 import { statedDigest } from './digests.ts';
-import type { Address } from './typed-url.ts';
+import type { WebAddress } from './typed-url.ts';
 import type { Web, WebReply } from './web.ts';
 
 /** The server may be silent this long while we wait for it. */
@@ -14,7 +14,7 @@ export const SILENCE_MS = 30_000;
 export const ACCEPT_TORRENT = { accept: 'application/x-bittorrent, */*;q=0.1' };
 
 /** What a server says about the version of a file. */
-export interface ServedFile {
+export interface ServerFile {
   /** Bytes. */
   readonly size: number | undefined;
   /** For `If-Range`. It changes with the file. */
@@ -27,7 +27,7 @@ export class Reply {
   /** 200, or for a range also 206 or 416. */
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
-  readonly file: ServedFile;
+  readonly file: ServerFile;
   /** Is called whenever bytes arrive. */
   onData: (() => void) | undefined;
   readonly #chunks: AsyncIterator<Uint8Array>;
@@ -36,7 +36,7 @@ export class Reply {
   #unread: Uint8Array | undefined;
 
   /** @param parent the reply ends with it, or with `close` */
-  static async open(web: Web, address: Address, headers: Record<string, string>, parent: Scope): Promise<Reply> {
+  static async open(web: Web, address: WebAddress, headers: Record<string, string>, parent: Scope): Promise<Reply> {
     const scope = parent.child();
     try {
       const asked = web(address, { accept: '*/*', 'accept-encoding': 'identity', ...headers }, scope.signal);

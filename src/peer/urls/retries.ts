@@ -8,7 +8,7 @@ const HOUR_MS = 3_600_000;
 const ALWAYS = Number.POSITIVE_INFINITY;
 
 /** How often to ask again without progress, for each kind of failure. */
-export interface Patience {
+export interface RetryLimits {
   readonly busy: number;
   readonly unreachable: number;
   readonly broken: number;
@@ -17,20 +17,20 @@ export interface Patience {
 }
 
 /** A mistyped URL must fail immediately. */
-export const FIRST_REQUEST: Patience = { busy: 5, unreachable: 0, broken: 0, askedMs: HOUR_MS };
-export const ATTENDED: Patience = { busy: 8, unreachable: 6, broken: 3, askedMs: HOUR_MS };
+export const FIRST_REQUEST: RetryLimits = { busy: 5, unreachable: 0, broken: 0, askedMs: HOUR_MS };
+export const ATTENDED: RetryLimits = { busy: 8, unreachable: 6, broken: 3, askedMs: HOUR_MS };
 /** A background peer outlasts a night without a network. A server that always breaks off would fill the uplink. */
-export const UNATTENDED: Patience = { busy: ALWAYS, unreachable: ALWAYS, broken: 3, askedMs: ALWAYS };
+export const UNATTENDED: RetryLimits = { busy: ALWAYS, unreachable: ALWAYS, broken: 3, askedMs: ALWAYS };
 
 /** Waits between the requests to a server that fails. */
 export class Retries {
-  readonly #patience: Patience;
+  readonly #patience: RetryLimits;
   readonly #onWait: (message: string) => void;
   #used = { busy: 0, unreachable: 0, broken: 0, askedMs: 0 };
   /** The server has asked to be left alone until then. */
   #notBeforeMs = 0;
 
-  constructor(patience: Patience, onWait: (message: string) => void) {
+  constructor(patience: RetryLimits, onWait: (message: string) => void) {
     this.#patience = patience;
     this.#onWait = onWait;
   }

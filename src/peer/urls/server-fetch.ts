@@ -12,7 +12,7 @@ import { isCompressed, requireFile } from './first-reply.ts';
 import { isSameVersion, type Part, type PartVersion } from './part.ts';
 import { Reply } from './reply.ts';
 import type { Retries } from './retries.ts';
-import { type Address, sourceOf } from './typed-url.ts';
+import { sourceOf, type WebAddress } from './typed-url.ts';
 import { cannotFetch, UrlError } from './url-error.ts';
 import type { Web } from './web.ts';
 
@@ -21,7 +21,7 @@ const LONGEST_PAUSE_MS = 250;
 
 export interface ServerFetchOptions {
   readonly web: Web;
-  readonly address: Address;
+  readonly address: WebAddress;
   /** The user's digest. It takes precedence over the server's. */
   readonly sha256: string | undefined;
   readonly retries: Retries;
@@ -31,7 +31,7 @@ export interface ServerFetchOptions {
 }
 
 /** Returns the version that a reply carries. */
-export function versionIn({ file }: Reply, address: Address, sha256: string | undefined): PartVersion {
+export function versionIn({ file }: Reply, address: WebAddress, sha256: string | undefined): PartVersion {
   return { ...file, source: sourceOf(address), sha256: sha256 ?? file.sha256 };
 }
 

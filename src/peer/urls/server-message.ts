@@ -2,8 +2,8 @@
 
 import type { IncomingHttpHeaders } from 'node:http';
 import { visibleText } from '../../runtime/text/visible-text.ts';
-import type { ServedFile } from './reply.ts';
-import { type Address, namesIn } from './typed-url.ts';
+import type { ServerFile } from './reply.ts';
+import { namesIn, type WebAddress } from './typed-url.ts';
 
 /** A reply of this many bytes is more than a few words. */
 export const MESSAGE_BYTES = 512;
@@ -17,7 +17,7 @@ const NO_MESSAGE = /^#!|[^\t\n\r -~\x80-\xff]/;
 
 export interface ShortReply {
   readonly headers: IncomingHttpHeaders;
-  readonly file: ServedFile;
+  readonly file: ServerFile;
   /** The first MESSAGE_BYTES bytes, one for each character. */
   readonly start: string;
   /** True if its name or type says that it is a torrent. */
@@ -25,7 +25,7 @@ export interface ShortReply {
 }
 
 /** Returns what the server says instead of sending a file, as a part of a sentence; undefined if it may be a file. */
-export function serverMessage(address: Address, reply: ShortReply): string | undefined {
+export function serverMessage(address: WebAddress, reply: ShortReply): string | undefined {
   const { start } = reply;
   if (start.length >= MESSAGE_BYTES || NO_MESSAGE.test(start)) return undefined;
   if (!reply.shouldBeTorrent && mayBeFile(new URL(address.url), reply)) return undefined;
@@ -45,7 +45,7 @@ function mayBeFile(url: URL, { headers, file, start }: ShortReply): boolean {
 }
 
 /** A server may repeat them in its message. */
-function secretsOf({ url, headers }: Address): string[] {
+function secretsOf({ url, headers }: WebAddress): string[] {
   const { searchParams, password } = new URL(url);
   const words = Object.values(headers).flatMap((value) => value.split(/[ ;=]/));
   return [...searchParams.values(), password, ...words].filter(({ length }) => length >= SECRET_LENGTH);

@@ -9,7 +9,7 @@ import type { FileState } from '../disk/file-layer.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { listStates } from '../store/ownership/state-list.ts';
 import { torrentNameOf } from './file-hashes.ts';
-import type { Meeting } from './meeting.ts';
+import type { UrlMeeting } from './meeting.ts';
 import type { UrlJob, UrlParts, UrlPlace } from './url-job.ts';
 
 /** Limits of the stay for those that wait. Each ends it. */
@@ -93,12 +93,12 @@ export async function shareFile(parts: UrlParts, file: FileToShare, scope: Scope
 }
 
 /** Returns how many connected machines lack the file. */
-export function waitingFor(content: PeerContent, meeting: Meeting | undefined): number {
+export function waitingFor(content: PeerContent, meeting: UrlMeeting | undefined): number {
   return Math.max(meeting?.lacking ?? 0, content.download?.connections.leechers ?? 0);
 }
 
 /** Resolves when the machines that wait have the file, or at a limit of `STAY`. @throws the reason of a signal */
-export async function stayForWaiting(content: PeerContent, meeting: Meeting | undefined, signal: AbortSignal) {
+export async function stayForWaiting(content: PeerContent, meeting: UrlMeeting | undefined, signal: AbortSignal) {
   const { scope } = content;
   const startMs = scope.clock.now();
   const endMs = startMs + STAY.leastMs + (1_000 * content.size!) / STAY.bytesPerSecond;

@@ -19,7 +19,7 @@ const OWN_HEADERS = new Set([
 ]);
 
 /** What to ask a web server for. It may hold secrets. */
-export interface Address {
+export interface WebAddress {
   readonly url: string;
   /** By their names in lower case. */
   readonly headers: Readonly<Record<string, string>>;
@@ -41,7 +41,7 @@ export function parseUrl(text: string): URL {
 }
 
 /** @throws {UrlError} BAD_REQUEST */
-export function checkedHeaders(headers: Address['headers'] = {}): Address['headers'] {
+export function checkedHeaders(headers: WebAddress['headers'] = {}): WebAddress['headers'] {
   const entries = Object.entries(headers).map(([typed, value]) => {
     const name = typed.toLowerCase();
     // What is no name may be a secret that lacks its name.
@@ -54,13 +54,13 @@ export function checkedHeaders(headers: Address['headers'] = {}): Address['heade
 }
 
 /** Returns whether the request may carry a permission that the neighbours lack. */
-export function isPrivate({ url, headers }: Address): boolean {
+export function isPrivate({ url, headers }: WebAddress): boolean {
   const { search, username, password } = new URL(url);
   return search + username + password !== '' || Object.keys(headers).length > 0;
 }
 
 /** Tells one request from another without its secrets. Headers and the password do not count, because they expire. */
-export function sourceOf(address: Address): string {
+export function sourceOf(address: WebAddress): string {
   const url = new URL(address.url);
   url.password = '';
   return hash('sha256', url.href);

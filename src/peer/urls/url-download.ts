@@ -9,12 +9,12 @@ import type { PeerContent } from '../content/peer-content.ts';
 import { fileError } from '../disk/disk-errors.ts';
 import { isSameState } from '../disk/file-layer.ts';
 import { orNothing } from '../disk/system-errors.ts';
-import type { Held, Meeting, Seeker } from './meeting.ts';
+import type { Held, Seeker, UrlMeeting } from './meeting.ts';
 import type { Reply } from './reply.ts';
 import { mayShare, stayForWaiting, waitingFor, withdrawFile } from './shared-file.ts';
 import type { UrlJob, UrlParts, VerifiedFile } from './url-job.ts';
 import { UrlProgress } from './url-progress.ts';
-import { type RunOptions, SMALL_FILE_BYTES, UrlRun } from './url-run.ts';
+import { SMALL_FILE_BYTES, UrlRun, type UrlRunOptions } from './url-run.ts';
 import { deleteWorkFolder, fileStateAt } from './work-folder.ts';
 
 /** A stall is no event of its own, so listeners look for one this often. */
@@ -51,7 +51,7 @@ export class UrlDownload {
   #progress: UrlProgress;
   /** Owns the run, while there is one. */
   #runScope: Scope | undefined;
-  #membership: { readonly sha256: string; readonly meeting: Meeting; readonly scope: Scope } | undefined;
+  #membership: { readonly sha256: string; readonly meeting: UrlMeeting; readonly scope: Scope } | undefined;
 
   /** It is paused, or else complete if the job has no request. */
   constructor(id: string, job: UrlJob, parts: UrlParts, owner: UrlDownloadOwner) {
@@ -161,7 +161,7 @@ export class UrlDownload {
     });
   }
 
-  /** Call this when its content has changed. It claims the file only while that is whole and shared. */
+  /** Call this when its content has changed. It announces the file only while that is whole and shared. */
   followContent(): void {
     if (this.#state.name !== 'complete') return;
     const { sha256, size } = this.#state.file;
@@ -207,7 +207,7 @@ export class UrlDownload {
     this.#state = { name: 'running' };
     scope.signal.addEventListener('abort', begun);
     scope.every(TELL_MS, () => this.#owner.changed(this));
-    const options: RunOptions = {
+    const options: UrlRunOptions = {
       job: this.#job,
       request,
       overwrite,
@@ -263,7 +263,7 @@ export class UrlDownload {
     this.#job = job;
   }
 
-  #join(sha256: string, role: Seeker | Held): Meeting | undefined {
+  #join(sha256: string, role: Seeker | Held): UrlMeeting | undefined {
     const scope = this.#parts.scope.child();
     const meeting = this.#parts.meetings.join(sha256, role, scope);
     if (meeting) this.#membership = { sha256, meeting, scope };

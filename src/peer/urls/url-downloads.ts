@@ -12,11 +12,11 @@ import { openFolder } from '../disk/download-folder.ts';
 import { unlikeWorkFolder } from '../disk/tree/own-names.ts';
 import { notLikePart } from '../store/part-names.ts';
 import { shownUrl } from '../swarm/web/web-error.ts';
-import { type Asking, askForEither, askForFile, findDigest } from './first-reply.ts';
+import { askForEither, askForFile, findDigest, type ServerAsking } from './first-reply.ts';
 import { Reply } from './reply.ts';
 import { FIRST_REQUEST, Retries } from './retries.ts';
 import { mayShare, withdrawFile } from './shared-file.ts';
-import { type Address, checkedHeaders, fileNameOf, isPrivate, parseUrl } from './typed-url.ts';
+import { checkedHeaders, fileNameOf, isPrivate, parseUrl, type WebAddress } from './typed-url.ts';
 import { UrlDownload, type UrlDownloadOwner } from './url-download.ts';
 import { UrlError } from './url-error.ts';
 import type { UrlJob, UrlParts, UrlPlace, UrlRequest } from './url-job.ts';
@@ -25,10 +25,10 @@ import { isWorkFolder } from './work-folder.ts';
 const ID_BYTES = 20;
 
 export interface AskOptions {
-  readonly headers?: Address['headers'] | undefined;
+  readonly headers?: WebAddress['headers'] | undefined;
   /** A digest, or the path or URL of a list. With it, the URL is never taken for a torrent. */
   readonly sha256?: string | undefined;
-  /** See `Address`. */
+  /** See `WebAddress`. */
   readonly isConfined?: boolean | undefined;
   /** How long the caller waits for a server that sends `Retry-After`. */
   readonly patienceMs?: number | undefined;
@@ -44,7 +44,7 @@ export interface AskedFile extends Pick<UrlRequest, 'address' | 'sha256'> {
   readonly reply: Reply;
 }
 
-export interface AddOptions {
+export interface UrlAddOptions {
   /** An absolute path. */
   readonly folder: string;
   readonly saveAs?: string | undefined;
@@ -143,7 +143,7 @@ export class UrlDownloads {
    * Starts the download of a file. A new request takes the place of a stopped or finished one for the same path.
    * @throws {UrlError} IN_USE {@link WantedError} BAD_NAME {@link FileError} {@link StoreError}
    */
-  async add({ address, sha256, reply }: AskedFile, options: AddOptions): Promise<UrlDownload> {
+  async add({ address, sha256, reply }: AskedFile, options: UrlAddOptions): Promise<UrlDownload> {
     const { folder, saveAs, peers = [], share, overwrite, paused: isPaused, isUnattended = false } = options;
     const { scope } = this.#parts;
     try {
@@ -163,7 +163,7 @@ export class UrlDownloads {
   }
 
   /** Starts a stopped download again, in another place if one is given. @throws as `add` */
-  async resume(download: UrlDownload, { overwrite, folder, saveAs }: Partial<AddOptions>): Promise<void> {
+  async resume(download: UrlDownload, { overwrite, folder, saveAs }: Partial<UrlAddOptions>): Promise<void> {
     const { job } = download;
     if (!job.request) return;
     if (folder === undefined && saveAs === undefined) return await download.start({ overwrite });
@@ -245,9 +245,9 @@ export class UrlDownloads {
 }
 
 async function askServer(
-  address: Address,
+  address: WebAddress,
   digest: string | undefined,
-  asking: Asking,
+  asking: ServerAsking,
 ): Promise<Uint8Array | AskedFile> {
   if (digest !== undefined) {
     const sha256 = await findDigest(digest, address, asking);

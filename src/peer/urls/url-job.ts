@@ -4,14 +4,14 @@ import type { ContentList } from '../content/content-list.ts';
 import type { DownloadManager } from '../content/download-manager.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { FileState } from '../disk/file-layer.ts';
-import type { Meetings } from './meetings.ts';
+import type { UrlMeetings } from './meetings.ts';
 import type { PartVersion } from './part.ts';
-import type { Address } from './typed-url.ts';
+import type { WebAddress } from './typed-url.ts';
 import type { Web } from './web.ts';
 
 /** What the user has asked for. It may hold secrets. */
 export interface UrlRequest {
-  readonly address: Address;
+  readonly address: WebAddress;
   /** The user's digest. */
   readonly sha256: string | undefined;
   /** Whether neighbours may learn of the file. */
@@ -82,6 +82,6 @@ export interface UrlParts {
   readonly manager: DownloadManager;
   readonly contents: ContentList;
   readonly entries: UrlEntries;
-  readonly meetings: Meetings;
+  readonly meetings: UrlMeetings;
   readonly web: Web;
 }

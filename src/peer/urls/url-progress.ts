@@ -1,6 +1,6 @@
 import type { Clock } from '../../runtime/clock.ts';
 import { SpeedMeter } from '../swarm/exchange/speed-meter.ts';
-import type { Claim } from './claims.ts';
+import type { FetchStatus } from './fetch-status.ts';
 
 const MAX_NOTES = 10;
 
@@ -24,7 +24,7 @@ export class UrlProgress {
   /** Connected while it copies. */
   peers = 0;
   /** The machine that it waits for. */
-  fetcher: Pick<Claim, 'name' | 'bytes'> | undefined;
+  fetcher: Pick<FetchStatus, 'name' | 'bytes'> | undefined;
   /** What the user should know. The list only grows. */
   readonly notes: string[] = [];
   /** From the server and from neighbours. */
@@ -53,7 +53,7 @@ export class UrlProgress {
     this.bytesDone = bytesDone;
   }
 
-  waitFor(leader: Claim | undefined): void {
+  waitFor(leader: FetchStatus | undefined): void {
     const fetcher = leader?.phase === 'fetching' ? leader : undefined;
     if (fetcher && fetcher.bytes > (this.fetcher?.bytes ?? 0)) this.#advance();
     this.fetcher = fetcher && { name: fetcher.name, bytes: fetcher.bytes };

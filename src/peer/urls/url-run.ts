@@ -6,7 +6,7 @@ import { type FileState, isSameState } from '../disk/file-layer.ts';
 import { Election } from './election.ts';
 import { FileHashes, type HashedFile } from './file-hashes.ts';
 import { askForFile } from './first-reply.ts';
-import type { Meeting, Seeker } from './meeting.ts';
+import type { Seeker, UrlMeeting } from './meeting.ts';
 import { hasCopy } from './neighbour-copy.ts';
 import { fetchAlone, fetchTogether, type Obtained } from './obtain.ts';
 import { isSameVersion, Part, type PartVersion } from './part.ts';
@@ -16,19 +16,19 @@ import { ServerFetch, versionIn } from './server-fetch.ts';
 import { ELSEWHERE, forgetContent, isAt, sha1Of, shareFile } from './shared-file.ts';
 import type { UrlJob, UrlParts, UrlRequest, VerifiedFile } from './url-job.ts';
 import type { UrlProgress } from './url-progress.ts';
-import { deleteWorkFolder, fileStateAt, inTheWay, WorkFolder } from './work-folder.ts';
+import { deleteWorkFolder, fileStateAt, inTheWay, UrlWorkFolder } from './work-folder.ts';
 
 /** A file of this size has nearly arrived with the first reply, so no machine waits for another. */
 export const SMALL_FILE_BYTES = 256 * 1024;
 
-export interface RunOptions {
+export interface UrlRunOptions {
   readonly job: UrlJob;
   readonly request: UrlRequest;
   /** Allows replacing the file that has the name now. */
   readonly overwrite: boolean;
   readonly progress: UrlProgress;
   /** Enters the swarm of the file, which the download may keep after the run. */
-  meet(sha256: string, seeker: Seeker): Meeting | undefined;
+  meet(sha256: string, seeker: Seeker): UrlMeeting | undefined;
   /** Stores what is known of the file. Its content is not listed by itself from then on. */
   record(file: VerifiedFile): Promise<void>;
   /** Is called once nothing is found to be in the way. */
@@ -45,12 +45,12 @@ export class UrlRun {
   /** Whether the bytes have come from the server, so that others may be waiting for them. */
   isFetcher = false;
   readonly #parts: UrlParts;
-  readonly #options: RunOptions;
+  readonly #options: UrlRunOptions;
   readonly #scope: Scope;
   readonly #path: string;
   readonly #retries: Retries;
 
-  constructor(parts: UrlParts, options: RunOptions, scope: Scope) {
+  constructor(parts: UrlParts, options: UrlRunOptions, scope: Scope) {
     this.#parts = parts;
     this.#options = options;
     this.#scope = scope;
@@ -127,7 +127,7 @@ export class UrlRun {
   async #download(reply: Reply, version: PartVersion, replaced: FileState | undefined): Promise<NamedFile> {
     const { job, request, progress } = this.#options;
     openFolder(job.folder, true);
-    const folder = new WorkFolder(this.#path);
+    const folder = new UrlWorkFolder(this.#path);
     const part = new Part(folder.path, version, request.isShared, this.#scope);
     let isWorthKeeping = true;
     try {
@@ -153,7 +153,7 @@ export class UrlRun {
     }
   }
 
-  #obtain(part: Part, reply: Reply, folder: WorkFolder): Promise<Obtained> {
+  #obtain(part: Part, reply: Reply, folder: UrlWorkFolder): Promise<Obtained> {
     const { request, progress } = this.#options;
     const { manager, web } = this.#parts;
     const scope = this.#scope;

@@ -8,7 +8,7 @@ import { type HttpTarget, httpRequest, literalAddressOf, type Route } from '../.
 import { isSocks, proxyFor, routeThrough } from '../../net/http/proxy.ts';
 import { checkAddresses, MAX_REDIRECTS } from '../swarm/web/web-client.ts';
 import { asWebError, WebError } from '../swarm/web/web-error.ts';
-import type { Address } from './typed-url.ts';
+import type { WebAddress } from './typed-url.ts';
 
 export interface WebReply {
   readonly status: number;
@@ -27,7 +27,7 @@ export interface WebReply {
  * @param signal ends the request and the body. The caller always aborts it in the end
  * @throws {WebError} or the signal's reason
  */
-export type Web = (address: Address, headers: Record<string, string>, signal: AbortSignal) => Promise<WebReply>;
+export type Web = (address: WebAddress, headers: Record<string, string>, signal: AbortSignal) => Promise<WebReply>;
 
 type Variables = Parameters<typeof proxyFor>[1];
 
@@ -47,7 +47,7 @@ export function realWeb(variables: Variables = process.env): Web {
 }
 
 async function ask(
-  address: Address,
+  address: WebAddress,
   headers: Record<string, string>,
   signal: AbortSignal,
   proxyOf: (url: URL) => URL | undefined,
@@ -80,7 +80,7 @@ async function ask(
 }
 
 /** As a header, the password of a URL follows the same redirects as other credentials. */
-function withoutLogin(address: Address): { url: URL; credentials: Address['headers'] } {
+function withoutLogin(address: WebAddress): { url: URL; credentials: WebAddress['headers'] } {
   const url = new URL(address.url);
   if (url.username + url.password === '') return { url, credentials: address.headers };
   const login = Buffer.from(decodeLeniently(`${url.username}:${url.password}`));

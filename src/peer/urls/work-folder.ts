@@ -18,7 +18,7 @@ const TAG_DIGITS = 8;
  * Holds all that is unfinished of one file, beside its final place. Its lock keeps other commands away from that path.
  * Methods throw `FileError`, or the system's error.
  */
-export class WorkFolder {
+export class UrlWorkFolder {
   readonly path: string;
   readonly #target: string;
   readonly #lock: { release(): void };
@@ -71,9 +71,9 @@ export class WorkFolder {
   }
 }
 
-/** Deletes what an unfinished download has left. @throws as `WorkFolder` */
+/** Deletes what an unfinished download has left. @throws as `UrlWorkFolder` */
 export async function deleteWorkFolder(target: string): Promise<void> {
-  if (lstatSync(workFolderOf(target), { throwIfNoEntry: false })) await new WorkFolder(target).delete();
+  if (lstatSync(workFolderOf(target), { throwIfNoEntry: false })) await new UrlWorkFolder(target).delete();
 }
 
 /** Its name is that of a part, so it is never shared. */

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
 import { findPeer, type RunningPeer } from '../../../api/peer/client/find-peer.ts';
 import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
-import { claimMachineFolder, lastingFolder, peerFolder } from '../../../peer/control/peer-folder.ts';
+import { lastingFolder, peerFolder, reserveMachineFolder } from '../../../peer/control/peer-folder.ts';
 import { makeFolder } from '../../../runtime/files/make-folder.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { CommandError } from '../../command-error.ts';
@@ -116,7 +116,7 @@ async function startPeer(
   view: TransferView,
 ): Promise<BackgroundPeer> {
   const { data, keyFile, withoutKey } = options;
-  const notice = claimMachineFolder(data);
+  const notice = reserveMachineFolder(data);
   if (notice) view.warn(notice);
   const kept = options.fresh ? NOTHING_KEPT : await readKeptOptions(data);
   const file = configurationPath(options);

@@ -9,7 +9,7 @@ import { authority } from '../../../net/address.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import { openPeer } from '../../../peer/control/open-peer.ts';
 import { PeerError } from '../../../peer/control/peer-error.ts';
-import { claimMachineFolder, lastingFolder, settingsFolder } from '../../../peer/control/peer-folder.ts';
+import { lastingFolder, reserveMachineFolder, settingsFolder } from '../../../peer/control/peer-folder.ts';
 import type { Logger } from '../../../runtime/logger.ts';
 import { CommandError } from '../../command-error.ts';
 import { ALLOW_HOST } from '../../instance/instance-options.ts';
@@ -94,7 +94,7 @@ export function peerCommand() {
     const signalled = stopSignal();
     returnFreedMemory();
     const logger = openLog(options.logLevel, 'peer');
-    const sharing = claimMachineFolder(options.data);
+    const sharing = reserveMachineFolder(options.data);
     if (sharing) logger.warn(sharing);
     const data = lastingFolder(options.data);
     const machine = data === settingsFolder(options.data) ? undefined : basename(dirname(data));

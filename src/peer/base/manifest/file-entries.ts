@@ -11,7 +11,7 @@ export type FileColumns = Pick<Manifest, 'modes' | 'mtimesUs' | 'chunks'>;
  * Reads the files of a manifest and their chunks into columns. Each version of a folder passes through here several
  * times, and the same loop in a generator takes much longer.
  */
-export class FileEntries {
+export class ManifestFileReader {
   /** Complete once `readSome` has returned false. */
   readonly columns: FileColumns;
   readonly #fields: FieldReader;

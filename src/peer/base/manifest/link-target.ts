@@ -2,7 +2,7 @@ import { isStorable, POSIX_PATHS, utf8Bytes } from '../../../bittorrent/torrent-
 import { MAX_LINK_TARGET_BYTES } from './manifest.ts';
 
 /** The folders in a folder by name, and its links as null. */
-export type Entries = Map<string, Entries | null>;
+export type FolderTree = Map<string, FolderTree | null>;
 
 /**
  * Returns whether a manifest may have this link. `..` may only leave a real folder: after another link, it could lead anywhere.
@@ -10,10 +10,10 @@ export type Entries = Map<string, Entries | null>;
  * @param path of the link, inside the content's folder
  * @param root the entries of the content's folder
  */
-export function staysInside(path: readonly string[], target: string, root: Entries): boolean {
+export function staysInside(path: readonly string[], target: string, root: FolderTree): boolean {
   if (target === '' || target.startsWith('/') || utf8Bytes(target) > MAX_LINK_TARGET_BYTES) return false;
   // The way from the content's folder. Its last step has entries only if all steps are real folders.
-  const way: (Entries | null | undefined)[] = [root];
+  const way: (FolderTree | null | undefined)[] = [root];
   for (const name of path.slice(0, -1)) way.push(way.at(-1)?.get(name));
   for (const name of target.split('/')) {
     if (name === '' || name === '.') continue;

@@ -7,8 +7,8 @@ import {
   utf8Bytes,
 } from '../../../bittorrent/torrent-paths.ts';
 import { atOnce, endsStep, type Steps } from '../../../runtime/steps.ts';
-import { type FileColumns, FileEntries } from './file-entries.ts';
-import { type Entries, staysInside } from './link-target.ts';
+import { type FileColumns, ManifestFileReader } from './file-entries.ts';
+import { type FolderTree, staysInside } from './link-target.ts';
 import {
   chunkSizes,
   MANIFEST_MAGIC,
@@ -94,7 +94,7 @@ function* readTree(fields: FieldReader, info: ManifestInfo): Steps<Pick<Manifest
 
   if (fields.count() !== 0 || fields.text() !== '') throw malformed('it does not begin with the folder itself');
   folders.push({ path: [], mtimeUs: fields.time(), mode: fields.mode() });
-  const root: Entries = new Map();
+  const root: FolderTree = new Map();
   /** The folders that the next entry may be in, by depth. */
   const open = [{ path: folders[0].path, pathBytes: -1, entries: root, lastName: '' }];
   let treeBytes = 0;
@@ -119,7 +119,7 @@ function* readTree(fields: FieldReader, info: ManifestInfo): Steps<Pick<Manifest
       links.push({ path, mtimeUs, target });
       parent.entries.set(name, null);
     } else {
-      const entries: Entries = new Map();
+      const entries: FolderTree = new Map();
       folders.push({ path, mtimeUs, mode: fields.mode() });
       parent.entries.set(name, entries);
       open.push({ path, pathBytes, entries, lastName: '' });
@@ -138,10 +138,10 @@ function* readTree(fields: FieldReader, info: ManifestInfo): Steps<Pick<Manifest
 }
 
 /** Checks that the tree has the folders of the files of one step, and nothing else with their paths. */
-function checkFolders({ files }: ManifestInfo, first: number, root: Entries): void {
+function checkFolders({ files }: ManifestInfo, first: number, root: FolderTree): void {
   const end = Math.min(files.length, first + FILES_PER_STEP);
   let previous: readonly string[] = [];
-  let entries: Entries | undefined;
+  let entries: FolderTree | undefined;
   for (let index = first; index < end; index++) {
     const file = files[index];
     if (file.kind !== 'file') continue;
@@ -160,8 +160,8 @@ function areInOneFolder(one: readonly string[], other: readonly string[]): boole
 }
 
 /** Returns the folder of a file. @param path begins with the name of the content */
-function folderOf(root: Entries, path: readonly string[]): Entries | undefined {
-  let entries: Entries | null | undefined = root;
+function folderOf(root: FolderTree, path: readonly string[]): FolderTree | undefined {
+  let entries: FolderTree | null | undefined = root;
   for (let depth = 1; entries && depth < path.length - 1; depth++) entries = entries.get(path[depth]);
   return entries ?? undefined;
 }
@@ -172,7 +172,7 @@ function* readFiles(
   chunkCount: number,
   maxChunkBytes: number,
 ): Steps<FileColumns> {
-  const reader = new FileEntries(fields, info.files, chunkCount, maxChunkBytes);
+  const reader = new ManifestFileReader(fields, info.files, chunkCount, maxChunkBytes);
   while (reader.readSome()) yield;
   return reader.columns;
 }

@@ -34,7 +34,7 @@ export async function opened(content: PeerContent): Promise<Download> {
 export const SLOW_AT_FIRST = { uploadRate: 300_000 };
 export const AS_FAST_AS_POSSIBLE = { upload: Number.POSITIVE_INFINITY };
 
-export interface Peer {
+export interface TestManager {
   readonly manager: DownloadManager;
   readonly folder: string;
 }
@@ -42,7 +42,7 @@ export interface Peer {
 export async function peer(
   t: TestContext,
   options: Partial<DownloadManagerOptions> & { host?: string; folder?: string } = {},
-): Promise<Peer> {
+): Promise<TestManager> {
   const folder = options.folder ?? temporaryFolder();
   const manager = new DownloadManager({ dataFolder: join(folder, 'data'), scope: inProcessScope(), ...options });
   t.after(() => manager.close());
@@ -68,7 +68,7 @@ export async function seeder(
   t: TestContext,
   content: TestContent,
   options: Parameters<typeof peer>[1] = {},
-): Promise<Peer & { download: Download }> {
+): Promise<TestManager & { download: Download }> {
   const made = await peer(t, options);
   writeFiles(made.folder, content);
   // Without a name, a sent content would avoid the files that are there.

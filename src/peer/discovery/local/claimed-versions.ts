@@ -6,7 +6,7 @@ const MAX_CHECKS = 200;
 const MAX_CONTENTS = 200;
 
 /** What one peer says about one content. */
-export interface Claim {
+export interface VersionStatement {
   readonly sha1: string;
   readonly name: string;
   readonly isComplete: boolean;
@@ -34,7 +34,7 @@ export class ClaimedVersions {
   readonly #bySha1 = new Map<string, Claimed>();
   readonly #checked = new Map<string, Version | undefined>();
 
-  add({ sha1, name, isComplete, isShared, version: bytes }: Claim): void {
+  add({ sha1, name, isComplete, isShared, version: bytes }: VersionStatement): void {
     const known = this.#bySha1.get(sha1);
     if (!known && this.#bySha1.size >= MAX_CONTENTS) return;
     const claimed = known ?? {

@@ -6,7 +6,7 @@ import { encodeLocalAnnounce, type LocalAnnounce, parseLocalAnnounce } from '../
 import { type MulticastSocket, openMulticastSocket } from '../../../net/discovery/multicast-socket.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { Network } from '../network/network.ts';
-import { TestContent } from '../testing/test-content.ts';
+import { AnnouncedTestContent } from '../testing/test-content.ts';
 import { DATAGRAMS, LocalDiscovery, MAX_PEERS } from './local-discovery.ts';
 
 const LOOPBACK = '127.0.0.1';
@@ -40,8 +40,8 @@ async function place() {
 
 test('peers with the same content find each other, whoever starts first', async () => {
   using there = await place();
-  const first = new TestContent(7001);
-  const second = new TestContent(7002, { infoHash: first.infoHash });
+  const first = new AnnouncedTestContent(7001);
+  const second = new AnnouncedTestContent(7002, { infoHash: first.infoHash });
   there.open().add(first, first);
   await waitFor('the first announce', () => there.heard.length === 1);
   there.open().add(second, second);
@@ -54,15 +54,15 @@ test('peers with the same content find each other, whoever starts first', async 
 test('a private content is neither announced nor looked for, even if that turns out later', async () => {
   using there = await place();
   const discovery = there.open();
-  const secret = new TestContent(7003, { isPrivate: true });
-  const open = new TestContent(7004);
+  const secret = new AnnouncedTestContent(7003, { isPrivate: true });
+  const open = new AnnouncedTestContent(7004);
   discovery.add(secret, secret);
   discovery.add(open, open);
   await waitFor('an announce', () => there.heard.length > 0);
   open.isPrivate = true;
   const infoHashes = [secret, open].map(({ infoHash }) => formatInfoHash(infoHash));
   there.say({ port: 1, infoHashes, cookie: undefined });
-  const last = new TestContent(7005);
+  const last = new AnnouncedTestContent(7005);
   discovery.add(last, last);
   there.say({ port: 2, infoHashes: [formatInfoHash(last.infoHash)], cookie: undefined });
   await waitFor('the last to hear', () => last.ports.has(2));
@@ -74,7 +74,7 @@ test('a private content is neither announced nor looked for, even if that turns 
 test('many contents share a few datagrams', async () => {
   using there = await place();
   const discovery = there.open();
-  const contents = Array.from({ length: 100 }, () => new TestContent(7006));
+  const contents = Array.from({ length: 100 }, () => new AnnouncedTestContent(7006));
   for (const content of contents) discovery.add(content, content);
   const announced = () => new Set(there.heard.flatMap(({ infoHashes }) => infoHashes)).size;
   await waitFor('all of them to be announced', () => announced() >= 100);
@@ -83,7 +83,7 @@ test('many contents share a few datagrams', async () => {
 
 test('a stranger can name only a limited number of peers', async () => {
   using there = await place();
-  const content = new TestContent(7007);
+  const content = new AnnouncedTestContent(7007);
   there.open().add(content, content);
   await waitFor('the announce', () => there.heard.length === 1);
   const infoHashes = [formatInfoHash(content.infoHash)];

@@ -4,7 +4,7 @@ import type { AnnouncedContent, AnnounceEvents, PeerSource, Progress } from '../
 import type { TrackerError } from '../trackers/tracker-error.ts';
 
 /** A content that a test announces. Records the replies. */
-export class TestContent implements AnnouncedContent, AnnounceEvents {
+export class AnnouncedTestContent implements AnnouncedContent, AnnounceEvents {
   readonly infoHash: Uint8Array = Uint8Array.from(randomBytes(20));
   readonly peerId: Uint8Array = Uint8Array.from(randomBytes(20));
   readonly port: number;
@@ -17,7 +17,7 @@ export class TestContent implements AnnouncedContent, AnnounceEvents {
 
   constructor(
     port: number,
-    more: Partial<Pick<TestContent, 'infoHash' | 'name' | 'size' | 'isPrivate' | 'current'>> = {},
+    more: Partial<Pick<AnnouncedTestContent, 'infoHash' | 'name' | 'size' | 'isPrivate' | 'current'>> = {},
   ) {
     this.port = port;
     Object.assign(this, more);

@@ -9,7 +9,7 @@ import { stopped, TrackerError, type TrackerErrorCode } from './tracker-error.ts
 export const HTTP_TIMEOUT_MS = 30_000;
 export const MAX_REDIRECTS = 5;
 
-export interface GetOptions {
+export interface HttpGetOptions {
   readonly scope: Scope;
   readonly signal: AbortSignal;
   /** Longest accepted body, in bytes, both before and after decompression. */
@@ -42,7 +42,7 @@ export interface HttpReply {
  * Sends a GET request to a tracker over HTTP or HTTPS. Returns the reply whatever its status.
  * @throws {TrackerError} UNREACHABLE, NO_ANSWER, MALFORMED_REPLY, STOPPED
  */
-export async function httpGet(url: string, options: GetOptions): Promise<HttpReply> {
+export async function httpGet(url: string, options: HttpGetOptions): Promise<HttpReply> {
   const { scope, timeoutMs = HTTP_TIMEOUT_MS, maxBytes, ca } = options;
   const first = new URL(url);
   // These change with each redirect.

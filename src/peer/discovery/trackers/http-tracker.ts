@@ -5,26 +5,26 @@ import {
   parseAnnounceReply,
 } from '../../../bittorrent/http-tracker-client.ts';
 import type { AnnounceAnswer, AnnounceFields } from '../announcement.ts';
-import type { GetOptions, httpGet } from './http-get.ts';
+import type { HttpGetOptions, httpGet } from './http-get.ts';
 import { TrackerError } from './tracker-error.ts';
 
 /** Minimum retry time accepted from a tracker (BEP 31), so that a faulty one does not cause constant requests. */
 const LEAST_RETRY_SECONDS = 1;
 
-export interface HttpTrackerOptions extends Pick<GetOptions, 'scope' | 'ca' | 'timeoutMs' | 'follow'> {
+export interface HttpTrackerOptions extends Pick<HttpGetOptions, 'scope' | 'ca' | 'timeoutMs' | 'follow'> {
   readonly httpGet: typeof httpGet;
 }
 
 /** Announces one content to one address of an HTTP tracker (BEP 3, 7, 23, 24, 31). */
 export class HttpTracker {
   readonly #url: string;
-  readonly #at: GetOptions['at'];
+  readonly #at: HttpGetOptions['at'];
   readonly #options: HttpTrackerOptions;
   /** The tracker ID, which the tracker wants back in later announces. */
   #trackerId: Uint8Array | undefined;
 
   /** @param at the address of the tracker's host */
-  constructor(url: string, at: GetOptions['at'], options: HttpTrackerOptions) {
+  constructor(url: string, at: HttpGetOptions['at'], options: HttpTrackerOptions) {
     this.#url = url;
     this.#at = at;
     this.#options = options;

@@ -10,16 +10,16 @@ import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { percentEncode } from '../../../bittorrent/percent-encoding.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { announceTo } from '../testing/announce-to.ts';
-import { COMPLETE, TestContent } from '../testing/test-content.ts';
+import { AnnouncedTestContent, COMPLETE } from '../testing/test-content.ts';
 import { TrackerClient } from './tracker-client.ts';
 
 describe('against opentracker', { skip: missingPrograms('opentracker') }, () => {
   for (const protocol of ['udp', 'http']) {
     for (const host of ['127.0.0.1', 'localhost']) {
       test(`peers find each other over ${protocol} at ${host}, except one that stopped`, async () => {
-        const seeder = new TestContent(101, { current: COMPLETE });
-        const leecher = new TestContent(102, { infoHash: seeder.infoHash });
-        const later = new TestContent(103, { infoHash: seeder.infoHash });
+        const seeder = new AnnouncedTestContent(101, { current: COMPLETE });
+        const leecher = new AnnouncedTestContent(102, { infoHash: seeder.infoHash });
+        const later = new AnnouncedTestContent(103, { infoHash: seeder.infoHash });
         await using tracker = await startOpentracker([seeder.infoHash]);
         await using client = open();
         const tiers = [[`${protocol}://${host}:${tracker.port}/announce`]];
@@ -41,10 +41,10 @@ describe('against opentracker', { skip: missingPrograms('opentracker') }, () => 
   }
 
   test('reports a refusal over UDP and HTTP for a content that it does not serve', async () => {
-    await using tracker = await startOpentracker([new TestContent(1).infoHash]);
+    await using tracker = await startOpentracker([new AnnouncedTestContent(1).infoHash]);
     for (const protocol of ['udp', 'http']) {
       await using client = open();
-      const content = new TestContent(104);
+      const content = new AnnouncedTestContent(104);
       announceTo(client, content, [[`${protocol}://127.0.0.1:${tracker.port}/announce`]], content);
       await waitFor('the refusal', () => content.failures.length > 0);
       assert.equal(content.failures[0].code, 'REFUSED', protocol);

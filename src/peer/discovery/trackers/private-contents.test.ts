@@ -7,7 +7,7 @@ import { testContent } from '../../store/testing/test-content.ts';
 import { hello, scene, until } from '../../swarm/testing/test-download.ts';
 import { TestPeer } from '../../swarm/testing/test-peer.ts';
 import { announceTo } from '../testing/announce-to.ts';
-import { TestContent } from '../testing/test-content.ts';
+import { AnnouncedTestContent } from '../testing/test-content.ts';
 import { TestUdpTracker } from './testing/test-udp-tracker.ts';
 import { TrackerClient } from './tracker-client.ts';
 
@@ -22,7 +22,7 @@ async function twoTrackers(t: TestContext, isPrivate: boolean) {
     await client.close();
     for (const tracker of trackers) await tracker[Symbol.asyncDispose]();
   });
-  const content = new TestContent(400, { isPrivate });
+  const content = new AnnouncedTestContent(400, { isPrivate });
   const said: (number | 'switched')[] = [];
   const announce = (everyTier = false) =>
     announceTo(

@@ -6,7 +6,7 @@ import { SYSTEM_RANDOM } from '../../../runtime/random-source.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { AnnounceAnswer } from '../announcement.ts';
 import { ContentReport } from '../content-report.ts';
-import { TestContent } from '../testing/test-content.ts';
+import { AnnouncedTestContent } from '../testing/test-content.ts';
 import { PlainTracker, type TrackerWays } from './plain-tracker.ts';
 import { MAX_SILENT, TieredRound } from './tiered-round.ts';
 import { parseTrackerUrl } from './tracker-address.ts';
@@ -30,7 +30,7 @@ const silence = () => new Promise<never>(() => {});
 /** Returns a round of trackers with these replies, each in its own tier, and the numbers of those asked so far. */
 function round(replies: readonly (() => Promise<AnnounceAnswer>)[], isPrivate = false) {
   const asked: number[] = [];
-  const report = new ContentReport(new TestContent(1), SYSTEM_RANDOM);
+  const report = new ContentReport(new AnnouncedTestContent(1), SYSTEM_RANDOM);
   const tiers = replies.map((reply, i) => {
     const ask = () => {
       asked.push(i);
@@ -138,7 +138,7 @@ test('the farewell waits for one address of a tracker although the other has fai
         return ANSWER;
       },
   };
-  const report = new ContentReport(new TestContent(1), SYSTEM_RANDOM);
+  const report = new ContentReport(new AnnouncedTestContent(1), SYSTEM_RANDOM);
   const tracker = new PlainTracker(parseTrackerUrl('udp://tracker.example:1'), report, ways, () => {});
   await tracker.announce(PATIENCE, NEVER);
   await assert.rejects(tracker.stop(PATIENCE, { signal: NEVER, lastCall: NEVER }), { code: 'UNREACHABLE' });

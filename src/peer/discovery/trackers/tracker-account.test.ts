@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { SYSTEM_RANDOM } from '../../../runtime/random-source.ts';
 import type { AnnounceAnswer, AnnounceFields } from '../announcement.ts';
 import { ContentReport } from '../content-report.ts';
-import { COMPLETE, TestContent } from '../testing/test-content.ts';
+import { AnnouncedTestContent, COMPLETE } from '../testing/test-content.ts';
 import { TrackerAccount } from './tracker-account.ts';
 import { TrackerError } from './tracker-error.ts';
 
@@ -24,7 +24,7 @@ const ANSWER: AnnounceAnswer = {
 type Outcome = 'answered' | 'lost on the way' | 'answer lost';
 
 /** Returns a tracker that loses requests or replies as told, and its account. */
-function place(outcomes: () => Outcome, content = new TestContent(1)) {
+function place(outcomes: () => Outcome, content = new AnnouncedTestContent(1)) {
   const heard: AnnounceFields[] = [];
   const acknowledged: AnnounceFields[] = [];
   const account = new TrackerAccount(new ContentReport(content, SYSTEM_RANDOM), async (fields) => {
@@ -59,7 +59,7 @@ test('repeats started until it is acknowledged, then sends regular announces, co
 });
 
 test('sends no completed if the content was complete from the start', async () => {
-  const { account, acknowledged } = place(() => 'answered', new TestContent(1, { current: COMPLETE }));
+  const { account, acknowledged } = place(() => 'answered', new AnnouncedTestContent(1, { current: COMPLETE }));
   await account.announce(PATIENCE, NEVER);
   await account.announce(PATIENCE, NEVER);
   assert.deepEqual(
@@ -74,11 +74,14 @@ test('sends stopped only to a tracker that may know of us', async () => {
   await deaf.account.stop(PATIENCE, IN_NO_HURRY);
 
   const heard: (string | undefined)[] = [];
-  const account = new TrackerAccount(new ContentReport(new TestContent(1), SYSTEM_RANDOM), async ({ event }) => {
-    heard.push(event);
-    if (event === 'started') throw new TrackerError('STOPPED', 'called off');
-    return ANSWER;
-  });
+  const account = new TrackerAccount(
+    new ContentReport(new AnnouncedTestContent(1), SYSTEM_RANDOM),
+    async ({ event }) => {
+      heard.push(event);
+      if (event === 'started') throw new TrackerError('STOPPED', 'called off');
+      return ANSWER;
+    },
+  );
   await assert.rejects(account.announce(PATIENCE, NEVER));
   await account.stop(PATIENCE, IN_NO_HURRY);
   assert.deepEqual(heard, ['started', 'stopped']);
@@ -86,7 +89,7 @@ test('sends stopped only to a tracker that may know of us', async () => {
 
 test('sends stopped although the tracker does not acknowledge completed', async () => {
   for (const completed of ['is slow', 'is refused']) {
-    const content = new TestContent(1);
+    const content = new AnnouncedTestContent(1);
     const heard: (string | undefined)[] = [];
     const lastCall = new AbortController();
     const account = new TrackerAccount(

@@ -13,7 +13,7 @@ import { AnnouncingEverywhere } from '../announce-everywhere.ts';
 import type { Announcing } from '../announcement.ts';
 import { announceTo } from '../testing/announce-to.ts';
 import { HurriedClock } from '../testing/hurried-clock.ts';
-import { COMPLETE, TestContent } from '../testing/test-content.ts';
+import { AnnouncedTestContent, COMPLETE } from '../testing/test-content.ts';
 import { TestUdpTracker } from './testing/test-udp-tracker.ts';
 import { TrackerClient, type TrackerClientOptions } from './tracker-client.ts';
 
@@ -34,7 +34,7 @@ describe('against a swarmkeeper instance', () => {
       ];
       await using client = open({ lookUp });
       const tiers = [[`${protocol}://tracker.test:${tracker.clientPort}/announce`]];
-      const seeder = new TestContent(201, { current: COMPLETE });
+      const seeder = new AnnouncedTestContent(201, { current: COMPLETE });
       const announcing = announceTo(client, seeder, tiers, seeder);
       const known = async () => {
         const { peers = [] } = (await new TrackerApi(tracker).content(seeder.infoHash)) ?? {};
@@ -42,7 +42,7 @@ describe('against a swarmkeeper instance', () => {
       };
       await waitFor('both answers', () => seeder.answers.length === 2);
       assert.deepEqual(await known(), ['201 at 127.0.0.1', '201 at ::1']);
-      const leecher = new TestContent(202, { infoHash: seeder.infoHash });
+      const leecher = new AnnouncedTestContent(202, { infoHash: seeder.infoHash });
       announceTo(client, leecher, tiers, leecher);
       await waitFor('both answers', () => leecher.answers.length === 2);
       const heard = leecher.answers.flatMap(({ peers }) => peers.filter(({ port }) => port === 201));
@@ -62,8 +62,8 @@ describe('against a swarmkeeper instance', () => {
     const sha1 = (bytes: Uint8Array) => createHash('sha1').update(bytes).digest();
     const metainfo = parseMetainfo(encode({ announce, info }), sha1);
     const { infoHash, isPrivate } = metainfo.info;
-    const seeder = new TestContent(203, { infoHash, isPrivate, current: COMPLETE });
-    const leecher = new TestContent(204, { infoHash, isPrivate });
+    const seeder = new AnnouncedTestContent(203, { infoHash, isPrivate, current: COMPLETE });
+    const leecher = new AnnouncedTestContent(204, { infoHash, isPrivate });
     announceTo(client, seeder, metainfo.trackers, seeder);
     await waitFor('the reply to the seeder', () => seeder.answers.length > 0);
     announceTo(client, leecher, [[`http://[::1]:${tracker.clientPort}/announce`]], leecher);
@@ -79,7 +79,7 @@ describe('tiers (BEP 12)', () => {
     dead.manner = () => 'silence';
     for (const tracker of trackers.all) tracker.intervalSeconds = 1;
     await using client = open();
-    const content = new TestContent(301);
+    const content = new AnnouncedTestContent(301);
     const tiers = [[dead.url, alive.url], [second.url], [third.url]];
     announceTo(client, content, tiers, content);
     await waitFor('three announces', () => alive.announces.length >= 3);
@@ -100,7 +100,7 @@ describe('tiers (BEP 12)', () => {
     trackers.all[0].manner = () => 'silence';
     trackers.all[1].manner = ({ kind }) => (kind === 'connect' ? 'reply' : { error: 'no' });
     await using client = open({ udpPatience: { firstMs: 50, attempts: 2 } });
-    const content = new TestContent(302);
+    const content = new AnnouncedTestContent(302);
     const announcing = announceTo(client, content, [[trackers.all[0].url], [trackers.all[1].url]], content);
     await waitFor('the failure', () => content.failures.length === 1);
     assert.equal(content.failures[0].code, 'NO_TRACKER');
@@ -117,7 +117,7 @@ describe('tiers (BEP 12)', () => {
   test('asks every tier if the tiers have no order', async () => {
     await using trackers = await openTrackers(3);
     await using client = open(PATIENT);
-    const content = new TestContent(303);
+    const content = new AnnouncedTestContent(303);
     const tiers = trackers.all.map(({ url }) => [url]);
     const announcing = announceTo(client, content, [...tiers, ['wss://x.invalid'], tiers[0]], content, {
       everyTier: true,
@@ -133,7 +133,7 @@ describe('tiers (BEP 12)', () => {
   test('announces many contents over one socket, and sends stopped for each when the client closes', async () => {
     await using trackers = await openTrackers(2);
     await using client = open();
-    const contents = Array.from({ length: 300 }, (_, i) => new TestContent(1_000 + i));
+    const contents = Array.from({ length: 300 }, (_, i) => new AnnouncedTestContent(1_000 + i));
     const tiers = trackers.all.map(({ url }) => [url]);
     for (const content of contents) announceTo(client, content, tiers, content, { everyTier: true });
     await waitFor('all answers', () => contents.every(({ answers }) => answers.length === 2));
@@ -149,7 +149,7 @@ describe('tiers (BEP 12)', () => {
     await using trackers = await openTrackers(2);
     const [dying, living] = trackers.all;
     await using client = open(PATIENT);
-    const content = new TestContent(304);
+    const content = new AnnouncedTestContent(304);
     const tiers = trackers.all.map(({ url }) => [url]);
     const announcing = announceTo(client, content, tiers, content, { everyTier: true });
     await waitFor('both answers', () => content.answers.length === 2);
@@ -164,7 +164,7 @@ describe('tiers (BEP 12)', () => {
     await using tracker = await TestUdpTracker.open();
     tracker.manner = ({ event }) => (event === EVENT_COMPLETED ? 'silence' : 'reply');
     await using client = open(PATIENT);
-    const content = new TestContent(306);
+    const content = new AnnouncedTestContent(306);
     const announcing = announceTo(client, content, [[tracker.url]], content);
     await waitFor('the answer', () => content.answers.length > 0);
     content.current = COMPLETE;
@@ -176,7 +176,7 @@ describe('tiers (BEP 12)', () => {
 
   test('reports a content without trackers', async () => {
     await using client = open();
-    const content = new TestContent(305);
+    const content = new AnnouncedTestContent(305);
     const announcing = announceTo(client, content, [[], ['not a tracker']], content);
     assert.equal(announcing.status.failure?.code, 'NO_TRACKER');
     assert.equal(await announcing.stop(), true);
@@ -189,8 +189,8 @@ describe('a content announced everywhere', () => {
     await using client = open();
     const cluster = new FakeCluster();
     const askable = { cluster, trackers: client, tiers: [[trackers.all[0].url]] };
-    const open1 = new TestContent(401);
-    const secret = new TestContent(402, { isPrivate: true });
+    const open1 = new AnnouncedTestContent(401);
+    const secret = new AnnouncedTestContent(402, { isPrivate: true });
     new AnnouncingEverywhere(open1, askable, open1);
     new AnnouncingEverywhere(secret, askable, secret);
     await waitFor('both answers', () => open1.answers.length > 0 && secret.answers.length > 0);
@@ -199,7 +199,7 @@ describe('a content announced everywhere', () => {
 
   test('leaves the cluster if it turns out to be private', () => {
     const cluster = new FakeCluster();
-    const content = new TestContent(403);
+    const content = new AnnouncedTestContent(403);
     const announcing = new AnnouncingEverywhere(content, { cluster }, content);
     announcing.changed();
     content.isPrivate = true;
@@ -213,7 +213,7 @@ describe('a content announced everywhere', () => {
 class FakeCluster {
   readonly said: string[] = [];
 
-  announce({ port }: TestContent): Announcing {
+  announce({ port }: AnnouncedTestContent): Announcing {
     this.said.push(`announce ${port}`);
     return {
       changed: () => this.said.push('changed'),

@@ -8,7 +8,7 @@ import { ContentReport } from '../content-report.ts';
 import type { MachineNetwork } from '../network/machine-network.ts';
 import { SYSTEM_NETWORK } from '../network/machine-network.ts';
 import { ConcurrencyLimit } from './concurrency-limit.ts';
-import type { GetOptions, HostAddress } from './http-get.ts';
+import type { HostAddress, HttpGetOptions } from './http-get.ts';
 import { HttpTracker } from './http-tracker.ts';
 import { PlainTracker } from './plain-tracker.ts';
 import { TieredRound } from './tiered-round.ts';
@@ -166,7 +166,8 @@ export class TrackerClient {
       const to = { endpoint: { host: address, port: url.port }, family, path: url.path };
       return (fields, patience, signal) => this.#udp.announce(to, fields, patience, signal);
     }
-    const follow: GetOptions['follow'] = (to, from, signal) => this.#follow(to, from ?? { family, address }, signal);
+    const follow: HttpGetOptions['follow'] = (to, from, signal) =>
+      this.#follow(to, from ?? { family, address }, signal);
     const options = { follow, scope: this.#scope, httpGet: this.#machine.httpGet };
     const tracker = new HttpTracker(url.href, { family, address }, options);
     return (fields, _patience, signal) => this.#http.run(signal, () => tracker.announce(fields, signal));

@@ -18,7 +18,7 @@ import type { KeptFiles } from '../work-folders/kept-files.ts';
 import { copyEntry } from '../work-folders/move-entry.ts';
 import { parentOf } from '../work-folders/paths.ts';
 import type { WorkDisks } from '../work-folders/work-disks.ts';
-import type { Arrival, Change, Displaced, TouchedFile } from './change.ts';
+import type { ArrivingFile, Change, Displaced, TouchedFile } from './change.ts';
 
 // Changes a tree entry by entry. Nothing in the tree is deleted or overwritten. The user's work is renamed where it is. An entry of the
 // old version moves to the work folder, and is judged there again, so that an edit in the last moment returns too.
@@ -120,7 +120,7 @@ export class TreeChange {
     }
   }
 
-  #arrive(arrival: Arrival): void {
+  #arrive(arrival: ArrivingFile): void {
     const { tree, disks, kept } = this.#options;
     const { path } = arrival;
     const staged = disks.stagedPath(path, arrival.staged);
@@ -140,7 +140,7 @@ export class TreeChange {
   }
 
   /** Unless there is a conflict, readers find the old file or the new one at every moment. */
-  #replace(staged: string, arrival: Arrival): void {
+  #replace(staged: string, arrival: ArrivingFile): void {
     const { tree, calls } = this.#options;
     const target = tree.at(arrival.path);
     this.#keepIfInUse(arrival);

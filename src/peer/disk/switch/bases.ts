@@ -7,11 +7,11 @@ import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
 import { withBytes } from '../../../runtime/free-buffer.ts';
 import { applyPatch, LEAST_PATCHED_BYTES, patchOf } from '../../../runtime/patch.ts';
 import { look } from '../work-folders/entries.ts';
-import type { StoredVersion } from './journal.ts';
+import type { JournalVersion } from './journal.ts';
 import { UpdateError } from './update-error.ts';
 
 /** Short bytes in base64; long ones as the SHA-256 of a base, and a patch for it. */
-export type PatchedBytes = StoredVersion['metainfo'];
+export type PatchedBytes = JournalVersion['metainfo'];
 
 /** It is the ending of the file of a base. */
 type Part = 'torrent' | 'manifest';

@@ -1,4 +1,4 @@
-import type { Attributes } from '../work-folders/entries.ts';
+import type { WantedAttributes } from '../work-folders/entries.ts';
 import type { Marks } from '../work-folders/hidden-tree.ts';
 import type { KeptFile } from '../work-folders/kept-files.ts';
 
@@ -15,12 +15,12 @@ export interface Displaced {
   readonly becomes?: string | undefined;
 }
 
-export interface Arrival extends Displaced {
+export interface ArrivingFile extends Displaced {
   /** The name of the new file or link among the staged ones. */
   readonly staged: string;
 }
 
-export interface Touched extends Attributes {
+export interface Touched extends WantedAttributes {
   readonly path: string;
 }
 
@@ -36,7 +36,7 @@ export interface Change {
   readonly goneFolders: readonly string[];
   /** Each after its parent. */
   readonly newFolders: readonly string[];
-  readonly arriving: readonly Arrival[];
+  readonly arriving: readonly ArrivingFile[];
   /** Files that keep their bytes, and get another mode or time. */
   readonly files: readonly TouchedFile[];
   /** All folders whose entries or attributes change, each after its parent. The mode of a new one is limited as at any `mkdir`. */

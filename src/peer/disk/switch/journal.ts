@@ -11,7 +11,7 @@ const FORMAT = 3;
 
 type Frozen<Value> = { readonly [Key in keyof Value]: Frozen<Value[Key]> };
 
-export type StoredVersion = Frozen<z.infer<typeof schemas.STORED_VERSION>>;
+export type JournalVersion = Frozen<z.infer<typeof schemas.STORED_VERSION>>;
 export type PreviousVersion = Frozen<z.infer<typeof schemas.PREVIOUS_VERSION>>;
 export type Journal = Frozen<z.infer<typeof schemas.JOURNAL>>;
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Steps } from '../../../runtime/steps.ts';
 import { orNothing } from '../system-errors.ts';
 import type { TreeRoot } from './copy-folder.ts';
-import { type ListedEntry, ListedTree } from './listed-tree.ts';
+import { ListedTree, type TreeNode } from './listed-tree.ts';
 import type { NotCopied } from './tree.ts';
 import { keyOf, wantedTree } from './wanted-tree.ts';
 
@@ -42,7 +42,7 @@ export function* unchosenTargets(
     yield;
   }
 
-  const isMissing = ({ path }: ListedEntry): boolean => {
+  const isMissing = ({ path }: TreeNode): boolean => {
     if (!present.has(path)) present.set(path, orNothing(() => lstatSync(join(top, path))) !== undefined);
     return !present.get(path);
   };

@@ -28,7 +28,7 @@ export interface SwitchCalls {
 }
 
 /** What is left out stays as it is. */
-export interface Attributes {
+export interface WantedAttributes {
   readonly mode?: number | undefined;
   /** Microseconds since 1970. */
   readonly mtimeUs?: number | undefined;
@@ -74,7 +74,7 @@ export function attributesOf({ mode, mtimeNs }: BigIntStats): { mode: number; mt
 }
 
 /** @param path must not be a link if there is a mode @returns false if the disk refuses */
-export function setAttributes(path: string | Buffer, { mode, mtimeUs }: Attributes): boolean {
+export function setAttributes(path: string | Buffer, { mode, mtimeUs }: WantedAttributes): boolean {
   try {
     if (mtimeUs !== undefined) lutimesSync(path, lstatSync(path).atime, fileTime(mtimeUs));
     if (mode !== undefined && HAS_MODES && attributesOf(lstatSync(path, { bigint: true })).mode !== mode)

@@ -16,7 +16,6 @@ import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
 import { FileError } from '../file-layer.ts';
 import {
-  type Attributes,
   FOLDER_MARK,
   isSameEntry,
   look,
@@ -26,6 +25,7 @@ import {
   setAttributes,
   syncEntries,
   unlessUnsupported,
+  type WantedAttributes,
 } from './entries.ts';
 import { deleteTree, dissolveTree, knownEntries, type Marks, type Stranger } from './hidden-tree.ts';
 import type { KeptFiles } from './kept-files.ts';
@@ -34,9 +34,9 @@ import { openOwnFolder } from './work-disks.ts';
 
 const NUMBER = /^[1-9]\d*$/;
 
-export interface WholeVersion {
+export interface VersionTree {
   /** Each after its parent. */
-  readonly folders: readonly (Attributes & { readonly path: string })[];
+  readonly folders: readonly (WantedAttributes & { readonly path: string })[];
   /** Its files and links, and where each one is now. */
   readonly entries: readonly (readonly [path: string, from: string])[];
 }
@@ -99,7 +99,7 @@ export class VersionFolders {
   }
 
   /** Builds the folder of a version, durably. Its files must be durable and read-only. @returns its number */
-  build({ folders, entries }: WholeVersion, calls: SwitchCalls): number {
+  build({ folders, entries }: VersionTree, calls: SwitchCalls): number {
     openOwnFolder(this.#path, 0o777);
     const number = Math.max(0, ...this.#numbers()) + 1;
     const tree = new RealTree(this.folderOf(number));

@@ -2,13 +2,13 @@ import { join } from 'node:path';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { databaseOf } from '../../disk/work-folders/database-files.ts';
 import { isCachePath } from '../../store/stage/program-caches.ts';
-import type { Problem } from './policy.ts';
+import type { SourceProblem } from './version-source.ts';
 
 /**
  * Returns why a followed download does not arrive, or cannot be followed.
  * @param hasKey true once its publisher is known
  */
-export function problemOfContent(content: PeerContent, hasKey: boolean): Problem | undefined {
+export function problemOfContent(content: PeerContent, hasKey: boolean): SourceProblem | undefined {
   const { name = content.sha1, reason, reasonCode: code = 'PAUSED', state, version, versionDispute } = content;
   if (reason !== undefined)
     return { code, message: code === 'OTHER_PUBLISHER' ? reason : `${name} is incomplete: ${reason}` };
@@ -21,7 +21,7 @@ export function problemOfContent(content: PeerContent, hasKey: boolean): Problem
 }
 
 /** @param had the number of the version that is whole in the folder */
-export function problemOfNewest(path: string, newest: number, had: number | undefined): Problem {
+export function problemOfNewest(path: string, newest: number, had: number | undefined): SourceProblem {
   const what = `${path} ${had === undefined ? '' : `has version ${had}, and `}waits for version ${newest}`;
   const message = `${what}: no peer sends all of it. It arrives when its publisher or a complete copy can be reached`;
   return { code: 'INCOMPLETE', message };
@@ -39,7 +39,7 @@ export function hasDeletions({ download }: PeerContent): boolean {
 }
 
 /** Returns what the user must know of the edits that stay in a followed download. */
-export function problemOfEdits({ download, folder }: PeerContent): Problem | undefined {
+export function problemOfEdits({ download, folder }: PeerContent): SourceProblem | undefined {
   const edited = download?.userModified.flatMap(({ index, isMissing }) =>
     isMissing ? [] : download.info.files[index],
   );

@@ -27,11 +27,11 @@ import {
   type FollowingState,
   NEEDS_THE_USER,
   numbersOf,
-  type Problem,
   problemOf,
   type SavedFollow,
+  type SourceProblem,
   type VersionSource,
-} from './policy.ts';
+} from './version-source.ts';
 
 const RETRY = { firstMs: 1_000, longestMs: 30_000 };
 /** Looking for a disk costs next to nothing. */
@@ -72,9 +72,11 @@ export class Follower implements VersionSource {
   #saved: SavedFollow;
   #progress: Progress;
   /** The membership in the swarm of the key. `hints` are the members that told of the newest version. */
-  #swarm: { readonly following: Following; hints: readonly PeerEndpoint[]; conflict?: Problem | undefined } | undefined;
+  #swarm:
+    | { readonly following: Following; hints: readonly PeerEndpoint[]; conflict?: SourceProblem | undefined }
+    | undefined;
   /** `atMs` is on the monotonic clock, and undefined once the wait is over. `problem` stays until a step succeeds. */
-  #retry: { atMs?: number | undefined; problem?: Problem | undefined } = {};
+  #retry: { atMs?: number | undefined; problem?: SourceProblem | undefined } = {};
   readonly #retryDelay = new Backoff(RETRY);
   /** Set once `#requireFolder` has passed, with the reason for which the content was paused then. */
   #checked: { readonly reason: string | undefined } | undefined;
@@ -117,7 +119,7 @@ export class Follower implements VersionSource {
   }
 
   /** These problems prevent nothing. */
-  get lastingProblem(): Problem | undefined {
+  get lastingProblem(): SourceProblem | undefined {
     return this.#swarm?.conflict ?? (this.#isThere && this.#content ? problemOfEdits(this.#content) : undefined);
   }
 
@@ -443,7 +445,7 @@ export class Follower implements VersionSource {
   }
 
   /** Says which version the follower waits for. */
-  get #awaited(): Problem | undefined {
+  get #awaited(): SourceProblem | undefined {
     const content = this.#starved;
     const { version, newest } = this.#saved;
     if (!content || !newest || version?.number === newest.number) return undefined;
@@ -489,7 +491,7 @@ export class Follower implements VersionSource {
     return isNewest && this.#isThere && !this.#hasDeletions && this.#content?.version?.number === version.number;
   }
 
-  get #problem(): Problem | undefined {
+  get #problem(): SourceProblem | undefined {
     const content = this.#content;
     const path = this.#path?.path;
     if (this.isReplaced)

@@ -1,6 +1,6 @@
 import type { KeptFile } from '../../disk/work-folders/kept-files.ts';
 import { mayExist } from '../may-exist.ts';
-import { MAX_LISTED } from './policy.ts';
+import { MAX_LISTED } from './version-source.ts';
 
 /** Returns the kept files to list, with those that a switch has added. The user has dealt with those that are gone. */
 export async function keptList(listed: readonly KeptFile[], added: readonly KeptFile[]): Promise<KeptFile[]> {

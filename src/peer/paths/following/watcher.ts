@@ -2,18 +2,18 @@ import { join } from 'node:path';
 import { CodedError } from '../../../runtime/coded-error.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { PathParts } from '../path-parts.ts';
-import type { SharedPath, ShareOptions } from '../share-path.ts';
-import type { SavedWatch, VersionSource } from './policy.ts';
+import type { SharedPath, SharePathOptions } from '../share-path.ts';
 import { WatchedSource, type WatchParts } from './source/watched-source.ts';
+import type { SavedWatch, VersionSource } from './version-source.ts';
 
 /** `onProgress` and `signal` apply only to the first version. */
 export interface WatchOptions
   extends Pick<SavedWatch, 'exclude' | 'followLinks' | 'trackers'>,
-    Pick<ShareOptions, 'onProgress' | 'onSecrets' | 'signal'>,
+    Pick<SharePathOptions, 'onProgress' | 'onSecrets' | 'signal'>,
     Pick<WatchParts, 'pace' | 'watchFolder'> {}
 
 export interface WatcherParts extends Pick<PathParts, 'scope' | 'contents' | 'versions' | 'own' | 'hashes' | 'keys'> {
-  share(options: ShareOptions): Promise<SharedPath>;
+  share(options: SharePathOptions): Promise<SharedPath>;
 }
 
 export interface Watcher {

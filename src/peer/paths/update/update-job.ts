@@ -1,11 +1,12 @@
 import { formatMagnet, parseMagnet } from '../../../bittorrent/magnet.ts';
 import { encodeVersion, uncheckedVersion } from '../../base/versions/version.ts';
-import type { GetOptions } from '../../content/get-options.ts';
+import type { ContentGetOptions } from '../../content/get-options.ts';
 import type { WantedContent } from '../../content/wanted-content.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
 import type { UpdateStyle } from '../../store/stage/staged-update.ts';
 
-export type UpdateOptions = Omit<GetOptions, 'folder' | 'replaces' | 'beforeOpening' | 'pendingUpdate'> & UpdateStyle;
+export type UpdateOptions = Omit<ContentGetOptions, 'folder' | 'replaces' | 'beforeOpening' | 'pendingUpdate'> &
+  UpdateStyle;
 
 export interface UpdateInOptions extends UpdateOptions {
   /** Called once the torrent has told the name, before the earlier download is looked up. */

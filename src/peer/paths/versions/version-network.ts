@@ -61,7 +61,7 @@ export interface VersionNews {
   readonly peers: readonly PeerEndpoint[];
 }
 
-export interface FollowOptions {
+export interface KeyFollowOptions {
   /** Addresses to try besides those that are found. */
   readonly peers?: readonly KnownPeer[] | undefined;
   /**
@@ -130,7 +130,7 @@ export class VersionNetwork {
    * Reports each newer version of the same key, until `close`.
    * @throws {RangeError} for the version of a private content
    */
-  follow(have: Version, { peers = [], onVersion, onPublisher, onProblem }: FollowOptions): Following {
+  follow(have: Version, { peers = [], onVersion, onPublisher, onProblem }: KeyFollowOptions): Following {
     let told = have;
     let toldRival = 0;
     let hadPublisher = false;
@@ -174,7 +174,7 @@ export class VersionNetwork {
    */
   async newest(
     have: Version,
-    options: Pick<FollowOptions, 'peers'> & { readonly signal?: AbortSignal | undefined } = {},
+    options: Pick<KeyFollowOptions, 'peers'> & { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<VersionNews | undefined> {
     const signal = AbortSignal.any([this.#scope.signal, ...(options.signal ? [options.signal] : [])]);
     signal.throwIfAborted();

@@ -3,7 +3,7 @@ import { readFileSync, unlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { PeerDatabase } from '../database.ts';
-import { Download, PIECE } from '../testing/test-download.ts';
+import { KillableDownload, PIECE } from '../testing/test-download.ts';
 
 /** Chunk 1 lies in both files. */
 const FILES = [
@@ -35,7 +35,7 @@ function assertRefused(download) {
 
 describe('An edit of a file whose deleted neighbour is being downloaded again', () => {
   function repairing(t) {
-    const download = new Download(t, FILES);
+    const download = new KillableDownload(t, FILES);
     download.putAll();
     unlinkSync(download.pathOf('content/a'));
     download.recheck();
@@ -99,7 +99,7 @@ describe('An edit that a check finds while the database fails', () => {
         const { mock: changes } = t.mock.method(PeerDatabase.prototype, 'change');
         const fail = () => assert.fail('disk full');
         for (const failing of [0, 1]) {
-          const download = new Download(t, FILES);
+          const download = new KillableDownload(t, FILES);
           download.putAll();
           edit(download);
           changes.mockImplementationOnce(fail, changes.callCount() + failing);
@@ -115,7 +115,7 @@ describe('An edit that a check finds while the database fails', () => {
 
 describe('A part with bytes of a chunk that has no row', () => {
   function begun(t) {
-    const download = new Download(t, FILES);
+    const download = new KillableDownload(t, FILES);
     download.store.put(3, download.content.piece(3));
     download.store.close();
     writeFileSync(download.pathOf('content/b'), download.content.piece(1).subarray(100), { flag: 'r+' });

@@ -14,7 +14,7 @@ import {
   type NewFile,
   type WrittenFile,
 } from '../../disk/file-layer.ts';
-import { Download, PIECE } from '../testing/test-download.ts';
+import { KillableDownload, PIECE } from '../testing/test-download.ts';
 
 /** A disk without times of birth, at its worst: a new file gets the number of the former one at its path. */
 class NumberedFiles extends DiskFiles {
@@ -51,16 +51,16 @@ const FILES: SourceFile[] = [
   { path: ['empty'], length: 0 },
 ];
 
-function begin(t: TestContext, pieces: readonly number[]): { download: Download; disk: NumberedFiles } {
+function begin(t: TestContext, pieces: readonly number[]): { download: KillableDownload; disk: NumberedFiles } {
   const disk = new NumberedFiles({ folder: temporaryFolder() });
-  const download = new Download(t, FILES, PIECE, false, disk);
+  const download = new KillableDownload(t, FILES, PIECE, false, disk);
   download.store.claim();
   for (const piece of pieces) download.store.put(piece, download.content.piece(piece));
   return { download, disk };
 }
 
 /** Changes only the times of a file. The clock of the file system may not have ticked since its last write. */
-function touch(download: Download, name: string): void {
+function touch(download: KillableDownload, name: string): void {
   const path = download.pathOf(name);
   const time = new Date(statSync(path).mtimeMs - 60_000);
   utimesSync(path, time, time);
@@ -69,7 +69,7 @@ function touch(download: Download, name: string): void {
 type Stop = 'closed' | 'killed after a group' | 'killed';
 const STOPS: readonly Stop[] = ['closed', 'killed after a group', 'killed'];
 
-function stop({ store }: Download, how: Stop): void {
+function stop({ store }: KillableDownload, how: Stop): void {
   if (how === 'closed') store.close();
   if (how === 'killed after a group') store.flush();
 }

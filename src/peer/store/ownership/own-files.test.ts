@@ -10,7 +10,7 @@ import type { DiskFiles } from '../../disk/disk-files.ts';
 import { FileError } from '../../disk/file-layer.ts';
 import { noteFormerFiles } from '../compat/former-files.ts';
 import type { PeerDatabase } from '../database.ts';
-import { Download, PIECE } from '../testing/test-download.ts';
+import { KillableDownload, PIECE } from '../testing/test-download.ts';
 
 const single = (length: number): SourceFile[] => [{ path: [], length }];
 const inTheWay = (path: string) => (error: unknown) =>
@@ -27,7 +27,7 @@ describe("A user's file", () => {
       ['only zeros', new Uint8Array(length)],
     ];
     for (const [what, bytes] of cases) {
-      const download = new Download(t, single(length));
+      const download = new KillableDownload(t, single(length));
       const path = download.write('content', bytes);
       download.restart();
       const before = statSync(path, { bigint: true });
@@ -41,7 +41,7 @@ describe("A user's file", () => {
 
   it('is not mistaken for a partial download because some bytes match by chance', (t) => {
     // Two texts end alike, and the files after them are the same.
-    const download = new Download(t, [
+    const download = new KillableDownload(t, [
       { path: ['a'], length: 2 * PIECE + 3 },
       { path: ['b'], length: 100 },
     ]);
@@ -52,7 +52,7 @@ describe("A user's file", () => {
     assert.ok(download.store.have.has(2), 'the last chunk is right');
     assert.throws(() => download.store.claim(), inTheWay('content/a'));
     // The author of this torrent chose a piece length of one byte.
-    const tiny = new Download(t, single(200), 1);
+    const tiny = new KillableDownload(t, single(200), 1);
     tiny.write('content', Buffer.alloc(200, tiny.content.bytes[0]));
     tiny.restart();
     assert.ok(tiny.store.have.count > 0);
@@ -60,7 +60,7 @@ describe("A user's file", () => {
   });
 
   it('is not mistaken for one because of a hole in the same place, as in disk images', (t) => {
-    const download = new Download(t, single(4 * PIECE));
+    const download = new KillableDownload(t, single(4 * PIECE));
     const { content } = download;
     // The chunk is correct, but consists of one repeated byte.
     content.piece(1).fill(0);
@@ -75,7 +75,7 @@ describe("A user's file", () => {
 
   it('is not mistaken for one if it is another version, which has other data and no gaps', (t) => {
     for (const length of [4 * PIECE, 3 * PIECE + 10]) {
-      const download = new Download(t, [
+      const download = new KillableDownload(t, [
         { path: ['before'], length: 10 },
         { path: ['data'], length: 4 * PIECE },
       ]);
@@ -91,7 +91,7 @@ describe("A user's file", () => {
   });
 
   it('is not mistaken for one because it ends earlier, with lines that only the user has', (t) => {
-    const download = new Download(t, single(4 * PIECE));
+    const download = new KillableDownload(t, single(4 * PIECE));
     const mine = Buffer.concat([download.content.bytes.subarray(0, 2 * PIECE + 50), Buffer.from('my own lines')]);
     const path = download.write('content', mine);
     download.restart();
@@ -106,7 +106,7 @@ describe("A user's file", () => {
 
   it('is not changed where the user edited it, even if a missing file hides the edit until its chunk arrives', (t) => {
     for (const isWanted of [true, false]) {
-      const download = new Download(t, [
+      const download = new KillableDownload(t, [
         { path: ['a'], length: PIECE + 10 },
         { path: ['b'], length: 2 * PIECE },
       ]);
@@ -131,7 +131,7 @@ describe("A user's file", () => {
   });
 
   it('is completed if it has gaps where another program has not downloaded blocks yet', (t) => {
-    const download = new Download(t, [
+    const download = new KillableDownload(t, [
       { path: ['a'], length: 2 * PIECE + 10 },
       { path: ['b'], length: PIECE },
     ]);
@@ -145,7 +145,7 @@ describe("A user's file", () => {
   });
 
   it('is completed if it is a partial download of another program', (t) => {
-    const download = new Download(t, single(4 * PIECE));
+    const download = new KillableDownload(t, single(4 * PIECE));
     download.write('content', download.content.bytes.subarray(0, 2.5 * PIECE));
     download.restart();
     assert.deepEqual([download.store.claim(), [...download.store.have]], [[], [0, 1]]);
@@ -154,7 +154,7 @@ describe("A user's file", () => {
   });
 
   it('is not written to if it has a second hard link', (t) => {
-    const download = new Download(t, single(4 * PIECE));
+    const download = new KillableDownload(t, single(4 * PIECE));
     const path = download.write('content', download.content.bytes.subarray(0, 2 * PIECE));
     const other = join(temporaryFolder(), 'backup');
     linkSync(path, other);
@@ -170,7 +170,7 @@ describe("A user's file", () => {
   });
 
   it('is replaced if the user allows it, but only once its replacement is complete', (t) => {
-    const download = new Download(t, single(2 * PIECE));
+    const download = new KillableDownload(t, single(2 * PIECE));
     const path = download.write('content', 'my own notes');
     download.restart();
     download.store.claim(true);
@@ -183,7 +183,7 @@ describe("A user's file", () => {
   });
 
   it('is not replaced if the user did not choose it, although a chosen file shares a chunk with it', (t) => {
-    const download = new Download(t, [
+    const download = new KillableDownload(t, [
       { path: ['chosen'], length: PIECE + 10 },
       { path: ['other'], length: PIECE },
     ]);
@@ -208,7 +208,7 @@ describe("A user's file", () => {
   });
 
   it('is named in the error if it is in a folder of the same name, and nothing is written', (t) => {
-    const download = new Download(t, [
+    const download = new KillableDownload(t, [
       { path: ['a'], length: PIECE },
       { path: ['b'], length: 10 },
       { path: ['empty'], length: 0 },
@@ -223,7 +223,7 @@ describe("A user's file", () => {
   });
 
   it('is never written to if the user shares it, even if nearly all of it is correct', (t) => {
-    const download = new Download(t, single(4 * PIECE), PIECE, true);
+    const download = new KillableDownload(t, single(4 * PIECE), PIECE, true);
     const path = download.write('content', download.content.bytes);
     download.restart();
     assert.ok(download.store.have.isFull);
@@ -241,7 +241,7 @@ describe("A user's file", () => {
 
 describe('A file that this peer created', () => {
   it('is completed after the process was killed, even if no chunk of it is correct yet', (t) => {
-    const download = new Download(t, [
+    const download = new KillableDownload(t, [
       { path: ['a'], length: 100 },
       { path: ['b'], length: 2 * PIECE },
     ]);
@@ -254,7 +254,7 @@ describe('A file that this peer created', () => {
 
   it('belongs to the user once the user has edited it, if edits are kept, also after more restarts', (t) => {
     for (const whileStopped of [true, false]) {
-      const download = new Download(t, [
+      const download = new KillableDownload(t, [
         { path: ['a'], length: 100 },
         { path: ['b'], length: 2 * PIECE },
       ]);
@@ -289,7 +289,7 @@ describe('A file that this peer created', () => {
       deleted: (download) => unlinkSync(download.pathOf('content/b')),
     };
     for (const [what, change] of Object.entries(changes)) {
-      const download = new Download(t, [
+      const download = new KillableDownload(t, [
         { path: ['a'], length: PIECE },
         { path: ['b'], length: 2 * PIECE },
       ]);
@@ -309,7 +309,7 @@ describe('A file that this peer created', () => {
   });
 
   it('keeps an edit, if edits are kept, although the user has deleted the file before it', (t) => {
-    const download = new Download(t, [
+    const download = new KillableDownload(t, [
       { path: ['a'], length: PIECE + 10 },
       { path: ['b'], length: 2 * PIECE },
     ]);
@@ -330,7 +330,7 @@ describe('A file that this peer created', () => {
   });
 
   it('is completed after its times have changed, even if edits are kept', (t) => {
-    const download = new Download(t, single(4 * PIECE));
+    const download = new KillableDownload(t, single(4 * PIECE));
     download.store.put(0, download.content.piece(0));
     download.store.close();
     utimesSync(download.pathOf('content'), new Date(), new Date());
@@ -342,7 +342,7 @@ describe('A file that this peer created', () => {
   });
 
   it("is not confused with a user's later file at the same path", (t) => {
-    const download = new Download(t, [
+    const download = new KillableDownload(t, [
       { path: ['a'], length: 100 },
       { path: ['b'], length: 2 * PIECE },
     ]);
@@ -356,7 +356,7 @@ describe('A file that this peer created', () => {
   });
 
   it('belongs to the user once the user replaces it, even during the download', (t) => {
-    const download = new Download(t, single(2 * PIECE));
+    const download = new KillableDownload(t, single(2 * PIECE));
     download.store.put(0, download.content.piece(0));
     const mine = Buffer.alloc(2 * PIECE, 'x');
     download.replace('content', mine);
@@ -367,7 +367,7 @@ describe('A file that this peer created', () => {
   });
 
   it("is recognized in an unfinished download of release 0.1.0, while a complete one counts as the user's", (t) => {
-    const former = (download: Download) => (database: PeerDatabase, files: DiskFiles) => {
+    const former = (download: KillableDownload) => (database: PeerDatabase, files: DiskFiles) => {
       const { info, sha1, metainfo } = download.content;
       const saved = noteFormerFiles({ database, files, info });
       database.saveContent({ sha1, folder: download.folder, metainfo }, saved);
@@ -376,7 +376,7 @@ describe('A file that this peer created', () => {
       { path: ['.hidden', 'a'], length: 100 },
       { path: ['b'], length: 2 * PIECE },
     ];
-    const unfinished = new Download(t, files);
+    const unfinished = new KillableDownload(t, files);
     // That release had no temporary names.
     unfinished.options = { isSequential: true };
     unfinished.restart();
@@ -388,7 +388,7 @@ describe('A file that this peer created', () => {
     unfinished.putAll();
     unfinished.assertComplete();
 
-    const complete = new Download(t, files);
+    const complete = new KillableDownload(t, files);
     complete.putAll();
     complete.forgetOwners();
     complete.write('content/b', 'my own notes');
@@ -399,7 +399,7 @@ describe('A file that this peer created', () => {
 
 describe('An empty file that this peer created', () => {
   it('keeps what the user has written to it when the download resumes', (t) => {
-    const download = new Download(t, [
+    const download = new KillableDownload(t, [
       { path: ['a'], length: PIECE },
       { path: ['empty'], length: 0 },
     ]);
@@ -414,7 +414,7 @@ describe('An empty file that this peer created', () => {
 
 describe('Deleting a content with its files', () => {
   it('keeps files that existed before, even if this peer has completed them', (t) => {
-    const download = new Download(t, [
+    const download = new KillableDownload(t, [
       { path: ['partial'], length: 2 * PIECE },
       { path: ['empty'], length: 0 },
       { path: ['new'], length: PIECE },
@@ -434,7 +434,7 @@ describe('Deleting a content with its files', () => {
 
   it('keeps a file that the user edited without changing its length, also while the peer was stopped', (t) => {
     for (const isStopped of [false, true]) {
-      const download = new Download(t, single(2 * PIECE));
+      const download = new KillableDownload(t, single(2 * PIECE));
       download.putAll();
       const edit = () => download.write('content', Buffer.alloc(2 * PIECE, 'x'));
       if (isStopped) {
@@ -451,7 +451,7 @@ describe('Deleting a content with its files', () => {
   });
 
   it('deletes a file of which only the times have changed', (t) => {
-    const download = new Download(t, single(2 * PIECE));
+    const download = new KillableDownload(t, single(2 * PIECE));
     download.putAll();
     download.store.close();
     download.write('content', download.content.bytes);
@@ -466,7 +466,7 @@ describe('Hidden files of a content', () => {
     { path: ['b'], length: PIECE },
   ];
   it('are written to a folder that this download created', (t) => {
-    const download = new Download(t, files);
+    const download = new KillableDownload(t, files);
     download.store.claim();
     download.store.put(1, download.content.piece(1));
     download.restart();
@@ -476,7 +476,7 @@ describe('Hidden files of a content', () => {
   });
 
   it("are not written to a user's folder, even if files may be replaced", (t) => {
-    const download = new Download(t, files);
+    const download = new KillableDownload(t, files);
     download.write('content/mine', 'x');
     download.restart();
     for (const overwrite of [false, true]) {

@@ -3,7 +3,7 @@ import { chmodSync, linkSync, readdirSync, readFileSync, statSync, unlinkSync, u
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Bitfield } from '../../base/bitfield.ts';
-import { Download, PIECE } from '../testing/test-download.ts';
+import { KillableDownload, PIECE } from '../testing/test-download.ts';
 
 /** The user's file lies within one chunk, in two, or also has one for itself. */
 const LENGTHS = [50, 200, 2 * PIECE];
@@ -11,7 +11,7 @@ const IN_THE_WAY = { code: 'FILE_EXISTS', path: 'content/mine' };
 
 /** Returns a download of three files, of which the user has the second. */
 function withUsersFile(t: TestContext, length: number, edit = (_bytes: Buffer): unknown => undefined, first = 'a') {
-  const download = new Download(t, [
+  const download = new KillableDownload(t, [
     { path: [first], length: PIECE - 100 },
     { path: ['mine'], length },
     { path: ['z'], length: PIECE },
@@ -30,7 +30,7 @@ function stateOf(path: string): unknown[] {
 }
 
 describe("A user's file with the right bytes", () => {
-  const interruptions: Record<string, (download: Download) => void> = {
+  const interruptions: Record<string, (download: KillableDownload) => void> = {
     'a pause': () => {},
     'a kill': (download) => download.restart(),
     'a restart': (download) => {
@@ -102,7 +102,7 @@ describe("A user's file with the right bytes", () => {
 describe("A user's file of the right length with other bytes", () => {
   const editEnd = (bytes: Buffer) => bytes.fill('x', bytes.length - 10);
   const zeroSome = (bytes: Buffer) => bytes.fill(0, bytes.length - 20, bytes.length - 10);
-  const complete = (download: Download, overwrite = false) => {
+  const complete = (download: KillableDownload, overwrite = false) => {
     download.store.claim(overwrite, 'pause');
     download.putAll();
   };

@@ -4,7 +4,7 @@ import type { ChunkColumns } from '../../base/manifest/manifest.ts';
 const MAX_PROBES = 64;
 export const NO_CHUNK = -1;
 
-export type ChunkList = Pick<ChunkColumns, 'lengths' | 'hashes'>;
+export type HashedChunks = Pick<ChunkColumns, 'lengths' | 'hashes'>;
 
 /** Finds equal chunks of a list. For a million chunks, a `Map` with `bigint` keys would need many times the time and the memory. */
 export class ChunkTable {
@@ -14,7 +14,7 @@ export class ChunkTable {
   readonly #slots: Int32Array;
 
   /** The table is empty at first. */
-  constructor({ lengths, hashes }: ChunkList) {
+  constructor({ lengths, hashes }: HashedChunks) {
     this.#lengths = lengths;
     this.#halves = halvesOf(hashes);
     this.#slots = new Int32Array(2 ** Math.ceil(Math.log2(4 * lengths.length + 1))).fill(NO_CHUNK);
@@ -36,7 +36,7 @@ export class ChunkTable {
   }
 
   /** Calls `visit` for each chunk of another list that equals an added one, with the indexes of both. */
-  findAll({ lengths, hashes }: ChunkList, visit: (theirs: number, added: number) => void): void {
+  findAll({ lengths, hashes }: HashedChunks, visit: (theirs: number, added: number) => void): void {
     const halves = halvesOf(hashes);
     for (let theirs = 0; theirs < lengths.length; theirs++) {
       const slot = this.#slotOf(halves[2 * theirs], halves[2 * theirs + 1], lengths[theirs]);

@@ -3,7 +3,7 @@ import { inSlices } from '../../../runtime/steps.ts';
 import type { StoredVersion } from '../earlier-version.ts';
 import { knownInfo } from '../known-info.ts';
 import { EarlierFiles } from './earlier-files.ts';
-import { type Findings, NO_FINDINGS, NOT_FOUND, type Sought } from './earlier-messages.ts';
+import { type ChunkFindings, NO_FINDINGS, NOT_FOUND, type Sought } from './earlier-messages.ts';
 import type { EarlierPart } from './recipes.ts';
 import { storedIndex } from './stored-index.ts';
 
@@ -22,7 +22,7 @@ export function earlierCalls(scope: Scope) {
      * Searches a version, and keeps it for `read` if it has anything.
      * @param version its index in the download's list
      */
-    async search(download: number, version: number, stored: StoredVersion, sought: Sought): Promise<Findings> {
+    async search(download: number, version: number, stored: StoredVersion, sought: Sought): Promise<ChunkFindings> {
       const reader: Reader = readers.get(download) ?? { versions: new Map(), scope: scope.child() };
       readers.set(download, reader);
       const info = knownInfo(stored);

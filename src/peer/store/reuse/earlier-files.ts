@@ -7,7 +7,7 @@ import { readContent } from '../../store/content-reader.ts';
 import type { StoredVersion } from '../../store/earlier-version.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 import { ChunkTable, NO_CHUNK } from './chunk-table.ts';
-import { audienceOf, type Findings, NOT_FOUND, type Sought } from './earlier-messages.ts';
+import { audienceOf, type ChunkFindings, NOT_FOUND, type Sought } from './earlier-messages.ts';
 import type { EarlierPart, Namesake } from './recipes.ts';
 import type { ChunkIndex } from './stored-index.ts';
 
@@ -43,7 +43,7 @@ export class EarlierFiles {
   }
 
   /** @param index of this version. Without one that fits, the files are chunked now */
-  async search(sought: Sought, index: ChunkIndex | undefined): Promise<Findings> {
+  async search(sought: Sought, index: ChunkIndex | undefined): Promise<ChunkFindings> {
     // The peers of the new content learn which of its bytes we have. Chunks would let them test a guess for each small
     // file.
     const own = audienceOf(this.#info);

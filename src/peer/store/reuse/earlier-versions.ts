@@ -6,7 +6,7 @@ import { sharedPathOf } from '../../base/manifest/manifest.ts';
 import type { StoredVersion } from '../../store/earlier-version.ts';
 import type { Stage } from '../stage/stage.ts';
 import { expectWork, type Lease, lease, poolOf } from '../threads/thread-pool.ts';
-import { audienceOf, type Findings, NO_FINDINGS, NOT_FOUND, type Sought } from './earlier-messages.ts';
+import { audienceOf, type ChunkFindings, NO_FINDINGS, NOT_FOUND, type Sought } from './earlier-messages.ts';
 import { type EarlierPart, type Recipes, STAGED } from './recipes.ts';
 import type { ChunkIndex } from './stored-index.ts';
 
@@ -78,7 +78,7 @@ export class EarlierVersions {
   }
 
   /** The thread of a stage has the version that it replaces at hand. */
-  async #searchIn(scope: Scope, version: number, sought: Sought): Promise<Findings> {
+  async #searchIn(scope: Scope, version: number, sought: Sought): Promise<ChunkFindings> {
     const { sha1s, load, staged } = this.#options;
     if (staged) return (await staged.isStaged()) ? await staged.call('searchReplaced', sought) : NO_FINDINGS;
     const stored = await load(sha1s[version]);

@@ -10,7 +10,7 @@ import { endsStep, type Steps } from '../../../runtime/steps.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { chunkAt, type ManifestChunks, ZEROS } from '../../base/manifest/manifest.ts';
 import { NeededBytes, type PieceSpan } from '../../base/needed-bytes.ts';
-import { type ChunkList, ChunkTable, NO_CHUNK } from './chunk-table.ts';
+import { ChunkTable, type HashedChunks, NO_CHUNK } from './chunk-table.ts';
 import { type ChunkPositions, relevantChunks } from './relevant-chunks.ts';
 import { type Attempt, Repeats, type Stretch } from './repeats.ts';
 
@@ -23,7 +23,7 @@ const NO_VERSION = -1;
 export const STAGED = -2;
 
 /** Bytes of a piece that need not travel. `offset` is a position in the torrent that they come from. */
-export type Part = ZerosPart | EarlierPart | RepeatPart;
+export type RecipePart = ZerosPart | EarlierPart | RepeatPart;
 
 export interface ZerosPart extends PieceSpan {
   readonly kind: 'zeros';
@@ -49,7 +49,7 @@ export interface RepeatPart extends PieceSpan {
 export interface Recipe {
   readonly attempt: Attempt;
   /** In ascending order, without overlaps. */
-  readonly parts: readonly Part[];
+  readonly parts: readonly RecipePart[];
   readonly needed: NeededBytes;
   /** Bytes of repeated chunks that this piece is the first to fetch. */
   readonly firsts: readonly Stretch[];
@@ -132,7 +132,7 @@ export class Recipes {
   }
 
   /** Returns the chunks of missing pieces that no earlier version has so far, without zeros. Of equal ones, it returns the first. */
-  *sought(): Steps<ChunkList & { readonly chunks: Int32Array }> {
+  *sought(): Steps<HashedChunks & { readonly chunks: Int32Array }> {
     const { offsets, lengths, hashes } = this.#chunks;
     const { pieceLength } = this.#layout;
     const isSought = new Uint8Array(lengths.length);
@@ -212,7 +212,7 @@ export class Recipes {
     const { offsets, lengths, hashes } = this.#chunks;
     const start = attempt.piece * this.#layout.pieceLength;
     const end = start + pieceBytes(this.#layout, attempt.piece);
-    const parts = padsIn(this.#layout, attempt.piece).map((pad): Part => ({ kind: 'zeros', ...pad }));
+    const parts = padsIn(this.#layout, attempt.piece).map((pad): RecipePart => ({ kind: 'zeros', ...pad }));
     const firsts: Stretch[] = [];
     /** The latest stretch of each repeated chunk in this piece. */
     const near = new Map<number, Stretch>();
@@ -245,7 +245,7 @@ export class Recipes {
     const [gap, bytes] = [this.gaps.get(attempt.piece), pieceBytes(this.#layout, attempt.piece)];
     if (!gap || other.parts.reduce((sum, { length }) => sum + length, gap.length) >= bytes) return undefined;
     const [start, end] = [attempt.piece * this.#layout.pieceLength, gap.begin + gap.length];
-    const part = (begin: number, length: number): Part[] =>
+    const part = (begin: number, length: number): RecipePart[] =>
       length > 0 ? [{ kind: 'earlier', begin, length, version: STAGED, offset: start + begin, chunk: NO_CHUNK }] : [];
     return this.#recipe(attempt, [...part(0, gap.begin), ...part(end, bytes - end)], [], true);
   }
@@ -255,7 +255,7 @@ export class Recipes {
     if (this.namesakes.size === 0) return undefined;
     const { files, pieceLength } = this.#layout;
     const start = attempt.piece * pieceLength;
-    const parts: Part[] = [];
+    const parts: RecipePart[] = [];
     for (const { file, offset, length } of fileSpans(files, start, start + pieceLength)) {
       const begin = files[file].offset + offset - start;
       const namesake = this.namesakes.get(file);
@@ -267,7 +267,7 @@ export class Recipes {
     return this.#recipe(attempt, parts, [], true);
   }
 
-  #recipe(attempt: Attempt, parts: readonly Part[], firsts: readonly Stretch[], isGuess: boolean): Recipe {
+  #recipe(attempt: Attempt, parts: readonly RecipePart[], firsts: readonly Stretch[], isGuess: boolean): Recipe {
     const needed = new NeededBytes(pieceBytes(this.#layout, attempt.piece), parts);
     return { attempt, parts: parts.filter((part) => !needed.includes(part)), needed, firsts, isGuess };
   }

@@ -25,7 +25,7 @@ export interface Stretch {
 }
 
 /** A stretch, and where its bytes can be copied from; without a source, they must be fetched. */
-export interface Supply {
+export interface SuppliedStretch {
   readonly stretch: Stretch;
   readonly source?: Pick<Stretch, 'offset' | 'attempt'>;
 }
@@ -49,9 +49,9 @@ export class Repeats {
    * Divides a stretch by where its bytes can come from.
    * @param near an earlier stretch of the chunk in the same piece. It is preferred, because it need not be read from the disk
    */
-  supply(wanted: Stretch, near?: Stretch): Supply[] {
+  supply(wanted: Stretch, near?: Stretch): SuppliedStretch[] {
     const known = near ? [near, ...this.#of(wanted.chunk)] : this.#of(wanted.chunk);
-    const supplies: Supply[] = [];
+    const supplies: SuppliedStretch[] = [];
     for (let from = wanted.from; from < wanted.to; ) {
       const found = known.find((each) => each.from <= from && from < each.to);
       const ends = found ? [found.to] : known.map((each) => each.from).filter((next) => next > from);

@@ -4,7 +4,7 @@ import { Bitfield } from '../../base/bitfield.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import { type Bases, bytesOf, textOf } from '../../disk/switch/bases.ts';
 import { changedPaths, retiredBy } from '../../disk/switch/change.ts';
-import type { Journal, StoredVersion } from '../../disk/switch/journal.ts';
+import type { Journal, JournalVersion } from '../../disk/switch/journal.ts';
 import type { Switched } from '../../disk/switch/work-folder.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
 import type { KeptFile } from '../../disk/work-folders/kept-files.ts';
@@ -132,7 +132,7 @@ export function storedOf(
   version: Uint8Array | undefined,
   owner: FolderOwner,
   bases: Bases,
-): StoredVersion {
+): JournalVersion {
   const { sha1, metainfo, manifestBytes, renamed, unwanted } = local;
   return {
     sha1,
@@ -148,7 +148,7 @@ export function storedOf(
 }
 
 /** @throws {UpdateError} BAD_WORK_FOLDER */
-export function recordOf({ sha1, metainfo, manifest, renamed, unwanted }: StoredVersion, bases: Bases): VersionRecord {
+export function recordOf({ sha1, metainfo, manifest, renamed, unwanted }: JournalVersion, bases: Bases): VersionRecord {
   return {
     sha1,
     metainfo: bases.read('torrent', metainfo),
@@ -158,7 +158,7 @@ export function recordOf({ sha1, metainfo, manifest, renamed, unwanted }: Stored
   };
 }
 
-function madeFolderOf({ isOwnFolder, isLent, isCopied }: StoredVersion, identity: string): string | undefined {
+function madeFolderOf({ isOwnFolder, isLent, isCopied }: JournalVersion, identity: string): string | undefined {
   const owner = isOwnFolder ? 'peer' : isLent ? 'lent' : isCopied ? 'copied' : undefined;
   return owner && formatRecord(folderRecord(owner, identity));
 }

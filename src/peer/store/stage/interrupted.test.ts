@@ -9,7 +9,7 @@ import { deleteTree } from '../../disk/work-folders/hidden-tree.ts';
 import { workFoldersOf } from '../../disk/work-folders/place.ts';
 import { DISK_KINDS, DiskSteps } from './testing/disk-steps.ts';
 import { assertReported, NEW, OLD, userWithConflicts, VERSIONS } from './testing/interrupted-update.ts';
-import { changedEntries, FOLDER, readEntries, TestUser } from './testing/random-trees.ts';
+import { changedEntries, EditingUser, FOLDER, readEntries } from './testing/random-trees.ts';
 import { TestPlace, versionOf } from './testing/test-place.ts';
 
 // Thousands of folders come and go here, which takes a disk three times as long as memory.
@@ -88,7 +88,7 @@ test('after random changes of publisher and user, with kills in between, the fol
     const random = new Random(seed);
     disk.kind = random.pick([DISK_KINDS[0], ...DISK_KINDS]);
     const place = new TestPlace(() => disk.calls);
-    const user = new TestUser(place.top, random);
+    const user = new EditingUser(place.top, random);
     let published = changedEntries(changedEntries(new Map(), random, 0), random, 1);
     await place.update(versionOf(published));
     for (let number = 2; number < 8; number++) {

@@ -13,7 +13,7 @@ import { codeOf } from '../../disk/system-errors.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
 import { hasHash, hashOfPiece } from '../piece-hash.ts';
 import { EarlierFiles } from '../reuse/earlier-files.ts';
-import { type Findings, NO_FINDINGS, type Sought } from '../reuse/earlier-messages.ts';
+import { type ChunkFindings, NO_FINDINGS, type Sought } from '../reuse/earlier-messages.ts';
 import type { EarlierPart } from '../reuse/recipes.ts';
 import { usableIndex } from '../reuse/stored-index.ts';
 import type { UserModified } from '../threads/storage-messages.ts';
@@ -115,7 +115,7 @@ export class LockedPlace {
   }
 
   /** Searches the version that the update replaces. */
-  async searchReplaced(sought: Sought): Promise<Findings> {
+  async searchReplaced(sought: Sought): Promise<ChunkFindings> {
     const { old, liveFolder } = this.#staged;
     this.#replaced ??= EarlierFiles.open(old.info, { folder: liveFolder }, this.#scope);
     return (await this.#replaced?.search(sought, usableIndex(old.manifest))) ?? NO_FINDINGS;

@@ -1,9 +1,9 @@
 import { currentUmask } from '../../../runtime/files/umask.ts';
 import { type ManifestFolder, type ManifestLink, MODE_BITS } from '../../base/manifest/manifest.ts';
-import type { Arrival, Change, Displaced, Touched, TouchedFile } from '../../disk/switch/change.ts';
-import { type Attributes, linkMark } from '../../disk/work-folders/entries.ts';
+import type { ArrivingFile, Change, Displaced, Touched, TouchedFile } from '../../disk/switch/change.ts';
+import { linkMark, type WantedAttributes } from '../../disk/work-folders/entries.ts';
 import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
-import type { WholeVersion } from '../../disk/work-folders/version-folders.ts';
+import type { VersionTree } from '../../disk/work-folders/version-folders.ts';
 import type { Owner } from '../ownership/owner.ts';
 import { modeOfCopy } from '../source-attributes.ts';
 import type { Delta } from './delta.ts';
@@ -64,7 +64,7 @@ export class ChangePlan {
   ): Change {
     const { old, next } = this.#options;
     this.#moving = this.#moves(locations);
-    const arriving: Arrival[] = [];
+    const arriving: ArrivingFile[] = [];
     const files: TouchedFile[] = [];
     /** The links of the next version, and its files in the delta. */
     const claimed = new Set(links.keys());
@@ -95,7 +95,7 @@ export class ChangePlan {
   }
 
   /** Returns all entries of the next version, for a folder of its own. @param stagedPath see `WorkDisks` */
-  whole(locations: Locations, tree: StagedTree, stagedPath: (path: string, name: string) => string): WholeVersion {
+  whole(locations: Locations, tree: StagedTree, stagedPath: (path: string, name: string) => string): VersionTree {
     const { live, next, files } = this.#options;
     const whereIs = (index: number) =>
       locations.get(index) === 'live' ? live.at(files.originOf(index)) : files.pathOf(index);
@@ -124,7 +124,7 @@ export class ChangePlan {
   }
 
   /** Returns what a staged file must have. Without a manifest, it keeps the mode of the file that it replaces. */
-  attributesOf(index: number): Attributes & { readonly mode: number } {
+  attributesOf(index: number): WantedAttributes & { readonly mode: number } {
     const { live, next, isAtomic } = this.#options;
     const { manifest } = next;
     const umask = isAtomic ? this.#umask | WRITE_BITS : this.#umask;

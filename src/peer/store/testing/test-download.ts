@@ -18,7 +18,7 @@ import { type TestContent, testContent } from './test-content.ts';
 export const PIECE = 32 * 1024;
 
 /** A download on a real disk, whose process can be killed at any time. */
-export class Download {
+export class KillableDownload {
   readonly folder: string;
   readonly content: TestContent;
   readonly #path = join(temporaryFolder(), PEER_FILE);

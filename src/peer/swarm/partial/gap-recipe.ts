@@ -1,5 +1,5 @@
 import { NeededBytes, type PieceSpan } from '../../base/needed-bytes.ts';
-import type { Part, Recipe } from '../../store/reuse/recipes.ts';
+import type { Recipe, RecipePart } from '../../store/reuse/recipes.ts';
 
 /**
  * Returns a recipe that fills exactly the gaps of a piece. All other bytes are fetched, because this machine's copy of
@@ -14,7 +14,7 @@ export function gapRecipe(
   length: number,
   gaps: readonly PieceSpan[],
 ): Recipe | undefined {
-  const parts: Part[] = [];
+  const parts: RecipePart[] = [];
   let index = 0;
   for (const gap of gaps) {
     const end = gap.begin + gap.length;
@@ -34,7 +34,7 @@ function endOf({ begin, length }: PieceSpan): number {
   return begin + length;
 }
 
-function slice(part: Part, begin: number, end: number): Part {
+function slice(part: RecipePart, begin: number, end: number): RecipePart {
   const length = end - begin;
   if (part.kind === 'zeros') return { ...part, begin, length };
   return { ...part, begin, length, offset: part.offset + begin - part.begin };

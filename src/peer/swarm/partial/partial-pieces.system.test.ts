@@ -7,7 +7,7 @@ import { EXTENDED_HANDSHAKE, encodeExtendedHandshake } from '../../../bittorrent
 import { type Gap, parseGaps, SK_PARTIAL } from '../../../bittorrent/partial-pieces.ts';
 import { BLOCK_BYTES, type Block, encodeExtended, HAVE_NONE } from '../../../bittorrent/peer-wire.ts';
 import { TcpPeerTransport } from '../../base/transport/tcp-peer-transport.ts';
-import { type Peer, peer, reached } from '../../content/testing/test-managers.ts';
+import { peer, reached, type TestManager } from '../../content/testing/test-managers.ts';
 import { LOOK_MS } from '../../store/ownership/sealed-files.ts';
 import {
   assertCopy,
@@ -45,18 +45,18 @@ async function lesson(t: TestContext, first: Files, changed: Files) {
   return { late, holder, held, version, beginLate, assertPassedOn };
 }
 
-const pathOf = ({ folder }: Peer, name: string) => join(folder, 'trip', name);
-const edit = (at: Peer, name: string, length = 1_000) =>
+const pathOf = ({ folder }: TestManager, name: string) => join(folder, 'trip', name);
+const edit = (at: TestManager, name: string, length = 1_000) =>
   writeFileSync(pathOf(at, name), Buffer.alloc(length, 'answer'));
 
 /** Lets a follower notice edits, as it does regularly. */
-async function notice({ manager }: Peer, download: Download, count: number): Promise<void> {
+async function notice({ manager }: TestManager, download: Download, count: number): Promise<void> {
   await manager.contents.get(download.sha1)!.verify();
   await until('the edits are known', () => download.userModified.length === count && download.state === 'seeding');
 }
 
 /** Connects a peer that may know the extension, and waits until it may send requests. */
-async function visit(t: TestContext, { manager }: Peer, { info }: Download, extensions: [string, number][]) {
+async function visit(t: TestContext, { manager }: TestManager, { info }: Download, extensions: [string, number][]) {
   const link = await new TcpPeerTransport().connect(manager.address!);
   t.after(() => link.close());
   const visitor = new TestPeer(link, { ...hello(info.infoHash), features: { extended: true, fast: true, dht: false } });

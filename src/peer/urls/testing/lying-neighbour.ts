@@ -9,7 +9,7 @@ import { readMetainfo } from '../../store/local-metainfo.ts';
 import { listStates } from '../../store/ownership/state-list.ts';
 import { inProcessScope } from '../../store/testing/in-process-machine.ts';
 import type { Held } from '../meeting.ts';
-import { Meetings } from '../meetings.ts';
+import { UrlMeetings } from '../meetings.ts';
 import { fileStateAt } from '../work-folder.ts';
 
 const HOST = '127.0.0.1';
@@ -32,7 +32,7 @@ export async function lyingNeighbour(t: TestContext): Promise<LyingNeighbour> {
   const { manager, port } = peer;
   const claims = scope.child();
   t.after(() => claims.close().then(() => peer.close()));
-  const meetings = new Meetings({ peerId: manager.peerId, port, transport: manager.transport, machine: 'liar' });
+  const meetings = new UrlMeetings({ peerId: manager.peerId, port, transport: manager.transport, machine: 'liar' });
   manager.sharePort(meetings);
   return {
     endpoint: { host: HOST, port },

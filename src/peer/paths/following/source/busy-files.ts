@@ -39,7 +39,7 @@ export interface BusySetting {
 }
 
 /** The file that a version must wait for. `isLasting`: for as long as it is busy. */
-export interface Obstacle {
+export interface BlockingFile {
   readonly path: string;
   readonly isLasting: boolean;
 }
@@ -52,7 +52,7 @@ export async function aroundBusyFiles(
   source: Source,
   busy: readonly BusyFile[],
   setting: BusySetting,
-): Promise<Source | Obstacle> {
+): Promise<Source | BlockingFile> {
   if (busy.length === 0) return source;
   const early = busy.length > MAX_BUSY ? busy[0] : busy.find((file) => mayEndSoon(file, source, setting));
   if (early) return { path: early.path, isLasting: false };

@@ -7,7 +7,7 @@ import type { ContentFile } from '../../../../bittorrent/content-layout.ts';
 import { IGNORE_FILE } from '../../../disk/tree/ignore-rules.ts';
 import { filesIn } from '../../../disk/tree/packed-files.ts';
 import type { Source } from '../../../disk/tree/source.ts';
-import { type Problem, problemOf } from '../policy.ts';
+import { problemOf, type SourceProblem } from '../version-source.ts';
 import { mountedAmong } from './mount-points.ts';
 
 /** Files that stay behind when a user deletes everything that they see. */
@@ -25,7 +25,7 @@ export interface LastPublished {
 }
 
 /** Returns why a scan must not become the next version. */
-export async function lossIn(source: Source, last: LastPublished): Promise<Problem | undefined> {
+export async function lossIn(source: Source, last: LastPublished): Promise<SourceProblem | undefined> {
   const top = join(source.folder, source.name);
   // Whoever may write there could otherwise have any folder published.
   if (last.isDirect && (await realpath(top).catch(() => top)) !== top) {
@@ -47,7 +47,7 @@ export function isEmpty({ files }: Pick<Source, 'files'>): boolean {
 }
 
 /** Explains why a source could not be scanned. */
-export async function lossBehind(error: unknown, top: string, mounts: readonly string[]): Promise<Problem> {
+export async function lossBehind(error: unknown, top: string, mounts: readonly string[]): Promise<SourceProblem> {
   const problem = problemOf(error);
   const lost = await unmounted(mounts);
   if (lost) return lost;
@@ -56,11 +56,11 @@ export async function lossBehind(error: unknown, top: string, mounts: readonly s
   return problem.code === 'NOT_READABLE' ? { ...problem, code: 'UNREADABLE' } : problem;
 }
 
-function emptied(top: string): Problem {
+function emptied(top: string): SourceProblem {
   return { code: 'SOURCE_EMPTY', message: `${top} is empty; ${HELD} until it has data again` };
 }
 
-async function unmounted(mounts: readonly string[]): Promise<Problem | undefined> {
+async function unmounted(mounts: readonly string[]): Promise<SourceProblem | undefined> {
   const mounted = await mountedAmong(mounts);
   const gone = mounts.find((path) => !mounted.includes(path));
   if (gone === undefined) return undefined;

@@ -8,7 +8,7 @@ import { differentFiles } from '../../../disk/tree/packed-files.ts';
 import type { ScanChoices, Source } from '../../../disk/tree/source.ts';
 import { findAgain, findSource } from '../../../store/create-torrent/source-files.ts';
 import { ChangeEvents, type ChangeListener, EVERYTHING, type WatchedTree, type WatchFolder } from '../change-events.ts';
-import type { Problem } from '../policy.ts';
+import type { SourceProblem } from '../version-source.ts';
 import type { WatchPace } from './watch-pace.ts';
 
 /** With more names than this, a full scan costs little more. */
@@ -66,7 +66,7 @@ export class SourceScanner {
     return Math.max(this.#pace.quietMs, Math.min(soonMs, this.#full.nextAtMs - this.#scope.clock.now()));
   }
 
-  get problem(): Problem | undefined {
+  get problem(): SourceProblem | undefined {
     const { failure } = this.#events;
     if (failure === undefined) return undefined;
     const limit = { ENOSPC: 'fs.inotify.max_user_watches', EMFILE: 'fs.inotify.max_user_instances' }[failure];

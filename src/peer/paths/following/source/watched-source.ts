@@ -22,12 +22,12 @@ import {
   type FollowingState,
   MAX_LISTED,
   numbersOf,
-  type Problem,
   problemOf,
   type SavedWatch,
+  type SourceProblem,
   type VersionSource,
-} from '../policy.ts';
-import { aroundBusyFiles, type BusyFile, type Obstacle } from './busy-files.ts';
+} from '../version-source.ts';
+import { aroundBusyFiles, type BlockingFile, type BusyFile } from './busy-files.ts';
 import { mountPointsOf } from './mount-points.ts';
 import { filesBeingWritten } from './open-files.ts';
 import { PendingChanges } from './pending-changes.ts';
@@ -59,10 +59,10 @@ export interface WatchParts {
 /** How the source relates to its last version. Times are on the monotonic clock. */
 type Phase =
   | { readonly name: 'current' }
-  | { readonly name: 'changing'; readonly sinceMs: number; readonly problem?: Problem | undefined }
+  | { readonly name: 'changing'; readonly sinceMs: number; readonly problem?: SourceProblem | undefined }
   /** The source cannot be seen whole. */
-  | { readonly name: 'lost'; readonly problem: Problem }
-  | { readonly name: 'failed'; readonly problem: Problem; readonly source: Source; readonly retryAtMs: number };
+  | { readonly name: 'lost'; readonly problem: SourceProblem }
+  | { readonly name: 'failed'; readonly problem: SourceProblem; readonly source: Source; readonly retryAtMs: number };
 
 export class WatchedSource implements VersionSource {
   readonly changed = new Emitter();
@@ -306,7 +306,7 @@ export class WatchedSource implements VersionSource {
    * The source is not quiet yet. Returns `waitMs`.
    * @throws {SourceError} CHANGED if the user has waited too long for the first version
    */
-  #waitFor(obstacle: Obstacle | undefined, waitMs: number): number {
+  #waitFor(obstacle: BlockingFile | undefined, waitMs: number): number {
     const sinceMs = this.#phase.name === 'changing' ? this.#phase.sinceMs : this.#now();
     // Waiting for quiet and scanning take time too, but they are not changes.
     const untilMs = obstacle ? this.#now() : (this.#changes.others?.lastMs ?? sinceMs);
@@ -339,7 +339,7 @@ export class WatchedSource implements VersionSource {
     return this.#scanner.pollMs;
   }
 
-  #lose(problem: Problem): number {
+  #lose(problem: SourceProblem): number {
     this.#scanner.forget();
     this.#changes.busy = new Set();
     this.#changes.forget(Number.POSITIVE_INFINITY);
@@ -355,7 +355,7 @@ export class WatchedSource implements VersionSource {
   }
 
   /** It lasts until the next version, even if the source changes meanwhile. */
-  get #problem(): Problem | undefined {
+  get #problem(): SourceProblem | undefined {
     return this.#phase.name === 'current' ? undefined : this.#phase.problem;
   }
 }
@@ -370,6 +370,6 @@ function isBroken({ state }: Pick<PeerContent, 'state'>): boolean {
   return state === 'paused' || state === 'downloading';
 }
 
-function damageOf(content: PeerContent | undefined): Problem | undefined {
+function damageOf(content: PeerContent | undefined): SourceProblem | undefined {
   return content?.reasonCode === DAMAGED ? { code: DAMAGED, message: content.reason! } : undefined;
 }

@@ -9,7 +9,7 @@ import { Peer } from '../../../control/peer.ts';
 import { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
 import { inProcessScope } from '../../../store/testing/in-process-machine.ts';
 import { EntryLoop } from '../../entry-loop.ts';
-import type { ShareOptions } from '../../share-path.ts';
+import type { SharePathOptions } from '../../share-path.ts';
 import { type WatchOptions, watcherOf } from '../watcher.ts';
 import type { WatcherTime } from './watcher-time.ts';
 
@@ -70,7 +70,7 @@ export class WatchingPeer implements AsyncDisposable {
     const path = this.path(name);
     /** The files of each version, as `PATH:LENGTH` with spaces between them. */
     const published: string[] = [];
-    const share = async (how: ShareOptions) => {
+    const share = async (how: SharePathOptions) => {
       await beforeHashing?.();
       const shared = await paths.share(path, how);
       const files = shared.content

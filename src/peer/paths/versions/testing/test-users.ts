@@ -5,7 +5,7 @@ import { testNetwork } from '../../../../../test/harness/test-network.ts';
 import { temporaryFolder } from '../../../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../../../runtime/testing/wait-for.ts';
 import type { Version } from '../../../base/versions/version.ts';
-import type { GetOptions } from '../../../content/get-options.ts';
+import type { ContentGetOptions } from '../../../content/get-options.ts';
 import { PATH_KEYS_FILE, PathKeys } from '../../../content/signing/path-keys.ts';
 import { findWanted } from '../../../content/wanted-content.ts';
 import { Peer, type PeerOptions } from '../../../control/peer.ts';
@@ -39,7 +39,7 @@ export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
     const get = async (
       peer: Peer,
       what: string,
-      { claimed, ...options }: Partial<GetOptions> & { claimed?: Version[] } = {},
+      { claimed, ...options }: Partial<ContentGetOptions> & { claimed?: Version[] } = {},
     ) => {
       const content = await peer.contents.download(
         {
@@ -56,7 +56,7 @@ export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
 }
 
 /** Follows a version, and collects what comes of it. */
-export function follow(peer: Peer, have: Version, peers: GetOptions['peers'] = []) {
+export function follow(peer: Peer, have: Version, peers: ContentGetOptions['peers'] = []) {
   const heard: Version[] = [];
   const following = peer.versions.follow(have, { peers, onVersion: ({ version }) => heard.push(version) });
   following.report({ number: have.number, state: 'current' });

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { tlsKey } from '../../../base/encryption/psk-tls.ts';
 import type { AddOptions } from '../../../content/peer-content.ts';
-import { type Peer, peer, reached } from '../../../content/testing/test-managers.ts';
+import { peer, reached, type TestManager } from '../../../content/testing/test-managers.ts';
 import type { Download } from '../../../swarm/download.ts';
 import { type MakeTorrentOptions, makeTorrent } from '../../create-torrent/make-torrent.ts';
 
@@ -36,26 +36,26 @@ export interface PublishOptions extends MakeTorrentOptions {
 }
 
 /** One version of a folder, which a peer shares. */
-export interface Published {
+export interface PublishedFolder {
   readonly files: Files;
   readonly metainfo: Uint8Array;
   readonly download: Download;
-  readonly publisher: Peer;
+  readonly publisher: TestManager;
   /**
    * Starts to download it. The receiver has the manifest beforehand: a download waits for it only briefly, even on a
    * busy machine.
    */
-  begin(receiver: Peer, options?: Partial<AddOptions>): Promise<Download>;
+  begin(receiver: TestManager, options?: Partial<AddOptions>): Promise<Download>;
   /** Downloads it, and compares all files. */
-  get(receiver: Peer, options?: Partial<AddOptions>): Promise<Download>;
+  get(receiver: TestManager, options?: Partial<AddOptions>): Promise<Download>;
 }
 
 export async function publish(
   t: TestContext,
-  publisher: Peer | undefined,
+  publisher: TestManager | undefined,
   files: Files,
   { name = 'trip', manifest = (made) => made, ...options }: PublishOptions = {},
-): Promise<Published> {
+): Promise<PublishedFolder> {
   const from = publisher ?? (await peer(t));
   const source = join(from.folder, `version-${from.manager.contents.all.length}`, name);
   for (const [path, bytes] of Object.entries(files)) {
@@ -72,17 +72,17 @@ export async function publish(
     manifest: told,
   });
   await reached(download, 'seeding');
-  const admit = ({ manager }: Pick<Peer, 'manager'>) => {
+  const admit = ({ manager }: Pick<TestManager, 'manager'>) => {
     const { sent } = download.info;
     if (sent) manager.sentKeys.open(manager.contents.get(download.sha1)!, tlsKey(sent.secret, 'test'));
   };
   admit(from);
-  const begin: Published['begin'] = async ({ manager, folder }, more) => {
+  const begin: PublishedFolder['begin'] = async ({ manager, folder }, more) => {
     const begun = await manager.add({ metainfo, folder, manifest: told, peers: [from.manager.address!], ...more });
     admit({ manager });
     return begun;
   };
-  const get: Published['get'] = async (receiver, more) => {
+  const get: PublishedFolder['get'] = async (receiver, more) => {
     const got = await begin(receiver, more);
     await reached(got, 'seeding');
     assertCopy(receiver, got, files);
@@ -91,7 +91,7 @@ export async function publish(
   return { files, metainfo, download, publisher: from, begin, get };
 }
 
-export function assertCopy({ folder }: Peer, { savedAs }: Pick<Download, 'savedAs'>, files: Files): void {
+export function assertCopy({ folder }: TestManager, { savedAs }: Pick<Download, 'savedAs'>, files: Files): void {
   for (const [path, bytes] of Object.entries(files)) {
     assert.ok(readFileSync(join(folder, savedAs, path)).equals(bytes), `${savedAs}/${path} differs`);
   }

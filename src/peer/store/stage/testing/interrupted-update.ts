@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Random } from '../../../../runtime/testing/random.ts';
-import { entriesOf, FOLDER, readEntries, TestUser } from './random-trees.ts';
+import { EditingUser, entriesOf, FOLDER, readEntries } from './random-trees.ts';
 import { type TestPlace, versionOf } from './test-place.ts';
 
 // An update with every kind of step, for tests that interrupt it before each one.
@@ -33,8 +33,8 @@ export const NEW = entriesOf({
 export const VERSIONS = [versionOf(OLD), versionOf(NEW)];
 
 /** Returns a user whose work in the old version conflicts with the new one in every way. */
-export function userWithConflicts({ top }: TestPlace, seed: number): TestUser {
-  const user = new TestUser(top, new Random(seed));
+export function userWithConflicts({ top }: TestPlace, seed: number): EditingUser {
+  const user = new EditingUser(top, new Random(seed));
   user.edit('edited.txt', 'overwrite');
   for (const path of ['gone/mine', 'to-file/mine', 'taken', 'sub/mine']) user.add(path);
   return user;

@@ -7,7 +7,7 @@ import type { Random } from '../../../../runtime/testing/random.ts';
 // Folders as plain data, and random changes of a publisher and of a user. Both choose among few names, so that they often collide.
 
 /** By path: the text of a file, `-> target` for a link, or FOLDER. */
-export type Entries = ReadonlyMap<string, string>;
+export type TreeTexts = ReadonlyMap<string, string>;
 export const FOLDER = '/';
 
 const NAMES = ['a', 'b', 'c.txt', 'd.txt'];
@@ -24,14 +24,14 @@ export function readEntries(top: string, way = ''): Map<string, string> {
 }
 
 /** Adds the folders that lead to the entries. */
-export function entriesOf(given: Readonly<Record<string, string>>): Entries {
+export function entriesOf(given: Readonly<Record<string, string>>): TreeTexts {
   const entries = new Map<string, string>();
   for (const path of Object.keys(given).sort()) put(entries, path, given[path]);
   return entries;
 }
 
 /** Makes a folder hold exactly these entries, and leaves those alone that it has. */
-export function writeEntries(top: string, entries: Entries): void {
+export function writeEntries(top: string, entries: TreeTexts): void {
   mkdirSync(top, { recursive: true });
   const before = readEntries(top);
   for (const [path, text] of [...before].reverse()) {
@@ -46,7 +46,7 @@ export function writeEntries(top: string, entries: Entries): void {
 }
 
 /** Returns the next version of a folder. It has a file that says which one it is. */
-export function changedEntries(before: Entries, random: Random, number: number): Entries {
+export function changedEntries(before: TreeTexts, random: Random, number: number): TreeTexts {
   const entries = new Map(before);
   const text = () => `version ${number}, ${random.integer(1e5, 1e6 - 1)};`.repeat(random.pick([0, 1, 1, 900, 2_000]));
   for (let count = random.integer(1, 5); count > 0; count--) {
@@ -71,7 +71,7 @@ export function changedEntries(before: Entries, random: Random, number: number):
 }
 
 /** Works in a folder, and remembers what it has written. */
-export class TestUser {
+export class EditingUser {
   readonly #top: string;
   readonly #random: Random;
   /** Texts that must be in some file or link. */
@@ -122,12 +122,12 @@ export class TestUser {
   }
 
   /** Returns whether a folder has all of a version, apart from what this user has done to it. */
-  sees(entries: Entries, version: Entries): boolean {
+  sees(entries: TreeTexts, version: TreeTexts): boolean {
     return [...version].every(([path, text]) => this.touched.has(path) || entries.get(path) === text);
   }
 
   /** Asserts that nothing is lost that it has written, and that all other files are as published. */
-  check(published: Entries): void {
+  check(published: TreeTexts): void {
     const entries = readEntries(this.#top);
     const all = [...entries.values()].join('\n');
     for (const text of this.#written) assert.ok(all.includes(text), `${text} is lost`);
@@ -135,7 +135,7 @@ export class TestUser {
   }
 
   /** Returns the files and links that are neither published nor have anything of the user. */
-  strays(published: Entries): string[] {
+  strays(published: TreeTexts): string[] {
     const isStray = ([path, text]: [string, string]) =>
       !published.has(path) && text !== FOLDER && !text.includes('<user');
     return [...readEntries(this.#top)].filter(isStray).map(([path]) => path);

@@ -13,11 +13,11 @@ import type { HandOver } from '../hand-over.ts';
 import { LockedPlace } from '../locked-place.ts';
 import type { LiveRecord, NewRecord } from '../records.ts';
 import type { UpdateCalls, UpdateStyle } from '../staged-update.ts';
-import { type Entries, FOLDER } from './random-trees.ts';
+import { FOLDER, type TreeTexts } from './random-trees.ts';
 
 export const PIECE_LENGTH = 16_384;
 
-export function versionOf(entries: Entries): TestTree {
+export function versionOf(entries: TreeTexts): TestTree {
   const entryOf = (text: string): TestEntry =>
     text === FOLDER ? { isFolder: true } : text.startsWith('-> ') ? { target: text.slice(3) } : text;
   const given = Object.fromEntries([...entries].map(([path, text]) => [path, entryOf(text)]));

@@ -14,7 +14,7 @@ export const MAX_LISTED = 100;
 export const NEEDS_THE_USER = new Set(['FILE_EXISTS', 'FOLDER_EXISTS', 'CHANGED', 'OTHER_PUBLISHER']);
 
 /** Why there is no new version now. The message says what is wrong, and what happens next or what to do. */
-export interface Problem {
+export interface SourceProblem {
   readonly code: string;
   readonly message: string;
 }
@@ -26,7 +26,7 @@ export interface FollowingState {
   readonly version: number | null;
   readonly newest: number | null;
   readonly state: 'current' | 'changing' | 'updating' | 'waiting' | 'paused';
-  readonly problem: Problem | null;
+  readonly problem: SourceProblem | null;
   readonly kept: KeptFile[];
   readonly leftOut: LeftOut[];
 }
@@ -75,7 +75,7 @@ export interface VersionSource {
   /** Never `paused`: only the loop knows of pauses. */
   readonly state: FollowingState;
   /** The problem to show even during a pause. */
-  readonly lastingProblem?: Problem | undefined;
+  readonly lastingProblem?: SourceProblem | undefined;
   /** What the next run needs. */
   readonly saved: SavedSource;
   /** The hashes of the commands that have led to it, until its entry has stored them. */
@@ -98,7 +98,7 @@ export interface VersionSource {
   report?(status: FollowingState): void;
 }
 
-export function problemOf(error: unknown): Problem {
+export function problemOf(error: unknown): SourceProblem {
   return { code: codeOf(error) ?? 'INTERNAL', message: (error as Error).message };
 }
 

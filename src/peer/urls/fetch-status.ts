@@ -20,7 +20,7 @@ import {
 
 /** Changes only if older members would misread a message. They close the link then. */
 const FORMAT = 1;
-/** Of `ClaimState.best`: the leader, and those that would follow it. */
+/** Of `KnownStatuses.best`: the leader, and those that would follow it. */
 export const MAX_PASSED_ON = 3;
 
 const PHASES = ['waiting', 'fetching', 'copying', 'complete'] as const;
@@ -28,12 +28,12 @@ const PHASES = ['waiting', 'fetching', 'copying', 'complete'] as const;
 export type Phase = (typeof PHASES)[number];
 
 /** What one machine says about its download. */
-export interface Claim {
+export interface FetchStatus {
   /** Random, for each download; 16 digits. */
   readonly id: string;
   /** Its host name. */
   readonly name: string;
-  /** Rises every second, and with each phase. A claim replaces one with a lower beat. */
+  /** Rises every second, and with each phase. A status replaces one with a lower beat. */
   readonly beat: number;
   readonly phase: Phase;
   /** How much of the file it has from the server. */
@@ -42,15 +42,15 @@ export interface Claim {
   readonly sha1?: string | undefined;
 }
 
-export interface ClaimState extends LinkState {
-  readonly own: Claim;
-  /** The best claims of others that the sender has heard. */
-  readonly best: readonly Claim[];
+export interface KnownStatuses extends LinkState {
+  readonly own: FetchStatus;
+  /** The best statuses of others that the sender has heard. */
+  readonly best: readonly FetchStatus[];
 }
 
-export type ClaimMessage = MemberMessage<ClaimState>;
+export type StatusMessage = MemberMessage<KnownStatuses>;
 
-export const CLAIMS_FORMAT: SwarmFormat<ClaimMessage> = {
+export const STATUS_FORMAT: SwarmFormat<StatusMessage> = {
   name: 'url',
   encode: ({ state, members }) =>
     encode({
@@ -58,8 +58,8 @@ export const CLAIMS_FORMAT: SwarmFormat<ClaimMessage> = {
       s: state && {
         p: state.port,
         a: state.isAlone ? 1 : undefined,
-        o: encodeClaim(state.own),
-        b: state.best.map(encodeClaim),
+        o: encodeStatus(state.own),
+        b: state.best.map(encodeStatus),
       },
       n: encodeMembers(members),
     }),
@@ -69,7 +69,7 @@ export const CLAIMS_FORMAT: SwarmFormat<ClaimMessage> = {
   },
 };
 
-function encodeClaim({ id, name, beat, phase, bytes, sha1 }: Claim): BencodeInput {
+function encodeStatus({ id, name, beat, phase, bytes, sha1 }: FetchStatus): BencodeInput {
   return {
     i: Buffer.from(id, 'hex'),
     n: shortened(name, MAX_NAME_BYTES),
@@ -80,16 +80,16 @@ function encodeClaim({ id, name, beat, phase, bytes, sha1 }: Claim): BencodeInpu
   };
 }
 
-function stateOf(fields: BencodeValue | undefined): ClaimState | undefined {
+function stateOf(fields: BencodeValue | undefined): KnownStatuses | undefined {
   if (!(fields instanceof BencodeDictionary)) return undefined;
   const port = within(fields.get('p'), 0, 65_535);
-  const own = claimOf(fields.get('o'));
+  const own = statusOf(fields.get('o'));
   if (port === undefined || !own) return undefined;
-  const best = rowsOf(fields.get('b'), MAX_PASSED_ON)?.flatMap((row) => claimOf(row) ?? []) ?? [];
+  const best = rowsOf(fields.get('b'), MAX_PASSED_ON)?.flatMap((row) => statusOf(row) ?? []) ?? [];
   return { port, isAlone: fields.get('a') === 1, beats: true, own, best };
 }
 
-function claimOf(fields: BencodeValue | undefined): Claim | undefined {
+function statusOf(fields: BencodeValue | undefined): FetchStatus | undefined {
   if (!(fields instanceof BencodeDictionary)) return undefined;
   const id = idOf(fields.get('i'));
   const name = textOf(fields.get('n'), MAX_NAME_BYTES);

@@ -46,6 +46,7 @@ export class EntryCheck {
 
   /** Runs a command after which the entry of this row may be gone. */
   async removing(row: Row, command: () => Promise<unknown>): Promise<void> {
+    this.check();
     this.#removals.add(row);
     this.#seen.delete(row.id);
     await command().finally(() => this.#removals.delete(row));

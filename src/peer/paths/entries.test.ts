@@ -58,6 +58,14 @@ test('the ID of an update by its sha1 leads to the path that it turns out to be 
   assert.partialDeepStrictEqual(await student.peer.status(early.id), { id, sha1 });
 });
 
+test('a numbered copy does not count as the update of the earlier version beside it', async (t) => {
+  const { teacher, student } = await lesson(t);
+  await student.get(await teacher.publish({ task: 'one' }), teacher);
+  const { sha1, savedAs } = await student.get(await teacher.publish({ task: 'two' }), teacher);
+  assert.equal(savedAs, 'lesson (2)');
+  await assert.rejects(student.get(sha1, teacher, { update: true }), { code: 'ELSEWHERE' });
+});
+
 test('a download that moves takes its ID along, and its former path gets another', async (t) => {
   const { teacher, student } = await lesson(t);
   const { id } = await student.get(await teacher.publish({ task: 'one' }), teacher);

@@ -59,7 +59,7 @@ export async function findUpdate(peer: Peer, request: UpdateRequest): Promise<Fo
   signal.throwIfAborted();
   const found = result.status === 'fulfilled' ? result.value : undefined;
   const isNamed = !found || found.saveAs !== undefined;
-  const savedAs = saveAs ?? (found ? (found.saveAs ?? nameOf(peer, found)) : text);
+  const savedAs = saveAs ?? (found ? (found.saveAs ?? nameOf(peer, found, folder)) : text);
   const path = savedAs === undefined ? undefined : peer.paths.at({ folder, savedAs });
   const earlier = await path?.record();
   if (path && earlier) {
@@ -129,8 +129,14 @@ async function publisherChecked({ scope }: Peer, content: PeerContent, signal: A
 }
 
 /** Returns undefined if only the metadata can tell. The name in a magnet link proves nothing. */
-function nameOf(peer: Peer, { infoHash, metainfo, name }: WantedContent): string | undefined {
-  return metainfo && name !== undefined ? visibleName(name) : peer.contents.get(formatInfoHash(infoHash))?.savedAs;
+function nameOf(peer: Peer, { infoHash, metainfo, name }: WantedContent, folder: string): string | undefined {
+  if (metainfo && name !== undefined) return visibleName(name);
+  const { name: ownName, savedAs, version } = peer.contents.get(formatInfoHash(infoHash)) ?? {};
+  if (ownName === undefined || savedAs === undefined || !version) return savedAs;
+  // A copy under another name must not pass for the update of an earlier version.
+  const entry = peer.paths.at({ folder, savedAs: visibleName(ownName) });
+  const isEarlier = (each: PeerContent) => each.version && succession(each.version, version) === 'newer';
+  return entry.contents.some(isEarlier) ? entry.place.savedAs : savedAs;
 }
 
 /** Returns undefined if nothing was found under the name, and the publisher does not answer either. */

@@ -1,3 +1,5 @@
+// Routes for the details of one content: its pieces, peers and files.
+
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import { ErrorSchema } from '../schemas.ts';
@@ -22,7 +24,6 @@ import {
   StallReplySchema,
 } from './peer-schemas.ts';
 
-/** Routes for the details of one content: its pieces, peers and files. */
 export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPluginAsyncZod {
   // A client learns of a new version only after the peer has replaced the old one, and may ask in between.
   const present = (sha1: string) => peer.present(sha1);

@@ -1,3 +1,5 @@
+// Routes for watched and followed contents. They begin with `watch` of a share, and with `follow` of a download.
+
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
@@ -10,7 +12,6 @@ import { AwaitedNameSchema, AwaitedNamesSchema, FollowersSchema } from './follow
 import { isOwnProgram } from './peer-access.ts';
 import { refuse } from './peer-errors.ts';
 
-/** Routes for watched and followed contents. They begin with `watch` of a share, and with `follow` of a download. */
 export function followingRoutes(peer: LocalPeer, service: PeerService): FastifyPluginAsyncZod {
   return async (app) => {
     app.route({

@@ -1,3 +1,5 @@
+// Routes for contents that other machines offer to this one, and for offering contents to them.
+
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import { handIns } from '../../peer/control/deliveries/hand-ins.ts';
@@ -18,7 +20,6 @@ import {
   PeerContentSchema,
 } from './peer-schemas.ts';
 
-/** Routes for contents that other machines offer to this one, and for offering contents to them. */
 export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPluginAsyncZod {
   return async (app) => {
     app.route({

@@ -1,3 +1,7 @@
+// Sends the events of a peer: first a `snapshot` of everything, then `changes` with everything that has changed since,
+// in a single message. A client that falls behind gets a new snapshot once it has caught up. Nothing is computed while
+// no client is connected.
+
 import type { LocalPeer, StatusWatch } from '../../peer/control/local-peer.ts';
 import type { Shares } from '../../peer/control/service/shares.ts';
 import type { TransferHistory } from '../../peer/control/service/transfer-history.ts';
@@ -25,11 +29,6 @@ export interface PeerEventSources {
   readonly status: () => PeerStatus;
 }
 
-/**
- * Sends the events of a peer: first a `snapshot` of everything, then `changes` with everything that has changed since,
- * in a single message. A client that falls behind gets a new snapshot once it has caught up. Nothing is computed while
- * no client is connected.
- */
 export class PeerEvents {
   readonly #sources: PeerEventSources;
   readonly #clients = new Set<EventStream>();

@@ -1,3 +1,5 @@
+// Routes for the contents of the peer, and for its rate limits.
+
 import { join } from 'node:path';
 import type { FastifyRequest } from 'fastify';
 import type { FastifyPluginAsyncZod, ZodTypeProvider } from 'fastify-type-provider-zod';
@@ -31,7 +33,6 @@ const TORRENT_TYPES = ['application/x-bittorrent', 'application/octet-stream'];
 const REFUSED = { 403: ErrorSchema, 404: ErrorSchema };
 const DONE = { 204: z.void(), ...REFUSED };
 
-/** Routes for the contents of the peer, and for its rate limits. */
 export function peerRoutes(peer: LocalPeer, service: PeerService): FastifyPluginAsyncZod {
   const { folders } = service;
   const targetOf = async (folder: string | undefined, request: FastifyRequest) =>

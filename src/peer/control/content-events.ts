@@ -1,3 +1,6 @@
+// Turns the statuses of contents into events, for both implementations of `PeerControl`. Listeners run in microtasks of
+// their own, so one that throws or calls the peer cannot interrupt a change.
+
 import { isDeepStrictEqual } from 'node:util';
 import { Emitter } from '../../runtime/emitter.ts';
 import type { ContentStatus, FollowingStatus, PeerEvent } from './peer-control.ts';
@@ -11,10 +14,6 @@ interface Reported extends Pick<ContentStatus, 'id' | 'folder' | 'state' | 'reas
   readonly takenCount: number;
 }
 
-/**
- * Turns the statuses of contents into events, for both implementations of `PeerControl`. Listeners run in microtasks of
- * their own, so one that throws or calls the peer cannot interrupt a change.
- */
 export class ContentEvents {
   readonly #reported = new Map<string, Reported>();
   /** What the listeners know about watched and followed paths, by their ID. */

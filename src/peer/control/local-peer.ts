@@ -1,3 +1,6 @@
+// `PeerControl` for a peer in this process, from `openPeer`. Its further members are for the commands and routes that
+// run the peer, and return plain data too.
+
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { PeerContent } from '../content/peer-content.ts';
@@ -58,10 +61,6 @@ export interface LocalPeerOptions extends WebDownloadsOptions {
 
 export type LocalSendOptions = SendOptions & Pick<PrivateSenderOptions, 'confirm'>;
 
-/**
- * `PeerControl` for a peer in this process, from `openPeer`. Its further members are for the commands and routes that
- * run the peer, and return plain data too.
- */
 export class LocalPeer implements PeerControl {
   readonly deliveries: Deliveries;
   readonly awaited: AwaitedNames;

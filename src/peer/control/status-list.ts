@@ -1,3 +1,6 @@
+// A status joins what a content knows of its bytes with what its entry knows: the ID, the update, the source and the
+// delivery.
+
 import type { PeerContent } from '../content/peer-content.ts';
 import { contentStatus } from './content-status.ts';
 import type { Deliveries } from './deliveries/deliveries.ts';

@@ -1,3 +1,6 @@
+// Makes the peers of a user act as one. A download belongs to the peer that was last asked for it, with all that is
+// known about its files, its publisher and its version. No two peers write to one path.
+
 import { join } from 'node:path';
 import type { Scope } from '../../runtime/scope.ts';
 import { FolderInUseError, lockFolder } from '../disk/folder-lock.ts';
@@ -36,10 +39,6 @@ export interface Asked {
 /** See `StatusWatch`. */
 type Watch = Record<'take' | 'takeNews', () => Map<string, ContentStatus | undefined>>;
 
-/**
- * Makes the peers of a user act as one. A download belongs to the peer that was last asked for it, with all that is
- * known about its files, its publisher and its version. No two peers write to one path.
- */
 export class UserMemory {
   readonly #options: UserMemoryOptions;
   readonly #entries: Entries;

@@ -1,3 +1,6 @@
+// The side of a machine that waits for offers. It lets seekers find it, answers their calls, and passes their offers
+// on.
+
 import { createHash } from 'node:crypto';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
@@ -49,10 +52,6 @@ export interface OfferListenerOptions {
   readonly onOffer: (offer: Offer, from: PeerEndpoint, isDirect: boolean) => void;
 }
 
-/**
- * The side of a machine that waits for offers. It lets seekers find it, answers their calls, and passes their offers
- * on.
- */
 export class OfferListener {
   /** See `Report`. */
   readonly #identity: Pick<Hello, 'machine' | 'instance' | 'name'>;

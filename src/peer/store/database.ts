@@ -1,3 +1,6 @@
+// The DB Manager of a peer. It keeps CHUNK, and everything else that must survive a restart, in SQLite. Each write is
+// on the disk when its method returns (synchronous = FULL).
+
 import { join, relative, sep } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
@@ -120,10 +123,6 @@ export interface ContentChange {
   readonly clean?: boolean;
 }
 
-/**
- * The DB Manager of a peer. It keeps CHUNK, and everything else that must survive a restart, in SQLite. Each write is
- * on the disk when its method returns (synchronous = FULL).
- */
 export class PeerDatabase {
   readonly path: string;
   readonly entries: EntryTable;

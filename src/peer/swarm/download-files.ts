@@ -1,3 +1,6 @@
+// Which files of a download are wanted, and which are the user's. Only the loop of the content calls the async methods,
+// one at a time. They throw `StoreError`.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { ContentFile } from '../../bittorrent/content-layout.ts';
 import type { Bitfield } from '../base/bitfield.ts';
@@ -16,10 +19,6 @@ export interface FilesOwner extends Pick<DownloadStatus, 'info' | 'picker' | 'is
   userModifiedChanged(): void;
 }
 
-/**
- * Which files of a download are wanted, and which are the user's. Only the loop of the content calls the async methods,
- * one at a time. They throw `StoreError`.
- */
 export class DownloadFiles {
   readonly #owner: FilesOwner;
   readonly #storage: Storage;

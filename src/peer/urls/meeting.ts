@@ -1,3 +1,6 @@
+// One member's part in the swarm of a file. It tells its neighbours its own status, and the best ones that it has
+// heard. A member that has the file keeps links only to those that lack it, and has no timer without them.
+
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { Backoff } from '../../runtime/backoff.ts';
 import type { Timer } from '../../runtime/clock.ts';
@@ -27,10 +30,6 @@ export interface Seeker {
   bytes(): number;
 }
 
-/**
- * One member's part in the swarm of a file. It tells its neighbours its own status, and the best ones that it has heard.
- * A member that has the file keeps links only to those that lack it, and has no timer without them.
- */
 export class UrlMeeting {
   readonly members: Members<StatusMessage>;
   readonly #host: MeetingHost;

@@ -1,3 +1,5 @@
+// What a download from a URL stores, and what it needs from the rest of the peer.
+
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { ContentList } from '../content/content-list.ts';

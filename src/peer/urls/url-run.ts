@@ -1,3 +1,5 @@
+// One attempt to bring a URL's file to its path, and to share it.
+
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Scope } from '../../runtime/scope.ts';
@@ -40,7 +42,6 @@ interface NamedFile extends Pick<HashedFile, 'metainfo'> {
   readonly file: VerifiedFile & { readonly state: FileState };
 }
 
-/** One attempt to bring a URL's file to its path, and to share it. */
 export class UrlRun {
   /** Whether the bytes have come from the server, so that others may be waiting for them. */
   isFetcher = false;

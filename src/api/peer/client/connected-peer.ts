@@ -1,3 +1,5 @@
+// `PeerControl` over the API of a peer in another process of this machine.
+
 import { createReadStream, existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
@@ -71,7 +73,6 @@ const FIRST_ROUTES = [
 
 type HashingOptions = Pick<ShareOptions, 'onProgress' | 'signal'>;
 
-/** `PeerControl` over the API of a peer in another process of this machine. */
 export class ConnectedPeer implements PeerControl {
   readonly #connection: PeerConnection;
   readonly #events = new ContentEvents();

@@ -1,3 +1,5 @@
+// Routes with which the peer's user creates and ends links. The links themselves have a server of their own.
+
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
@@ -11,7 +13,6 @@ import type { Links } from './links.ts';
 
 const URL = '/api/v1/contents/:sha1/link';
 
-/** Routes with which the peer's user creates and ends links. The links themselves have a server of their own. */
 export function linkRoutes(peer: LocalPeer, service: PeerService, links: Links): FastifyPluginAsyncZod {
   return async (app) => {
     app.route({

@@ -1,3 +1,5 @@
+// Prints each new version, kept edit and problem of watched and followed paths, once.
+
 import { endsTheWait, pathOf } from '../../../peer/control/completion.ts';
 import type { ContentStatus, FollowingStatus, LeftOut } from '../../../peer/control/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
@@ -28,7 +30,6 @@ export interface NewsOptions {
   readonly isAwaited?: boolean;
 }
 
-/** Prints each new version, kept edit and problem of watched and followed paths, once. */
 export class FollowingNews {
   readonly #view: Printer;
   readonly #options: NewsOptions;

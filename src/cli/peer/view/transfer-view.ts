@@ -1,3 +1,6 @@
+// Shows what a peer is doing: live progress lines on a terminal, one JSON line per second for programs, and only
+// permanent lines in a file or pipe.
+
 import { formatEndpoint } from '../../../bittorrent/magnet.ts';
 import { hasFailed } from '../../../peer/control/completion.ts';
 import type { Activity } from '../../../peer/control/content-status.ts';
@@ -28,10 +31,6 @@ export interface HashingRow {
   end(): void;
 }
 
-/**
- * Shows what a peer is doing: live progress lines on a terminal, one JSON line per second for programs, and only
- * permanent lines in a file or pipe.
- */
 export class TransferView {
   readonly stalls = new StallNews(this);
   readonly #json: boolean;

@@ -1,3 +1,5 @@
+// The source of `--watch`: shares each quiet state of a source.
+
 import { join } from 'node:path';
 import { CodedError } from '../../../runtime/coded-error.ts';
 import type { Scope } from '../../../runtime/scope.ts';
@@ -22,7 +24,6 @@ export interface Watcher {
   publishFirst(parent: Scope): Promise<SharedPath>;
 }
 
-/** The source of `--watch`: shares each quiet state of a source. */
 export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: WatcherParts): Watcher {
   const { contents, versions, own, hashes, keys, share } = parts;
   const { path, exclude, followLinks, trackers = [] } = saved;

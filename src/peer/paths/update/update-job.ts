@@ -1,3 +1,5 @@
+// An update must survive a restart. This turns its request into JSON for the row of its entry, and back.
+
 import { formatMagnet, parseMagnet } from '../../../bittorrent/magnet.ts';
 import { encodeVersion, uncheckedVersion } from '../../base/versions/version.ts';
 import type { ContentGetOptions } from '../../content/get-options.ts';

@@ -1,3 +1,6 @@
+// One run of `send`: carries the offer of a sent content to the machines that follow its invitation, and their reports
+// back. Those that are admitted get the run's pass and each other's addresses.
+
 import { INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
@@ -72,10 +75,6 @@ interface Guest extends Joined, Terms {
   hasJoined: boolean;
 }
 
-/**
- * One run of `send`: carries the offer of a sent content to the machines that follow its invitation, and their reports
- * back. Those that are admitted get the run's pass and each other's addresses.
- */
 export class PrivateSender {
   /** Stands for the content in invitations. */
   readonly id: Uint8Array;

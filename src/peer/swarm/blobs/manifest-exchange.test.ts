@@ -167,7 +167,7 @@ describe('A manifest', () => {
     assert.ok(download.manifest.holdsDone());
     advance(DONE_MS + 1);
     await seeding(content);
-    assert.equal(contentStatus(content).isManifestMissing, true);
+    assert.equal(contentStatus(content, {}).isManifestMissing, true);
     assert.equal(progressOf(content).state, 'paused');
 
     const honest = await machine();

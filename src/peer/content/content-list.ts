@@ -195,6 +195,17 @@ export class ContentList {
     await Promise.all([this.#manager.retire(content), this.#save(content.sha1), mayReturn && farewell]);
   }
 
+  /** Call this after a failure. A content that is still in the database returns to the list, where the user sees it. */
+  async listAgain(sha1: string, start: StartMode): Promise<void> {
+    try {
+      const stored = await this.#manager.storage.storedVersion(sha1);
+      await (stored ? this.add(optionsOf(stored), start, 'pause') : this.#save(sha1));
+    } catch (error) {
+      // The caller reports the first error, which names the cause.
+      this.#scope.logger.debug(`cannot list ${sha1} again: ${(error as Error).message}`);
+    }
+  }
+
   /** Pauses a content until it is resumed, even across restarts. */
   async pause(sha1: string): Promise<void> {
     this.get(sha1)?.pause();
@@ -275,19 +286,11 @@ export class ContentList {
     try {
       await this.#manager.remove(sha1, deletesFiles);
     } catch (error) {
-      // The first error names the cause.
-      await this.#listAgain(sha1).catch(() => {});
+      await this.listAgain(sha1, 'paused');
       throw error;
     }
     // Last, because a paused content that a crash leaves in the database would otherwise run again.
     await this.#save(sha1);
-  }
-
-  /** A content that is still in the database stays in the list, so that the user can remove it later. */
-  async #listAgain(sha1: string): Promise<void> {
-    const stored = await this.#manager.storage.storedVersion(sha1);
-    if (!stored) return await this.#save(sha1);
-    await this.add(optionsOf({ ...stored, sha1 }), 'paused', 'pause');
   }
 
   /** @param isForced also waits for a write of the same state that is under way, and repeats one that has failed */

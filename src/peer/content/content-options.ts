@@ -50,7 +50,7 @@ export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, Versio
   readonly infoHash: Uint8Array;
   /** A torrent file. If omitted, it is fetched from peers. */
   readonly metainfo?: Uint8Array | undefined;
-  /** That of its entry, if its open files would not tell it, or may fail to open. */
+  /** That of its entry, if that is known before its files are open. With another folder, it holds afterwards too. */
   readonly place?: Place | undefined;
   /** With `beforeOpening`: how the next run begins the update again, if the files are not open by then. */
   readonly pendingUpdate?: object | undefined;

@@ -106,7 +106,7 @@ it('a restart takes one call and no write for each unchanged content', async (t)
   const second = await openPeer(t, data);
   await waitFor('all to seed', () => second.contents.all.filter(({ state }) => state === 'seeding').length === COUNT);
   const names = calls.mock.calls.map(({ arguments: [name] }) => name);
-  assert.deepEqual(names.sort(), ['contents', 'jobs', 'jobs', 'jobs', ...Array(COUNT).fill('open')]);
+  assert.deepEqual(names.sort(), ['contents', 'entries', ...Array(COUNT).fill('open')]);
   await second.close();
   assert.equal(written(), before);
 });

@@ -8,7 +8,8 @@ import type { StatusList } from './status-list.ts';
 export function rowsOf(entry: Entry, statuses: StatusList): string[] {
   const rows = entry.sha1s.flatMap((sha1) => statuses.get(sha1) ?? []).reverse();
   const publicFirst = rows.sort((a, b) => Number(a.isPrivate) - Number(b.isPrivate)).map(({ sha1 }) => sha1);
-  const newest = entry.source?.state.sha1 ?? publicFirst.find((sha1) => sha1 === entry.next);
+  // The source knows nothing of an update from another publisher.
+  const newest = publicFirst.find((sha1) => sha1 === entry.next) ?? entry.source?.state.sha1;
   const sha1s = [...new Set(newest === undefined ? publicFirst : [newest, ...publicFirst])];
   // While a content is being replaced, it is not in the list.
   return sha1s.length > 0 ? sha1s : [...entry.sha1s];

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { cpSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { EntryTable } from '../store/entry-table.ts';
+import { Storage } from '../store/storage.ts';
 import { lessonUsers } from './update/testing/lesson-users.ts';
 
 const idsOf = ({ peer }) => [...new Set(peer.contents.map(({ id }) => id))];
@@ -64,6 +65,33 @@ test('a numbered copy does not count as the update of the earlier version beside
   const { sha1, savedAs } = await student.get(await teacher.publish({ task: 'two' }), teacher);
   assert.equal(savedAs, 'lesson (2)');
   await assert.rejects(student.get(sha1, teacher, { update: true }), { code: 'ELSEWHERE' });
+});
+
+test('a repair that is cancelled leaves the ID as it was', async (t) => {
+  const { teacher, student } = await lesson(t);
+  const { id, sha1 } = await student.get(await teacher.publish({ task: 'one' }), teacher, { follow: true });
+  await teacher.peer.close();
+  writeFileSync(join(student.lesson, 'task'), 'mine');
+  await student.start(sha1, undefined, { update: true });
+  await student.peer.stopFollowing(id);
+  assert.deepEqual(idsOf(student), [id]);
+});
+
+test('an ID stands for the update under way, even if the follower has not asked for it', async (t) => {
+  const { teacher, student } = await lesson(t);
+  const { id } = await student.get(await teacher.publish({ task: 'one' }), teacher, { follow: true });
+  const { sha1 } = await student.start('7'.repeat(40), undefined, { update: true, saveAs: 'lesson' });
+  assert.equal((await student.peer.status(id)).sha1, sha1);
+});
+
+test('a share stays as it was if its bytes cannot be shared from another path', async (t) => {
+  const teacher = await lessonUsers(t)();
+  const { id, folder } = await teacher.peer.status(await teacher.publish({ task: 'one' }));
+  const copy = join(teacher.downloads, 'copy/lesson');
+  cpSync(teacher.lesson, copy, { recursive: true });
+  t.mock.method(Storage.prototype, 'open').mock.mockImplementationOnce(() => Promise.reject(new Error('disk full')));
+  await assert.rejects(teacher.peer.share(copy), /disk full/);
+  assert.partialDeepStrictEqual(teacher.peer.contents, [{ id, folder }]);
 });
 
 test('a download that moves takes its ID along, and its former path gets another', async (t) => {

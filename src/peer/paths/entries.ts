@@ -115,13 +115,14 @@ export class Entries implements ContentOwner {
     if (from === entry) return;
     const taken = from && this.#takeOut(sha1, from);
     // A download that moves is still the same item. Two shared paths with equal bytes are not.
-    const isShare = from?.place !== undefined && contents.get(sha1)?.wanted.sharedMs !== undefined;
-    if (from && !isShare && from.contents.length === 0 && !from.saved?.url) this.#passId(from, entry);
+    const { sharedMs, place } = (from?.place && contents.get(sha1)?.wanted) ?? {};
+    const isSameItem = sharedMs === undefined && place === undefined;
+    if (from && isSameItem && from.contents.length === 0 && !from.saved?.url) this.#passId(from, entry);
     entry.sha1s = entry.sha1s.concat(sha1);
     if (taken) records.set(entry, merged(entry.saved, taken));
     if (!entry.place && entry.saved?.sha1 !== sha1) records.set(entry, { ...entry.saved, sha1 });
     if (!entry.saved) records.set(entry, NO_FIELDS);
-    if (from && !isShare) this.endIfEmpty(from);
+    if (from && isSameItem) this.endIfEmpty(from);
     this.#write();
   }
 

@@ -82,8 +82,17 @@ export async function sharePath(path: string, options: SharePathOptions, peer: S
     if (!listed || !(await mustGiveWay(listed, here)) || isSharedSince(listed, begunMs)) return await replace();
     // Its links and its open delivery continue from this path.
     return await peer.contents.replacing(sha1, async () => {
-      if (peer.contents.get(sha1) === listed) await giveWay(listed, peer);
-      return await replace();
+      try {
+        if (peer.contents.get(sha1) === listed) await giveWay(listed, peer);
+        return await replace();
+      } catch (error) {
+        // The user may be removing it.
+        await peer.contents.removed(sha1);
+        await peer.contents.listAgain(sha1, listed.isPausedByHand ? 'paused' : 'run');
+        const again = peer.contents.get(sha1);
+        if (again) peer.publisher?.restore(again);
+        throw error;
+      }
     });
   };
   return await peer.asTask(share).catch((error) => {

@@ -173,7 +173,7 @@ export class VersionedPath {
   download(wanted: WantedContent, options: Partial<UpdateOptions> = {}): Promise<PeerContent> {
     const { folder, savedAs: saveAs } = this.place;
     const choices = { ...options.choices, onEdit: options.choices?.onEdit ?? FILE_POLICIES['get --background'].onEdit };
-    return this.#parts.contents.download({ ...wanted, saveAs }, { ...options, folder, choices });
+    return this.#parts.contents.download({ ...wanted, saveAs }, { ...options, folder, place: this.place, choices });
   }
 
   /** Makes a download that is about to open its files an update of this path. @throws as `update` */

@@ -67,23 +67,23 @@ export class ChangePlan {
     const arriving: ArrivingFile[] = [];
     const files: TouchedFile[] = [];
     /** The links of the next version, and its files in the delta. */
-    const claimed = new Set(links.keys());
+    const occupied = new Set(links.keys());
     for (const [index, where] of locations) {
       if (where === undefined) continue;
       const path = where === 'partial' ? next.partPath(index) : next.pathOf(index);
-      claimed.add(path);
+      occupied.add(path);
       if (where === 'live') files.push(...this.#retouched(index));
       if (where === 'live' && this.#options.files.originOf(index) === path) continue;
       arriving.push({ ...this.#displaced(path), staged: this.#options.files.nameOf(index) });
     }
     for (const [path, staged] of links) if (staged !== undefined) arriving.push({ ...this.#displaced(path), staged });
-    const needed = withParents([...wanted.keys(), ...keptFolders, ...new Set(claimed.values().map(parentOf))]);
-    const leaving = [...this.#moving.values(), ...this.#leaving(claimed, left)];
+    const needed = withParents([...wanted.keys(), ...keptFolders, ...new Set(occupied.values().map(parentOf))]);
+    const leaving = [...this.#moving.values(), ...this.#leaving(occupied, left)];
     // Without a manifest, nothing says that a folder or link is gone, unless it loses its files.
     const emptied = withParents(next.manifest ? this.#oldFolders.keys() : []);
     for (const path of withParents(leaving.map((each) => parentOf(each.path)))) emptied.add(path);
     const goneFolders = parentsFirst(emptied.difference(needed))
-      .filter((path) => isFolder(path) && (path !== old.savedAs || claimed.has(path)))
+      .filter((path) => isFolder(path) && (path !== old.savedAs || occupied.has(path)))
       .reverse();
     const newFolders = parentsFirst(needed.values().filter((path) => !isFolder(path)));
     const changed = [...leaving, ...arriving].map(({ path }) => parentOf(path));
@@ -168,11 +168,11 @@ export class ChangePlan {
     return { path, ...mark, why: owner === 'user' ? 'added' : 'edited' };
   }
 
-  #leaving(claimed: ReadonlySet<string>, left: ReadonlySet<number>): Displaced[] {
+  #leaving(occupied: ReadonlySet<string>, left: ReadonlySet<number>): Displaced[] {
     const { live, old, next, delta } = this.#options;
     const leaving: Displaced[] = [];
     const consider = (path: string) => {
-      if (claimed.has(path) || left.has(next.indexOf(path) ?? -1) || (live.seen(path)?.kind ?? 'folder') === 'folder')
+      if (occupied.has(path) || left.has(next.indexOf(path) ?? -1) || (live.seen(path)?.kind ?? 'folder') === 'folder')
         return;
       const displaced = this.#displaced(path);
       // What the user brought stays as it is. So does an edit of a file that the next version has, but does not bring.
@@ -183,7 +183,7 @@ export class ChangePlan {
     for (const index of delta.oldIndexes) {
       consider(old.pathOf(index));
       const part = mayHaveParts ? old.ownPart(index) : undefined;
-      if (part?.kind === 'file' && !claimed.has(old.partPath(index))) {
+      if (part?.kind === 'file' && !occupied.has(old.partPath(index))) {
         const mark = old.isMarkedEdited(index) ? undefined : part.mark;
         leaving.push({ path: old.partPath(index), mark, why: 'edited' });
       }

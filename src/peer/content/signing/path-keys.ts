@@ -12,6 +12,7 @@ import { makeFolder } from '../../../runtime/files/make-folder.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { ownPartOf } from '../../../runtime/files/replace-file.ts';
 import type { Logger } from '../../../runtime/logger.ts';
+import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { Version, VersionedContent } from '../../base/versions/version.ts';
 import { Lineages } from './lineages.ts';
@@ -20,6 +21,7 @@ import { VERSIONS_FOLDER, VersionCounter } from './version-counter.ts';
 /** The file in the folder of the user's peers. All of them use it. */
 export const PATH_KEYS_FILE = 'places.key';
 const SECRET_BYTES = 32;
+const RECENT_KEYS = 16;
 /** In `VERSIONS_FOLDER`. */
 const DELIVERED_FOLDER = 'delivered';
 
@@ -34,6 +36,8 @@ export class PathKeys {
   readonly #delivered: VersionCounter;
   readonly #path: string;
   readonly #scope: Scope;
+  /** A share needs its key several times, and deriving one is slow. */
+  readonly #recent = new RecentMap<string, SigningKey>(RECENT_KEYS);
   #secret: Uint8Array | undefined;
 
   /** @param path the file with the secret, which is created when it is needed */
@@ -69,7 +73,9 @@ export class PathKeys {
     this.#secret ??= readOrCreate(this.#path, this.#scope);
     // No path contains a zero byte.
     const name = audience === 'public' ? path : `${path}\0${audience}`;
-    return signingKey(createHmac('sha256', this.#secret).update(name).digest());
+    const key = this.#recent.get(name) ?? signingKey(createHmac('sha256', this.#secret).update(name).digest());
+    this.#recent.set(name, key);
+    return key;
   }
 
   /**

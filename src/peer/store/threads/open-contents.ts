@@ -124,7 +124,7 @@ export class OpenContents {
     };
     // Opening the store of a new content syncs the database.
     if (former) save();
-    else database.withoutSyncs(save);
+    else database.withoutSyncs(() => database.together(save));
     const info = infoSavedAs(torrent, name, renamed);
     if (!isOfUser && !mounts) {
       mounts = mountsOf(folder, info.files);

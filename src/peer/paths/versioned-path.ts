@@ -251,7 +251,7 @@ export class VersionedPath {
     await this.#earlier(options.isAtomic);
     if (isNew) this.#requireNotElsewhere(sha1, this.#present);
     await this.#cancel('nothing', true);
-    const stage = await this.#lock(toResume(wanted, options));
+    const stage = await this.#lock(toResume(wanted, options), isNew ? undefined : sha1);
     try {
       await this.#dropFailedUpdates(sha1);
       // Another process may have updated the path before the lock.
@@ -359,14 +359,16 @@ export class VersionedPath {
   /**
    * Keeps other processes out, and finishes a switch that was interrupted. The job is saved first, so that the next run
    * finds the journal.
+   * @param waiting a content that opens its files only after this. It stays, even if the switch is to its sha1
    */
-  async #lock(job: UpdateJob): Promise<Stage> {
+  async #lock(job: UpdateJob, waiting?: string): Promise<Stage> {
     const { manager, contents, unreported } = this.#parts;
     await this.requireDisks();
     const stage = await manager.storage.stage(this.place, async (sha1, mayReturn) => {
       const content = this.#listed(sha1);
-      if (content) await contents.retire(content, mayReturn);
-      if (content) contents.tell(sha1);
+      if (!content || (sha1 === waiting && !content.download)) return;
+      await contents.retire(content, mayReturn);
+      contents.tell(sha1);
     });
     try {
       await this.#entry.save({ update: { ...job, mounts: stage.mounts } });

@@ -8,6 +8,7 @@ import { ContentList } from '../../content/content-list.ts';
 import { DownloadManager } from '../../content/download-manager.ts';
 import { PeerContent } from '../../content/peer-content.ts';
 import { Discovery } from '../../discovery/discovery.ts';
+import { PlacedContents } from '../../store/placed-contents.ts';
 import { Stage } from '../../store/stage/stage.ts';
 import { Storage } from '../../store/storage.ts';
 import { PlacedEntry } from '../entry.ts';
@@ -313,6 +314,19 @@ test('an update resumes after a start that has ended before it got that far', as
   await assert.rejects(student.restart(), /disk full/);
   await student.restart();
   assert.deepEqual(student.listed(), [sha1]);
+});
+
+test('an update by its sha1 stays listed while it finishes an interrupted switch to that version', async (t) => {
+  const machine = lessonUsers(t);
+  const [teacher, student] = await Promise.all([machine(), machine()]);
+  await student.get(await teacher.publish({ task: 'one' }), teacher);
+  const sha1 = await teacher.publish({ task: 'two' });
+  const { mock: fault } = t.mock.method(PlacedContents.prototype, 'takeOver', diskFull);
+  await assert.rejects(student.get(sha1, teacher, UPDATE), /disk full/);
+  await student.peer.remove(sha1);
+  fault.restore();
+  await student.get(sha1, teacher, UPDATE);
+  assert.deepEqual([student.listed(), student.entries()], [[sha1], { task: 'two' }]);
 });
 
 test('a content stays listed if its removal fails, and no overlapping removal reports success', async (t) => {

@@ -18,7 +18,7 @@ export interface EntryParts extends VersionedPathParts {
   readonly records: EntryRecords;
 }
 
-/** As such, it stands for a download whose torrent has not told its name yet. Methods throw `StoreError`. */
+/** The base class has no place: its download does not know its name yet. Methods throw `StoreError`. */
 export class Entry implements RecordedEntry, LoopOwner {
   /** 40 hexadecimal digits, so that it fits wherever a sha1 does. Only `Entries` changes it, like `sha1s`. */
   id: string;

@@ -9,7 +9,9 @@ import { decodeMessage, encodeMessage } from './offer-messages.ts';
 import { Recipients } from './recipients.ts';
 import { ANSWERED_MS, GROUP_ANSWERED_MS } from './silent-targets.ts';
 
-const [A, B, C] = ['192.0.2.1', '192.0.2.2', '192.0.2.3'];
+const A = '192.0.2.1';
+const B = '192.0.2.2';
+const C = '192.0.2.3';
 const GONE_MS = 13_000;
 const DONE = { state: 'done' };
 const token = (text) => Buffer.from(text.padEnd(8).slice(-8));

@@ -1,7 +1,7 @@
 // Decides whether this machine fetches a file, waits for another one, or copies from one that has it. It does no I/O.
 //
 // All machines rank the same statuses in the same way, so one of them finds itself first. Nothing is agreed or promised:
-// if two fetch, the one that is behind stops when it hears of the other. A status counts only while it keeps its word,
+// if two fetch, the one that is behind stops when it hears of the other. A status counts only while it proves true,
 // and each kind of waiting has a budget. So a false status costs a limited time.
 
 import { RecentMap } from '../../runtime/recent-map.ts';

@@ -46,11 +46,11 @@ async function measureFilling(report: Report, folder: string, arrivals: Arrivals
   const filled = await fill(folder, arrivals);
   check(report, 'fill', filled, arrivals);
   report.table([
-    row('fill: new peers a second', arrivals.peers / filled.seconds),
+    row('fill: new peers per second', arrivals.peers / filled.seconds),
     row('fill: announces that had to be repeated', filled.repeated),
     row('fill: longest wait for a connect, ms (needs an idle machine)', filled.longestWaitMs),
     row('fill: the tables were complete after another, s', filled.lagSeconds, 1),
-    row('fill: processor seconds', filled.processorSeconds, 1),
+    row('fill: CPU seconds', filled.processorSeconds, 1),
     row('fill: private memory when empty, MiB', filled.emptyBytes / MIB),
     row('fill: peak resident memory, MiB', filled.peakBytes / MIB),
     row('fill: private memory afterwards, MiB', filled.privateBytes / MIB),
@@ -73,11 +73,11 @@ async function measureRestart(
   if (filled && filled.stateHash !== restarted.stateHash) report.wrong('restart: the state hash has changed');
   report.table([
     row('restart: answers after, s', restarted.seconds, 1),
-    row('restart: processor seconds', restarted.processorSeconds, 1),
+    row('restart: CPU seconds', restarted.processorSeconds, 1),
     row('restart: peak resident memory, MiB', restarted.peakBytes / MIB),
     row('restart: private memory afterwards, MiB', restarted.privateBytes / MIB),
   ]);
-  if (hasTargets(arrivals)) report.atMost('restart, processor seconds', 10, restarted.processorSeconds);
+  if (hasTargets(arrivals)) report.atMost('restart, CPU seconds', 10, restarted.processorSeconds);
   if (filled && arrivals.users > 0) {
     const mib = (restarted.privateBytes - filled.emptyBytes) / MIB;
     report.atMost('restart: memory for a million present clients, MiB', 200, (mib * 1e6) / arrivals.peers);
@@ -88,9 +88,9 @@ async function measureTable(report: Report, arrivals: Arrivals): Promise<void> {
   const table = await fillTable(arrivals.peers, arrivals.contents);
   check(report, 'table', table, arrivals);
   report.table([
-    row('table: processor seconds', table.processorSeconds, 1),
+    row('table: CPU seconds', table.processorSeconds, 1),
     row('table: peak resident memory, MiB', table.peakBytes / MIB),
-    row('table: longest batch, processor ms', table.longestBatchMs),
+    row('table: longest batch, CPU ms', table.longestBatchMs),
   ]);
   report.atMost('longest pause while the table grows, ms', 50, table.longestBatchMs);
 }

@@ -88,7 +88,7 @@ async function run(options: Values<typeof OPTIONS>, report: Report, launcher: st
     ...columns.map((figures) => (text in figures ? format(figures[text], 2) : '')),
   ]);
   report.results({ results });
-  report.lines('s: processor seconds of all threads');
+  report.lines('s: CPU seconds of all threads');
   report.table([['', ...Object.keys(results)], ...rows]);
   for (const [text, bound] of Object.entries(TARGETS)) report.atMost(text, bound, results.swarmkeeper?.[text]);
 }

@@ -1,9 +1,9 @@
-/** Measures how much processor time unrelated programs used during a benchmark. If it was a lot, the figures prove little. */
+/** Measures how much CPU time unrelated programs used during a benchmark. If it was a lot, the figures prove little. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { runningPids } from './program.ts';
 
-/** The kernel's unit of processor time (USER_HZ). */
+/** The kernel's unit of CPU time (USER_HZ). */
 const TICKS_PER_SECOND = 100;
 
 /** Starts counting. The returned function gives the share of one core that other programs have used since. */
@@ -16,7 +16,7 @@ export function watchOthers(): () => number {
   };
 }
 
-/** Returns the processor time that the benchmark's running programs have used so far, in seconds. */
+/** Returns the CPU time that the benchmark's running programs have used so far, in seconds. */
 export function programSeconds(): number {
   return (
     runningPids()
@@ -31,7 +31,7 @@ export function endedProgramSeconds(): number {
   return (user + system) / TICKS_PER_SECOND;
 }
 
-/** Returns the processor time that one process has used so far, in seconds. */
+/** Returns the CPU time that one process has used so far, in seconds. */
 export function processSeconds(pid: number): number {
   return treeTicks(pid) / TICKS_PER_SECOND;
 }

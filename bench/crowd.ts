@@ -11,7 +11,7 @@ import { format } from './table.ts';
 
 /** A first file of at most this size starts the threads of the peers and fills the caches of compiled code. */
 const WARM_UP_KIB = 16 * 1024;
-/** The processor time of a single receiver comes in steps of 10 ms, which is too coarse for smaller files. */
+/** The CPU time of a single receiver comes in steps of 10 ms, which is too coarse for smaller files. */
 const ALONE_FROM_KIB = 1024;
 
 const OPTIONS = {

@@ -17,7 +17,7 @@ await runBenchmark({
   operands: 'shapes',
   subject: sources,
   async run({ shapes }, report) {
-    const rows = [['longest wait, ms', '', 'whole phase', 'main thread', 'its processor time', 'writing thread']];
+    const rows = [['longest wait, ms', '', 'whole phase', 'main thread', 'its CPU time', 'writing thread']];
     for (const shape of shapes) {
       await report.attempt(shape, async () => {
         for (const { phase, totalMs, mainMs, busyMs, writingMs } of measure(shape)) {

@@ -19,7 +19,7 @@ import { format } from './table.ts';
 
 interface Figures {
   readonly perSecond: number;
-  /** Processor time of the instance for each request. */
+  /** CPU time of the instance for each request. */
   readonly microseconds: number;
   /** The part of the thread that answers clients. It limits the rate if the other threads have cores of their own. */
   readonly serving: number;

@@ -65,7 +65,7 @@ interface Entrant {
 }
 
 interface Round extends Tally {
-  /** Answers for each processor second of the server. */
+  /** Answers per CPU second of the server. */
   readonly rate: number;
   /** The share of that time for each thread. */
   readonly shares: ReadonlyMap<string, number>;
@@ -275,7 +275,7 @@ function judge(report: Report, ours: Entrant, entrants: readonly Entrant[]): voi
   report.atLeast(`x${threads}, the UDP mix / opentracker`, 0.9, against('mix', 'opentracker'));
   report.atLeast(`x${threads}, the UDP mix / aquatic`, 0.9, against('mix', 'aquatic_udp'));
   for (const load of threads > 1 ? namesOf(LOADS) : []) {
-    report.atMost(`x${threads}, ${LOADS[load]}, processor time / one thread`, 1.15, 1 / ratioOf(ours, single, load));
+    report.atMost(`x${threads}, ${LOADS[load]}, CPU time / one thread`, 1.15, 1 / ratioOf(ours, single, load));
   }
   if (threads === 2)
     report.atLeast('x2, full queues, speed / one thread', 1.7, ratioOf(ours, single, 'queued', speedOf));

@@ -12,8 +12,8 @@ const LOADS = {
   backlog: { text: 'a backlog of changes', kind: 'changes', hasReader: true },
   signs: { text: 'a backlog of signs of life', kind: 'signsOfLife', hasReader: true },
   rush: { text: 'a rush of changes', kind: 'changes', hasReader: false },
-  busy: { text: '25,000 changes a second', kind: 'changes', hasReader: true, rate: 25_000 },
-  calm: { text: '5,000 changes a second', kind: 'changes', hasReader: true, rate: 5_000 },
+  busy: { text: '25,000 changes per second', kind: 'changes', hasReader: true, rate: 25_000 },
+  calm: { text: '5,000 changes per second', kind: 'changes', hasReader: true, rate: 5_000 },
 } as const satisfies Record<string, Load & { text: string; kind: keyof Population }>;
 
 const PEERS_PER_CONTENT = 4;
@@ -49,7 +49,7 @@ await runBenchmark({
         'rate' in load ? format(result.waitSeconds, 1) : '',
       ]);
       if (name === 'backlog')
-        report.atLeast('changes a second that the tables sustain', 30_000, count / result.seconds);
+        report.atLeast('changes per second that the tables sustain', 30_000, count / result.seconds);
     }
     report.table(rows);
   },

@@ -1,4 +1,4 @@
-/** Fills the table of the serve thread alone, in this process, and times each batch by the thread's processor time. */
+/** Fills the table of the serve thread alone, in this process, and times each batch by the thread's CPU time. */
 import { ClusterClock } from '../../src/tracker/state/cluster-clock.ts';
 import { BatchWriter, FLAG_IPV6, OP_ANNOUNCE } from '../../src/tracker/state/operations.ts';
 import { TrackerState } from '../../src/tracker/state/tracker-state.ts';

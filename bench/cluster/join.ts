@@ -17,10 +17,10 @@ export interface Join {
   seconds: number;
   /** From the start of its process until it listened. */
   listeningSeconds: number;
-  /** Announces a second that the master answered before the new instance started, and while it caught up. */
+  /** Announces per second that the master answered before the new instance started, and while it caught up. */
   rateBefore: number;
   rateDuring: number;
-  /** Announces a second in the worst slice while it caught up. */
+  /** Announces per second in the worst slice while it caught up. */
   rateWorst: number;
   load: Throughput;
 }

@@ -15,7 +15,7 @@ const CONTENTS_PER_PEER = 1_000;
 const MIB = 1 << 20;
 const LOOPBACK = ['--host', '127.0.0.1', '--interface', '127.0.0.1', '--json'];
 
-/** Gets a file by its name from a tracker with ten contents, and from one with `many`. Times are medians of processor seconds. */
+/** Gets a file by its name from a tracker with ten contents, and from one with `many`. Times are medians of CPU seconds. */
 export async function getByName(launcher: string, folder: string, many: number): Promise<Record<string, number>> {
   const figures: Record<string, number> = {};
   const sums: number[] = [];

@@ -17,7 +17,7 @@ const POLL_MS = 200;
 const SETTLE_MS = 40_000;
 const PATIENCE_MS = 300_000;
 
-/** Figures of a peer with one number of contents. Times are processor seconds. */
+/** Figures of a peer with one number of contents. Times are CPU seconds. */
 export interface Holding {
   readonly contents: number;
   /** The number of files that were shared in this step, and the time that it took. */
@@ -31,7 +31,7 @@ export interface Holding {
 
 export interface Getting {
   readonly contents: number;
-  /** Processor seconds of the program that downloads, and of the one that seeds. */
+  /** CPU seconds of the program that downloads, and of the one that seeds. */
   readonly getS: number;
   readonly seedS: number;
   readonly wallS: number;

@@ -5,7 +5,7 @@ import { isOurs, type SystemName } from './systems.ts';
 import type { Figures } from './trial.ts';
 
 export interface Measured extends Figures {
-  /** The processor time of a receiver that gets such a file alone, or NaN. */
+  /** The CPU time of a receiver that gets such a file alone, or NaN. */
   readonly aloneMs: number;
 }
 
@@ -26,7 +26,7 @@ const COLUMNS = {
   'last file': { digits: 2, of: (own) => own.lastSeconds },
   'x libtorrent': { digits: 2, of: against('libtorrent') },
   'x curl': { digits: 2, of: against('curl') },
-  'processor ms': { digits: 0, of: (own) => own.processorMs },
+  'CPU ms': { digits: 0, of: (own) => own.processorMs },
   'x alone': { digits: 2, of: (own) => own.processorMs / own.aloneMs },
   MiB: { digits: 0, of: (own) => own.memoryMib },
   packets: { digits: 0, of: (own) => own.packets },

@@ -8,7 +8,7 @@ import { FOLDER, type FolderSystem, type Seat } from './system.ts';
 
 const run = promisify(execFile);
 
-/** Costs the least processor time. */
+/** Costs the least CPU time. */
 const FIRST_COPY = ['--archive', '--sparse'];
 /** Sends the fewest bytes: it compresses, and takes a similar file as the base for a new one. Times are compared exactly. */
 const UPDATE = [...FIRST_COPY, '--compress', '--fuzzy', '--delete-after', '--modify-window=-1'];

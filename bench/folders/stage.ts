@@ -87,7 +87,7 @@ export class Stage {
 
   /**
    * Makes a change several times, each when the programs are quiet again. Call `measure` first.
-   * The system counts processor time in steps of 10 ms, so it is read only before the first change and after the last.
+   * The system counts CPU time in steps of 10 ms, so it is read only before the first change and after the last.
    * @throws if a copy differs afterwards
    */
   async measureMean(change: Change, times: number): Promise<MeanCost> {

@@ -13,7 +13,7 @@ struct server_ticks {
   uint64_t process; /* 0 when --server-pid was not given */
 };
 
-/* The processor time that the server's core and process have used so far. */
+/* The CPU time that the server's core and process have used so far. */
 struct server_ticks server_ticks_now(const struct options *options);
 
 /*
@@ -22,7 +22,7 @@ struct server_ticks server_ticks_now(const struct options *options);
  */
 void report_server(struct server_ticks before, const struct options *options);
 
-/* Processor time of this program. It spins, so any difference to the time passed went to other programs. */
+/* CPU time of this program. It spins, so any difference to the time passed went to other programs. */
 uint64_t own_cpu_nanoseconds(void);
 
 #endif

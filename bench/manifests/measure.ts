@@ -15,7 +15,7 @@ export interface Waits {
   readonly phase: string;
   readonly totalMs: number;
   readonly mainMs: number;
-  /** The main thread's longest turn, in processor time. */
+  /** The main thread's longest turn, in CPU time. */
   readonly busyMs: number;
   readonly writingMs: number;
 }

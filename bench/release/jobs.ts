@@ -47,7 +47,7 @@ export const JOBS = {
 
 type Place = Pick<Setting, 'launcher' | 'folder'>;
 
-/** Returns the processor time of a command. Bash tells it to a millisecond, and /proc only to ten. */
+/** Returns the CPU time of a command. Bash tells it to a millisecond, and /proc only to ten. */
 export function commandMs(command: readonly string[]): number {
   const script = 'TIMEFORMAT="%3U %3S"; { time "$@" >/dev/null 2>&3; } 3>&2 2>&1';
   const said = execFileSync('bash', ['-c', script, 'bash', ...command], { encoding: 'utf8', stdio: 'pipe' });

@@ -25,7 +25,7 @@ import { CHANGES_PER_ENTRY } from './population.ts';
 export interface Load {
   /** Whether the tables have just been read. That rules out the long gathering of a rush. */
   readonly hasReader: boolean;
-  /** Changes a second. Without it they come as fast as the log takes them. */
+  /** Changes per second. Without it they come as fast as the log takes them. */
   readonly rate?: number;
 }
 

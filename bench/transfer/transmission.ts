@@ -10,7 +10,7 @@ const SEEDING = 6;
 
 export const transmission: TransferSystem = {
   name: 'transmission',
-  // It never sends more than 2 to 8 MiB a second.
+  // It never sends more than 2 to 8 MiB per second.
   maxBytes: 64 * 2 ** 20,
   async seed(task) {
     const peer = await start(task);

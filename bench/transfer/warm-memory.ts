@@ -23,7 +23,7 @@ const LOOK_MS = 5;
 
 /**
  * Provides memory that the host has not reclaimed. The host of a virtual machine takes free memory away every two seconds, and
- * getting a GiB back costs up to two processor seconds, which is more than the transfer itself. So this class allocates memory
+ * getting a GiB back costs up to two CPU seconds, which is more than the transfer itself. So this class allocates memory
  * before a trial and frees it bit by bit as the trial needs it. Before the trial it waits until the host has reclaimed the
  * rest. (Without that, 4 of 12 transfers of 1.5 s lost 130 to 380 MiB and up to a quarter of their speed.)
  */

@@ -56,7 +56,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The instance {{ $labels.name }} is {{ $value }} changes behind the master
-          description: Check its disk, its processor and its network. It cannot replace the master now.
+          description: Check its disk, its CPU and its network. It cannot replace the master now.
 
       - alert: SwarmkeeperFrequentElections
         expr: max by (job) (changes(swarmkeeper_term[1h])) > 5
@@ -79,7 +79,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The kernel of {{ $labels.instance }} drops {{ $value | humanize }} UDP requests a second
+          summary: The kernel of {{ $labels.instance }} drops {{ $value | humanize }} UDP requests per second
           description: Allow a large receive buffer with `sysctl -w net.core.rmem_max=8388608`, and restart the instance. If its serve threads are busy, raise --serve-threads or --interval.
 
       - alert: SwarmkeeperRefusesHttps

@@ -76,7 +76,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: films, instance: a }
             exp_annotations:
-              summary: The kernel of a drops 50 UDP requests a second
+              summary: The kernel of a drops 50 UDP requests per second
               description: Allow a large receive buffer with `sysctl -w net.core.rmem_max=8388608`, and restart the instance. If its serve threads are busy, raise --serve-threads or --interval.
 
   - name: an instance that keeps refusing HTTPS connections is named, but not for one burst

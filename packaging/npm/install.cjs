@@ -2,13 +2,15 @@
 
 const { existsSync, writeFileSync } = require('node:fs');
 const { join } = require('node:path');
+const { devDependencies } = require('../../package.json');
 const { ROOT, bringRuntime, findRuntime } = require('./runtime.cjs');
 
 /** Windows has no shell for the usual launcher. npm reads the first line to choose the program that runs it. */
 const WINDOWS_LAUNCHER = "#!/usr/bin/env node\nimport '../packaging/npm/launch.cjs';\n";
 
-// A checkout has Node as a dev dependency.
-if (!existsSync(join(ROOT, 'src'))) {
+if (existsSync(join(ROOT, 'src'))) {
+  console.log(`This checkout runs on its own Node ${devDependencies.node}, in node_modules. Your Node stays as it is.`);
+} else {
   try {
     if (findRuntime() === undefined) bringRuntime();
     if (process.platform === 'win32') writeFileSync(join(ROOT, 'bin/swarmkeeper'), WINDOWS_LAUNCHER);

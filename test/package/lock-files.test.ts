@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -30,6 +31,14 @@ test('no library that users install has a script, about which npm would warn', (
   const { '': _, ...libraries } = readJson('package-lock.json').packages as LockFile['packages'];
   const withScript = Object.keys(libraries).filter((path) => libraries[path].hasInstallScript && !libraries[path].dev);
   assert.deepEqual(withScript, []);
+});
+
+// .npmrc hides npm's warnings about the version of Node. Here npm runs on the checkout's Node, and fails instead.
+test('every package accepts the Node that runs the checkout', () => {
+  const args = ['install', '--package-lock-only', '--dry-run', '--engine-strict', '--ignore-scripts', '--offline'];
+  const env = { ...process.env, PATH: `${join(ROOT, 'node_modules/.bin')}:${process.env.PATH}` };
+  const { status, stderr } = spawnSync('npm', args, { cwd: ROOT, env, encoding: 'utf8' });
+  assert.equal(status, 0, stderr);
 });
 
 test('users get the binaries for Linux that the bundled koffi needs', () => {

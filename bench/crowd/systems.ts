@@ -30,7 +30,7 @@ export async function startSystems(
   if (names.some(isOurs)) await crowd.start();
   const systems = new Map<SystemName, System>();
   for (const name of new Set(names)) {
-    systems.set(name, isOurs(name) ? swarmkeeper(crowd, name) : await { libtorrent, curl }[name](room));
+    systems.set(name, isOurs(name) ? swarmkeeper(room, crowd, name) : await { libtorrent, curl }[name](room));
   }
   return systems;
 }
@@ -39,9 +39,13 @@ export function isOurs(name: SystemName): name is Verb {
   return name === 'share' || name === 'send';
 }
 
-function swarmkeeper(crowd: Crowd, verb: Verb): System {
+/** Runs the commands of the README, which must find the machines of a whole room themselves. */
+function swarmkeeper(room: Room, crowd: Crowd, verb: Verb): System {
   return {
-    handOut: (file, to) => crowd.handOut(verb, file, { to }),
+    handOut(file, machines) {
+      const to = machines.length === room.receivers.length ? 'all' : machines;
+      return crowd.handOut(verb, file, { to, keepsEdits: verb === 'send' });
+    },
     pidOf: (machine) => crowd.pidOf(machine),
   };
 }

@@ -17,6 +17,8 @@ export interface RoomOptions {
   readonly mbits: number;
   /** Gives every machine the default firewall of a desktop. */
   readonly firewalls?: boolean;
+  /** Every machine compiles the program itself, as after an installation. By default, they share compiled code. */
+  readonly isNewlyInstalled?: boolean;
   /** Where the room makes its temporary folder. */
   readonly parent?: string;
 }
@@ -41,10 +43,13 @@ export class Room implements AsyncDisposable {
   readonly folder: string;
   readonly sender: RoomMachine;
   readonly receivers: readonly RoomMachine[];
+  readonly #compileCache: string | undefined;
   #files = 0;
 
   constructor(options: RoomOptions) {
     const { receivers, parent = tmpdir() } = options;
+    const { NODE_COMPILE_CACHE = join(ROOT, 'node_modules/.cache/compiled') } = process.env;
+    this.#compileCache = options.isNewlyInstalled ? undefined : NODE_COMPILE_CACHE;
     this.folder = this.#owned.use(mkdtempDisposableSync(resolve(parent, 'swarmkeeper-room-'))).path;
     this.sender = this.#add('sender', options);
     this.receivers = Array.from({ length: receivers }, (_, i) => this.#add(`pc-${i + 1}`, options));
@@ -53,8 +58,7 @@ export class Room implements AsyncDisposable {
   /** Starts a program in a machine's home folder. The kernel kills it when this process ends for any reason. */
   start(machine: RoomMachine, command: readonly string[]): RunningProcess {
     const { PATH, SWARMKEEPER_BUILT_CHECKOUT } = process.env;
-    const { NODE_COMPILE_CACHE = join(ROOT, 'node_modules/.cache/compiled') } = process.env;
-    const env = { PATH, SWARMKEEPER_BUILT_CHECKOUT, NODE_COMPILE_CACHE, HOME: machine.home };
+    const env = { PATH, SWARMKEEPER_BUILT_CHECKOUT, NODE_COMPILE_CACHE: this.#compileCache, HOME: machine.home };
     const args = [...AS_MACHINE, machine.name, ...command];
     return this.#owned.use(machine.run(() => new RunningProcess('setpriv', args, { env, stdin: 'pipe' })));
   }

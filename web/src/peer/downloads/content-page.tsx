@@ -75,10 +75,11 @@ export function ContentPage({ sha1 }: { sha1: string }) {
 
 function Content({ content }: { content: ReadonlySignal<PeerContentView> }) {
   const { sha1, name } = content.value;
-  // A new version has another sha1, and the address must still work after a reload.
+  const id = idOf(content.value);
+  // An address with a sha1 would stop working with the next version.
   useEffect(() => {
-    if (path.peek().startsWith('/downloads/')) navigate(`/downloads/${sha1}`, { replace: true });
-  }, [sha1]);
+    if (path.peek().startsWith('/downloads/')) navigate(`/downloads/${id}`, { replace: true });
+  }, [id]);
   return (
     <Page
       title={name ?? sha1}

@@ -21,7 +21,7 @@ const MIN_SEARCHED = 3;
 /** Everything that this peer has or downloads. */
 export function DownloadsCard() {
   const [adding, setAdding] = useState(false);
-  const count = peer.contents.value.length;
+  const count = peer.items.value.length;
   const actions = (
     <>
       <LinkButton href="/share" size="small" icon="share">
@@ -53,7 +53,7 @@ function Speeds() {
 
 /** Says where received files are on the disk. With a key they arrive without a question, so nothing else says it. */
 function Arrivals() {
-  const hasReceived = useComputed(() => peer.contents.value.some(({ value }) => isReceived(value))).value;
+  const hasReceived = useComputed(() => peer.items.value.some(({ value }) => isReceived(value))).value;
   if (!hasReceived) return null;
   return (
     <p class="arrivals soft">
@@ -91,14 +91,14 @@ function List() {
   // Return the same array while it contains the same contents, so that the table re-renders only when contents come or go.
   const shown = useComputed(() => {
     const compare = compareBy(order.value);
-    const next = peer.contents.value
+    const next = peer.items.value
       .filter((content) => isIn(content.value, filter.value, search.value))
       .sort((a, b) => compare(a.value, b.value));
     const isSame = next.length === former.current.length && next.every((each, i) => each === former.current[i]);
     if (!isSame) former.current = next;
     return former.current;
   });
-  const isSearched = peer.contents.value.length >= MIN_SEARCHED || filter.value !== 'all' || search.value !== '';
+  const isSearched = peer.items.value.length >= MIN_SEARCHED || filter.value !== 'all' || search.value !== '';
   return (
     <>
       {isSearched && (
@@ -129,7 +129,7 @@ function List() {
             }}
           />
           <p class="toolbar-note soft hide-below-desk" role="status">
-            {formatCount(shown.value.length)} of {formatCount(peer.contents.value.length)}
+            {formatCount(shown.value.length)} of {formatCount(peer.items.value.length)}
           </p>
         </div>
       )}

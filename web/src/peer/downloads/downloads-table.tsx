@@ -106,7 +106,7 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
             onChange={(isSelected) => select([idOf(view)], isSelected)}
           />
           <div class="file-text">
-            <a class="cell-link" href={`/downloads/${sha1}`}>
+            <a class="cell-link" href={`/downloads/${idOf(view)}`}>
               <Name value={name} fallback={`${sha1.slice(0, 16)}…`} />
             </a>
             {reason === null ? (
@@ -172,9 +172,9 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
       </td>
       <td class="cell-actions">
         {isPaused ? (
-          <IconButton icon="play" label={`Resume ${called}`} onClick={() => resume(sha1)} />
+          <IconButton icon="play" label={`Resume ${called}`} onClick={() => resume(idOf(view))} />
         ) : (
-          canPause && <IconButton icon="pause" label={`Pause ${called}`} onClick={() => pause(sha1)} />
+          canPause && <IconButton icon="pause" label={`Pause ${called}`} onClick={() => pause(idOf(view))} />
         )}
       </td>
     </tr>

@@ -9,6 +9,7 @@ import { toastError } from '../../components/toasts.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { Undelivered } from '../deliveries/undelivered.tsx';
+import { idOf } from '../live/peer-state.ts';
 import { remove } from '../peer-actions.ts';
 import { lacksTorrent } from './url-words.ts';
 
@@ -30,11 +31,11 @@ export function RemoveDialog({ open, ...props }: RemoveDialogProps & { readonly 
 
 function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
   const [deletesFiles, setDeletesFiles] = useState(false);
-  const sha1s = contents.map(({ sha1 }) => sha1);
+  const ids = contents.map(idOf);
   // The peer can delete the data of these, but cannot list it.
   const unlisted = contents.filter(lacksTorrent);
   const listed = contents.filter((content) => !lacksTorrent(content));
-  const { data, cancel } = useResource(sha1s.join(), (signal) =>
+  const { data, cancel } = useResource(ids.join(), (signal) =>
     Promise.all(listed.map(({ sha1 }) => getJson<DeletableFilesView>(`/api/v1/contents/${sha1}/deletable`, signal))),
   );
   const total = data?.reduce((sum, each) => sum + each.total, 0) ?? 0;
@@ -51,7 +52,7 @@ function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
       onConfirm={async () => {
         cancel();
         onRemove?.();
-        for (const sha1 of sha1s) await remove(sha1, deletesFiles).catch(toastError);
+        for (const id of ids) await remove(id, deletesFiles).catch(toastError);
       }}
       onClose={onClose}
     >

@@ -23,13 +23,13 @@ export function select(ids: readonly string[], isSelected: boolean): void {
 export function SelectionBar({ contents }: { contents: readonly ReadonlySignal<PeerContentView>[] }) {
   const [removed, setRemoved] = useState<readonly PeerContentView[]>([]);
   const chosen = contents.filter((content) => selected.value.has(idOf(content.peek())));
-  const each = async (act: (sha1: string) => Promise<void>) => {
-    for (const content of chosen) await act(content.peek().sha1);
+  const each = async (act: (id: string) => Promise<void>) => {
+    for (const content of chosen) await act(idOf(content.peek()));
   };
   return (
     <>
       {chosen.length > 0 && (
-        <section class="toolbar selection-bar" aria-label="Selected contents">
+        <section class="toolbar selection-bar" aria-label="Selected items">
           <p role="status">{formatCount(chosen.length)} selected</p>
           <Button size="small" icon="play" onClick={() => each(resume)}>
             Resume

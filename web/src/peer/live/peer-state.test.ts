@@ -85,7 +85,8 @@ test('appends samples and drops the oldest', () => {
 });
 
 test('a followed content keeps its row and its signal from version to version', () => {
-  const version = (sha1: string, shown: string) => ({ sha1, following: { id: 'f', sha1: shown } }) as PeerContentView;
+  const version = (sha1: string, shown: string) =>
+    ({ id: 'e', sha1, following: { id: 'f', sha1: shown } }) as PeerContentView;
   const state = new PeerState();
   state.snapshot(snapshot({ contents: [version('v1', 'v1'), content('b')] }));
   const row = state.content('v1');
@@ -94,13 +95,50 @@ test('a followed content keeps its row and its signal from version to version', 
   state.changes({ contents: [version('v3', 'v2')], removedContents: ['v1', 'v2'] });
   assert.deepEqual(sha1s(state), ['b', 'v3']);
   assert.equal(state.content('v1'), row);
-  state.changes({ contents: [content('v3')] });
-  assert.deepEqual(sha1s(state), ['v3', 'b']);
-  assert.equal(state.content('v1'), undefined);
+  assert.equal(state.content('e'), row);
+});
+
+test('a correction keeps the row, and the earlier version returns if it is cancelled', () => {
+  const version = (sha1: string) => ({ id: 'e', sha1, sentBy: 'pc-1', isPrivate: true }) as PeerContentView;
+  const state = new PeerState();
+  state.snapshot(snapshot({ contents: [version('v1')] }));
+  const row = state.content('e')!;
+  state.changes({ contents: [version('v2'), version('v1')] });
+  assert.deepEqual([sha1s(state), row.value.sha1], [['v2'], 'v2']);
+  state.changes({ removedContents: ['v2'] });
+  assert.equal(row.value.sha1, 'v1');
+});
+
+test('a path that is both shared and sent is one public item, whichever came first', () => {
+  const both = [
+    { id: 'e', sha1: 'shared' },
+    { id: 'e', sha1: 'sent', sentBy: 'me' },
+  ] as PeerContentView[];
+  for (const contents of [both, both.toReversed()]) {
+    const state = new PeerState();
+    state.snapshot(snapshot({ contents }));
+    assert.deepEqual(
+      state.items.value.map(({ value }) => value.sha1),
+      ['shared'],
+    );
+    assert.equal(state.sent('e')?.value.sha1, 'sent');
+    state.changes({ removedContents: ['shared'] });
+    assert.deepEqual(
+      state.items.value.map(({ value }) => value.sha1),
+      ['sent'],
+    );
+  }
+});
+
+test('the first ID of a download leads to the entry that it has joined', () => {
+  const state = new PeerState();
+  state.snapshot(snapshot({ contents: [{ ...content('a'), id: 'first', savedAs: null }] }));
+  state.changes({ contents: [{ ...content('a'), id: 'e', savedAs: 'exam' }] });
+  assert.deepEqual([sha1s(state), state.content('first')?.value.id], [['a'], 'e']);
 });
 
 test('a file from a URL keeps its row when it gets a sha1, and both lead to it', () => {
-  const fromUrl = (sha1: string) => ({ sha1, web: { id: 'id' } }) as PeerContentView;
+  const fromUrl = (sha1: string) => ({ id: 'e', sha1, web: { id: 'id' } }) as PeerContentView;
   const state = new PeerState();
   state.snapshot(snapshot({ contents: [fromUrl('id'), content('b')] }));
   const row = state.content('id');

@@ -1,7 +1,9 @@
-// Builds the state of the pages from the events of a peer. Each content has its own signal, so that a component re-renders only
-// when the content that it shows changes.
+// Builds the state of the pages from the events of a peer.
+//
+// The peer lists one status for each sha1, and the pages show one item for each entry. An item keeps its signal from version
+// to version, so a component re-renders only when its own item changes. A path that is both shared and sent has two signals.
 
-import { batch, type ReadonlySignal, type Signal, signal } from '@preact/signals';
+import { batch, computed, type ReadonlySignal, type Signal, signal } from '@preact/signals';
 import type {
   OfferView,
   PeerChanges,
@@ -14,14 +16,17 @@ import type {
 
 /** Samples kept for the chart, the same number as in a snapshot. */
 export const MAX_SAMPLES = 600;
-/** This many sha1s of earlier versions still lead to their content. */
+/** This many former sha1s and IDs still lead to their item. */
 const MAX_FORMER = 1_000;
+const SENT = ' sent';
 
 export class PeerState {
   /** Undefined until the first snapshot. */
   readonly status = signal<PeerStatus | undefined>(undefined);
-  /** Newest first. Changes only when a content is added or removed. */
+  /** The newest version of each item, for each audience. Newest first. Changes only when one is added or removed. */
   readonly contents: Signal<readonly ReadonlySignal<PeerContentView>[]> = signal([]);
+  /** Like `contents`, with only the public one of a path that is both shared and sent. */
+  readonly items = computed(() => this.contents.value.filter((each) => each === this.content(idOf(each.peek()))));
   /** In the order of the requests. */
   readonly shares = signal<readonly ShareView[]>([]);
   /** Contents that other machines want to send. */
@@ -29,16 +34,23 @@ export class PeerState {
   readonly transfer = signal<TransferView | undefined>(undefined);
   /** Grows when a list of machines or followers must be loaded again. */
   readonly machineChanges = signal(0);
-  /** By `idOf`, in the order in which they were added. */
+  /** By `keyOf`, in the order in which they were added. */
   readonly #contents = new Map<string, Signal<PeerContentView>>();
-  /** By `idOf` and then by sha1. During an update, the peer has two versions of a content. */
+  /** By `keyOf` and then by sha1, the oldest first. During an update, the peer has two versions. */
   readonly #versions = new Map<string, Map<string, PeerContentView>>();
-  /** The IDs of watched and followed contents and of files from URLs, by their present and former sha1s. */
-  readonly #ids = new Map<string, string>();
+  /** `keyOf` by sha1. */
+  readonly #keys = new Map<string, string>();
+  /** `keyOf` by the other names that the peer accepts: earlier sha1s of a followed path, and earlier IDs. */
+  readonly #former = new Map<string, string>();
 
-  /** Returns the content with this sha1, or its present version. `contents` says when it appears or goes. */
-  content(sha1: string): ReadonlySignal<PeerContentView> | undefined {
-    return this.#contents.get(this.#ids.get(sha1) ?? sha1);
+  /** Returns the item with this ID or sha1. `contents` says when it appears or goes. */
+  content(id: string): ReadonlySignal<PeerContentView> | undefined {
+    return this.#contents.get(this.#keys.get(id) ?? this.#former.get(id) ?? id) ?? this.sent(id);
+  }
+
+  /** Returns what was sent or received privately under this ID, even if the path is shared too. */
+  sent(id: string): ReadonlySignal<PeerContentView> | undefined {
+    return this.#contents.get(id + SENT);
   }
 
   snapshot({ peer, contents, shares, offers, transfer }: PeerSnapshot): void {
@@ -47,7 +59,7 @@ export class PeerState {
       const known = new Set(contents.map(({ sha1 }) => sha1));
       this.#change(
         contents,
-        [...this.#versions.values()].flatMap((versions) => [...versions.keys()]).filter((sha1) => !known.has(sha1)),
+        [...this.#keys.keys()].filter((sha1) => !known.has(sha1)),
       );
       this.shares.value = shares;
       this.offers.value = offers;
@@ -79,43 +91,59 @@ export class PeerState {
   #change(contents: readonly PeerContentView[], removed: readonly string[]): void {
     const touched = new Set<string>();
     const leave = (sha1: string) => {
-      const id = this.#ids.get(sha1) ?? sha1;
-      this.#versions.get(id)?.delete(sha1);
-      touched.add(id);
+      const key = this.#keys.get(sha1);
+      if (key === undefined) return;
+      this.#keys.delete(sha1);
+      this.#versions.get(key)!.delete(sha1);
+      touched.add(key);
     };
     for (const content of contents) {
-      const id = idOf(content);
-      leave(content.sha1);
-      this.#versions.set(id, (this.#versions.get(id) ?? new Map()).set(content.sha1, content));
-      touched.add(id);
-      this.#ids.delete(content.sha1);
-      if (content.following || id !== content.sha1) this.#ids.set(content.sha1, id);
+      const { sha1, following, web } = content;
+      const key = keyOf(content);
+      const before = this.#keys.get(sha1) ?? key;
+      if (before !== key) {
+        // A download joins the entry of its path once it knows its name.
+        if (this.#versions.get(before)!.get(sha1)!.savedAs === null) this.#former.set(before, key);
+        leave(sha1);
+      }
+      if (following) this.#former.set(sha1, key);
+      if (web) this.#former.set(web.id, key);
+      this.#keys.set(sha1, key);
+      this.#versions.set(key, (this.#versions.get(key) ?? new Map()).set(sha1, content));
+      touched.add(key);
     }
     for (const sha1 of removed) leave(sha1);
-    for (const [sha1, id] of this.#ids) {
-      if (this.#ids.size <= MAX_FORMER) break;
-      if (!this.#versions.get(id)?.has(sha1)) this.#ids.delete(sha1);
+    for (const name of this.#former.keys()) {
+      if (this.#former.size <= MAX_FORMER) break;
+      this.#former.delete(name);
     }
-    const isOther = [...touched].map((id) => this.#show(id)).includes(true);
+    const isOther = [...touched].map((key) => this.#show(key)).includes(true);
     if (isOther) this.contents.value = [...this.#contents.values()].reverse();
   }
 
   /** Returns whether the list has gained or lost a content. */
-  #show(id: string): boolean {
-    const versions = [...(this.#versions.get(id)?.values() ?? [])];
-    const shown = versions.find(({ sha1, following }) => sha1 === following?.sha1) ?? versions.at(-1);
+  #show(key: string): boolean {
+    const versions = [...(this.#versions.get(key)?.values() ?? [])];
+    const shown =
+      versions.find(({ sha1, following }) => sha1 === following?.sha1) ??
+      versions.findLast(({ isPrivate }) => !isPrivate) ??
+      versions.at(-1);
     if (!shown) {
-      this.#versions.delete(id);
-      return this.#contents.delete(id);
+      this.#versions.delete(key);
+      return this.#contents.delete(key);
     }
-    const known = this.#contents.get(id);
+    const known = this.#contents.get(key);
     if (known) known.value = shown;
-    else this.#contents.set(id, signal(shown));
+    else this.#contents.set(key, signal(shown));
     return !known;
   }
 }
 
-/** Identifies a row of the list. It stays the same when a new version or a finished file from a URL changes the sha1. */
-export function idOf({ sha1, following, web }: PeerContentView): string {
-  return following?.id ?? web?.id ?? sha1;
+/** Identifies an item in the list, in the selection and in addresses. It outlasts new versions and restarts. */
+export function idOf({ id, sha1 }: Pick<PeerContentView, 'id' | 'sha1'>): string {
+  return id ?? sha1;
+}
+
+function keyOf(content: PeerContentView): string {
+  return content.sentBy === undefined ? idOf(content) : idOf(content) + SENT;
 }

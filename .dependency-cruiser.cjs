@@ -14,6 +14,8 @@ const EVENT_LIMITS = '^src/api/event-limits\\.ts$';
 const PEER_CONTROL = '^src/peer/control/peer-control\\.ts$';
 /** Makes untrusted text harmless, wherever it is shown. */
 const VISIBLE_TEXT = '^src/runtime/text/visible-text\\.ts$';
+/** Pages and commands show dates and unknown sizes alike. These files import nothing. */
+const SHOWN_VALUES = '^src/(runtime/text/local-time|bittorrent/known-left)\\.ts$';
 /** Parses and formats addresses, without I/O. */
 const ADDRESS = '^src/net/address\\.ts$';
 /** Quotes the words of a command. It imports nothing. */
@@ -59,7 +61,10 @@ module.exports = {
       name: 'pages-know-the-api-by-its-schemas',
       severity: 'error',
       from: { path: '^web/src/' },
-      to: { path: '^(src|sim|test|bench)/', pathNot: [SCHEMAS, CONTENT, VISIBLE_TEXT, ADDRESS, WARNINGS] },
+      to: {
+        path: '^(src|sim|test|bench)/',
+        pathNot: [SCHEMAS, CONTENT, VISIBLE_TEXT, SHOWN_VALUES, ADDRESS, WARNINGS],
+      },
     },
     {
       name: 'warnings-run-in-a-browser',

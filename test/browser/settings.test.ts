@@ -45,7 +45,9 @@ describe('the settings', { skip: browserMissing }, () => {
           await page.getByRole('textbox', { name: 'Add to the deny-list' }).fill(`${sha1.toUpperCase()} nonsense`);
           const add = page.getByRole('button', { name: 'Add', exact: true });
           await add.click();
-          await page.getByText('“nonsense” is neither a sha1 (40 hexadecimal digits) nor a magnet link').waitFor();
+          await page
+            .getByText('“nonsense” is neither an info hash (40 hexadecimal digits) nor a magnet link')
+            .waitFor();
           assert.deepEqual(await denied(), []);
           await page.getByRole('textbox', { name: 'Add to the deny-list' }).fill(sha1.toUpperCase());
           await add.click();

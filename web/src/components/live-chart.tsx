@@ -1,5 +1,6 @@
 import { useEffect, useId, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
+import { formatClock } from '../formatting/durations.ts';
 import { themeChanges } from '../theme.ts';
 import { loneIndexes } from './lone-values.ts';
 
@@ -24,6 +25,8 @@ export interface LiveChartProps {
   readonly spanSeconds?: number;
   /** For bytes: puts the axis marks at powers of two. */
   readonly binary?: boolean;
+  /** For counts: puts the axis marks at whole numbers. */
+  readonly whole?: boolean;
   readonly height?: number;
 }
 
@@ -32,7 +35,8 @@ export interface LiveChartProps {
  * get the newest, lowest and highest values.
  */
 export function LiveChart(props: LiveChartProps) {
-  const { title, series, data, format, spanSeconds = Number.POSITIVE_INFINITY, binary = false, height = 168 } = props;
+  const { title, series, data, format, spanSeconds = Number.POSITIVE_INFINITY, height = 168 } = props;
+  const isEmpty = data.slice(1).every((row) => row.every((value) => value === null));
   const place = useRef<HTMLDivElement>(null);
   const chart = useRef<uPlot>(undefined);
   const values = useRef<(HTMLElement | null)[]>([]);
@@ -52,11 +56,12 @@ export function LiveChart(props: LiveChartProps) {
   };
 
   // Create a new chart only if its options change, not for new values.
-  const shape = JSON.stringify([series, spanSeconds, height, theme]);
+  const shape = JSON.stringify([series, spanSeconds, height, theme, isEmpty]);
   useEffect(() => {
+    if (isEmpty) return;
     const element = place.current!;
     const plot = new uPlot(
-      optionsOf({ element, series, format, height, spanSeconds, binary, onCursor: showValues }),
+      optionsOf({ element, series, format, height, spanSeconds, steps: stepsOf(props), onCursor: showValues }),
       toAligned(latest.current),
       element,
     );
@@ -101,7 +106,9 @@ export function LiveChart(props: LiveChartProps) {
         role="img"
         aria-label={describe(title, series, data, format)}
         style={{ height: `${height}px` }}
-      />
+      >
+        {isEmpty && <span class="chart-empty">No data</span>}
+      </div>
     </figure>
   );
 }
@@ -134,10 +141,10 @@ function optionsOf(options: {
   format: (value: number) => string;
   height: number;
   spanSeconds: number;
-  binary: boolean;
+  steps: number[] | undefined;
   onCursor: (plot: uPlot) => void;
 }): uPlot.Options {
-  const { element, series, format, height, spanSeconds, binary, onCursor } = options;
+  const { element, series, format, height, spanSeconds, steps, onCursor } = options;
   const colour = colourReader(element);
   const font = `12px ${getComputedStyle(element).fontFamily}`;
   const axis: uPlot.Axis = {
@@ -155,17 +162,23 @@ function optionsOf(options: {
     scales: {
       x: { range: (_plot, min, max) => timeRange(min, max, spanSeconds) },
       // The axis starts at zero and has some height even if all values are zero.
-      y: { range: (_plot, _min, max) => [0, max > 0 ? max * 1.1 : 1] },
+      y: { range: (_plot, _min, max) => [0, max > 0 ? Math.max(max * 1.1, steps?.[0] ?? 0) : 1] },
     },
     axes: [
-      { ...axis, space: 48, size: 24, incrs: TIME_STEPS, values: (_plot, splits) => splits.map(formatClock) },
+      {
+        ...axis,
+        space: 48,
+        size: 24,
+        incrs: TIME_STEPS,
+        values: (_plot, splits) => splits.map((seconds) => formatClock(seconds * 1_000)),
+      },
       {
         ...axis,
         space: 36,
         size: (plot, values) => Math.max(LEAST_AXIS_WIDTH, AXIS_GAP + widestOf(plot.ctx, font, values ?? [])),
         gap: AXIS_GAP,
         values: (_plot, splits) => splits.map(format),
-        ...(binary && { incrs: BINARY_STEPS }),
+        ...(steps && { incrs: steps }),
       },
     ],
     series: [
@@ -204,6 +217,13 @@ const LEAST_SECONDS = 60;
 /** Allowed distances between the marks on the time axis, seconds: whole minutes. */
 const TIME_STEPS = [60, 120, 300, 600, 1_800, 3_600, 7_200, 21_600, 43_200, 86_400];
 const BINARY_STEPS = Array.from({ length: 53 }, (_, power) => 2 ** power);
+const WHOLE_STEPS = Array.from({ length: 12 }, (_, power) => 10 ** power).flatMap((ten) => [ten, 2 * ten, 5 * ten]);
+
+/** Returns the allowed distances between the marks on the axis of values, or undefined if any will do. */
+function stepsOf({ binary, whole }: LiveChartProps): number[] | undefined {
+  if (binary) return BINARY_STEPS;
+  return whole ? WHOLE_STEPS : undefined;
+}
 
 /** Returns the range of the time axis. `first` and `last` are null while there are no values. */
 function timeRange(first: number | null, last: number | null, spanSeconds: number): [number, number] {
@@ -221,10 +241,4 @@ function colourReader(element: HTMLElement): (property: string, opacity?: number
     probe.remove();
     return color;
   };
-}
-
-const CLOCK = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit' });
-
-function formatClock(seconds: number): string {
-  return CLOCK.format(seconds * 1_000);
 }

@@ -1,6 +1,6 @@
 import { signal, useComputed, useSignal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
-import { formatAgo, formatDuration } from '../formatting/durations.ts';
+import { formatAgo, formatDuration, formatSecond } from '../formatting/durations.ts';
 import { IconButton } from './button.tsx';
 
 /**
@@ -69,7 +69,7 @@ export function RelativeTime({ at, elapsed = false }: { at: number; elapsed?: bo
   const text = useComputed(() => (elapsed ? formatDuration : formatAgo)(now.value - since.value));
   const date = new Date(at);
   return (
-    <time dateTime={date.toISOString()} title={date.toLocaleString()}>
+    <time dateTime={date.toISOString()} title={formatSecond(at)}>
       {text}
     </time>
   );

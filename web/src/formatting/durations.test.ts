@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
-import { formatAgo, formatDuration, formatLatency } from './durations.ts';
+import { formatAgo, formatClock, formatDuration, formatLatency, formatMinute, formatSecond } from './durations.ts';
 
 const HOUR = 3_600_000;
 
@@ -27,6 +29,21 @@ test('formats a time in the past with one unit', () => {
     '5 h ago',
     '2 d ago',
   ]);
+});
+
+test('formats a moment in local time', () => {
+  const at = new Date(2027, 0, 6, 9, 30, 15, 500).getTime();
+  assert.equal(formatMinute(at), '2027-01-06 09:30');
+  assert.equal(formatSecond(at), '2027-01-06 09:30:15');
+  assert.equal(formatClock(at), '09:30');
+});
+
+test('no page has a date format of its own', () => {
+  const cwd = join(import.meta.dirname, '..');
+  for (const file of globSync('**/*.{ts,tsx}', { cwd, exclude: ['**/*.test.ts'] })) {
+    const source = readFileSync(join(cwd, file), 'utf8');
+    assert.ok(!/toLocale(Date|Time)?String|DateTimeFormat/.test(source), `${file} must use src/formatting`);
+  }
 });
 
 test('formats latencies from microseconds to seconds', () => {

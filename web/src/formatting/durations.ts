@@ -1,8 +1,9 @@
+import { localMinute, localTime } from '../../../src/runtime/text/local-time.ts';
+
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
-const MINUTE_FORMAT = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
 
 /** Formats a duration with its two largest units: `45 s`, `2 min 5 s`, `3 h 10 min`, `12 d`. Less than a second is `0 s`. */
 export function formatDuration(ms: number): string {
@@ -30,9 +31,19 @@ export function formatLatency(ms: number): string {
   return `${ms.toFixed(ms >= 9.95 ? 0 : ms >= 0.995 ? 1 : 2)} ms`;
 }
 
-/** Formats a moment in the user's time zone: `6 Jan 2027, 09:30`. */
+/** Formats a moment in the user's time zone: `2027-01-06 09:30`. The commands and the server's sentences use the same format. */
 export function formatMinute(unixMs: number): string {
-  return MINUTE_FORMAT.format(unixMs);
+  return localMinute(unixMs);
+}
+
+/** The same with seconds: `2027-01-06 09:30:15`. */
+export function formatSecond(unixMs: number): string {
+  return localTime(unixMs).split('.')[0];
+}
+
+/** Only the time of day: `09:30`. */
+export function formatClock(unixMs: number): string {
+  return localMinute(unixMs).split(' ')[1];
 }
 
 function pair(value: number, large: number, largeUnit: string, small: number, smallUnit: string): string {

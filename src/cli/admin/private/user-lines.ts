@@ -1,5 +1,5 @@
 import type { Client, Totals, User } from '../../../api/private-schemas.ts';
-import { UNKNOWN_LEFT } from '../../../bittorrent/http-query.ts';
+import { knownLeft } from '../../../bittorrent/known-left.ts';
 import { authority } from '../../../net/address.ts';
 import { type Column, formatBytes, tableLines, unlessEmpty } from '../../terminal/table.ts';
 
@@ -31,7 +31,11 @@ const CLIENTS: readonly Column<Client>[] = [
     cell: ({ addresses }) => addresses.map(({ host, port }) => authority(host, port)).join(' '),
   },
   // A client that has only a magnet link does not know how much is left.
-  { title: 'LEFT', align: 'right', cell: ({ left }) => (left === UNKNOWN_LEFT ? 'unknown' : formatBytes(left)) },
+  {
+    title: 'LEFT',
+    align: 'right',
+    cell: ({ left }) => (knownLeft(left) === undefined ? 'unknown' : formatBytes(left)),
+  },
   {
     title: 'LAST ANNOUNCE',
     align: 'left',

@@ -1,4 +1,5 @@
 import type { ContentDetail } from '../../../../src/api/schemas.ts';
+import { knownLeft } from '../../../../src/bittorrent/known-left.ts';
 import { authority } from '../../../../src/net/address.ts';
 import { ApiFailure, getJson } from '../../api/api-client.ts';
 import { useCursors } from '../../api/use-cursors.ts';
@@ -12,6 +13,7 @@ import { Page } from '../../components/page.tsx';
 import { ProgressBar } from '../../components/progress-bar.tsx';
 import { CopyButton, Name, RelativeTime, Sha1 } from '../../components/text.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
+import { formatMinute } from '../../formatting/durations.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { cluster, commitIndex, localTime } from '../../live/cluster-live.ts';
 import { PeerPagesButton } from '../peer-pages.tsx';
@@ -65,7 +67,7 @@ export function ContentPage({ sha1 }: { sha1: string }) {
           <StatTile
             label="Shared"
             value={<RelativeTime at={localTime(sharedAt)} />}
-            detail={new Date(localTime(sharedAt)).toLocaleString()}
+            detail={formatMinute(localTime(sharedAt))}
           />
         )}
       </StatTiles>
@@ -115,9 +117,9 @@ function GetIt({ content: { sha1, name } }: { content: ContentDetail }) {
   const magnet = magnetLink({ sha1, name }, cluster.value!);
   return (
     <Facts>
-      <Fact label="Sha1">
+      <Fact label="Info hash">
         <span class="with-copy">
-          <Sha1 value={sha1} short={false} /> <CopyButton text={sha1} label="Copy the sha1" />
+          <Sha1 value={sha1} short={false} /> <CopyButton text={sha1} label="Copy the info hash" />
         </span>
       </Fact>
       <Fact label="With Swarmkeeper">
@@ -132,6 +134,16 @@ function GetIt({ content: { sha1, name } }: { content: ContentDetail }) {
       </Fact>
     </Facts>
   );
+}
+
+function progressOf(left: number | undefined, size: number | null): number | undefined {
+  if (left === 0) return 1;
+  return left === undefined || size === null ? undefined : 1 - left / size;
+}
+
+function formatMissing(left: number | undefined): string {
+  if (left === undefined) return 'unknown';
+  return left === 0 ? 'nothing' : formatBytes(left);
 }
 
 function peerColumns(size: number | null): TableColumn<Peer>[] {
@@ -161,11 +173,11 @@ function peerColumns(size: number | null): TableColumn<Peer>[] {
         <ProgressBar
           label={`Progress of ${host}`}
           tone={left === 0 ? 'ok' : 'accent'}
-          value={left === 0 ? 1 : size === null || size === 0 || left > size ? undefined : 1 - left / size}
+          value={progressOf(knownLeft(left, size), size)}
         />
       ),
     },
-    { key: 'left', title: 'Missing', align: 'end', cell: ({ left }) => (left === 0 ? 'nothing' : formatBytes(left)) },
+    { key: 'left', title: 'Missing', align: 'end', cell: ({ left }) => formatMissing(knownLeft(left, size)) },
     {
       key: 'seen',
       title: 'Last seen',

@@ -61,7 +61,7 @@ const COLUMNS: readonly TableColumn<Content>[] = [
     ),
   },
   ...NUMBERS,
-  { key: 'sha1', title: 'Sha1', sortable: 'asc', hideBelow: 'desk', cell: ({ sha1 }) => <Sha1 value={sha1} /> },
+  { key: 'sha1', title: 'Info hash', sortable: 'asc', hideBelow: 'desk', cell: ({ sha1 }) => <Sha1 value={sha1} /> },
 ];
 
 /** Shown only if the user's peer is known. Phones have no room for it; there, the content's page has the button. */
@@ -141,7 +141,7 @@ function NoContents({ search }: { search: string }) {
   if (search !== '') {
     return (
       <EmptyState icon="search" title="Nothing found">
-        No name contains <bdi>“{search}”</bdi>, and no sha1 starts with it.
+        No name contains <bdi>“{search}”</bdi>, and no info hash starts with it.
       </EmptyState>
     );
   }

@@ -11,6 +11,7 @@ interface Chart {
   readonly title: string;
   readonly format: (value: number) => string;
   readonly binary?: boolean;
+  readonly whole?: boolean;
   readonly lines: readonly (ChartSeries & { readonly of: Measure })[];
 }
 
@@ -19,6 +20,7 @@ const SPAN_SECONDS = 300;
 const CHARTS: readonly Chart[] = [
   {
     title: 'Replies per second',
+    whole: true,
     format: formatCompact,
     lines: [
       { of: 'replies', label: 'all', colour: 1, area: true },
@@ -44,6 +46,7 @@ const CHARTS: readonly Chart[] = [
   },
   {
     title: 'Peers',
+    whole: true,
     format: formatCompact,
     lines: [
       { of: 'seeders', label: 'complete', colour: 3 },
@@ -57,8 +60,8 @@ const CHARTS: readonly Chart[] = [
     lines: [{ of: 'rssBytes', label: 'resident', colour: 4, area: true }],
   },
   {
-    title: 'Processor use',
-    format: (cores) => `${(cores * 100).toFixed(0)}%`,
+    title: 'CPU use',
+    format: (cores) => `${Number((cores * 100).toFixed(1))}%`,
     lines: [{ of: 'cpu', label: 'of one core', colour: 1, area: true }],
   },
 ];
@@ -71,13 +74,14 @@ export function RateCharts() {
       note={masterSamples.value ? 'measured by the master' : 'measured by this instance'}
     >
       <div class="chart-grid">
-        {CHARTS.map(({ title, format, binary = false, lines }) => (
+        {CHARTS.map(({ title, format, binary = false, whole = false, lines }) => (
           <LiveChart
             key={title}
             title={title}
             series={lines}
             format={format}
             binary={binary}
+            whole={whole}
             spanSeconds={SPAN_SECONDS}
             data={chartData(
               samples.value,

@@ -112,7 +112,7 @@ function columnsOf(list: List, mayWrite: boolean, remove: (sha1: string) => void
   return [
     {
       key: 'sha1',
-      title: 'Sha1',
+      title: 'Info hash',
       grow: true,
       cell: (sha1) => (
         <a class="cell-link" href={`/contents/${sha1}`}>
@@ -144,11 +144,11 @@ function AddSha1s({ list, disabled, onAdded }: { list: List; disabled: boolean; 
 
   const add = async () => {
     if (strangers.length > 0) {
-      setFailure(`“${strangers[0].slice(0, 60)}” is neither a sha1 (40 hexadecimal digits) nor a magnet link`);
+      setFailure(`“${strangers[0].slice(0, 60)}” is neither an info hash (40 hexadecimal digits) nor a magnet link`);
       return;
     }
     if (sha1s.length === 0) {
-      setFailure('Enter at least one sha1 or magnet link');
+      setFailure('Enter at least one info hash or magnet link');
       return;
     }
     setBusy(true);
@@ -175,7 +175,7 @@ function AddSha1s({ list, disabled, onAdded }: { list: List; disabled: boolean; 
     >
       <TextArea
         label={`Add to the ${list}-list`}
-        hint="Sha1s or magnet links, separated by spaces or line breaks"
+        hint="Info hashes or magnet links, separated by spaces or line breaks"
         rows={2}
         value={text}
         onValue={(value) => {

@@ -1,4 +1,5 @@
 import type { Client, Clients } from '../../../../src/api/private-schemas.ts';
+import { knownLeft } from '../../../../src/bittorrent/known-left.ts';
 import { ApiFailure, getJson } from '../../api/api-client.ts';
 import { useCursors } from '../../api/use-cursors.ts';
 import { useResource } from '../../api/use-resource.ts';
@@ -101,8 +102,7 @@ function ClientTable({ id }: { id: string }) {
   );
 }
 
-/** The tracker takes the highest number for a client that does not say how much it lacks. */
 function formatLeft(left: number): string {
   if (left === 0) return 'seeding';
-  return left === Number.MAX_SAFE_INTEGER ? 'unknown' : formatBytes(left);
+  return knownLeft(left) === undefined ? 'unknown' : formatBytes(left);
 }

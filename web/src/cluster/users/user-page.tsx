@@ -11,7 +11,7 @@ import { CheckBox } from '../../components/field.tsx';
 import { Page } from '../../components/page.tsx';
 import { toast, toastError } from '../../components/toasts.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
-import { formatDuration } from '../../formatting/durations.ts';
+import { formatDuration, formatMinute } from '../../formatting/durations.ts';
 import { formatCount } from '../../formatting/numbers.ts';
 import { commitIndex, connection } from '../../live/cluster-live.ts';
 import { Access } from '../settings/access.tsx';
@@ -148,7 +148,7 @@ function Rules({ user, settings, onChanged }: { user: User; settings: Settings |
             {hasPasskey ? 'Set, and never shown' : 'None'}. For a new one, run{' '}
             <code>swarmkeeper users rotate {id}</code>
           </Fact>
-          <Fact label="Expires">{expiresAt === null ? 'never' : new Date(expiresAt).toLocaleString()}</Fact>
+          <Fact label="Expires">{expiresAt === null ? 'never' : formatMinute(expiresAt)}</Fact>
           <Fact label="Factors">
             upload ×{uploadFactor}, download ×{downloadFactor}
           </Fact>

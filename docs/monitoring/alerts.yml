@@ -88,14 +88,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Instance {{ $labels.instance }} refuses {{ $value | humanize }} HTTPS connections per second
-          description: It gets more handshakes than it can do. See docs/operating/https.md.
+          description: It gets more handshakes than it can handle. See docs/operating/https.md.
 
       - alert: SwarmkeeperSlowAnswers
         expr: histogram_quantile(0.99, sum by (job, le) (rate(swarmkeeper_answer_seconds_bucket[5m]))) > 0.25
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: One in a hundred announces waits {{ $value | humanizeDuration }} for its answer
+          summary: The 99th percentile of announce latency is {{ $value | humanizeDuration }}
           description: Compare swarmkeeper_commit_seconds and swarmkeeper_disk_sync_seconds to see whether disks are the reason.
 
       - alert: SwarmkeeperSlowDisk
@@ -104,7 +104,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The disk of {{ $labels.instance }} is slow
-          description: One in a hundred writes takes {{ $value | humanizeDuration }}. Changes wait for the disks of a majority.
+          description: The 99th percentile of sync latency is {{ $value | humanizeDuration }}. Changes wait for the disks of a majority.
 
       - alert: SwarmkeeperBusyThread
         expr: rate(swarmkeeper_serve_cpu_seconds_total[5m]) > 0.9
@@ -119,7 +119,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its open files and connections"
+          summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its file descriptor limit"
           description: Raise the limit (`ulimit -n`, or LimitNOFILE in a systemd unit).
 
       - alert: SwarmkeeperDifferentReleases

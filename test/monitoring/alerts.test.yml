@@ -91,4 +91,4 @@ tests:
           - exp_labels: { severity: warning, job: films, instance: a }
             exp_annotations:
               summary: Instance a refuses 50 HTTPS connections per second
-              description: It gets more handshakes than it can do. See docs/operating/https.md.
+              description: It gets more handshakes than it can handle. See docs/operating/https.md.

@@ -1,0 +1,48 @@
+// What a user does on the pages to send, share and correct.
+
+import type { Locator } from 'playwright-core';
+import type { Page } from './browser.ts';
+
+const button = (within: Page | Locator, name: string) => within.getByRole('button', { name, exact: true });
+
+/** In the open dialog: goes to a path and chooses it. @param path from the shown folder, such as `exam/answers.txt` */
+export async function choosePath(page: Page, path: string): Promise<void> {
+  const dialog = page.getByRole('dialog');
+  const names = path.split('/');
+  for (const name of names.slice(0, -1)) await button(dialog, name).click();
+  await button(dialog, `Send ${names.at(-1)}`).click();
+}
+
+/** Confirms the preview, and waits until the delivery has begun. */
+export async function confirmPreview(page: Page): Promise<void> {
+  const dialog = page.getByRole('dialog');
+  await dialog.getByRole('button', { name: /^Send (now|again)$/ }).click();
+  await dialog.waitFor({ state: 'detached' });
+}
+
+/** Like `choosePath`, and sends it. */
+export async function sendPath(page: Page, path: string): Promise<void> {
+  await choosePath(page, path);
+  await confirmPreview(page);
+}
+
+/** On a page with one button "Send a correction". The browser stays on that page. */
+export async function sendCorrection(page: Page): Promise<void> {
+  await button(page, 'Send a correction').click();
+  await confirmPreview(page);
+}
+
+/** In the open dialog, or on the page "Share". */
+export async function uploadFile(page: Page, name: string, data: string | Buffer): Promise<void> {
+  await button(page, 'Upload').click();
+  const chooser = page.waitForEvent('filechooser');
+  await button(page, 'Choose files').click();
+  await (await chooser).setFiles({ name, mimeType: 'application/octet-stream', buffer: Buffer.from(data) });
+}
+
+/** In the open dialog, or on the page "Share": chooses an absolute path. */
+export async function typePath(page: Page, path: string): Promise<void> {
+  await button(page, 'Type a path').click();
+  await page.getByRole('textbox', { name: 'Path' }).fill(path);
+  await page.keyboard.press('Enter');
+}

@@ -20,8 +20,7 @@ const IMPOSSIBLE: Readonly<Record<string, Command>> = {
   'send in two modes': (peer, _, path) => peer.send(path, ['dan'], { mirror: true, keepEdits: true }),
   'send a missing file': (peer, _, path) => peer.send(`${path}/missing`, ['dan']),
   'watch in private': (peer, _, path) => peer.share(path, { watch: true, isPrivate: true }),
-  'offer in the wrong mode': (peer, { id, isPrivate }) =>
-    peer.offer(id, ['dan'], { update: isPrivate, mirror: !isPrivate }),
+  'offer in two modes': (peer, { id }) => peer.offer(id, ['dan'], { update: true, keepEdits: true }),
   'offer to follow': (peer, { id }) => peer.offer(id, ['dan'], { follow: true }),
   'choose from an atomic download': (peer, { sha1 }) => peer.get(sha1, { atomic: true, files: ['main'] }),
   'get the previous version': (peer, { folder }, path) => peer.get(posix.basename(path), { folder, previous: true }),

@@ -12,6 +12,11 @@ export interface ShortPage {
   readonly options: Readonly<Record<string, string>>;
 }
 
+const DELIVER_AGAIN = {
+  '--update': 'Give the machines exactly this version; rename edits',
+  '--keep-edits': 'Correct a hand-out; what people wrote in it stays',
+};
+
 export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
   share: {
     about: [
@@ -29,7 +34,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       '--watch': 'Publish each change, for `get --follow` and --to',
       '--to': 'Offer it to machines, labels or `all`, with commas',
       '--wait': 'Exit when all machines of --to have everything',
-      '--update': 'With --to: replace the earlier delivery in place',
+      ...DELIVER_AGAIN,
       '--link': 'Also serve it to browsers, at a secret address',
       '--exclude': 'Leave out what matches, such as "*.tmp"',
       '--background': 'Let your peer share it, so you can close the terminal',
@@ -77,8 +82,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
     ],
     options: {
       '--to': 'Names, addresses, labels or `all`, with commas',
-      '--keep-edits': 'Correct a hand-out; what people wrote in it stays',
-      '--mirror': 'Replace the earlier delivery; edits are renamed',
+      ...DELIVER_AGAIN,
       '--key-file': 'Use this key instead of your saved one',
       '--confirm': 'Without a key: send only after you confirm the code',
       '--exclude': 'Leave out what matches, such as "*.tmp"',

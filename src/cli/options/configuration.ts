@@ -26,8 +26,13 @@ const INHERITED: Readonly<Record<string, readonly string[]>> = {
   'step-down': ['group'],
 } satisfies Partial<Record<CommandName, readonly string[]>>;
 
-/** SWARMKEEPER_UPDATE is set for `get`, and must not replace files on other machines. */
-const WITHOUT_VARIABLE: ReadonlySet<string> = new Set(['share --update']);
+/** Another command had each of these options first. A variable for that one must not replace files on other machines. */
+const WITHOUT_VARIABLE: ReadonlySet<string> = new Set([
+  'send --update',
+  'share --update',
+  'share --keep-edits',
+  'share --mirror',
+]);
 
 /** A value from the configuration file or the environment. */
 interface Given {

@@ -45,7 +45,7 @@ export async function withSourcePeer(
     const { withBackgroundPeer } = await import('./running/background-peer.ts');
     const { warningOfReplaced } = await import('./send/replaced-deliveries.ts');
     return await withBackgroundPeer(
-      { ...options, signal },
+      { ...options, signal, verb: command.name() },
       peerSettings(command, key, 'given'),
       (peer, view, port, keepOthers) =>
         warningOfReplaced(peer, view, options.to ?? [], () =>

@@ -39,7 +39,7 @@ export const FILE_POLICIES = {
   /** For a download that the peer opens again by itself. */
   peer: { onEdit: 'keep', onReplaced: 'refuse' },
   send: { onEdit: 'rename', onReplaced: 'keep' },
-  'send --keep-edits': { onEdit: 'keep', onReplaced: 'keep' },
-  'send --mirror': { onEdit: 'rename', onReplaced: 'discard' },
-  'share --update': { onEdit: 'rename', onReplaced: 'discard' },
+  /** The last two are options of both `send` and `share --to`. */
+  '--keep-edits': { onEdit: 'keep', onReplaced: 'keep' },
+  '--update': { onEdit: 'rename', onReplaced: 'discard' },
 } as const satisfies Record<string, FilePolicy>;

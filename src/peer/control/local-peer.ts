@@ -100,18 +100,9 @@ export class LocalPeer implements PeerControl {
   }
 
   async send(path: string, to: readonly string[], options: LocalSendOptions = {}): Promise<SentContent> {
-    const { exclude, followLinks, onProgress, signal, confirm, mirror, keepEdits, keepOthers } = options;
-    const { magnet: _, ...content } = await this.#share(path, {
-      exclude,
-      followLinks,
-      onProgress,
-      signal,
-      to,
-      confirm,
-      mirror,
-      keepEdits,
-      keepOthers,
-    });
+    const { exclude, followLinks, onProgress, signal, confirm, update, mirror, keepEdits, keepOthers } = options;
+    const sent = { to, confirm, update, mirror, keepEdits, keepOthers };
+    const { magnet: _, ...content } = await this.#share(path, { exclude, followLinks, onProgress, signal, ...sent });
     return { ...content, ...this.#delivery(content.sha1) };
   }
 
@@ -211,7 +202,8 @@ export class LocalPeer implements PeerControl {
 
   async offer(sha1: string, to: readonly string[], options: OfferOptions = {}): Promise<Delivery> {
     const content = options.follow ? await this.#shown(sha1) : this.#existing(sha1);
-    await this.deliveries.deliver(content, to, modeFrom(options), { keepOthers: options.keepOthers });
+    const mode = modeFrom(options, content.sent !== undefined);
+    await this.deliveries.deliver(content, to, mode, { keepOthers: options.keepOthers });
     return this.#delivery(this.#sha1Of(sha1));
   }
 

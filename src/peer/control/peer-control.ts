@@ -189,6 +189,7 @@ export interface WebStatus {
 
 export interface DeliverySummary {
   readonly to: string[];
+  /** `mirror` stands for the option `update` of a private delivery. */
   readonly mode: 'plain' | 'update' | 'mirror' | 'keep-edits' | 'follow';
   /**
    * `held`: nothing is offered now, and `missing` says why. `complete`: all machines that were seen so far have it.
@@ -426,8 +427,10 @@ export interface SharedContent {
 export interface SendOptions extends Pick<ShareOptions, 'exclude' | 'followLinks' | 'onProgress' | 'signal'> {
   /**
    * Makes the earlier delivery of this file or folder equal to it. The machines do not keep the files that it replaces
-   * or deletes. They keep edits under another name.
+   * or deletes. They keep edits under another name. A machine is `done` only if that path has this version.
    */
+  readonly update?: boolean | undefined;
+  /** The earlier name of `update`. */
   readonly mirror?: boolean | undefined;
   /** Corrects the earlier delivery. An edit stays in its file unless you changed that file, and is no failure. */
   readonly keepEdits?: boolean | undefined;
@@ -438,10 +441,8 @@ export interface SendOptions extends Pick<ShareOptions, 'exclude' | 'followLinks
   readonly keepOthers?: boolean | undefined;
 }
 
-/** Apart from `keepOthers`, at most one may be true. `mirror` and `keepEdits` are for a content of `send`. */
-export interface OfferOptions extends Pick<SendOptions, 'mirror' | 'keepEdits' | 'keepOthers'> {
-  /** Like `mirror`, for a public content that is shared here. A machine is `done` only if that path has this version. */
-  readonly update?: boolean | undefined;
+/** `update`, `keepEdits` and `follow` exclude each other. For a public content, only its publisher can give them. */
+export interface OfferOptions extends Pick<SendOptions, 'update' | 'mirror' | 'keepEdits' | 'keepOthers'> {
   /**
    * Asks the machines to follow a content that is watched here. The offer then lasts through all its versions, and a
    * machine is `done` while it follows and has a whole version. Machines with release 0.3.0 ignore it.

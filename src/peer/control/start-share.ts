@@ -5,25 +5,26 @@ import { formatMagnet } from '../../bittorrent/magnet.ts';
 import type { Deliveries } from './deliveries/deliveries.ts';
 import { modeFrom } from './deliveries/delivery-request.ts';
 import type { Peer } from './peer.ts';
-import type { ShareOptions } from './peer-control.ts';
+import type { SendOptions, ShareOptions } from './peer-control.ts';
 import { PeerError } from './peer-error.ts';
 import type { Hash, TorrentChoices } from './service/shares.ts';
 
-type Request = ShareOptions & TorrentChoices & { readonly signal: AbortSignal };
+type Request = ShareOptions & TorrentChoices & Pick<SendOptions, 'update'> & { readonly signal: AbortSignal };
 
 /** @throws {PeerError} BAD_REQUEST; as `Paths.share` and `Deliveries.deliver` */
 export async function startShare(peer: Peer, deliveries: Deliveries, path: string, options: Request): ReturnType<Hash> {
-  const { trackers = [], isPrivate = false, areCopies = false, exclude, followLinks, to, confirm, mirror } = options;
+  const { trackers = [], isPrivate = false, areCopies = false, exclude, followLinks, to, confirm } = options;
   const { paths } = peer;
   const { signal } = options;
   const isPublic = !isPrivate && !to;
   if (options.watch && !isPublic) throw new PeerError('BAD_REQUEST', 'a private content cannot be watched');
   if (to?.length === 0) throw new PeerError('BAD_REQUEST', 'name at least one machine to send to');
   if (to && trackers.length > 0) throw new PeerError('BAD_REQUEST', 'what is sent privately can have no trackers');
-  if (mirror && !to) throw new PeerError('BAD_REQUEST', 'only what is sent privately can be mirrored; give `to`');
-  if (options.keepEdits && !to)
-    throw new PeerError('BAD_REQUEST', 'only what is sent privately keeps edits; give `to`');
-  const mode = modeFrom({ mirror, keepEdits: options.keepEdits });
+  const { update, mirror, keepEdits } = options;
+  const mode = modeFrom({ update, mirror, keepEdits }, true);
+  if (mode !== 'plain' && !to) {
+    throw new PeerError('BAD_REQUEST', 'update and keepEdits need machines; give `to`, or share it and then offer it');
+  }
   signal.throwIfAborted();
   const known = to && deliveries.knownBefore();
   const { onProgress } = options;

@@ -1,7 +1,7 @@
 // The route of a public offer. Datagrams get lost, arrive several times and can be replayed. So this route chooses when
 // and where to answer, and takes an offer as proven only when the sender has repeated a challenge.
 
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { formatInfoHash, parseInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
@@ -58,6 +58,8 @@ export class DatagramRoute implements OfferRoute {
   #isAsked = false;
   #lastReport: Report | undefined;
   #hasSupplied = false;
+  /** See `Report`. */
+  #isCorrecting: true | undefined;
 
   constructor(sender: PeerEndpoint, options: DatagramRouteOptions) {
     this.#sender = sender;
@@ -70,7 +72,8 @@ export class DatagramRoute implements OfferRoute {
   }
 
   /** Takes note of a datagram. @param isDirect true if it was sent to this machine alone */
-  heard({ echo }: Offer, from: PeerEndpoint, isDirect: boolean): void {
+  heard({ echo, correction }: Offer, from: PeerEndpoint, isDirect: boolean): void {
+    if (correction) this.#isCorrecting = true;
     // An echo is the reply to a report, and asks for none.
     if (echo !== undefined) {
       if (Buffer.compare(echo, this.#challenge) !== 0) return;
@@ -108,6 +111,8 @@ export class DatagramRoute implements OfferRoute {
     // As one of `peers`, the sender is never given up. As a neighbour, it spares the network a search.
     const sources = { trackers: [], peers: [this.#sender], neighbours: [this.#sender] };
     const folders = [folder, join(folder, folderOfSender(from))];
+    // Accepting in bulk chooses the sender's folder. The first version may have been accepted by itself, one level up.
+    if (mode === 'keep-edits' && basename(folder) === folderOfSender(from)) folders.push(dirname(folder));
     const wasAcceptedThere = ({ sha1, offered }: PeerContent): boolean => {
       if (chosen !== undefined || sha1 !== formatInfoHash(infoHash)) return false;
       // Without a key, the user chooses the folder of each offer. After a restart, it looks like any other download.
@@ -116,6 +121,7 @@ export class DatagramRoute implements OfferRoute {
     };
     return {
       mode,
+      isPrivate: false,
       from,
       wanted: { infoHash, name, size, offered: offeredAs(offer), ...fixedName, ...sources },
       options: { folder, version, publisher: version?.key },
@@ -140,7 +146,9 @@ export class DatagramRoute implements OfferRoute {
     const isDue = isNews || this.#isAsked;
     this.#lastReport = report;
     this.#isAsked = false;
-    if (isDue && this.#replyTo) this.#options.listener.send({ ...report, challenge: this.#challenge }, this.#replyTo);
+    if (!isDue || !this.#replyTo) return;
+    const datagram = { ...report, challenge: this.#challenge, isCorrecting: this.#isCorrecting };
+    this.#options.listener.send(datagram, this.#replyTo);
   }
 
   #supply({ content, isSenderAccepted }: SuppliedContent, { state, bytesPerSecond }: Report): void {
@@ -163,7 +171,8 @@ function versionIn(offer: Offer): Version | undefined {
     if (!version || version.isPrivate) throw new OfferError('NOT_AS_OFFERED', 'the offer has no valid version');
     return version;
   }
+  if (!offer.update && !offer.correction) return undefined;
   const version = provenUpdate(offer);
-  if (offer.update && !version) throw new OfferError('NOT_AS_OFFERED', 'the publisher has not signed this update');
+  if (!version) throw new OfferError('NOT_AS_OFFERED', 'the publisher has not signed this update');
   return version;
 }

@@ -21,6 +21,7 @@ import type { SendingPeer } from './sending-peer.ts';
 /** What an offer asks of this peer, whatever its route and its sender's release. */
 export interface Arrival {
   readonly mode: DeliveryMode;
+  readonly isPrivate: boolean;
   /** The sender's name, as it claims. */
   readonly from: string;
   readonly wanted: WantedContent & { readonly name: string };
@@ -75,7 +76,7 @@ export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promis
   const obsolete = mode === 'plain' ? [] : own.filter((each) => each !== same && !hasBegun(each));
   if (same && !givesWay(same, own, entry?.place.folder ?? options.folder)) throw elsewhere(same);
   if (same) obsolete.push(same);
-  if (entry) return await updateOf(entry, mode, obsolete);
+  if (entry) return await updateOf(entry, arrival, obsolete);
   if (isExact(mode)) await requireName(peer, arrival, obsolete);
   // An earlier run has begun this very download, which keeps its entry.
   const isRepeated = same?.folder === options.folder && own.includes(same) && !hasBegun(same);
@@ -117,11 +118,8 @@ function toContinue(
 }
 
 /** The offered sha1 is the present or the next version of the sender's entry. */
-async function withinEntry(
-  entry: PlacedEntry,
-  content: PeerContent,
-  { mode, options }: Arrival,
-): Promise<OfferDestination> {
+async function withinEntry(entry: PlacedEntry, content: PeerContent, arrival: Arrival): Promise<OfferDestination> {
+  const { mode, options } = arrival;
   const keep = { action: 'keep', content } as const;
   if (entry.next !== undefined) {
     // An interrupted update must not replace files that this run promises to keep.
@@ -130,7 +128,7 @@ async function withinEntry(
     return entry.next === content.sha1 && hasSamePolicy ? keep : { action: 'cancel', entry };
   }
   if (mode === 'plain' || !content.download || content.isPausedByHand) return keep;
-  return (await needsRepair(entry, content, options.version!, mode)) ? await updateOf(entry, mode, []) : keep;
+  return (await needsRepair(entry, content, options.version!, mode)) ? await updateOf(entry, arrival, []) : keep;
 }
 
 async function needsRepair(
@@ -148,16 +146,17 @@ async function needsRepair(
 
 async function updateOf(
   entry: PlacedEntry,
-  mode: DeliveryMode,
+  { isPrivate }: Arrival,
   obsolete: readonly PeerContent[],
 ): Promise<OfferDestination> {
   if (entry.contents.some(({ sharedPath }) => sharedPath !== undefined)) {
     throw new OfferError('SHARED', 'its user shares the earlier version, so nobody else may change it');
   }
-  if (mode === 'update' && entry.contents.some(({ isPausedByHand }) => isPausedByHand)) {
+  // The user may have begun a public download without any offer.
+  if (!isPrivate && entry.contents.some(({ isPausedByHand }) => isPausedByHand)) {
     throw new OfferError('PAUSED', 'its user has paused the earlier version');
   }
-  if (mode === 'update' && entry.contents.every(hasOnlyUsersFiles) && (await mayExist(entry.path))) {
+  if (!isPrivate && entry.contents.every(hasOnlyUsersFiles) && (await mayExist(entry.path))) {
     throw nameTaken(BLOCKED);
   }
   return { action: 'update', entry, obsolete };
@@ -189,7 +188,7 @@ function givesWay(same: PeerContent, own: readonly PeerContent[], folder: string
 
 /** Makes sure that a new entry gets the offered name, and no numbered one. */
 async function requireName(peer: SendingPeer, arrival: Arrival, obsolete: readonly PeerContent[]): Promise<void> {
-  const { mode, wanted, options } = arrival;
+  const { isPrivate, wanted, options } = arrival;
   const savedAs = visibleName(wanted.name);
   const namesakes = peer.contents.all.filter((each) => each.folder === options.folder && nameOnDisk(each) === savedAs);
   // A plain offer that never began may be this sender's, and would hold the name forever.
@@ -201,18 +200,18 @@ async function requireName(peer: SendingPeer, arrival: Arrival, obsolete: readon
   if (record) throw nameTaken("its user's own download");
   if (!(await mayExist(entry.path))) return;
   // A private content never joins existing files.
-  if (mode === 'mirror') throw nameTaken(USERS_FILES);
+  if (isPrivate) throw nameTaken(USERS_FILES);
   // Many peers only receive, and never need the code that makes torrents.
   const { isEmptyOrEqual } = await import('./unlisted-files.ts');
   if (!(await isEmptyOrEqual(entry.path, wanted, peer.scope))) throw nameTaken(USERS_FILES);
 }
 
-function describeHolder({ paths }: SendingPeer, holder: PeerContent, { mode, options }: Arrival): string {
+function describeHolder({ paths }: SendingPeer, holder: PeerContent, { isPrivate, options }: Arrival): string {
   if (holder.sharedPath) return 'something that its user shares';
   if (paths.statusOf(holder.sha1)) return 'something that its user follows';
   if (hasOnlyUsersFiles(holder)) return BLOCKED;
   if (!holder.download && holder.reason !== undefined) return 'a download whose files cannot be opened';
-  if (holder.isPrivate !== (mode === 'mirror')) return `a download that --${mode} cannot replace`;
+  if (holder.isPrivate !== isPrivate) return `a download that \`${isPrivate ? 'send' : 'share'}\` cannot replace`;
   if (holder.versionDispute) return 'a download that two publishers claim';
   const publisher = publisherOf(holder);
   if (publisher === undefined) return 'a download that nobody has signed';

@@ -25,23 +25,31 @@ export function judged(report: Report, demand: DeliveryDemand): Report {
   if (report.state === 'done' && report.savedAs === undefined) return { ...report, reason: report.reason ?? NO_PLACE };
   if (report.reason === undefined) return report;
   const reason = report.reason.replace(MOVE_AWAY, `; ${OTHER_NAME}`);
-  if (report.state !== 'paused' || !report.editsKept || demand.mode !== 'plain') return { ...report, reason };
-  const advice = demand.isPrivate
-    ? '--keep-edits accepts edits, and --mirror keeps them under another name'
-    : '--update keeps edits under another name';
-  return { ...report, reason: `${reason}; ${advice}` };
+  const advice = report.state === 'paused' && report.editsKept ? adviceOnEdits(report, demand) : undefined;
+  return { ...report, reason: advice ? `${reason}; ${advice}` : reason };
 }
 
-function shortfallOf({ savedAs, isBeside }: Report, demand: DeliveryDemand): string | undefined {
-  if (savedAs === undefined) {
-    if (suitsOlderRelease(demand)) return isExact(demand.mode) ? `${NO_PLACE}; upgrade it` : undefined;
-    return `its release cannot do --${demand.mode} for this, so any earlier copy there is unchanged; upgrade it`;
-  }
+function adviceOnEdits(report: Report, demand: DeliveryDemand): string | undefined {
+  if (demand.mode === 'plain') return '--keep-edits accepts edits, and --update keeps them under another name';
+  return ignoresCorrection(report, demand) ? 'its release cannot do --keep-edits for this; upgrade it' : undefined;
+}
+
+function shortfallOf(report: Report, demand: DeliveryDemand): string | undefined {
+  const { savedAs, isBeside } = report;
+  if (savedAs === undefined || ignoresCorrection(report, demand)) return shortfallOfOlderRelease(demand);
   if (!isBeside || !isExact(demand.mode)) return undefined;
   return `it arrived as ${shownName(savedAs)}, because its own name is taken by something that you cannot update; ${OTHER_NAME}`;
 }
 
-function suitsOlderRelease({ mode, isFolder, hasEarlier }: DeliveryDemand): boolean {
-  if (mode === 'mirror') return isFolder || !hasEarlier;
-  return mode === 'keep-edits' ? !hasEarlier : mode !== 'update';
+/** Releases up to 0.5.0 take `share --to --keep-edits` for a plain offer. */
+function ignoresCorrection({ isCorrecting }: Report, { mode, isPrivate }: DeliveryDemand): boolean {
+  return mode === 'keep-edits' && !isPrivate && !isCorrecting;
+}
+
+function shortfallOfOlderRelease({ mode, isFolder, hasEarlier }: DeliveryDemand): string | undefined {
+  const lacks = (option: string): string =>
+    `its release cannot do ${option} for this, so any earlier copy there is unchanged; upgrade it`;
+  if (mode === 'keep-edits') return hasEarlier ? lacks('--keep-edits') : undefined;
+  if (mode === 'mirror' && (isFolder || !hasEarlier)) return `${NO_PLACE}; upgrade it`;
+  return isExact(mode) ? lacks('--update') : undefined;
 }

@@ -72,6 +72,11 @@ const MESSAGES = {
     updateProof: field.optional(field.bytes(SIGNATURE_BYTES, 's')),
     /** True if the sender has restarted, and may have missed the reports about an update. */
     isResumed: field.flag('c'),
+    /**
+     * Takes the place of `update` if edits must stay. Releases up to 0.5.0 see a plain offer, which replaces nothing.
+     * With `update` and a flag, 0.5.0 would ignore the flag and reset the edits.
+     */
+    correction: field.optional(field.bytes(VERSION_BYTES, 'x')),
   },
   /**
    * A machine tells the sender of an offer how far it is. Release 0.2.0 sends none of the optional fields but `reason`.
@@ -112,6 +117,8 @@ const MESSAGES = {
     /** Files of the user that stay in place of the sender's, and those that the update has renamed. */
     editsKept: field.optional(field.integer('e')),
     editsSetAside: field.optional(field.integer('u')),
+    /** True if it has read the `correction` of the offer. Releases up to 0.5.0 have not. */
+    isCorrecting: field.flag('j'),
   },
   /** Asks a machine who it is. */
   call: { run, port },

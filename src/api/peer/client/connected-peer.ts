@@ -93,7 +93,8 @@ export class ConnectedPeer implements PeerControl {
     const { exclude, followLinks, onProgress, signal } = options;
     const sent = {
       to,
-      mirror: options.mirror || undefined,
+      // Peers up to 0.5.0 know `update` only by this name.
+      mirror: options.update || options.mirror || undefined,
       keepEdits: options.keepEdits || undefined,
       keepOthers: options.keepOthers || undefined,
     };

@@ -7,10 +7,11 @@ import { stopCall } from './peer-data.ts';
 
 /** The options of all commands that an earlier peer may not understand. */
 export interface NewerOptions {
+  /** The name of the command, if two commands got an option in different releases. */
+  readonly verb?: string;
   readonly to?: unknown;
   readonly watch?: unknown;
   readonly update?: unknown;
-  readonly mirror?: unknown;
   readonly atomic?: unknown;
   readonly keepEdits?: unknown;
   readonly sha256?: unknown;
@@ -27,13 +28,14 @@ interface Need {
 
 const NEEDS: readonly Need[] = [
   { flag: '--atomic', since: '0.4.0', isUsed: ({ atomic }) => atomic },
-  { flag: '--mirror', since: '0.4.0', isUsed: ({ mirror }) => mirror },
+  { flag: '--update for `send`', since: '0.4.0', isUsed: ({ verb, update }) => verb === 'send' && update },
   { flag: '--watch with --to', since: '0.4.0', isUsed: ({ to, watch }) => to && watch },
-  { flag: '--update with --to', since: '0.5.0', isUsed: ({ to, update }) => to && update },
+  { flag: '--update with --to', since: '0.5.0', isUsed: ({ verb, update }) => verb === 'share' && update },
   { flag: '--keep-edits', since: '0.5.0', isUsed: ({ keepEdits }) => keepEdits },
   { flag: '--sha256', since: '0.5.0', isUsed: ({ sha256 }) => sha256 },
   { flag: '--header', since: '0.5.0', isUsed: ({ header }) => header?.length },
   { flag: '--share', since: '0.5.0', isUsed: ({ share }) => share },
+  { flag: '--keep-edits for `share`', since: '0.6.0', isUsed: ({ verb, keepEdits }) => verb === 'share' && keepEdits },
 ];
 
 /**

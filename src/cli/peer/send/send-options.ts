@@ -5,6 +5,7 @@ import { peerRunningCommand } from '../peer-options.ts';
 import { withoutKeyOption } from '../sending-key.ts';
 import { excludeOption, followLinksOption } from '../share/source-options.ts';
 import { timeoutOption } from '../timeout-option.ts';
+import { keepEditsOption, mirrorOption, updateOption } from './delivery-options.ts';
 import { machineTargets } from './machine-targets.ts';
 
 export function declareSend() {
@@ -28,16 +29,9 @@ export function declareSend() {
         'background',
       ),
     )
-    .option(
-      '--mirror',
-      'Make the earlier delivery of this file or folder equal to it. Replaced files are not kept; edits get another name',
-    )
-    .addOption(
-      new Option(
-        '--keep-edits',
-        'Correct a hand-out that people write in: an edit stays in its file unless you changed that file',
-      ).conflicts('mirror'),
-    )
+    .addOption(updateOption())
+    .addOption(keepEditsOption())
+    .addOption(mirrorOption())
     .option(
       '--background',
       'Let your peer send it, start that peer if necessary, and return without waiting. Machines that are off get it when they return, within 8 days',
@@ -49,7 +43,7 @@ export function declareSend() {
       '\nOnly the recipients learn the names and get the bytes. Without a key, both sides show a code, and the user of the\n' +
         'other machine accepts if the codes are equal. Any machine can claim a name, so use a key or --confirm for secrets.\n' +
         'The exit code is 0 if every machine has every byte.\n' +
-        '\nExample:\n  swarmkeeper send answer.txt --to teacher\n  swarmkeeper send exam/ --to room-7 --key-file lab.key',
+        '\nExample:\n  swarmkeeper send answer.txt --to teacher\n  swarmkeeper send exam/ --to room-7 --keep-edits --key-file lab.key',
     );
 }
 

@@ -71,11 +71,11 @@ async function send(
   confirm: LocalSendOptions['confirm'],
 ): Promise<SentContent> {
   const row = view.hashing(basename(path));
-  const { exclude, followLinks, mirror, keepEdits } = options;
+  const { exclude, followLinks, update, keepEdits } = options;
   const choices: LocalSendOptions = {
     exclude,
     followLinks,
-    mirror,
+    update,
     keepEdits,
     keepOthers,
     onProgress: row.progress,

@@ -183,9 +183,7 @@ export class SendToMachines {
   #adviceOn({ content, isBeside, edits }: MachineDownload): string[] {
     if (this.#peer.deliveries.summary(content.sha1)?.mode !== 'plain') return [];
     if (edits?.setAside) return ['to leave edits in the files that you have not changed, add --keep-edits'];
-    if (!isBeside) return [];
-    const { isPrivate } = this.#peer.content(content.sha1).status;
-    return [`to replace your earlier delivery instead, add ${isPrivate ? '--mirror or --keep-edits' : '--update'}`];
+    return isBeside ? ['to replace your earlier delivery instead, add --update or --keep-edits'] : [];
   }
 
   #tellLeftOut({ sha1 }: SentContent): void {

@@ -15,7 +15,7 @@ export function shareCommand() {
       );
     }
     if (options.wait && !options.to) command.error('error: --wait needs --to: say which machines to wait for');
-    if (options.update) checkUpdate(paths, options, command);
+    if (options.update || options.keepEdits) checkUpdate(paths, options, command);
     if (!options.wait) refuseTimeout(command, 'use it with --to and --wait');
     checkPipe(paths, options, command);
     if (options.watch) checkWatch(paths, options, command);
@@ -24,12 +24,14 @@ export function shareCommand() {
   });
 }
 
-/** @throws {CommanderError} for what does not work with --update */
+/** @throws {CommanderError} for what does not work with --update and --keep-edits */
 function checkUpdate(paths: readonly string[], options: ShareOptions, command: CommandUnknownOpts): void {
-  if (!options.to) command.error('error: --update needs --to: say which machines to update');
-  if (options.watch) command.error('error: --watch updates the machines already; leave out --update');
-  if (paths.includes(PIPE))
-    command.error('error: --update needs the same path each time; save the input, and share that file');
+  const flag = options.keepEdits ? '--keep-edits' : options.mirror ? '--mirror' : '--update';
+  if (!options.to) command.error(`error: ${flag} needs --to: say which machines to update`);
+  if (options.watch) command.error(`error: --watch updates the machines already, and keeps edits; leave out ${flag}`);
+  if (paths.includes(PIPE)) {
+    command.error(`error: ${flag} needs the same path each time; save the input, and share that file`);
+  }
 }
 
 /** @throws {CommanderError} for what does not work with --watch */

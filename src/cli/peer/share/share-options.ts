@@ -4,6 +4,7 @@ import { port as portNumber } from '../../options/option-values.ts';
 import type { OptionsOf } from '../../options/options-of.ts';
 import { LINK_PORT, peerRunningCommand, trackerUrls } from '../peer-options.ts';
 import { pipeName } from '../pipe.ts';
+import { keepEditsOption, mirrorOption, updateOption } from '../send/delivery-options.ts';
 import { machineTargets } from '../send/machine-targets.ts';
 import { withoutKeyOption } from '../sending-key.ts';
 import { timeoutOption } from '../timeout-option.ts';
@@ -37,10 +38,9 @@ export function declareShare() {
       'Start the download on other machines that run `swarmkeeper peer`: `all`, a name, an address or a --label; several with commas. Everybody else can get the files too; `send` keeps them private',
       machineTargets,
     )
-    .option(
-      '--update',
-      'With --to: replace what you delivered from this path before, instead of adding a copy. Edits get another name',
-    )
+    .addOption(updateOption())
+    .addOption(keepEditsOption())
+    .addOption(mirrorOption())
     .option(
       '--wait',
       'Exit when all machines of --to have everything: with 0, or with 1 and a list of those that do not',
@@ -59,7 +59,7 @@ export function declareShare() {
     .addOption(timeoutOption())
     .addHelpText(
       'after',
-      '\nOn other machines, `swarmkeeper get` downloads them by name, sha1, magnet link or torrent file.\n' +
+      '\nOn other machines, `swarmkeeper get` downloads them by name, info hash, magnet link or torrent file.\n' +
         '\nExample:\n  swarmkeeper share big.iso ./photos\n  swarmkeeper share ./photos --link\n  swarmkeeper share ./lesson --watch --to room-7\n  tar c photos | swarmkeeper share - --name photos.tar\n  swarmkeeper share big.iso --to all --wait',
     );
 }

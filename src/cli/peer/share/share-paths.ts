@@ -104,7 +104,8 @@ async function shareAll(paths: readonly string[], sharing: Sharing): Promise<voi
         view.show(peer.content(sha1));
         view.watch(sha1);
       }
-      const how = { follow: options.watch, update: options.update, keepOthers: sharing.keepOthers };
+      const { watch, update, keepEdits } = options;
+      const how = { follow: watch, update, keepEdits, keepOthers: sharing.keepOthers };
       if (options.to) delivery = await peer.offer(sha1, options.to, how);
     } catch (error) {
       await withdrawIfNew(path, sha1, before, sharing);

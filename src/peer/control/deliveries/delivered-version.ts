@@ -49,7 +49,8 @@ export async function signDelivery(
   const mayLackNotes = await lineages.mayLackNotes(own);
   const origin = chooseOrigin(await lineages.of(name), { ...delivery, mayLackNotes, machines });
   // Any machine could pass a public version on to the followers of its key.
-  if (mode === 'update' && origin !== source && (await lineages.wasWatched(origin)) && (await mayExist(origin))) {
+  const mayReachFollowers = name.audience === 'public' && origin !== source;
+  if (mayReachFollowers && (await lineages.wasWatched(origin)) && (await mayExist(origin))) {
     const message = `these machines have ${name.name} from ${origin}, which you have published with --watch, so its followers could get these files too; update the machines from that path, or move it away`;
     throw new PeerError('FOLLOWED', message);
   }

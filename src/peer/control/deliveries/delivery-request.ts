@@ -5,13 +5,15 @@ import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import type { OfferOptions } from '../peer-control.ts';
 import { PeerError } from '../peer-error.ts';
 
-const MODES = { follow: 'follow', update: 'update', mirror: 'mirror', keepEdits: 'keep-edits' } as const;
-
-/** @throws {PeerError} BAD_REQUEST */
-export function modeFrom(options: OfferOptions): DeliveryMode {
-  const given = (Object.keys(MODES) as (keyof typeof MODES)[]).filter((name) => options[name]);
-  if (given.length > 1) throw new PeerError('BAD_REQUEST', `${given.join(' and ')} exclude each other; give only one`);
-  return given.length === 0 ? 'plain' : MODES[given[0]];
+/** @param isSent true for a content of `send` @throws {PeerError} BAD_REQUEST */
+export function modeFrom(options: OfferOptions, isSent: boolean): DeliveryMode {
+  const exact = isSent ? 'mirror' : 'update';
+  const modes = { follow: 'follow', update: exact, mirror: exact, keepEdits: 'keep-edits' } as const;
+  const given = (Object.keys(modes) as (keyof typeof modes)[]).filter((name) => options[name]);
+  if (given.some((name) => modes[name] !== modes[given[0]])) {
+    throw new PeerError('BAD_REQUEST', `${given.join(' and ')} exclude each other; give only one`);
+  }
+  return given.length === 0 ? 'plain' : modes[given[0]];
 }
 
 /** @throws {PeerError} NOT_COMPLETE, PRIVATE, BAD_REQUEST */
@@ -19,12 +21,7 @@ export function requireDeliverable(content: PeerContent, mode: DeliveryMode): vo
   const { download, isPrivate, sent, sharedPath, version } = content;
   if (!download?.have.isFull) throw new PeerError('NOT_COMPLETE', 'only a complete content can be sent');
   if (isPrivate && !sent) throw new PeerError('PRIVATE', 'peers of a private torrent meet only at its trackers');
-  if (mode === 'plain') return;
-  if (mode !== 'update') {
-    if (!sent) throw new PeerError('BAD_REQUEST', `${mode} is only for what is sent privately; use update`);
-    return;
-  }
-  if (sent) throw new PeerError('BAD_REQUEST', 'update is only for public contents; use mirror or keepEdits');
+  if (mode === 'plain' || sent) return;
   if (sharedPath === undefined || !version) {
     throw new PeerError('BAD_REQUEST', 'only the publisher can update a content, and this peer has not signed it');
   }

@@ -58,13 +58,15 @@ function termsOf(order: DeliveryOrder, { peer, content }: RunOptions) {
   };
   const signer = signerOf(peer, content, order);
   const version = () => offeredVersion(peer, content, order);
+  // A private delivery proves its sender in the channel.
+  const isSigned = signer && !content.isPrivate && mode !== 'plain';
   const note = outcomeNoter(peer, order);
   return {
     targets: new Set(order.to.map(sentAs)),
     mode,
     signer,
     version: version(),
-    complete: (offer: Offer) => (signer && mode === 'update' ? asUpdate(offer, version()!, signer) : offer),
+    complete: (offer: Offer) => (isSigned ? asUpdate(offer, version()!, signer, mode === 'keep-edits') : offer),
     judge: (report: Report) => {
       note(report);
       return judged(report, demand);

@@ -117,6 +117,7 @@ export class ChannelRoute implements OfferRoute {
     const folder = chosen ?? join(this.#options.downloads, folderOfSender(from));
     return {
       mode: modeOf(offer, true),
+      isPrivate: true,
       from,
       wanted: { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [] },
       options: { folder, version: this.#ownVersion },

@@ -283,4 +283,4 @@ const UNCONFIRMED = 'it says that it had it before, so no code was confirmed';
 const NO_CODE =
   'its release shows no code for a download that it has begun; remove that download there, and send again';
 const BESIDE =
-  'its release cannot keep replaced files, so any earlier copy stays beside this one; --mirror replaces it';
+  'its release cannot keep replaced files, so any earlier copy stays beside this one; --update replaces it';

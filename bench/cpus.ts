@@ -15,6 +15,6 @@ export function confine(pid: number, allowed: readonly number[]): void {
 
 /** Keeps the benchmark's own process off the server's core. @throws UsageError if there is only one */
 export function moveToLoadCpu(): void {
-  if (cpus().length < 2) throw new UsageError('needs two processors: one for the server, one for the load');
+  if (cpus().length < 2) throw new UsageError('needs two cores: one for the server, one for the load');
   confine(process.pid, [LOAD_CPU]);
 }

@@ -22,7 +22,7 @@ interface Frames {
 await runBenchmark({
   description: "Measures how smoothly Chromium draws a peer's pages with many downloads.",
   options: {
-    downloads: option(POSITIVE_COUNT, 200, 'downloads that all advance ten times a second'),
+    downloads: option(POSITIVE_COUNT, 200, 'downloads that all advance ten times per second'),
     pieces: option(POSITIVE_COUNT, 50_000, 'pieces of the one whose map is shown'),
     seconds: option(POSITIVE, 10, 'for how long frames are counted on each page'),
     json: JSON_OPTION,

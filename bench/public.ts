@@ -229,7 +229,7 @@ function busiestShareOf({ shares }: Round): number {
 function rowsOf(entrants: readonly Entrant[], load: Load): string[][] {
   const head = [
     'answers/CPU s',
-    'ours / this',
+    'ours / theirs',
     'answers/s',
     'busiest thread',
     'peers/announce',

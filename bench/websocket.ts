@@ -108,7 +108,7 @@ async function compareOffers(
     format(median(results.map(({ offers }) => offers / seconds)), 0),
     `${format(median(results.map(({ offers, announces }) => (100 * offers) / (announces * OFFERS_PER_ANNOUNCE))), 1)} %`,
   ]);
-  report.table([['', 'offers/CPU s', 'ours / this', 'offers/s', 'offers delivered'], ...rows]);
+  report.table([['', 'offers/CPU s', 'ours / theirs', 'offers/s', 'offers delivered'], ...rows]);
   const rival = entrants.find(({ name }) => name === 'bittorrent-tracker');
   report.atLeast('offers, ours / bittorrent-tracker', 2, rival && ratioTo(rival.results));
   const wrong = ours.filter(
@@ -136,7 +136,7 @@ async function measureMemory(report: Report, sockets: number): Promise<void> {
   report.table([
     [`${format(sockets, 0)} sockets at ${length} instance(s)`, 'private memory'],
     ['all instances, just after a rush of offers, MiB', format(full, 0)],
-    ['for each socket, KiB', format(((full - before) * 1024) / sockets, 1)],
+    ['per socket, KiB', format(((full - before) * 1024) / sockets, 1)],
   ]);
   if (sockets === 20_000) report.atMost('MiB for 20,000 sockets', 1024, full);
 }

@@ -65,7 +65,7 @@ export async function compareWithHttps(
       ? [entrant.label, rate, format(ratio, 2), '']
       : [entrant.label, rate, '', `${format(100 * busiest, 0)} %`];
   });
-  report.table([['a quarter by HTTPS', 'answers/CPU s', 'ours / this', 'busiest thread'], ...rows]);
+  report.table([['a quarter by HTTPS', 'answers/CPU s', 'ours / theirs', 'busiest thread'], ...rows]);
 }
 
 async function measure(

@@ -86,7 +86,7 @@ async function runAll(): Promise<void> {
   }
   const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage();
   const seconds = ((userCPUTime + systemCPUTime) / 1e6).toFixed(1);
-  console.log(`${events} events took ${seconds} s of processor time and ${Math.round(maxRSS / KIB)} MiB of memory`);
+  console.log(`${events} events took ${seconds} s of CPU time and ${Math.round(maxRSS / KIB)} MiB of memory`);
 }
 
 function optionsOf(job: JobName, machines: number, seed: number): SwarmOptions {

@@ -70,6 +70,6 @@ async function run(): Promise<void> {
   const { user, system } = process.cpuUsage();
   console.log(
     `${total.failed} of ${total.seeds} seeds failed; ${total.events} events in ${Math.round(total.simulatedMs / 1000)} ` +
-      `simulated seconds took ${((user + system) / 1e6).toFixed(1)} s of processor time`,
+      `simulated seconds took ${((user + system) / 1e6).toFixed(1)} s of CPU time`,
   );
 }

@@ -59,7 +59,7 @@ export const COMMANDS = {
   },
   stop: {
     heading: YOUR_PEER,
-    summary: 'End your peer',
+    summary: 'Stop your peer',
     load: async () => (await import('./peer/running/stop-command.ts')).stopCommand(),
   },
   status: {
@@ -94,7 +94,7 @@ export const COMMANDS = {
   },
   key: {
     heading: YOUR_PEER,
-    summary: 'Save the key of your machines, so that nobody is asked',
+    summary: 'Save a shared key, to accept files automatically',
     load: async () => (await import('./peer/send/key-command.ts')).keyCommand(),
   },
   keygen: {

@@ -89,7 +89,7 @@ describe('an instance with three serve threads', { skip, concurrency: 1 }, () =>
     assert.ok(Math.abs((await api.metric('peers_not_listed_total')) - 100) <= 5);
   });
 
-  test('reports the processor time of each thread', async () => {
+  test('reports the CPU time of each thread', async () => {
     const metrics = await (await fetch(`${instance.url}/metrics`)).text();
     const threads = [...metrics.matchAll(/^swarmkeeper_thread_cpu_seconds_total\{thread="(.*)"\}/gm)].map(
       ([, name]) => name,

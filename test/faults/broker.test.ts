@@ -8,7 +8,7 @@ import { type Stage, scenesUnderLoad } from './stage.ts';
 
 /** A broker proves no death, so even a killed master is replaced only after this time. */
 const electionTimeoutMs = 3_000;
-/** Longer than the instances wait for a broker that has fallen silent. */
+/** Longer than the instances wait for a broker that has stopped responding. */
 const BROKER_PAUSE_MS = BROKER_SILENT_MS + 1_000;
 const BROKER_LOST = /Without a broker this instance cannot reach the others|the broker \S+ works again/;
 

@@ -61,7 +61,7 @@ const PROGRAMS = ['-LT2', '-TR4'];
 
 /**
  * A client that knows what it has transferred. It announces by UDP and HTTP, by IPv4 and IPv6, and under both hashes of
- * a hybrid torrent. It repeats and reorders announces, moves, changes its `key`, falls silent, crashes, and resumes
+ * a hybrid torrent. It repeats and reorders announces, moves, changes its `key`, stops announcing, crashes, and resumes
  * with a late `started`. If an instance does not answer, it sends the same announce to another one, so the first copy
  * may arrive at any later time.
  *

@@ -22,7 +22,7 @@ export function withHeaders(bytes: number): number {
 export class Traffic {
   /** With headers. */
   sentBytes = 0;
-  /** To TCP connections. Each costs both ends processor time, however short it is. */
+  /** To TCP connections. Each costs both ends CPU time, however short it is. */
   writes = 0;
   /** Over TCP and uTP, whichever end has opened them. */
   connections = 0;

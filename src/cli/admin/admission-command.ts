@@ -20,7 +20,7 @@ export function admissionCommand() {
     .addArgument(new Argument('<action>', 'import a list, or set the mode').choices(['import', 'mode'] as const))
     .argument(
       '<value>',
-      'for import: a file with an info-hash on each line, or - for stdin; for mode: open, allow or deny',
+      'for import: a file with one info hash per line, or - for stdin; for mode: open, allow or deny',
     )
     .addOption(
       new Option('--list <list>', 'List to import into').choices(['allow', 'deny'] as const).default('allow' as const),

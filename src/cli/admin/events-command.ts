@@ -7,10 +7,10 @@ export function eventsCommand() {
   return trackerClientCommand('events')
     .description('Show what happened to the cluster, as one instance saw it since it started')
     .option('--follow', 'Keep running, and print each new event')
-    .option('--json', 'Print one JSON object per line, one for each event')
+    .option('--json', 'Print one JSON line per event')
     .addHelpText(
       'after',
-      '\nEach instance sees other events: only the master knows every step of its election. `swarmkeeper status --why`\n' +
+      '\nEach instance sees different events: only the master knows every step of its election. `swarmkeeper status --why`\n' +
         'explains the last change of the master.\n' +
         '\nExample:\n  swarmkeeper events --follow --tracker 127.0.0.1:6969',
     )

@@ -28,7 +28,7 @@ function declare() {
   return trackerClientCommand('status')
     .description('Show your peer, the instances of the cluster, and what is wrong with them')
     .option('--peer-only', 'Show only your peer, and exit with 0 if it runs')
-    .option('--why', 'Explain the last change of the master step by step, as the asked instance saw it')
+    .option('--why', 'Explain the last change of the master step by step, as the answering instance saw it')
     .option('--data <folder>', 'The data folder of your peer (default: ~/.local/share/swarmkeeper-peer)')
     .option('--json', 'Print one JSON object instead of a table')
     .addHelpText(

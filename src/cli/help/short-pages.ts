@@ -43,8 +43,8 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
   get: {
     about: [
       'Download what somebody shares, then pass it on to others until Ctrl-C. Give a',
-      'name that `swarmkeeper contents` lists, a sha1, a link, a torrent file or a URL.',
-      'If the download is interrupted, run the same command again to resume.',
+      'name that `swarmkeeper contents` lists, an info hash, a link, a torrent file or',
+      'a URL. Run the same command again to resume an interrupted download.',
     ],
     examples: [
       ['get lesson', 'into the current folder'],
@@ -56,9 +56,9 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
     options: {
       '--output': 'Download folder (default: the current one)',
       '--no-seed': 'Exit when the download is complete',
-      '--follow': 'Keep it at the newest version; your edits are kept',
+      '--follow': 'Keep it in sync with its publisher; your edits are kept',
       '--update': 'Bring an earlier download to the newest version, once',
-      '--files': 'Download only these files and folders of it',
+      '--files': 'Download only these files and subfolders',
       '--sha256': 'SHA-256 of a file, or a list such as SHA256SUMS',
       '--timeout': 'Fail after this long without progress, such as 5m',
       '--background': 'Let your peer get it, so you can close the terminal',
@@ -122,7 +122,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
     options: {
       '--limit': 'Print at most this many',
       '--tracker': 'Ask this tracker, such as one in another network',
-      '--json': 'Print one JSON object for each content',
+      '--json': 'Print one JSON object per file or folder',
     },
   },
   machines: {
@@ -136,7 +136,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
     ],
     options: {
       '--forget': 'Stop expecting it when you send to a label or `all`',
-      '--json': 'Print one JSON object for each machine',
+      '--json': 'Print one JSON object per machine',
     },
   },
   up: {

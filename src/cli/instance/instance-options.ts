@@ -77,7 +77,7 @@ export function instanceCommand(name: string) {
     )
     .option(
       '--address-peers-per-content <n>',
-      'Maximum number of peers to list from one address or network for each content (default: 1000)',
+      'Maximum number of peers to list from one address or network per content (default: 1000)',
       positiveCount,
     )
     .addOption(
@@ -101,7 +101,7 @@ export function instanceCommand(name: string) {
     .addOption(
       new Option(
         '--broker <url>',
-        'AMQP 1.0 broker for --transport jms, such as amqps://broker.example.org; may be repeated for brokers that replace each other',
+        'AMQP 1.0 broker for --transport jms, such as amqps://broker.example.org; may be repeated for failover',
       )
         .argParser(brokerUrls)
         .implies({ transport: 'jms' }),
@@ -132,7 +132,7 @@ export function instanceCommand(name: string) {
     )
     .option(
       '--election-timeout <ms>',
-      'Elect a new master after the master has been silent for this long: 300 to 60000. Raise it on machines that stall. A master whose process ends is still replaced immediately (default: 300)',
+      'Elect a new master if the current one has not responded for this long: 300 to 60000. Raise it on machines that stall. A master whose process ends is still replaced immediately (default: 300)',
       electionTimeoutMs,
     )
     .option(
@@ -188,7 +188,7 @@ export function instanceCommand(name: string) {
   );
   command.option(
     '--serve-threads <n>',
-    'Number of threads that answer clients, on Linux (default: two fewer than the cores, from 1 to 12, and at most one for each 128 MiB of memory). It also limits the threads for HTTPS (default: one per core)',
+    'Number of threads that answer clients, on Linux (default: two fewer than the cores, from 1 to 12, and at most one per 128 MiB of memory). It also limits the threads for HTTPS (default: one per core)',
     serveThreads,
   );
   return command;
@@ -214,7 +214,7 @@ export function singleInstanceCommand(name: string) {
     )
     .option(
       '--announce-url <url>',
-      "Further shape of announce URL, with KEY in the place of the passkey, such as '/sq/KEY/announce' or '?torrent_pass=KEY'; may be repeated. Give every instance the same ones",
+      "Additional announce URL pattern, with KEY in place of the passkey, such as '/sq/KEY/announce' or '?torrent_pass=KEY'; may be repeated. Give every instance the same ones",
       (url: string, previous: readonly string[] | undefined): readonly string[] => [...(previous ?? []), url],
     )
     .option('--check', 'Check the options, the configuration and the files that they name, then exit')
@@ -240,7 +240,7 @@ export function singleInstanceCommand(name: string) {
     )
     .option(
       '--allow-list <file>',
-      'Serve only the contents whose info-hashes are in this file. It replaces the allow-list of the cluster at the start, whenever it changes, and on SIGHUP',
+      'Serve only the contents whose info hashes are in this file. It replaces the allow-list of the cluster at the start, whenever it changes, and on SIGHUP',
     )
     .addOption(
       new Option('--deny-list <file>', 'The same for a file of contents that are not served').conflicts('allowList'),

@@ -12,7 +12,7 @@ export function contentsCommand() {
     .description('List the files and folders that are shared on this network')
     .option('--limit <n>', 'Print at most this many (default: all)', positiveCount)
     .option('--no-local-discovery', 'List only what the tracker knows; do not ask the machines of this network')
-    .option('--json', 'Print one JSON object per line, one for each content')
+    .option('--json', 'Print one JSON line per file or folder')
     .addHelpText(
       'after',
       `\nColumns:\n${CONTENT_COLUMNS.map(({ title, description }) => `  ${title.padEnd(11)}${description}`).join('\n')}\n` +

@@ -18,7 +18,7 @@ import type { OptionsOf } from '../options/options-of.ts';
 /** Port of the pages and the API of `peer`. */
 export const DEFAULT_API_PORT = 7070;
 /** Help text of `--link-port`. */
-export const LINK_PORT = `TCP port for links, which a firewall must admit; 0 picks a free one (default: ${DEFAULT_LINK_PORT}, or a free one if that is taken)`;
+export const LINK_PORT = `TCP port for links, which your firewall must allow; 0 picks a free one (default: ${DEFAULT_LINK_PORT}, or a free one if that is taken)`;
 const BYTES_OF_RATE = 1_024;
 
 /** Creates a command that runs a peer, with the options that all of them have. */
@@ -37,10 +37,7 @@ export function peerRunningCommand(name: string) {
         .choices(TRANSPORT_MODES)
         .default('both' as const),
     )
-    .option(
-      '--no-local-discovery',
-      'Do not find or answer peers in the local network without a tracker, or pass firewalls',
-    )
+    .option('--no-local-discovery', 'Turn off local discovery without a tracker, and hole punching through firewalls')
     .option('--data <folder>', "Folder for the peer's own data (default: ~/.local/share/swarmkeeper-peer)")
     .addOption(
       new Option('--encryption <mode>', 'allow: encrypt if the other peer wants it; require: refuse everything else')

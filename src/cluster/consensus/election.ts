@@ -45,7 +45,7 @@ export class Election {
   /** The master and term to which `state.masterDied` refers. */
   private deadMaster: MemberId | null = null;
   private deadTerm = 0;
-  /** The last master, which fell silent. It will probably not vote. */
+  /** The last master, which stopped responding. It will probably not vote. */
   private lostMaster: MemberId | null = null;
   /** The latest term that began with a handover, as far as this member was asked for its vote. */
   private orderedTerm = 0;

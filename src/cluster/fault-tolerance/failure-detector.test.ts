@@ -46,7 +46,7 @@ describe('a grace', () => {
   it('delays the suspicion of a silent member by its length, however many shorter stalls came before', () => {
     const detector = new FailureDetector({ now: 0, tickMs: TICK, graceMs: 5_000 });
     detector.connected(member, 0);
-    // It stalls for four of every five seconds, and falls silent after a minute.
+    // It stalls for four of every five seconds, and stops responding after a minute.
     const isHeard = (at: number) => at <= 60_000 && at % 100 === 0 && at % 5_000 <= 1_000;
     let at = 0;
     while (detector.tick(at).length === 0) {
@@ -80,7 +80,7 @@ function generator(seed: number): () => number {
 }
 
 describe('a failure detector', () => {
-  it('suspects a member that falls silent on a sound network within 250 to 350 ms', () => {
+  it('suspects a member that stops responding on a sound network within 250 to 350 ms', () => {
     for (let seed = 0; seed < 200; seed++) {
       const arrivals = lossy(seed, 300, 0, 5);
       const seen = play({ arrivals, untilMs: 32_000 });

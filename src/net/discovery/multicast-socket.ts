@@ -8,7 +8,7 @@ import { keepJoined } from './keep-joined.ts';
 import { groupOn, multicastInterface, multicastScope } from './multicast-interface.ts';
 
 /**
- * A socket that joins a multicast group, for a few datagrams a second. Any number of sockets on one machine can share a
+ * A socket that joins a multicast group, for a few datagrams per second. Any number of sockets on one machine can share a
  * group and port. Each of them receives every datagram, including those it sent.
  */
 export interface MulticastSocket {

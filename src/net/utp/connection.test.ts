@@ -95,7 +95,7 @@ describe('A uTP connection', () => {
     assert.ok(clock.runUntil(() => far.receivedBytes === bytes.length + 100, 10_000));
   });
 
-  it('fails if the peer falls silent, but not while there is nothing to say', () => {
+  it('fails if the peer stops responding, but not while there is nothing to say', () => {
     const { clock, near, far } = pair({ delayMs: 1 });
     clock.runUntil(() => near.isOpen);
     clock.run(10 * SILENCE_MS);

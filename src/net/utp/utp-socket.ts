@@ -20,7 +20,7 @@ import { type StreamOwner, UtpStream } from './utp-stream.ts';
 export const MAX_STREAMS = 1_000;
 /**
  * Closed connections that wait up to ten seconds for their peer's last packets. Strangers could otherwise fill all
- * places by opening 100 connections a second. One more gives up the oldest of the address that has the most.
+ * places by opening 100 connections per second. One more gives up the oldest of the address that has the most.
  */
 const MAX_CLOSING = MAX_STREAMS / 2;
 /** Resets for unknown packets. More would only help those who forge packets. */

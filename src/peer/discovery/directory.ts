@@ -35,7 +35,7 @@ const MAX_SEARCHES = 8;
 export const LIST_KEPT_MS = 5_000;
 /** A cluster that does not say in this time which contents it knows is taken to know none. */
 const KNOWN_MS = 3_000;
-/** How long the list waits for a cluster that has just fallen silent. */
+/** How long the list waits for a cluster that has just stopped responding. */
 const ELECTION_MS = 1_000;
 
 /** Other contents have the name by which one was chosen. */

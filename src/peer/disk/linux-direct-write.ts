@@ -4,7 +4,7 @@ import { nativeCall } from '../../net/linux/native-calls.ts';
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { mayHaveHoles, writeAll } from './holes.ts';
 
-// Writes that bypass the page cache (O_DIRECT). They take a fraction of the processor time, and do not push the user's
+// Writes that bypass the page cache (O_DIRECT). They take a fraction of the CPU time, and do not push the user's
 // other files out of memory. They still need a sync. Load this with `loadNative`.
 
 const fcntl: (fd: number, command: number, value: number) => number = nativeCall(

@@ -50,7 +50,7 @@ interface Seeder {
 
 /**
  * The receiver's rule: take from the seeder of the first copy only what it offers, unless the other sources leave us
- * waiting. Only the receiver can tell. To the seeder, a machine that is short of processor time looks like one with
+ * waiting. Only the receiver can tell. To the seeder, a machine that is short of CPU time looks like one with
  * slow neighbours, but more copies help only the second.
  */
 export class SeederDemand {

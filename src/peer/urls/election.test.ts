@@ -121,7 +121,7 @@ describe('among honest machines', () => {
     assert.equal(voter.step(() => [COMPLETE]).action, 'copy');
   });
 
-  it('the next one takes over from a fetcher that falls silent', () => {
+  it('the next one takes over from a fetcher that stops responding', () => {
     const voter = new Voter();
     voter.during(10_000, fetcher(1.2 * SLOWEST));
     assert.ok(voter.until('fetch', nobody) <= SILENCE_MS + LISTEN_MS);

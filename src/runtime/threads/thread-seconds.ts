@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
 /**
- * Returns the processor time that this process has used, in seconds, by thread: `main`, the names of `ThreadOptions`, and `other` for the
+ * Returns the CPU time that this process has used, in seconds, by thread: `main`, the names of `ThreadOptions`, and `other` for the
  * rest. Only Linux tells this; elsewhere the result is empty.
  */
 export function threadSeconds(): Record<string, number> {

@@ -13,7 +13,7 @@ const QUIET_MS = 2;
 export const UNPACED_BATCHES = 100;
 
 /**
- * Lets small batches gather more operations. A batch costs each member about half a millisecond of processor time, however small it
+ * Lets small batches gather more operations. A batch costs each member about half a millisecond of CPU time, however small it
  * is, and a fast disk takes thousands a second.
  *
  * Waiting pays only while operations keep arriving. A few clients that send one change after the other would merely be slowed down.

@@ -6,7 +6,7 @@ import { IndexKeeper, REST_FACTOR, WAIT_MS } from './index-keeper.ts';
 
 const QUERY: IndexQuery = { search: '', sort: 'sha1', order: 'asc', after: undefined, limit: 10 };
 
-/** Tables whose index takes `tookMs` of processor time to build, and a clock. */
+/** Tables whose index takes `tookMs` of CPU time to build, and a clock. */
 function stage(tookMs: number) {
   const source = {
     rows: 1,

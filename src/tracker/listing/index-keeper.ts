@@ -13,13 +13,13 @@ export interface IndexSource {
   read(): Promise<ContentsIndex>;
   /** A monotonic clock, milliseconds. */
   now(): number;
-  /** Processor time that this thread has used, milliseconds. It does not grow while the thread waits for a busy processor. */
+  /** CPU time that this thread has used, milliseconds. It does not grow while the thread waits for a busy processor. */
   cpuMs(): number;
 }
 
-/** The rest period after building an index, as a multiple of the processor time that it took. */
+/** The rest period after building an index, as a multiple of the CPU time that it took. */
 export const REST_FACTOR = 10;
-/** If building takes less processor time than this, queries wait for the new index. Otherwise the old one answers meanwhile. */
+/** If building takes less CPU time than this, queries wait for the new index. Otherwise the old one answers meanwhile. */
 export const WAIT_MS = 200;
 
 /**
@@ -31,7 +31,7 @@ export class IndexKeeper {
   #index: ContentsIndex | undefined;
   /** The last log entry in the tables when the build started. */
   #appliedIndex = -1n;
-  /** Processor time that the last build took. */
+  /** CPU time that the last build took. */
   #tookMs = 0;
   #madeAt = 0;
   #making: Promise<void> | undefined;

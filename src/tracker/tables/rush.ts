@@ -28,7 +28,7 @@ export class Rush {
   }
 }
 
-/** A rush begins at about 7,000 changes a second, and lasts until there are half as many. */
+/** A rush begins at about 7,000 changes per second, and lasts until there are half as many. */
 export const RUSH_BYTES_PER_SECOND = 256 << 10;
 /** The rate is the average over this long. The tables also stop gathering if no entry arrives for this long. */
 export const RUSH_SAMPLE_MS = 2_000;

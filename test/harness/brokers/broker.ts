@@ -51,7 +51,7 @@ export const JAVA_OPTIONS = [
   '-Dlog4j2.disableJmx=true',
 ];
 
-/** RabbitMQ needs several seconds of processor time to start, which can take more than a minute on a busy machine. */
+/** RabbitMQ needs several seconds of CPU time to start, which can take more than a minute on a busy machine. */
 const START_MS = 4 * DEADLINE_MS;
 
 /** The server process of a broker, which can be stopped and started again. */

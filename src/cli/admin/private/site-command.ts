@@ -56,10 +56,10 @@ export function siteCommand() {
       peersPerContent,
     )
     .option('--max-downloads <n>', 'How many downloads a user may run at a time; 0 for any number', maxDownloads)
-    .option('--clients <prefixes>', 'Allowed beginnings of peer IDs, such as -qB,-TR4, or `all`', clientPrefixes)
+    .option('--clients <prefixes>', 'Allowed peer ID prefixes, such as -qB,-TR4, or `all`', clientPrefixes)
     .option(
       '--denied-clients <prefixes>',
-      'Refused beginnings of peer IDs, even if --clients allows them, or `none`',
+      'Refused peer ID prefixes, even if --clients allows them, or `none`',
       deniedClientPrefixes,
     )
     .option('--json', 'Print one JSON object per line')

@@ -44,7 +44,7 @@ const YES_OR_NO = ['yes', 'no'] as const;
 const HELP = `
 Actions:
   list [PREFIX]  list the users and their totals
-  show USER      show a user's totals for each content, and their present clients
+  show USER      show a user's totals per content, and their present clients
   add USER       create a user, and print the passkey. It cannot be shown again
   set USER       change a user's rules, with the options above. With --content, only the two factors
   rotate USER    replace the passkey, and print the new one

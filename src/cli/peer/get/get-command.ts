@@ -39,7 +39,7 @@ function checkPipe(
   { json, background, update, previous, atomic, publisher }: GetOptions,
   command: CommandUnknownOpts,
 ): void {
-  if (wanted.length > 1) command.error('error: -o - writes a single file; name only one content');
+  if (wanted.length > 1) command.error('error: -o - writes a single file; name only one');
   if (json) command.error('error: -o - does not work with --json, because both use the standard output');
   if (background) command.error('error: -o - does not work with --background; give -o a folder');
   if (update || previous || atomic)

@@ -8,15 +8,12 @@ export function declareGet() {
     .description('Download files and keep sharing them until Ctrl-C. Interrupted downloads resume')
     .argument(
       '<content...>',
-      'Name or beginning of a name as listed by `swarmkeeper contents`, sha1, magnet link, link of `share --link`, path or URL of a torrent file, or URL of any other file',
+      'Name or name prefix as listed by `swarmkeeper contents`, info hash (sha1), magnet link, link of `share --link`, path or URL of a torrent file, or URL of any other file',
     )
     .option('-o, --output <folder>', 'Download folder; - writes a single file to the standard output, and exits', '.')
-    .option('--peer <host:port>', 'Address of a peer that has the content; may be repeated', peerAddresses)
-    .option(
-      '--files <pattern...>',
-      "Download only these files and folders of the content, such as '*.mkv' or 'photos/2026'",
-    )
-    .option('--sequential', 'Download in order, and give files their names from the start')
+    .option('--peer <host:port>', 'Address of a peer that has the file or folder; may be repeated', peerAddresses)
+    .option('--files <pattern...>', "Download only these files and subfolders, such as '*.mkv' or 'photos/2026'")
+    .option('--sequential', 'Download in order, and without temporary names, so that you can open a file early')
     .option('--overwrite', 'Replace existing files of yours that have the same names')
     .addOption(
       new Option(
@@ -36,7 +33,7 @@ export function declareGet() {
     )
     .option(
       '--follow',
-      'Wait for its publisher, and keep it at the newest version. Files that you edit or add are kept',
+      'Keep the download in sync with its publisher; wait if nobody shares it yet. Files that you edit or add are kept',
     )
     .addOption(
       new Option(
@@ -65,9 +62,10 @@ export function declareGet() {
     )
     .option('--no-seed', 'Exit when the download is complete instead of sharing it')
     .addOption(
-      new Option('--background', 'Let your peer download it, start that peer if necessary, and return').conflicts(
-        'seed',
-      ),
+      new Option(
+        '--background',
+        'Hand the download to your background peer, starting it if necessary, and return',
+      ).conflicts('seed'),
     )
     .addOption(timeoutOption())
     .addHelpText(

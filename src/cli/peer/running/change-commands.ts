@@ -24,7 +24,7 @@ import type { WhichPeer } from './peer-data.ts';
 import { stillPaused } from './still-paused.ts';
 import { runningPeerCommand, withRunningPeer } from './with-running-peer.ts';
 
-const CONTENT = 'Name or path of a content, or its sha1 or ID from `swarmkeeper list`';
+const CONTENT = 'Name or path of a file or folder, or its info hash or ID from `swarmkeeper list`';
 
 interface ChangeOptions extends WhichPeer {
   readonly json?: boolean | undefined;
@@ -40,9 +40,9 @@ interface Outcome extends Record<string, unknown> {
 
 export function pauseCommand() {
   return runningPeerCommand('pause')
-    .description('Let the running peer stop downloading or sharing contents until you resume them')
+    .description('Pause downloads or shares of the running peer until you resume them')
     .argument('[content...]', CONTENT)
-    .option('--all', 'Pause all contents')
+    .option('--all', 'Pause everything')
     .addHelpText('after', '\nExample:\n  swarmkeeper pause big.iso')
     .action((texts, options, command) =>
       changeEach(texts, options, command, async (peer, { id }) => {
@@ -54,9 +54,9 @@ export function pauseCommand() {
 
 export function resumeCommand() {
   return runningPeerCommand('resume')
-    .description('Let the running peer continue with paused contents')
+    .description('Resume paused downloads or shares of the running peer')
     .argument('[content...]', CONTENT)
-    .option('--all', 'Resume all contents')
+    .option('--all', 'Resume everything')
     .addOption(new Option('--overwrite', 'Replace existing files of yours that have the same names').conflicts('all'))
     .addHelpText('after', '\nExample:\n  swarmkeeper resume big.iso')
     .action((texts, options, command) =>
@@ -71,7 +71,7 @@ export function resumeCommand() {
 
 export function removeCommand() {
   return runningPeerCommand('remove')
-    .description('Remove contents from the running peer; their files stay')
+    .description('Remove downloads or shares from the running peer; their files stay')
     .argument('[content...]', CONTENT)
     .addOption(
       new Option(
@@ -117,7 +117,7 @@ async function changeEach(
   change: (peer: PeerControl, entry: ListedEntry) => Promise<Outcome>,
 ): Promise<void> {
   if (all || finished ? texts.length > 0 : texts.length === 0) {
-    command.error(`error: either name the contents, or give ${command.name() === 'remove' ? '--finished' : '--all'}`);
+    command.error(`error: either name the items, or give ${command.name() === 'remove' ? '--finished' : '--all'}`);
   }
   await withRunningPeer(which, async (peer) => {
     const contents = await peer.list();

@@ -22,7 +22,7 @@ test('never guesses', () => {
 test('lists namesakes by a sha1 that is short, but enough to choose one', () => {
   assert.throws(() => chosen('notes'), {
     lines: [
-      '2 contents match "notes"; give the sha1 or the path of one:',
+      '2 items match "notes"; give the info hash or the path of one:',
       '  abcdef0100  /a/notes',
       '  abcdef0200  /a/notes (2)',
     ],

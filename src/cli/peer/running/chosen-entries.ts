@@ -41,14 +41,14 @@ function chosenEntry(all: readonly ContentStatus[], text: string, others: readon
       names.filter((name) => name !== null),
     );
     const advice = guess ?? '`swarmkeeper list` shows what it has';
-    throw new CommandError('NO_SUCH_CONTENT', `the peer has no content ${shown}; ${advice}`);
+    throw new CommandError('NO_SUCH_CONTENT', `the peer has no item ${shown}; ${advice}`);
   }
   const more = found.length > MAX_CANDIDATES ? [`... and ${found.length - MAX_CANDIDATES} more`] : [];
   const first = found.slice(0, MAX_CANDIDATES).map(({ contents }) => contents[0]);
   // Programs get everything in full. People get lines that fit a terminal.
   const candidates = [...first.map((each) => `${each.sha1} ${pathOf(each)}`), ...more];
   const short = [...first.map((each) => `${shortSha1(each.sha1)}  ${shownPath(pathOf(each))}`), ...more];
-  const problem = `${found.length} contents match ${shown}; give the sha1 or the path of one`;
+  const problem = `${found.length} items match ${shown}; give the info hash or the path of one`;
   throw Object.assign(new CommandError('AMBIGUOUS_NAME', `${problem}: ${candidates.join('; ')}`), {
     lines: [`${problem}:`, ...short.map((line) => `  ${line}`)],
   });

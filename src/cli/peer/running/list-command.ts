@@ -63,7 +63,7 @@ export function listCommand() {
           ...others.flatMap(busyLines),
         ];
         if (all.length + notes.length > 0) printContents(all, own, notes);
-        else printError('The peer has no contents. Add one with `swarmkeeper share --background PATH`.');
+        else printError('The peer has no files or folders. Add one with `swarmkeeper share --background PATH`.');
         const blocks = [...all.map(deliveryLines), ...handIns.map(handInLines)].filter((lines) => lines.length > 0);
         for (const lines of blocks) for (const line of ['', ...lines]) printLine(line);
       } finally {
@@ -77,7 +77,7 @@ function awaitedLine({ name, folder, problem }: AwaitedNameView): string {
 }
 
 function commandLines({ contents, ...command }: ReturnType<typeof runningCommands>[number]): string[] {
-  if (contents.length === 0) return [`${shownCommand(command)} runs, and has no content yet`];
+  if (contents.length === 0) return [`${shownCommand(command)} runs, and has no file or folder yet`];
   return contents.flatMap(({ name, sha1, reason, following }) =>
     following ? (following.problem?.message ?? []) : reason === null ? [] : `${name ?? sha1} is paused: ${reason}`,
   );

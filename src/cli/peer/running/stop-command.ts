@@ -19,8 +19,8 @@ const PATIENCE_MS = 2_000;
 
 export function stopCommand() {
   return new Command('stop')
-    .description('End your peer; it resumes everything at its next start')
-    .option('--data <folder>', 'The data folder of that peer (default: ~/.local/share/swarmkeeper-peer)')
+    .description('Stop your peer; it resumes everything at its next start')
+    .option('--data <folder>', 'The data folder of your peer (default: ~/.local/share/swarmkeeper-peer)')
     .option('--json', 'Print one JSON object')
     .addHelpText('after', '\nThe exit code is 0 if your peer no longer runs.\n\nExample:\n  swarmkeeper stop')
     .action(async ({ json, ...which }) => {

@@ -8,8 +8,8 @@ import { dataOfPeer, type WhichPeer } from './peer-data.ts';
 /** Creates a command that talks to the peer that `swarmkeeper peer` or `--background` has started. */
 export function runningPeerCommand(name: string) {
   return new Command(name)
-    .option('--data <folder>', 'The data folder of that peer (default: ~/.local/share/swarmkeeper-peer)')
-    .option('--json', 'Print one JSON object per line, one for each content');
+    .option('--data <folder>', 'The data folder of your peer (default: ~/.local/share/swarmkeeper-peer)')
+    .option('--json', 'Print one JSON line per file or folder');
 }
 
 /** @throws {PeerError} NO_PEER; as `work` */

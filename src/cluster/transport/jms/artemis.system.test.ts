@@ -87,7 +87,7 @@ describe('members that talk through Artemis', { skip: missingArtemis() }, () => 
     assert.ok(warnings.length <= most, warnings.join('\n'));
   });
 
-  it('turns to another broker if one is gone or has fallen silent', async (t) => {
+  it('turns to another broker if one is gone or has stopped responding', async (t) => {
     const brokers = [`amqp://127.0.0.1:${freePorts(1)[0]}`, broker.url];
     const members = [join(t, 'two', { brokers }), join(t, 'two', { brokers: brokers.toReversed() })];
     await connected(...members);

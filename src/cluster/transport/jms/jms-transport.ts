@@ -235,7 +235,7 @@ class JmsTransport implements MemberTransport {
     this.counters.datagramsSent++;
   }
 
-  /** Leaves a broker that has fallen silent, or where nobody else is. */
+  /** Leaves a broker that has stopped responding, or where nobody else is. */
   #watchBroker(presence: Presence, now: number): void {
     const silentMs = patienceMs(BROKER_SILENT_MS, this.#options);
     const stayMs = this.#keeper.atFirst ? ALONE_AT_FIRST_MS : ALONE_MS;

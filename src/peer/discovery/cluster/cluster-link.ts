@@ -38,7 +38,7 @@ const MAX_IGNORED_TOLD = 5;
 
 /** An outage that lasted longer than `OUTAGE_MS`. */
 export type OutageEvent =
-  /** The tracker that answered last has fallen silent. */
+  /** The tracker that answered last has stopped responding. */
   | { readonly type: 'tracker lost'; readonly tracker: PeerEndpoint }
   /** The same tracker or another one answers, after this much silence. */
   | { readonly type: 'tracker found'; readonly tracker: PeerEndpoint; readonly silentMs: number };
@@ -54,7 +54,7 @@ const REPEATS = { waitMs: REPEAT_MS, copies: SILENCE_MS / REPEAT_MS };
 
 /**
  * The connection to the cluster. Finds the master by multicast, keeps using it, and searches for the new master if it
- * falls silent. Requests wait while there is no master. They go only to a tracker that `OwnCluster` has accepted, never
+ * stops responding. Requests wait while there is no master. They go only to a tracker that `OwnCluster` has accepted, never
  * to the group.
  */
 export class ClusterLink {
@@ -129,7 +129,7 @@ export class ClusterLink {
     return this.#hasFoundAny;
   }
 
-  /** How often a master fell silent or the cluster changed. The next tracker may know nothing of this peer. */
+  /** How often a master stopped responding or the cluster changed. The next tracker may know nothing of this peer. */
   get outages(): number {
     return this.#outages;
   }

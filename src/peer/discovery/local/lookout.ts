@@ -9,7 +9,7 @@ const WATCHED_MS = 4_000;
 /**
  * Lets a crowd share the search for a tracker that does not exist (RFC 6762, section 7.3). Peers do not hear each
  * other's requests to trackers, so a peer says when it finds none. The others then leave out their rounds. They
- * resume when it falls silent, because it has found a tracker or has left.
+ * resume when it stops sending, because it has found a tracker or has left.
  */
 export class Lookout {
   readonly #mdns: MdnsSocket;

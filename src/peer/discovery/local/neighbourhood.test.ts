@@ -140,7 +140,7 @@ for (const [others, connects] of [
   });
 }
 
-test('a long list arrives through firewalls despite losses, and a peer that falls silent is named', async (t) => {
+test('a long list arrives through firewalls despite losses, and a peer that stops responding is named', async (t) => {
   const network = new TestNetwork(t);
   const [long, silent, asker] = times(3, () => network.machine());
   times(100, (i) => [long.add(`${'é'.repeat(120)} ${i}`), silent.add(`silent ${i}`)]);

@@ -91,7 +91,7 @@ export class MemberLink<Message extends MemberMessage> implements PeerLinkEvents
     this.fellSilent = nowMs - this.#heardMs >= (isBeating ? MISSED_BEATS_MS : this.state ? SILENCE_MS : GREETING_MS);
     // All links beat in the same tick, so that an idle machine wakes its network seldom.
     const everyMs = isBeating ? BEAT_MS : KEEP_ALIVE_MS;
-    if (this.fellSilent) this.close('it fell silent');
+    if (this.fellSilent) this.close('it stopped responding');
     else if (Math.floor(nowMs / everyMs) > Math.floor(this.#sentMs / everyMs)) this.#send(new Uint8Array(0));
   }
 

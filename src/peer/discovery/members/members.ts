@@ -17,7 +17,7 @@ const MAX_CONNECTING = 16;
 /** Many addresses belong to members that are off, or behind a firewall. */
 const CONNECT_MS = 4_000;
 /**
- * A member whose neighbours all fell silent may have lost its own cable. It tries them again this often, for this long.
+ * A member whose neighbours all stopped responding may have lost its network. It tries them again this often, for this long.
  */
 const CUT_OFF = { everyMs: 3_000, forMs: 60 * 60 * 1_000 };
 
@@ -66,7 +66,7 @@ export class Members<Message extends MemberMessage> implements MemberLinkOwner<M
   readonly #dialled = new Map<MemberLink<Message>, PeerEndpoint>();
   readonly #scope: Scope;
   #connecting = 0;
-  /** The last neighbours that fell silent. */
+  /** The last neighbours that stopped responding. */
   #silent: { readonly peer: KnownPeer; readonly sinceMs: number }[] = [];
   #retryAtMs = 0;
 

@@ -99,7 +99,7 @@ test('peers that join at two instances in the same moment find each other', asyn
   assert.equal(second.relayed[0].peer_id, idOf('first'));
 });
 
-test('all instances count a peer until it stops, disconnects or falls silent', async (t) => {
+test('all instances count a peer until it stops, disconnects or stops responding', async (t) => {
   const clock = controlClock(t);
   const { all, join, counts } = await cluster(2);
   const [a, b, c] = ['a', 'b', 'c'].map((name) => join(0, name));

@@ -24,7 +24,7 @@ export const transmission: ClientProgram = {
 
   cannot: () => undefined,
 
-  // Version 3 always reads six bytes for each peer in a UDP reply, which is the length of an IPv4 address and port.
+  // Version 3 always reads six bytes per peer in a UDP reply, which is the length of an IPv4 address and port.
   ignoresPeers: isUdpOverIPv6,
 
   // It scrapes within seconds of an announce if the reply lacks the number of completed downloads, as UDP replies do.

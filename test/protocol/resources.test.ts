@@ -19,7 +19,7 @@ const DATAGRAMS = scaled({ usual: 400_000, soak: 1_000_000 });
 const skip = process.platform === 'linux' ? false : 'reads process data from /proc';
 
 /**
- * Repeats `round` and checks that the instance does not keep memory for each request.
+ * Repeats `round` and checks that the instance does not keep memory per request.
  * @param requests the number of requests in a round
  * @param bytesPerRequest the maximum growth of the memory in use, after the first round, which warms up
  */

@@ -26,6 +26,13 @@ export interface NameRequest {
   readonly publisher?: string | undefined;
 }
 
+/** The commands that have delivered an entry to the same targets. Unix times in milliseconds. */
+export interface HandOut {
+  readonly to: readonly string[];
+  readonly first: number;
+  readonly last: number;
+}
+
 /** A plain download or share has none of these fields. */
 export interface EntryRecord {
   /** Its content, until that has a place. */
@@ -40,6 +47,8 @@ export interface EntryRecord {
   readonly contents?: Readonly<Record<string, ContentJob>> | undefined;
   /** By the IDs that `control/deliveries/` gives them. */
   readonly deliveries?: Readonly<Record<string, object>> | undefined;
+  /** The latest comes last. Unlike a delivery, they outlast a version. */
+  readonly handOuts?: readonly HandOut[] | undefined;
   /**
    * The key that each `get --follow` has led to, by a hash of the command. So the same command continues without a
    * search: nobody may have its sha1 any more, and a stranger may have its name.

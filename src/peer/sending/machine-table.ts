@@ -82,13 +82,29 @@ export class MachineTable {
 
   /** The machines of this network that have read this peer's offers lately, and do not now. */
   get absent(): readonly KnownMachine[] {
-    this.#absent ??= this.#findAbsent();
+    this.#absent ??= this.#findAbsent(this.#remembered);
     return this.#absent;
   }
 
   /** True if a tracker has led to machines before. It may be slow to answer today. */
   get remembersTracker(): boolean {
     return this.#remembered.some(({ tracker }) => tracker !== undefined);
+  }
+
+  /** Returns each machine once. Unlike `absent`, it has those that have come and gone during this search. */
+  list(): KnownMachine[] {
+    const refusing = this.refusing.filter(({ id, host }) => this.get(id)?.host !== host);
+    const absent = this.#findAbsent(this.#read()).filter(({ refusal }) => !refusal);
+    return [...this.present, ...refusing, ...absent];
+  }
+
+  /** Forgets an absent machine of `list`. @returns false if there is none @throws the system's error */
+  forget(id: string): boolean {
+    const machine = this.list().find((each) => !each.isPresent && each.id === id);
+    if (!machine) return false;
+    this.#options.seen?.forgetOne(machine);
+    this.recall();
+    return true;
   }
 
   /** Returns one of `present`. */
@@ -177,9 +193,7 @@ export class MachineTable {
 
   /** Reads the file again when a search begins. Other commands add machines to it, and the user forgets some. */
   recall(): void {
-    this.save();
-    const unsaved = [...this.#unsaved.values()].map(asSeen);
-    this.#remembered = [...unsaved, ...absentOf(this.#options.seen?.read() ?? [], unsaved)];
+    this.#remembered = this.#read();
     this.#changed();
   }
 
@@ -205,6 +219,12 @@ export class MachineTable {
     // All present ones go together, so that a new clone does not replace the line of another.
     const machines = new Set([...this.present, ...this.#unsaved.values()]);
     if (seen?.add([...machines].map(asSeen)) ?? true) this.#unsaved.clear();
+  }
+
+  #read(): SeenMachine[] {
+    this.save();
+    const unsaved = [...this.#unsaved.values()].map(asSeen);
+    return [...unsaved, ...absentOf(this.#options.seen?.read() ?? [], unsaved)];
   }
 
   #removeSilent(): void {
@@ -244,12 +264,12 @@ export class MachineTable {
     this.#options.seen?.moved(former, Math.max(1, clones.length));
   }
 
-  #findAbsent(): KnownMachine[] {
+  #findAbsent(remembered: readonly SeenMachine[]): KnownMachine[] {
     const { network, tracker } = this.#options;
     const { refusing } = this;
     // A laptop in another network does not miss the machines of the first.
     const isHere = (each: SeenMachine) => (each.tracker ? each.tracker === tracker?.() : network.isOnLink(each.host));
-    const absent = absentOf(this.#remembered, this.present).filter(isHere);
+    const absent = absentOf(remembered, this.present).filter(isHere);
     return absent.map((each) => {
       const refusal = refusing.find(({ machine, host }) => machine === each.machine && host === each.host)?.refusal;
       return { ...each, id: absentIdOf(each), isPresent: false, refusal };

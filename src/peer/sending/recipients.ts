@@ -141,10 +141,15 @@ export class Recipients {
     return firstAfter(this.#environment.clock.now(), justAfter);
   }
 
+  /** By the ids of their rows. */
+  get lines(): ReadonlyMap<string, OwedMachine> {
+    this.#reviewAbsent();
+    return this.#lines;
+  }
+
   /** The lines, for the stored record. */
   get owed(): OwedMachine[] {
-    this.#reviewAbsent();
-    const lines = [...this.#lines.values()];
+    const lines = [...this.lines.values()];
     return lines.map(({ machine, name, host, targets, outcome }) => ({ machine, name, host, targets, outcome }));
   }
 

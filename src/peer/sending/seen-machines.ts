@@ -97,6 +97,13 @@ export class SeenMachines {
     return names;
   }
 
+  /** Forgets one machine of this circle, and none of its namesakes. @throws the system's error */
+  forgetOne({ machine, host }: Likeness): void {
+    const lines = this.#lines() ?? [];
+    const line = lines.find((each) => each.circle === this.#circle && each.machine === machine && each.host === host);
+    if (line) this.#write(lines.filter((each) => each !== line));
+  }
+
   /** The names and labels that `forget` takes. */
   get names(): string[] {
     return (this.#lines() ?? []).flatMap(({ name, labels }) => [name, ...labels]);

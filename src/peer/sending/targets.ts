@@ -10,7 +10,7 @@ export interface Named {
 }
 
 /** A sender compares hundreds of machines with hundreds of targets every second. */
-const targetsOf = new WeakMap<Named, ReadonlySet<string>>();
+const knownTargets = new WeakMap<Named, ReadonlySet<string>>();
 
 export function isAll(target: string): boolean {
   return target.toLowerCase() === ALL_MACHINES;
@@ -27,13 +27,18 @@ export function sentAs(target: string): string {
 
 /** Returns whether a target is `all`, or the name or a label of the machine. */
 export function answersTo(machine: Named, target: string): boolean {
-  let targets = targetsOf.get(machine);
+  return targetsOf(machine).has(target.toLowerCase());
+}
+
+/** Returns all that `answersTo` accepts, in lower case. */
+export function targetsOf(machine: Named): ReadonlySet<string> {
+  let targets = knownTargets.get(machine);
   if (!targets) {
     const { name, labels } = machine;
     targets = new Set([ALL_MACHINES, name, name.split('.')[0], ...labels].map((each) => sentAs(each).toLowerCase()));
-    targetsOf.set(machine, targets);
+    knownTargets.set(machine, targets);
   }
-  return targets.has(target.toLowerCase());
+  return targets;
 }
 
 /** Compares IP addresses in any notation, without their zones. */

@@ -25,9 +25,11 @@ import type { Command, DeliveryLoop } from './delivery-loop.ts';
 import { type DeliveryRecord, ordersOf, RECORD_FORMAT } from './delivery-record.ts';
 import { requireDeliverable } from './delivery-request.ts';
 import type { DeliveryStatus } from './delivery-wait.ts';
+import { withHandOut } from './hand-outs.ts';
 import { latecomersOf } from './latecomers.ts';
 import { withEarlierTargets } from './more-targets.ts';
 import { seenFileIn } from './remembered-machines.ts';
+import type { RoomDelivery } from './room.ts';
 
 /** A stored delivery waits for a machine as long as a label would miss it. */
 const LIFETIME_MS = REMEMBERED_MS;
@@ -126,6 +128,7 @@ export class Deliveries {
       await this.#opened();
       const seen = this.#seen?.readAll() ?? [];
       const signed = { ...record, signed: await signDelivery(this.#peer, content, record, seen) };
+      if (this.#jobs) await this.#noteHandOut(content, to);
       const earlier = keepOthers && this.#loops.get(id)?.remainder;
       await this.#replace(earlier ? withEarlierTargets(signed, earlier, seen) : signed, command);
       if (this.#loops.get(id)!.isOrphan) {
@@ -181,6 +184,27 @@ export class Deliveries {
     return this.#watchedAs(sha1) === undefined ? [] : absentFollowers(this.status(sha1).machines, followers);
   }
 
+  /** Returns what `roomOf` needs of a delivery, even of a withdrawn one. */
+  inRoom(sha1: string, followers: readonly FollowerStatus[]): RoomDelivery | undefined {
+    const loop = this.#loopOf(sha1);
+    if (!loop) return undefined;
+    const recipients = loop.summary.mode === 'follow' ? this.absentFollowers(sha1, followers) : loop.status().machines;
+    const handOuts = this.#peer.paths.entries.withSha1(sha1)?.saved?.handOuts ?? [];
+    return { recipients, lines: loop.lines, handOuts };
+  }
+
+  /** Like `machines`, with the absent ones. */
+  async knownMachines(): Promise<KnownMachine[]> {
+    await this.machines();
+    return (await this.#opened()).table.list();
+  }
+
+  /** Forgets an absent machine. @throws {PeerError} NOT_FOUND; the system's error */
+  async forget(id: string): Promise<void> {
+    const { table } = await this.#opened();
+    if (!table.forget(id)) throw new PeerError('NOT_FOUND', 'that machine is running, or is forgotten already');
+  }
+
   /** See `PeerControl.machines`. */
   async machines(): Promise<NearbyMachine[]> {
     const machines = await (await this.#opened()).machines();
@@ -204,6 +228,13 @@ export class Deliveries {
 
   get #circle(): string {
     return circleOf(this.#peer.discovery.network.settings.group, this.#options.key);
+  }
+
+  /** It needs no sync, because the delivery's record is saved in the same row next. */
+  async #noteHandOut(content: PeerContent, to: readonly string[]): Promise<void> {
+    const entry = this.#peer.paths.entries.of(content);
+    const now = Math.floor(this.#scope.clock.unixMs());
+    await entry?.save({ handOuts: withHandOut(entry.saved?.handOuts ?? [], to, now) }, false);
   }
 
   /** A machine that returns must not get last night's build from another folder first. */

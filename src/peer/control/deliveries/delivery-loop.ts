@@ -131,18 +131,25 @@ export class DeliveryLoop {
     return this.#summary ?? this.#summarize(this.#machines());
   }
 
+  get lines(): Recipients['lines'] {
+    return this.#recipients.lines;
+  }
+
   get leftOut(): readonly KnownMachine[] {
     return this.#recipients.leftOut;
   }
 
-  /** Undefined if it has ended, or if a run of another command could not continue it. */
+  /** Undefined if another command cannot continue it. */
   get remainder(): OpenDelivery | undefined {
     const { record } = this;
-    if (this.#state.name === 'ended' || this.#recipients.hasExpired) return undefined;
+    const hasEnded = this.#state.name === 'ended';
+    // Corrections and hand-ins concern the whole class, also after one more pupil was served.
+    const keepsMachines = record.mode === 'keep-edits' && record.end !== 'withdrawn';
+    if ((hasEnded && !keepsMachines) || this.#recipients.hasExpired) return undefined;
     if (record.confirms || record.circle !== this.#parts.circle) return undefined;
     const mistyped = this.#recipients.rows.filter(({ mistake }) => mistake === 'name').map(({ id }) => id);
     const to = record.to.filter((target) => !mistyped.includes(target));
-    return { record, to, forStrangers: this.#forStrangers };
+    return { record, to, forStrangers: hasEnded ? [] : this.#forStrangers };
   }
 
   status(): DeliveryStatus {

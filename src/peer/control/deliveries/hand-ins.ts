@@ -53,7 +53,7 @@ export function handIns({ machines, ownLabels, contents, offers }: HandInFacts):
 }
 
 /** The user may have marked or moved it since. */
-function hasArrived({ state, bytesDone, bytesLeft, taken }: ContentStatus): boolean {
+export function hasArrived({ state, bytesDone, bytesLeft, taken }: ContentStatus): boolean {
   return state === 'seeding' || taken !== undefined || (state === 'paused' && bytesLeft === 0 && bytesDone > 0);
 }
 

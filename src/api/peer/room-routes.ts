@@ -1,0 +1,51 @@
+// Routes for the grid of machines on the pages.
+
+import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
+import { z } from 'zod';
+import { roomOf } from '../../peer/control/deliveries/room.ts';
+import type { LocalPeer } from '../../peer/control/local-peer.ts';
+import type { PeerService } from '../../peer/control/service/peer-service.ts';
+import { ErrorSchema } from '../schemas.ts';
+import { RoomMachineParamsSchema, RoomQuerySchema, RoomSchema } from './room-schemas.ts';
+
+export function roomRoutes(peer: LocalPeer, service: PeerService): FastifyPluginAsyncZod {
+  const { deliveries } = peer;
+  return async (app) => {
+    app.route({
+      method: 'GET',
+      url: '/api/v1/room',
+      schema: {
+        operationId: 'getRoom',
+        summary: 'List the present and absent machines, with their part in a delivery and what they have handed in',
+        querystring: RoomQuerySchema,
+        response: { 200: RoomSchema, 400: ErrorSchema },
+      },
+      handler: async ({ query: { content } }) => {
+        const machines = await deliveries.knownMachines();
+        const sha1s = content === undefined ? [] : peer.sha1sOf(content).filter((sha1) => peer.has(sha1));
+        const followers = sha1s.length === 0 ? [] : await peer.followers(sha1s[0]);
+        const [delivery] = sha1s.flatMap((sha1) => deliveries.inRoom(sha1, followers) ?? []);
+        const ownLabels = service.status.machine?.labels ?? [];
+        const today = new Date().setHours(0, 0, 0, 0);
+        const { contents } = peer;
+        const { offers } = service;
+        return { machines: roomOf({ machines, delivery, followers, ownLabels, today, contents, offers }) };
+      },
+    });
+
+    app.route({
+      method: 'DELETE',
+      url: '/api/v1/room/:id',
+      schema: {
+        operationId: 'forgetMachine',
+        summary: 'Forget an absent machine, so that later deliveries do not wait for it',
+        params: RoomMachineParamsSchema,
+        response: { 204: z.void(), 404: ErrorSchema },
+      },
+      handler: async ({ params: { id } }, reply) => {
+        await deliveries.forget(id);
+        return reply.status(204).send();
+      },
+    });
+  };
+}

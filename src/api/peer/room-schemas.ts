@@ -1,0 +1,51 @@
+// The machines of the room, each with its part in a delivery and with what it has handed in.
+
+import { z } from 'zod';
+import { Sha1Schema } from '../schemas.ts';
+import { FollowersSchema } from './following-schemas.ts';
+import { MachinesSchema } from './share-schemas.ts';
+
+export const RoomQuerySchema = z.object({
+  content: Sha1Schema.optional().meta({
+    description: 'The ID or sha1 of the content whose delivery and followers are added. An unknown one has none',
+  }),
+});
+
+export const RoomMachineParamsSchema = z.object({ id: z.string().max(100) });
+
+const RecipientSchema = MachinesSchema.shape.machines.element.extend({
+  text: z.string().meta({ description: 'Its state in words' }),
+  remarks: z.array(z.string()).meta({ description: 'Each continues a sentence after the name' }),
+});
+
+const HandInSchema = z.object({
+  state: z.enum(['none', 'offered', 'incomplete', 'ambiguous', 'done']).meta({
+    description: '`offered`: its offer waits for the user. `ambiguous`: several machines have the name of the sender',
+  }),
+  since: z.number().meta({ description: 'Earlier files do not count. Unix time in milliseconds' }),
+});
+
+const RoomMachineSchema = z
+  .object({
+    id: z.string().meta({ description: 'Stays the same while the machine is off' }),
+    name: z.string(),
+    host: z.string().nullable(),
+    labels: z.array(z.string()),
+    presence: z.enum(['present', 'absent', 'unknown']).meta({
+      description: '`absent`: seen in the last 8 days. `unknown`: only the delivery or the followers name it',
+    }),
+    version: z.string().optional().meta({ description: 'Of its program' }),
+    refusal: z.string().optional().meta({ description: "Why it ignores this peer's offers: the keys differ" }),
+    target: z.string().optional().meta({ description: 'The address or name for sending to it, if there is one' }),
+    recipient: RecipientSchema.optional(),
+    follower: FollowersSchema.shape.followers.element.optional(),
+    handIn: HandInSchema.optional().meta({ description: 'Missing if nothing is expected from it' }),
+    received: z
+      .array(z.object({ id: z.string(), name: z.string().nullable(), added: z.number().nullable() }))
+      .meta({ description: 'The last contents that were sent under its name, the newest first' }),
+  })
+  .meta({ id: 'RoomMachine' });
+export type RoomMachineView = z.infer<typeof RoomMachineSchema>;
+
+export const RoomSchema = z.object({ machines: z.array(RoomMachineSchema) }).meta({ id: 'Room' });
+export type RoomView = z.infer<typeof RoomSchema>;

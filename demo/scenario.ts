@@ -4,12 +4,13 @@ import { connectPeer, type PeerControl } from '../src/index.ts';
 import { formatCopy, hasCountedDownload, readDatabaseCopy, readFileCopy, requireEqual } from './compare.ts';
 import { areTheVoters, countPeers, type Instance, masterOf, startInstance } from './instance.ts';
 import { HOST, type Sandbox } from './sandbox.ts';
+import { Scraper } from './scraper.ts';
 
 const SAMPLE = 'sample.bin';
 const SAMPLE_MIB = 10;
 const SAMPLE_BYTES = SAMPLE_MIB * 1024 * 1024;
-/** The download takes 20 seconds, so that there is time to open the pages. */
-const KIB_PER_SECOND = 512;
+/** The download takes 25 seconds: the first half to open the pages, the second to follow the failover there. */
+const KIB_PER_SECOND = 400;
 /** The peers use only UDP, and only the tracker can tell them of each other. */
 const PEER_OPTIONS = ['--transport', 'utp', '--no-local-discovery', '--interface', HOST];
 
@@ -21,34 +22,40 @@ export async function runScenario(sandbox: Sandbox): Promise<void> {
   console.log(`Temporary folder: ${sandbox.folder}`);
 
   heading('1. Start three tracker instances');
-  const founders = await startCluster(sandbox);
+  const { founders, watched } = await startCluster(sandbox);
 
   heading('2. Share a file, and download it slowly over UDP');
   await Promise.all([startSharer(sandbox, founders[0]), startDownloader(sandbox)]);
   await using downloader = await connectPeer({ data: sandbox.path('downloader') });
   const { sha1 } = await downloader.get(SAMPLE);
+  await using scraper = new Scraper(watched, sha1);
   await watchDownload(sandbox, downloader, sha1, 25);
   await watchDownload(sandbox, downloader, sha1, 50);
 
   heading('3. Kill the master');
   const survivors = await killMaster(sandbox, founders, sha1);
+  // Meanwhile, the pages replay the election.
+  await watchDownload(sandbox, downloader, sha1, 65);
 
   heading('4. Start a new slave with an empty folder');
   const instances = await addSlave(sandbox, survivors, sha1);
   await watchDownload(sandbox, downloader, sha1, 100);
+  report(`A client kept asking ${watched.name}: ${scraper.answered} requests answered, ${scraper.failed} failed`);
 
   heading('5. Compare the files and the SQLite databases by SHA-256');
   await compareResults(sandbox, instances, sha1);
 }
 
-async function startCluster(sandbox: Sandbox): Promise<Instance[]> {
+/** The viewer watches a slave, because its address survives the master. */
+async function startCluster(sandbox: Sandbox): Promise<{ founders: Instance[]; watched: Instance }> {
   const instances = await Promise.all([1, 2, 3].map((number) => startInstance(sandbox, `tracker-${number}`)));
   await sandbox.waitFor('three voters', () => areTheVoters(instances));
   const master = await sandbox.waitFor('a master', () => masterOf(instances));
   const slaves = instances.filter((instance) => instance !== master);
   report(`${master.name} is the master; ${slaves[0].name} and ${slaves[1].name} are slaves`);
   report(`Watch the cluster:  ${slaves[0].url}`);
-  return instances;
+  report('Open it now: the master will be killed in about 15 seconds');
+  return { founders: instances, watched: slaves[0] };
 }
 
 async function startSharer(sandbox: Sandbox, instance: Instance): Promise<void> {

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { announceContents } from '../harness/announce-contents.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
-import { browserMissing, type Page, TestBrowser } from './browser.ts';
+import { assertAccessibleIn, browserMissing, type Page, TestBrowser, waitOnPage } from './browser.ts';
 
 const ANNOUNCE_PAUSE_MS = 100;
 
@@ -25,6 +25,23 @@ describe('the overview', { skip: browserMissing }, () => {
   const row = (page: Page, name: string) =>
     page.getByRole('table', { name: 'Members of the cluster' }).getByRole('row', { name });
   const happened = (page: Page) => page.getByRole('region', { name: 'Cluster events' });
+  const picture = (page: Page) => page.getByRole('region', { name: 'Cluster', exact: true });
+  /** A member in the picture. */
+  const card = (page: Page, name: string) =>
+    page.getByRole('list', { name: 'Instances' }).getByRole('listitem').filter({ hasText: name });
+  const MOVING = '.picture-pulse, .picture-flow';
+
+  test('has two columns of charts on a laptop, and the history before them on a phone', async () => {
+    await browser.visit((await cluster.master()).url, { width: 1_280 }, async (page) => {
+      const chart = (name: string) => page.getByRole('figure', { name });
+      const topOf = async (name: string) => (await chart(name).boundingBox())!.y;
+      await chart('Time to reply').getByText('No data').waitFor();
+      assert.equal(await topOf('Replies per second'), await topOf('Time to reply'));
+      await page.setViewportSize({ width: 390, height: 800 });
+      await page.locator('.picture-column').waitFor();
+      assert.ok((await happened(page).boundingBox())!.y < (await topOf('Replies per second')));
+    });
+  });
 
   test('shows the election and the new master when the master is killed, without a reload', async () => {
     const master = await cluster.master();
@@ -34,7 +51,9 @@ describe('the overview', { skip: browserMissing }, () => {
       await row(page, master.listening.name).getByText('Master').waitFor();
       const mark = await page.evaluate('globalThis.mark = 1');
       assert.equal(mark, 1);
-      await master.stop('SIGKILL');
+      await card(page, master.listening.name).getByText('Master').waitFor();
+      await card(page, master.listening.name).locator(MOVING).waitFor({ state: 'attached' });
+      await Promise.all([waitOnPage(page, "document.querySelector('.picture-candidate')"), master.stop('SIGKILL')]);
       // Exactly, because the state hash in the row may contain `dead`.
       await row(page, master.listening.name).getByText('Dead', { exact: true }).waitFor();
       await page.getByText(`${master.listening.name} is dead`).first().waitFor();
@@ -46,6 +65,18 @@ describe('the overview', { skip: browserMissing }, () => {
       const lost = new RegExp(`^${master.listening.name} (no longer responds|has died)`);
       await happened(page).getByText(lost).first().waitFor();
       await happened(page).getByText(`${next.listening.name} became the master`).first().waitFor();
+      for (const step of [
+        `${master.listening.name} died`,
+        `${next.listening.name} asked for votes`,
+        /took over after \d/,
+      ]) {
+        await page.getByRole('list', { name: 'Steps of the last failover' }).getByText(step).waitFor();
+      }
+      await picture(page).getByText('Live', { exact: true }).waitFor();
+      await card(page, next.listening.name).getByText('Master').waitFor();
+      await card(page, master.listening.name).getByText('Dead').waitFor();
+      assert.equal(await card(page, master.listening.name).locator(MOVING).count(), 0);
+      await assertAccessibleIn(page, [{ colorScheme: 'dark', width: 390 }]);
       assert.equal(await page.evaluate('globalThis.mark'), 1, 'the page must not have reloaded');
     });
     await cluster.restart(cluster.instances.indexOf(master));
@@ -70,6 +101,10 @@ describe('the overview', { skip: browserMissing }, () => {
         .getByText(/^[1-9]/)
         .first()
         .waitFor();
+      await picture(page)
+        .getByText(/^[1-9]\d* requests/)
+        .waitFor();
+      await page.locator('.picture-flow').waitFor({ state: 'attached' });
       stop.abort();
       await load;
     });
@@ -82,6 +117,7 @@ describe('the overview', { skip: browserMissing }, () => {
       await cluster.add();
       await row(page, 'instance-3').getByText('Learner').waitFor();
       await row(page, 'instance-3').getByText('Alive').waitFor();
+      await card(page, 'instance-3').getByText('no lag, no vote').waitFor();
       await happened(page)
         .getByText(/^instance-3 has joined/)
         .waitFor();
@@ -115,6 +151,8 @@ describe('the overview', { skip: browserMissing }, () => {
       await status.getByText('Connected to instance-0').waitFor();
       await only.stop('SIGKILL');
       await status.getByText('Connected to').waitFor({ state: 'detached' });
+      await picture(page).getByText('Last known state').waitFor();
+      await picture(page).getByText('request rate unknown').waitFor();
       await single.restart(0);
       await status.getByText('Connected to instance-0').waitFor();
       await row(page, 'instance-0').getByText('Master').waitFor();

@@ -15,6 +15,7 @@ const PACKAGES = {
   'dpkg-deb': 'dpkg',
   epmd: 'rabbitmq-server',
   etcd: 'etcd-server',
+  ffmpeg: 'ffmpeg',
   firewalld: 'firewalld',
   fish: 'fish',
   git: 'git',

@@ -15,7 +15,6 @@ import { useSignInAgain } from '../live/sign-in-again.ts';
 import { path } from '../routing/router.ts';
 import { ContentPage } from './contents/content-page.tsx';
 import { ContentsPage } from './contents/contents-page.tsx';
-import { healthOf } from './overview/cluster-health.ts';
 import { HealthBanners } from './overview/health-banners.tsx';
 import { OverviewPage } from './overview/overview-page.tsx';
 import { TokenForm } from './settings/access.tsx';
@@ -48,7 +47,8 @@ export function ClusterApp() {
         banners={
           <>
             <ConnectionBanner />
-            <CurrentHealth />
+            {/* The overview has them below its picture, which must not jump when a member dies. */}
+            {path.value !== '/' && <HealthBanners />}
           </>
         }
       >
@@ -73,12 +73,6 @@ function CurrentPage() {
       <EmptyState icon="search" title="There is no page at this address" action={<a href="/">Go to the overview</a>} />
     </Page>
   );
-}
-
-/** Hidden while the connection is lost, because the last known health may be wrong by now. */
-function CurrentHealth() {
-  if (cluster.value === undefined || connection.value.state !== 'live') return null;
-  return <HealthBanners health={healthOf(cluster.value)} />;
 }
 
 function Waiting() {

@@ -24,6 +24,11 @@ export const cluster = computed(() => live.value?.cluster);
 export const ownSamples = computed(() => live.value?.samples ?? []);
 /** Activity of the master if it can be reached, because only the master answers clients. */
 export const samples = computed(() => masterSamples.value ?? ownSamples.value);
+/** The master's last second; undefined if there is no master, or the page cannot reach it. */
+export const masterSample = computed(() => {
+  const isMaster = cluster.value?.master === cluster.value?.self;
+  return (isMaster ? ownSamples : masterSamples).value?.at(-1);
+});
 export const timeline = computed(() => live.value?.timeline ?? []);
 /** Increases with every change to the contents or the admission lists. */
 export const commitIndex = computed(() => cluster.value?.commitIndex);

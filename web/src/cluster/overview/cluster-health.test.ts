@@ -1,46 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Cluster, Member } from '../../../../src/api/schemas.ts';
+import type { Cluster } from '../../../../src/api/schemas.ts';
 import { LAGGING_ENTRIES } from '../../../../src/api/warnings/cluster-warnings.ts';
 import { healthOf } from './cluster-health.ts';
-
-function member(id: string, told: Partial<Member> = {}): Member {
-  return {
-    id,
-    name: id,
-    address: '127.0.0.1',
-    clientPort: 6969,
-    role: 'slave',
-    voter: true,
-    alive: true,
-    lastKeepaliveMs: 10,
-    appliedIndex: 100,
-    lag: 0,
-    stateHash: 'aa',
-    problems: [],
-    supportedLevel: 2,
-    connection: 'multicast',
-    roundTripMs: 0.2,
-    ...told,
-  };
-}
-
-function clusterOf(members: Member[], told: Partial<Cluster> = {}): Cluster {
-  return {
-    cluster: 'test',
-    term: 3,
-    master: 'a',
-    masterSince: 0,
-    self: 'a',
-    commitIndex: 100,
-    earlierCluster: null,
-    featureLevel: 2,
-    tooOld: [],
-    awaited: 0,
-    members,
-    ...told,
-  };
-}
+import { clusterOf, member } from './testing/made-up-cluster.ts';
 
 const kinds = (cluster: Cluster) => healthOf(cluster).warnings.map(({ kind }) => kind);
 

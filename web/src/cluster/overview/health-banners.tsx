@@ -1,14 +1,17 @@
 import type { Phrase } from '../../../../src/api/warnings/phrase.ts';
 import { Banner } from '../../components/banner.tsx';
 import { Name } from '../../components/text.tsx';
+import { cluster, connection } from '../../live/cluster-live.ts';
 import { CommandWords } from '../command.tsx';
-import type { ClusterHealth } from './cluster-health.ts';
+import { healthOf } from './cluster-health.ts';
 
-/** Shows above every page what is wrong with the cluster, and what to do. */
-export function HealthBanners({ health }: { health: ClusterHealth }) {
+/** Shows on every page what is wrong with the cluster, and what to do. */
+export function HealthBanners() {
+  // While the connection is lost, the last known health may be wrong.
+  if (cluster.value === undefined || connection.value.state !== 'live') return null;
   return (
     <>
-      {health.warnings.map(({ kind, cause, advice }, i) => (
+      {healthOf(cluster.value).warnings.map(({ kind, cause, advice }, i) => (
         <Banner
           key={`${kind} ${i}`}
           tone={kind === 'no-quorum' || kind === 'diverged' ? 'danger' : 'warning'}

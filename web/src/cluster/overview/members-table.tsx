@@ -1,11 +1,12 @@
 import type { Member } from '../../../../src/api/schemas.ts';
 import { DataTable, type TableColumn } from '../../components/data-table.tsx';
 import { Name } from '../../components/text.tsx';
-import { formatDuration, formatLatency } from '../../formatting/durations.ts';
+import { formatLatency } from '../../formatting/durations.ts';
 import { formatCount } from '../../formatting/numbers.ts';
 import { cluster } from '../../live/cluster-live.ts';
 import { addressOf } from '../../live/member-address.ts';
 import { RoleBadge, StateBadge } from './member-badges.tsx';
+import { hasKnownIndex, keepaliveAge } from './member-facts.ts';
 import { byName } from './member-order.ts';
 
 export function MembersTable() {
@@ -32,17 +33,22 @@ export function MembersTable() {
       title: 'Keepalive',
       align: 'end',
       hideBelow: 'tablet',
-      cell: ({ id, lastKeepaliveMs }) =>
-        id === self ? <span class="faint">–</span> : formatKeepalive(lastKeepaliveMs),
+      cell: (member) => (member.id === self ? <span class="faint">–</span> : keepaliveAge(member)),
     },
     { key: 'link', title: 'Connection', hideBelow: 'tablet', cell: (member) => <Connection member={member} /> },
-    { key: 'lag', title: 'Lag', align: 'end', hideBelow: 'tablet', cell: ({ lag }) => formatCount(lag) },
+    {
+      key: 'lag',
+      title: 'Lag',
+      align: 'end',
+      hideBelow: 'tablet',
+      cell: (member) => <LogCount member={member} count={member.lag} />,
+    },
     {
       key: 'applied',
       title: 'Applied index',
       align: 'end',
       hideBelow: 'desk',
-      cell: ({ appliedIndex }) => formatCount(appliedIndex),
+      cell: (member) => <LogCount member={member} count={member.appliedIndex} />,
     },
     {
       key: 'hash',
@@ -78,7 +84,6 @@ function MemberLink({ member }: { member: Member }) {
   );
 }
 
-/** Formats the time since the last keepalive: milliseconds for living members, which send several a second. */
-function formatKeepalive(ms: number): string {
-  return ms < 10_000 ? formatLatency(ms) : formatDuration(ms);
+function LogCount({ member, count }: { member: Member; count: number }) {
+  return hasKnownIndex(member) ? formatCount(count) : <span class="faint">unknown</span>;
 }

@@ -4,12 +4,14 @@ import { Card, StatTile, StatTiles } from '../../components/card.tsx';
 import { Page } from '../../components/page.tsx';
 import { Name, RelativeTime } from '../../components/text.tsx';
 import { formatCompact, formatCount } from '../../formatting/numbers.ts';
-import { cluster, localTime, ownSamples, samples } from '../../live/cluster-live.ts';
+import { cluster, connection, localTime, masterSample, ownSamples, samples } from '../../live/cluster-live.ts';
 import { PeerPagesButton } from '../peer-pages.tsx';
 import { healthOf } from './cluster-health.ts';
 import { ClusterTimeLine } from './cluster-time-line.tsx';
+import { HealthBanners } from './health-banners.tsx';
 import { MembersTable } from './members-table.tsx';
 import { OverloadBanners } from './overload-banners.tsx';
+import { ClusterPicture } from './picture/cluster-picture.tsx';
 import { RateCharts } from './rate-charts.tsx';
 import { ThreadLoads } from './thread-loads.tsx';
 
@@ -28,16 +30,18 @@ export function OverviewPage() {
         </>
       }
     >
+      <ClusterPicture />
+      <HealthBanners />
       <OverloadBanners />
       <Numbers />
       <Card title="Members" note={<QuorumNote />} flush>
         <MembersTable />
       </Card>
       <div class="overview-columns">
-        <RateCharts />
         <Card title="History" flush>
           <ClusterTimeLine />
         </Card>
+        <RateCharts />
       </div>
       <ThreadLoads />
     </Page>
@@ -52,6 +56,7 @@ function ClusterName() {
 }
 
 function HealthBadge() {
+  if (connection.value.state !== 'live') return <Badge icon="info">State unknown</Badge>;
   switch (healthState.value) {
     case 'healthy':
       return (
@@ -108,6 +113,7 @@ function MasterNote() {
 
 function Numbers() {
   const sample = samples.value.at(-1);
+  const master = masterSample.value;
   const own = ownSamples.value.at(-1);
   const { votersAlive, voters, quorum, maySpare } = health.value;
   const reserve = maySpare === 0 ? 'cannot lose another' : `can lose ${maySpare} more`;
@@ -126,9 +132,9 @@ function Numbers() {
       />
       <StatTile
         label="Announces"
-        value={told(sample?.announces)}
+        value={told(master?.announces)}
         unit="/s"
-        detail={sample && `${formatCompact(sample.arrivals)}/s with changes`}
+        detail={master ? `${formatCompact(master.arrivals)}/s with changes` : 'no data from a master'}
       />
       <StatTile
         label="Forwarded"

@@ -1,7 +1,7 @@
 // Why no machine answers to a target, and whether it is worth waiting for one.
 
 import { areSiblings } from '../../runtime/text/did-you-mean.ts';
-import { localMinute } from '../../runtime/text/local-time.ts';
+import { localMoment } from '../../runtime/text/local-time.ts';
 import { nearestName } from '../../runtime/text/nearest-name.ts';
 import type { MachineSearch } from './machine-search.ts';
 import type { KnownMachine } from './machine-table.ts';
@@ -57,8 +57,7 @@ function includes(target: string, machine: KnownMachine): boolean {
 }
 
 function lastSeen({ isPresent, seenAt }: KnownMachine): string | undefined {
-  // Without the comma, `withoutCodes` would take the digits for a code.
-  return isPresent ? undefined : `it was last seen at ${localMinute(seenAt).replace(' ', ', ')}`;
+  return isPresent ? undefined : `it was last seen at ${localMoment(seenAt)}`;
 }
 
 /** Explains a target that includes no known machine. @param isAnswered true if any other machine answers */

@@ -29,7 +29,7 @@ export function ContentSearch(texts: { label?: string; placeholder?: string; max
   return (
     <SearchField
       label="Search the contents"
-      placeholder="Name or start of a sha1"
+      placeholder="Name or info hash"
       maxLength={MAX_SEARCH}
       {...texts}
       value={typed}

@@ -33,8 +33,8 @@ test('formats a time in the past with one unit', () => {
 
 test('formats a moment in local time', () => {
   const at = new Date(2027, 0, 6, 9, 30, 15, 500).getTime();
-  assert.equal(formatMinute(at), '2027-01-06 09:30');
-  assert.equal(formatSecond(at), '2027-01-06 09:30:15');
+  assert.equal(formatMinute(at), '2027-01-06, 09:30');
+  assert.equal(formatSecond(at), '2027-01-06, 09:30:15');
   assert.equal(formatClock(at), '09:30');
 });
 

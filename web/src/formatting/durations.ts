@@ -1,4 +1,4 @@
-import { localMinute, localTime } from '../../../src/runtime/text/local-time.ts';
+import { localMoment, localTime } from '../../../src/runtime/text/local-time.ts';
 
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
@@ -31,19 +31,19 @@ export function formatLatency(ms: number): string {
   return `${ms.toFixed(ms >= 9.95 ? 0 : ms >= 0.995 ? 1 : 2)} ms`;
 }
 
-/** Formats a moment in the user's time zone: `2027-01-06 09:30`. The commands and the server's sentences use the same format. */
+/** Formats a moment in the user's time zone: `2027-01-06, 09:30`. The server's sentences use the same format. */
 export function formatMinute(unixMs: number): string {
-  return localMinute(unixMs);
+  return localMoment(unixMs);
 }
 
-/** The same with seconds: `2027-01-06 09:30:15`. */
+/** The same with seconds: `2027-01-06, 09:30:15`. */
 export function formatSecond(unixMs: number): string {
-  return localTime(unixMs).split('.')[0];
+  return localTime(unixMs).split('.')[0].replace(' ', ', ');
 }
 
 /** Only the time of day: `09:30`. */
 export function formatClock(unixMs: number): string {
-  return localMinute(unixMs).split(' ')[1];
+  return localMoment(unixMs).split(' ')[1];
 }
 
 function pair(value: number, large: number, largeUnit: string, small: number, smallUnit: string): string {

@@ -60,6 +60,7 @@ test('refuses reads and writes through a peer by other users of the machine', { 
     share,
     ['POST', '/api/v1/contents', { content: content.sha1, folder: peer.path('private') }],
     ['POST', `/api/v1/contents/${content.sha1}/recheck`],
+    ['POST', `/api/v1/contents/${content.sha1}/show-folder`],
     ['POST', `/api/v1/contents/${content.sha1}/pause`],
     ['DELETE', `/api/v1/contents/${content.sha1}`],
     ['PUT', '/api/v1/rates', { upload: 1024 }],

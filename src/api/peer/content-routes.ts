@@ -80,7 +80,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         response: { 200: FilesSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema },
       },
       handler: async ({ params: { sha1 }, query: { after, limit } }) => {
-        if (!peer.isOnlyFile(sha1)) return (await present(sha1)).files(after, limit);
+        if (!peer.isOnlyFile(sha1)) return await (await present(sha1)).itemFiles.list(after, limit);
         return { files: (await peer.files(sha1)).slice(after), total: 1, next: null };
       },
     });
@@ -95,8 +95,10 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         querystring: ContentFolderQuerySchema,
         response: { 200: ContentFolderSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema },
       },
-      handler: async ({ params: { sha1 }, query: { path, after, limit } }) =>
-        (await present(sha1)).folder(path, after, limit),
+      handler: async ({ params: { sha1 }, query: { path, after, limit } }) => {
+        const { itemFiles } = await present(sha1);
+        return await itemFiles.folder(path, after, limit).catch(refuse);
+      },
     });
 
     app.route({

@@ -169,6 +169,13 @@ export const PeerContentSchema = z
       .meta({ description: 'HOST:PORT of the last peer that certainly sent wrong data; null if there is none' }),
     taken: TakenSchema.optional(),
     update: UpdateSchema.optional(),
+    kept: UpdateSchema.shape.kept
+      .optional()
+      .meta({ description: 'The last 100 files of the user that any of its updates has renamed' }),
+    publicIn: z.string().optional().meta({
+      description:
+        'Only if it was sent privately, but has files that are public anyway: the shared folder that has them',
+    }),
     web: WebSchema.optional(),
     webSeeds: z.array(WebSeedSchema).optional().meta({
       description:
@@ -194,6 +201,10 @@ const saveAs = text.optional().meta({
 /** What to do if a file or folder of the user has the same name. */
 export const ResumeSchema = z
   .strictObject({
+    keepEdits: z.boolean().optional().meta({
+      description:
+        'Leave the edits in a finished download as they are, in place of asking for the original files again',
+    }),
     overwrite: z.boolean().optional().meta({ description: 'Replace the existing files' }),
     folder: text.optional().meta({ description: 'Start again in another folder, an absolute path' }),
     saveAs: text.optional().meta({ description: 'Start again under another name' }),

@@ -66,9 +66,20 @@ export const ContentFolderSchema = z
           bytesDone: bytes.meta({ description: 'Bytes downloaded and verified' }),
           files: count.meta({ description: 'Number of files in it; 1 for a file' }),
           wanted: count.meta({ description: 'Number of these files that are downloaded' }),
+          changes: z.object({ edited: count, missing: count, sizeNow: bytes }).optional().meta({
+            description:
+              'Only if the user has edited, moved or deleted complete files: how many, and the size on the disk',
+          }),
         }),
       )
       .meta({ description: 'Folders first, with everything in them added up, then files' }),
+    kept: z
+      .array(z.object({ path: z.string(), was: z.string(), size: bytes.nullable() }))
+      .optional()
+      .meta({
+        description:
+          'Files of the user that updates have renamed, in any folder. `getFileData` takes `path`. Folders and links have no size',
+      }),
     total: count,
     next: count.nullable().meta({ description: 'Value of `after` for the next page; null on the last page' }),
   })

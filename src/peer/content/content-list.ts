@@ -27,6 +27,8 @@ const BETWEEN_ANNOUNCES_MS = 100;
 
 /** The user's decision about files that are in the way of a content. */
 export interface ResumeOptions {
+  /** Leaves the edits in a finished download as they are, in place of asking for the original files again. */
+  readonly keepEdits?: boolean | undefined;
   /** Replaces the files. */
   readonly overwrite?: boolean | undefined;
   /** Saves the content in another folder, or under another name. */

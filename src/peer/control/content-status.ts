@@ -38,11 +38,11 @@ export interface ConnectedPeer {
   readonly amInterested: boolean;
 }
 
-/** The second parameter has what only its entry knows. */
 export function contentStatus(
   content: PeerContent,
-  { id, update, following, delivery }: Pick<ContentStatus, 'id' | 'update' | 'following' | 'delivery'>,
+  ofEntry: Pick<ContentStatus, 'id' | 'update' | 'kept' | 'publicIn' | 'following' | 'delivery'>,
 ): ContentStatus {
+  const { id, update, kept, publicIn, following, delivery } = ofEntry;
   const { version, sharedPath } = content;
   const { sha1, name, size, folder, savedAs, state, reason, reasonCode, isPrivate, download, announcing } = content;
   const now = download?.now() ?? 0;
@@ -85,6 +85,8 @@ export function contentStatus(
     wrongPieces: judge?.wrongPieces ?? 0,
     wrongFrom: judge?.lastFault ? formatEndpoint(judge.lastFault.peer) : null,
     ...(update && { update }),
+    ...(kept?.length ? { kept } : {}),
+    ...(publicIn !== undefined && { publicIn }),
     ...(webSeeds?.length ? { webSeeds } : {}),
     ...(version && { version: { number: version.number, key: version.key, isOwn: sharedPath !== undefined } }),
     ...(following && { following }),
@@ -110,7 +112,8 @@ export function connectedPeers({ download }: PeerContent): ConnectedPeer[] {
     transport: session.link.transport ?? 'tcp',
     isEncrypted: session.link.isEncrypted ?? false,
     client: session.extensions.client,
-    pieces: session.pieces.bits.count,
+    // A lone seeder says that it is complete, but announces its pieces one by one.
+    pieces: session.hidesPieces ? download.info.pieceCount : session.pieces.bits.count,
     downSpeed: Math.round(session.downMeter.bytesPerSecond(now)),
     upSpeed: Math.round(session.upMeter.bytesPerSecond(now)),
     isChoking: session.requests.isChoking,

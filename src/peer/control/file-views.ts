@@ -1,4 +1,5 @@
 import { pieceBytes } from '../../bittorrent/content-layout.ts';
+import type { FileConditions } from '../store/threads/storage-messages.ts';
 import type { Download } from '../swarm/download.ts';
 import type { FileStatus } from './peer-control.ts';
 
@@ -12,15 +13,15 @@ export interface FilesPage {
 /**
  * Returns a page of the file list with the verified bytes of each file. Pad files and links are skipped: they need no download.
  */
-export function fileViews(download: Download, after: number, limit: number): FilesPage {
+export function fileViews(download: Download, after: number, limit: number, conditions?: FileConditions): FilesPage {
   const { info, unwanted } = download;
   const indexes = [...info.files.keys()].filter((index) => info.files[index].kind === 'file');
   const page = indexes.slice(after, after + limit).map((index) => {
-    const { path, length, offset } = info.files[index];
+    const { path, length } = info.files[index];
     return {
       path: path.join('/'),
       size: length,
-      bytesDone: bytesThere(download, offset, offset + length),
+      bytesDone: bytesOfFile(download, index, conditions),
       isWanted: !unwanted.has(index),
     };
   });
@@ -28,8 +29,14 @@ export function fileViews(download: Download, after: number, limit: number): Fil
   return { files: page, total: indexes.length, next: end < indexes.length ? end : null };
 }
 
+/** Returns the verified bytes of a file. An untouched one is whole, even if an edited neighbour has spoiled their piece. */
+export function bytesOfFile(download: Download, index: number, conditions?: FileConditions): number {
+  const { offset, length } = download.info.files[index];
+  return conditions?.get(index)?.state === 'untouched' ? length : bytesThere(download, offset, offset + length);
+}
+
 /** Returns how many bytes of a range of the content are complete and verified. @param to end of the range, exclusive */
-export function bytesThere({ info, have }: Pick<Download, 'info' | 'have'>, from: number, to: number): number {
+function bytesThere({ info, have }: Pick<Download, 'info' | 'have'>, from: number, to: number): number {
   let there = 0;
   for (let piece = Math.floor(from / info.pieceLength); piece * info.pieceLength < to; piece++) {
     if (!have.has(piece)) continue;

@@ -3,12 +3,15 @@ import type { ContentFile } from '../../bittorrent/content-layout.ts';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import { fileFilter } from '../base/file-filter.ts';
 import type { PeerContent } from '../content/peer-content.ts';
+import type { ReadableFile } from '../disk/user-file.ts';
+import type { Entry } from '../paths/entry.ts';
 import { renamedFiles } from '../store/renamed-files.ts';
 import { streamContent } from '../swarm/content-stream.ts';
 import type { Download } from '../swarm/download.ts';
 import { type Activity, activityOf, type ConnectedPeer, connectedPeers } from './content-status.ts';
-import { type ContentFolder, changedChoice, contentFolder } from './file-choice.ts';
-import { bytesThere, type FilesPage, fileViews } from './file-views.ts';
+import { changedChoice } from './file-choice.ts';
+import { bytesOfFile, type FilesPage, fileViews } from './file-views.ts';
+import { ItemFiles } from './item-files.ts';
 import type { ContentStatus } from './peer-control.ts';
 import { PeerError } from './peer-error.ts';
 import { mapPieces } from './piece-states.ts';
@@ -33,27 +36,25 @@ export type ContentNotice =
   /** An edited file gets its original bytes back. None of them has been replaced yet. */
   | { readonly type: 'restoring'; readonly path: string };
 
-/** A file of a content, which may still be downloading. */
-export interface ContentFileData {
-  /** Its index in the torrent. */
-  readonly index: number;
-  readonly size: number;
-  /** Yields bytes in order. Missing parts are downloaded first. @param end exclusive @throws as `streamContent` */
-  read(start: number, end: number, signal: AbortSignal): AsyncGenerator<Buffer, void>;
-}
-
 /**
  * The details of one content of a peer in this process, as plain data. Methods about pieces and files throw {PeerError} NOT_NOW until
  * the metadata is known.
  */
 export class LocalContent {
   readonly #content: PeerContent;
+  readonly #entry: Entry | undefined;
   readonly #isThere: () => boolean;
   readonly #statusOf: (content: PeerContent) => ContentStatus;
 
-  constructor(content: PeerContent, isThere: () => boolean, statusOf: (content: PeerContent) => ContentStatus) {
+  constructor(
+    content: PeerContent,
+    entry: Entry | undefined,
+    isThere: () => boolean,
+    statusOf: (content: PeerContent) => ContentStatus,
+  ) {
     this.#statusOf = statusOf;
     this.#content = content;
+    this.#entry = entry;
     this.#isThere = isThere;
   }
 
@@ -148,13 +149,14 @@ export class LocalContent {
     return Uint8Array.from(metainfo);
   }
 
-  files(after = 0, limit = Number.POSITIVE_INFINITY): FilesPage {
-    return fileViews(this.#download, after, limit);
+  /** Counts only whole pieces; see `itemFiles`. */
+  files(): FilesPage {
+    return fileViews(this.#download, 0, Number.POSITIVE_INFINITY);
   }
 
-  /** @throws as `contentFolder` */
-  folder(path: string | undefined, after: number, limit: number): ContentFolder {
-    return contentFolder(this.#download, path, after, limit);
+  /** Its files with the user's edits. */
+  get itemFiles(): ItemFiles {
+    return new ItemFiles(this.#content, this.#download, this.#entry);
   }
 
   /** @throws as `changedChoice`; {@link StoreError} */
@@ -187,18 +189,22 @@ export class LocalContent {
     throw new PeerError('NOT_NOW', 'this content cannot be checked now; see its state');
   }
 
-  /** @param path with slashes @throws {PeerError} NOT_FOUND; NOT_NOW if the missing parts will not arrive */
-  file(path: string): ContentFileData {
+  /**
+   * Returns the verified bytes of a file. Missing parts are downloaded first, and reading throws as `streamContent`.
+   * @param path with slashes
+   * @throws {PeerError} NOT_FOUND; NOT_NOW if the missing parts will not arrive
+   */
+  file(path: string): ReadableFile {
     const { download, state } = this.#content;
     const index = download?.info.files.findIndex((file) => file.kind === 'file' && file.path.join('/') === path) ?? -1;
     if (!download || index < 0) throw new PeerError('NOT_FOUND', `this content has no file ${JSON.stringify(path)}`);
     const { offset, length } = download.info.files[index];
     const mayWait = state === 'downloading' && !download.unwanted.has(index);
-    if (!mayWait && bytesThere(download, offset, offset + length) < length) {
+    if (!mayWait && bytesOfFile(download, index) < length) {
       throw new PeerError('NOT_NOW', 'this file is incomplete and is not being downloaded; resume or choose it');
     }
     return {
-      index,
+      tag: `${download.sha1}-${index}`,
       size: length,
       read: (start, end, signal) => streamContent(download, offset + start, offset + end, signal),
     };

@@ -185,7 +185,9 @@ export class LocalPeer implements PeerControl {
   async files(sha1: string): Promise<FileStatus[]> {
     const file = this.#webStatus(sha1);
     if (file) return [{ path: file.savedAs!, size: file.size ?? 0, bytesDone: file.bytesDone, isWanted: true }];
-    return (await this.present(sha1)).files().files;
+    const content = await this.present(sha1);
+    const { files } = await content.itemFiles.list(0, Number.POSITIVE_INFINITY);
+    return files;
   }
 
   async choose(sha1: string, paths: readonly string[], isWanted: boolean): Promise<void> {
@@ -323,7 +325,8 @@ export class LocalPeer implements PeerControl {
   /** Returns the details of a content. @throws {PeerError} NOT_FOUND */
   content(sha1: string): LocalContent {
     const content = this.#existing(sha1);
-    return new LocalContent(content, () => this.#peer.contents.get(content.sha1) === content, this.#statuses.of);
+    const entry = this.#peer.paths.entries.of(content);
+    return new LocalContent(content, entry, () => this.#peer.contents.get(content.sha1) === content, this.#statuses.of);
   }
 
   /** @returns a function that removes the listener */

@@ -154,6 +154,10 @@ export interface ContentStatus {
   readonly following?: FollowingStatus | undefined;
   /** Only if it replaces an earlier download, or has done so since the peer started. */
   readonly update?: UpdateStatus | undefined;
+  /** The last 100 files of the user that any of its updates has renamed. Missing if there are none. */
+  readonly kept?: KeptFile[] | undefined;
+  /** Only for a content of `send` with files that are public anyway: the path of the shared folder that has them. */
+  readonly publicIn?: string | undefined;
   /** Only if this peer delivers it to other machines, or has done so. `bytesDone` says nothing about them. */
   readonly delivery?: DeliverySummary | undefined;
   /** Only for a file from a web server. */
@@ -540,7 +544,9 @@ export interface CompleteContent extends ContentStatus {
 
 /** What to do about files of the user that are in the way. */
 export interface ResumeOptions {
-  /** Replaces them. */
+  /** Leaves the edits in a finished download as they are, in place of asking for the original files again. */
+  readonly keepEdits?: boolean | undefined;
+  /** Replaces the files that are in the way. */
   readonly overwrite?: boolean | undefined;
   /** Starts again in another folder, or under another name. */
   readonly folder?: string | undefined;

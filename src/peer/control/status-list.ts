@@ -6,6 +6,7 @@ import { contentStatus } from './content-status.ts';
 import type { Deliveries } from './deliveries/deliveries.ts';
 import type { Peer } from './peer.ts';
 import type { ContentStatus } from './peer-control.ts';
+import { publicFolderOf } from './public-folder.ts';
 import type { WebDownloads } from './web-downloads.ts';
 
 /** Follows the statuses of all contents at no cost for the idle ones. */
@@ -26,6 +27,8 @@ export class StatusList {
   readonly #web: () => WebDownloads | undefined;
   /** The sha1s that each watch has yet to take, besides those that the Download Manager reports. */
   readonly #watches = new Set<Set<string>>();
+  /** `publicIn` of each sent content at the last look, by sha1. It changes when other contents come and go. */
+  readonly #publicIn = new Map<string, string | undefined>();
 
   /** @param web returns undefined until the peer has had a URL */
   constructor(peer: Peer, deliveries: Deliveries, web: () => WebDownloads | undefined) {
@@ -58,8 +61,11 @@ export class StatusList {
   readonly of = (content: PeerContent): ContentStatus => {
     const { sha1 } = content;
     const { paths } = this.#peer;
+    const entry = paths.entries.of(content);
     const status = contentStatus(content, {
-      id: paths.entries.of(content)?.id,
+      id: entry?.id,
+      kept: entry?.kept,
+      publicIn: publicFolderOf(content, paths.entries),
       update: paths.updateOf(content),
       following: paths.statusOf(sha1),
       delivery: this.#deliveries.summary(sha1),
@@ -69,6 +75,17 @@ export class StatusList {
 
   changed(sha1: string): void {
     for (const changed of this.#watches) changed.add(sha1);
+    if (!this.#peer.contents.get(sha1)?.sent) this.#publicIn.delete(sha1);
+    else this.#publicIn.set(sha1, this.#publicFolderOf(sha1));
+  }
+
+  #publicFolderOf(sha1: string): string | undefined {
+    const content = this.#peer.contents.get(sha1);
+    return content && publicFolderOf(content, this.#peer.paths.entries);
+  }
+
+  #lookAtSent(): void {
+    for (const [sha1, before] of this.#publicIn) if (this.#publicFolderOf(sha1) !== before) this.changed(sha1);
   }
 
   watch(): StatusWatch {
@@ -81,7 +98,10 @@ export class StatusList {
       return new Map(sha1s.map((sha1) => [sha1, this.get(sha1)]));
     };
     return {
-      take: () => takeWith(take()),
+      take: () => {
+        if (changed.size > 0) this.#lookAtSent();
+        return takeWith(take());
+      },
       takeNews: () => takeWith([]),
       end: () => {
         this.#watches.delete(changed);

@@ -63,6 +63,14 @@ export class Entries implements ContentOwner {
     return this.at({ folder: dirname(path), savedAs: basename(path) });
   }
 
+  /** Returns the entries of the folders that contain a place, the nearest first. */
+  above({ folder }: Pick<Place, 'folder'>): PlacedEntry[] {
+    const parent = dirname(folder);
+    if (parent === folder) return [];
+    const entry = this.#placed.get(parent)?.get(basename(folder));
+    return [...(entry ? [entry] : []), ...this.above({ folder: parent })];
+  }
+
   withoutPlace(id = this.#newId()): Entry {
     const entry = new Entry(id, this.#parts);
     this.#placeless.add(entry);

@@ -118,7 +118,7 @@ export class EntryLoop {
     const { resumed } = await this.steer(async ({ signal }) => {
       const source = this.#source;
       if (!source) return { resumed: undefined };
-      const isRepair = (await source.restore?.(signal)) ?? false;
+      const isRepair = (await source.restore?.(signal, options.keepEdits)) ?? false;
       this.#parts.scope.signal.throwIfAborted();
       this.#isPaused = false;
       const contents = source.sha1s.map((sha1) => this.#resumeContent(sha1, options, isRepair));

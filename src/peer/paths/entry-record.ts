@@ -7,6 +7,7 @@
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import type { ContentJob } from '../content/content-job.ts';
+import type { KeptFile } from '../disk/work-folders/kept-files.ts';
 import type { Place } from '../disk/work-folders/place.ts';
 import type { EntryRow } from '../store/entry-table.ts';
 import type { Storage } from '../store/storage.ts';
@@ -43,6 +44,8 @@ export interface EntryRecord {
   readonly url?: StoredUrlJob | undefined;
   /** The update that has locked the work folder. */
   readonly update?: UpdateJob | undefined;
+  /** The last files of the user that updates have renamed. */
+  readonly kept?: readonly KeptFile[] | undefined;
   /** By sha1. */
   readonly contents?: Readonly<Record<string, ContentJob>> | undefined;
   /** By the IDs that `control/deliveries/` gives them. */

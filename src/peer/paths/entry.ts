@@ -1,15 +1,18 @@
 // An entry is one item in the user's list: a file or folder through all its versions. A sha1 names only bytes, and
 // changes with each version. The entry keeps its ID until the user removes it.
 
+import { isDeepStrictEqual } from 'node:util';
 import type { FilePolicy } from '../base/file-policy.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { WantedContent } from '../content/wanted-content.ts';
+import type { KeptFile } from '../disk/work-folders/kept-files.ts';
 import { type Place, pathOfPlace } from '../disk/work-folders/place.ts';
 import type { Dropped } from '../store/stage/locked-place.ts';
 import type { PlacedRecord } from '../store/stage/records.ts';
 import type { UpdateStatus } from '../store/stage/update-status.ts';
 import { EntryLoop, type LoopOwner } from './entry-loop.ts';
 import type { EntryRecord, EntryRecords, RecordedEntry } from './entry-record.ts';
+import { joinKept, keptList } from './following/kept-list.ts';
 import type { VersionSource } from './following/version-source.ts';
 import type { UpdateOptions } from './update/update-job.ts';
 import { VersionedPath, type VersionedPathParts } from './versioned-path.ts';
@@ -27,6 +30,8 @@ export class Entry implements RecordedEntry, LoopOwner {
   saved: EntryRecord | undefined;
   protected readonly parts: EntryParts;
   #loop: EntryLoop | undefined;
+  /** The kept files that the last look did not find. They stay stored, because their disk may only be away. */
+  #absent: ReadonlySet<KeptFile> | undefined;
 
   constructor(id: string, parts: EntryParts) {
     this.id = id;
@@ -65,6 +70,30 @@ export class Entry implements RecordedEntry, LoopOwner {
   /** Whether the user's list has nothing of it. */
   get isEmpty(): boolean {
     return this.sha1s.length === 0 && !this.source && !this.saved?.awaited && this.next === undefined;
+  }
+
+  /** The files of the user that updates have renamed, in this run or an earlier one. The oldest first. */
+  get kept(): KeptFile[] {
+    return this.#storedKept.filter((file) => !this.#absent?.has(file));
+  }
+
+  addKept(files: readonly KeptFile[]): void {
+    if (files.length > 0) this.save({ kept: joinKept(this.kept, files) }).catch(this.parts.records.warn);
+  }
+
+  /** Leaves out of `kept` what the user has moved or deleted since. */
+  async lookForKept(): Promise<void> {
+    const stored = this.#storedKept;
+    if (stored.length === 0) return;
+    const found = await keptList(stored, []);
+    const before = this.kept;
+    this.#absent = new Set(stored.filter((file) => !found.includes(file)));
+    if (!isDeepStrictEqual(before, this.kept)) for (const { sha1 } of this.contents) this.parts.contents.tell(sha1);
+  }
+
+  /** Releases up to 0.5.0 stored them only for a followed path. */
+  get #storedKept(): readonly KeptFile[] {
+    return this.saved?.kept ?? this.source?.state.kept ?? [];
   }
 
   /** See `EntryRecords.save`. */

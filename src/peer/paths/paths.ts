@@ -69,6 +69,7 @@ export class Paths {
     for (const entry of this.entries.all.filter(({ saved }) => saved?.source)) await this.#sources.restore(entry);
     await updates.listFailed();
     await this.entries.prune();
+    for (const entry of this.entries.all.filter(({ kept }) => kept.length > 0)) await entry.lookForKept();
   }
 
   /**
@@ -160,7 +161,7 @@ export class Paths {
       throw new UpdateError('IN_USE', `an update replaces ${path}; wait for it, or remove ${next}`);
     }
     // The end of a pause does not ask for the files that the user has modified.
-    const isAsked = contents.get(sha1)?.isPausedByHand === false;
+    const isAsked = contents.get(sha1)?.isPausedByHand === false && !options.keepEdits;
     await contents.resume(sha1, options);
     if (isAsked) await contents.get(sha1)?.restore(options.overwrite);
   }

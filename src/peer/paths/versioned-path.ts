@@ -32,6 +32,7 @@ interface OwningEntry {
   readonly contents: readonly PeerContent[];
   readonly saved: EntryRecord | undefined;
   save(fields: EntryRecord, isDurable?: boolean): Promise<void>;
+  addKept(files: UpdateStatus['kept']): void;
 }
 
 /** The work folder is locked while the next version arrives. */
@@ -396,6 +397,7 @@ export class VersionedPath {
   #switched(handOver: HandOver): UpdateStatus {
     const status = statusAfter(this.place.folder, handOver, this.#parts.unreported.get(this));
     this.#present = handOver.record.sha1;
+    this.#entry.addKept(status.kept);
     this.#parts.unreported.delete(this);
     return status;
   }

@@ -29,11 +29,11 @@ import type { FolderOwner } from './ownership/owner.ts';
 import { PossibleCopies } from './ownership/possible-copies.ts';
 import type { FileStates } from './ownership/sealed-files.ts';
 import { type StateList, sameStates, spliceStates, stateIn } from './ownership/state-list.ts';
-import { findUserModified, readUntouched } from './ownership/user-modified-files.ts';
+import { fileConditions, findUserModified, readUntouched } from './ownership/user-modified-files.ts';
 import { VerifiedFiles } from './ownership/verified-files.ts';
 import { PartNames } from './part-names.ts';
 import type { SourceAttributes } from './source-attributes.ts';
-import type { FileNews, Purpose, UserModified } from './threads/storage-messages.ts';
+import type { FileConditions, FileNews, Purpose, UserModified } from './threads/storage-messages.ts';
 import { commonRuns } from './versions/file-runs.ts';
 
 /** Rows are written for a group of chunks of this size. A crash loses at most one group. */
@@ -348,6 +348,11 @@ export class ChunkStore {
   /** Reads bytes of the content. Pad files read as zeros. @throws {FileError} */
   read(offset: number, into: Uint8Array): void {
     readContent(this.#parts.info.files, this.#parts.files, offset, into, this.names);
+  }
+
+  /** See `fileConditions`. */
+  fileConditions(indexes: readonly number[], isShared: boolean): FileConditions {
+    return fileConditions(this.#parts, indexes, isShared);
   }
 
   /** See `readUntouched`. */

@@ -13,6 +13,7 @@ import type { EntryCalls } from './entry-table.ts';
 import { PlacedContents, type StorageListener } from './placed-contents.ts';
 import type { LiveRecord, PlacedRecord } from './stage/records.ts';
 import { Stage, type StageOptions } from './stage/stage.ts';
+import type { FileConditions } from './threads/storage-messages.ts';
 import {
   type ArrivedPiece,
   type ClaimChoices,
@@ -139,6 +140,11 @@ export class Storage implements ContentCalls {
   /** See `PlacedContents.lookAt`. */
   lookAt(sha1: string, indexes: readonly number[]): Promise<readonly number[]> {
     return this.#placed.lookAt(sha1, indexes);
+  }
+
+  /** See `fileConditions`. An update has none until its files are in place. */
+  async fileConditions(sha1: string, indexes: readonly number[], isShared: boolean): Promise<FileConditions> {
+    return this.staged(sha1) ? new Map() : await this.#writing.call('fileConditions', sha1, indexes, isShared);
   }
 
   /** See `readUntouched`. @param into shared memory */

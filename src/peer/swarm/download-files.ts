@@ -7,7 +7,7 @@ import type { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
 import type { OnEdit } from '../base/file-policy.ts';
 import type { Storage } from '../store/storage.ts';
-import type { StoreError, UserModified } from '../store/threads/storage-messages.ts';
+import type { FileConditions, StoreError, UserModified } from '../store/threads/storage-messages.ts';
 import type { DownloadOptions } from './download-options.ts';
 import type { DownloadStatus } from './download-status.ts';
 
@@ -76,6 +76,11 @@ export class DownloadFiles {
     const isAway = ({ kind }: ContentFile, index: number) =>
       kind !== 'file' || missing.has(index) || this.#unwanted.has(index);
     return missing.size > 0 && this.#owner.info.files.every(isAway);
+  }
+
+  /** See `Storage.fileConditions`. It changes nothing, so it needs no loop. */
+  conditions(indexes: readonly number[]): Promise<FileConditions> {
+    return this.#storage.fileConditions(this.#owner.sha1, indexes, this.#owner.isShared);
   }
 
   /** Notes a choice, on which the next one may build before `saveChoice`. @returns whether it adds files */

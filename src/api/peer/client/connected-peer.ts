@@ -268,8 +268,8 @@ export class ConnectedPeer implements PeerControl {
     await this.#bytes('POST', `${at(sha1)}/pause`);
   }
 
-  async resume(sha1: string, { overwrite, folder, saveAs }: ResumeOptions = {}): Promise<void> {
-    const body = { overwrite, saveAs, folder: folder === undefined ? undefined : resolve(folder) };
+  async resume(sha1: string, { overwrite, keepEdits, folder, saveAs }: ResumeOptions = {}): Promise<void> {
+    const body = { overwrite, keepEdits, saveAs, folder: folder === undefined ? undefined : resolve(folder) };
     await this.#bytes('POST', `${at(sha1)}/resume`, { body, isSlow: true });
   }
 

@@ -97,7 +97,9 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
     ...all.flatMap((content) => (content.stall ? stallLine(content, content.stall) : [])),
     ...all.flatMap(webLines),
     ...all.filter(wantsNothing).map((content) => `${nameOf(content)}: none of its data is chosen; check --files`),
-    ...contents.flatMap(({ update }) => update?.kept.map((file) => keptNews(file).line) ?? []),
+    ...contents.flatMap(({ update, kept = [] }) =>
+      [...kept, ...(update?.kept ?? [])].map((file) => keptNews(file).line),
+    ),
     ...contents.flatMap((content) => (isGone(content) ? [] : (takenNews(content)?.line ?? []))),
     ...contents.filter(isStopped).map((content) => stillPaused(content).message),
     ...contents.flatMap(({ trackerError }) => trackerError ?? []),
@@ -120,7 +122,7 @@ function rowsOf(all: readonly Listed[]): Row[] {
 
 /** @param isPublic whether any process offers its path to everybody */
 function stateOf(content: ContentStatus, isPublic: boolean): string {
-  const word = stateWord({ state: content.state, isPrivate: content.isPrivate && !isPublic });
+  const word = stateWord({ state: content.state, isPrivate: content.isPrivate && !isPublic && !content.publicIn });
   return followingState(content) ?? deliveryState(content) ?? (isGone(content) ? 'moved' : word);
 }
 

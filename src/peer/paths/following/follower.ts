@@ -137,9 +137,10 @@ export class Follower implements VersionSource {
     this.wake();
   }
 
-  async restore(signal: AbortSignal): Promise<boolean> {
+  async restore(signal: AbortSignal, keepsEdits = false): Promise<boolean> {
     await this.#lookAtFiles(signal, true);
-    if (!this.#isStopped && !(this.#isThere && this.#content?.download?.userModified.length)) return false;
+    const hasEdits = this.#isThere && this.#content?.download?.userModified.length;
+    if (!this.#isStopped && (keepsEdits || !hasEdits)) return false;
     this.#progress = { name: 'repairing', command: 'resume' };
     return true;
   }

@@ -93,7 +93,7 @@ export interface VersionSource {
   /** Called before the next step, if a task of the entry has aborted the last one. */
   lookAgain(): void;
   /** Called if the user resumes. @returns true if it will restore the files, so that no content may resume */
-  restore?(signal: AbortSignal): Promise<boolean>;
+  restore?(signal: AbortSignal, keepsEdits?: boolean): Promise<boolean>;
   /** Gets each status that the user sees. */
   report?(status: FollowingState): void;
 }

@@ -2,7 +2,7 @@ import { fileSpans, piecesOf } from '../../../bittorrent/content-layout.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
 import type { StoreParts } from '../chunk-writer.ts';
 import { readContent } from '../content-reader.ts';
-import type { UserModified, UserModifiedFile } from '../threads/storage-messages.ts';
+import type { FileConditions, UserModified, UserModifiedFile } from '../threads/storage-messages.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 
 // A finished download belongs to the user. What the user moves, deletes or edits is neither offered nor wanted.
@@ -46,6 +46,34 @@ export function readUntouched(store: StoreParts, offset: number, into: Uint8Arra
   });
   files.close();
   return isRead ?? false;
+}
+
+/**
+ * Compares files of a finished download or of a share with the states in which they were verified. It reads and changes
+ * nothing, so a file with new times counts as edited until it is hashed. Unwanted and damaged files are left out.
+ */
+export function fileConditions(store: StoreParts, indexes: readonly number[], isShared: boolean): FileConditions {
+  const { info, files, names, verified, isWanted } = store;
+  const conditions: FileConditions = new Map();
+  if (!verified.isFinished && !isShared) return conditions;
+  const hasAllPieces = lossCheck(store);
+  for (const index of indexes) {
+    const isEmpty = info.files[index].length === 0;
+    const wasThere = isEmpty || verified.isEdited(index) || (verified.stateOf(index) && !names.isPart(index));
+    if (!isWanted(index) || !wasThere) continue;
+    const bytes = unlessFileError(() => files.stat(info.files[index].path))?.bytes;
+    const isSame = isEmpty ? bytes === 0 : unlessFileError(() => isUntouched(store, index));
+    if (bytes === undefined) conditions.set(index, { state: 'missing', bytes: 0 });
+    else if (!isSame) conditions.set(index, { state: 'edited', bytes });
+    else if (hasAllPieces(index)) conditions.set(index, { state: 'untouched', bytes });
+  }
+  return conditions;
+}
+
+/** Returns a test of whether a file has all its pieces, except for those that it shares with an edited file. */
+function lossCheck({ info, rows, verified }: StoreParts): (index: number) => boolean {
+  const ofEdits = new Set(verified.edited.flatMap((index) => piecesOf(info, index)));
+  return (index) => piecesOf(info, index).every((piece) => rows.have.has(piece) || ofEdits.has(piece));
 }
 
 function isUntouched({ info, names, verified, isWanted }: StoreParts, index: number): boolean {

@@ -51,6 +51,8 @@ export interface WritingCalls extends EntryCalls {
   finish(sha1: string, looksForChanges: boolean): FinishedContent;
   /** Like `finish` of a finished content, but looks only at these files. */
   lookAt(sha1: string, indexes: readonly number[]): Pick<FinishedContent, 'changed' | 'news'>;
+  /** See `fileConditions`. */
+  fileConditions(sha1: string, indexes: readonly number[], isShared: boolean): FileConditions;
   /** See `readUntouched`. @param into shared memory */
   readUntouched(sha1: string, offset: number, into: Uint8Array): boolean;
   /** Takes note that changed files were hashed again and are correct in these states. */
@@ -275,3 +277,9 @@ export function toStoreError(
 export function notOpen(sha1: string): StoreError {
   return new StoreError({ code: 'NOT_OPEN', message: `the content ${sha1} is not open` });
 }
+
+/** What has become of complete files, by their indexes in the torrent. `bytes` is the length on the disk now. */
+export type FileConditions = Map<
+  number,
+  { readonly state: 'untouched' | 'edited' | 'missing'; readonly bytes: number }
+>;

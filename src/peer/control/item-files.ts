@@ -1,0 +1,124 @@
+// The files of an item as they are on the disk, for the user's own pages. A finished download belongs to its user, so an
+// edited file opens like any other, and so does one that an update has renamed. Other peers and links never come here:
+// they get only verified bytes.
+
+import { relative, sep } from 'node:path';
+import type { PeerContent } from '../content/peer-content.ts';
+import { findUserFile, type ReadableFile } from '../disk/user-file.ts';
+import type { Entry } from '../paths/entry.ts';
+import type { FileConditions } from '../store/threads/storage-messages.ts';
+import type { Download } from '../swarm/download.ts';
+import { bytesOfFile, type FilesPage, fileViews } from './file-views.ts';
+import { childrenOf, type FolderRow, rowOf } from './folder-view.ts';
+
+/** A listing looks at no more files on the disk, because a page repeats it every few seconds. */
+const MAX_LOOKED_AT = 2_000;
+/** A listing waits this long for the hashes that tell an edit from a mere change of times. */
+const HASHING_MS = 1_000;
+
+/** `ContentFolderSchema` describes the fields. */
+export interface ContentFolder {
+  readonly path: string;
+  readonly entries: FolderRow[];
+  readonly total: number;
+  readonly next: number | null;
+  readonly kept?: KeptRow[];
+}
+
+interface KeptRow {
+  readonly path: string;
+  readonly was: string;
+  readonly size: number | null;
+}
+
+/** Paths begin in the folder that contains the item, and have slashes. Methods throw `StoreError`. */
+export class ItemFiles {
+  readonly #content: PeerContent;
+  readonly #download: Download;
+  readonly #entry: Entry | undefined;
+
+  constructor(content: PeerContent, download: Download, entry: Entry | undefined) {
+    this.#content = content;
+    this.#download = download;
+    this.#entry = entry;
+  }
+
+  async list(after: number, limit: number): Promise<FilesPage> {
+    const { info, userModified } = this.#download;
+    if (userModified.length === 0) return fileViews(this.#download, after, limit);
+    const modified = new Set(userModified.map(({ index }) => index));
+    const others = [...info.files.keys()].filter((index) => !modified.has(index));
+    return fileViews(this.#download, after, limit, await this.#conditions(others.filter(this.#lacksPieces)));
+  }
+
+  /** @param given by default the folder that the item consists of @throws {PeerError} NOT_FOUND */
+  async folder(given: string | undefined, after: number, limit: number): Promise<ContentFolder> {
+    const download = this.#download;
+    const path = given ?? (download.info.isFolder ? download.savedAs : '');
+    const all = childrenOf(download, path);
+    const page = all.slice(after, after + limit);
+    const here = page.flatMap(({ kind, indexes }) => (kind === 'file' ? indexes : []));
+    const below = page.flatMap(({ kind, indexes }) => (kind === 'folder' ? indexes : []));
+    const byUrgency = [...here, ...below.filter(this.#lacksPieces), ...below].slice(0, MAX_LOOKED_AT);
+    const conditions = await this.#checkedConditions([...new Set(byUrgency)]);
+    const entries = page.map((child) => rowOf(download, child, conditions));
+    const kept = await this.#keptRows();
+    const next = after + limit < all.length ? after + limit : null;
+    return { path, entries, total: all.length, next, ...(kept.length > 0 && { kept }) };
+  }
+
+  /** Returns a file that the pieces cannot supply: an edited one, its neighbour, or a renamed one. Otherwise undefined. */
+  async fromDisk(path: string): Promise<ReadableFile | undefined> {
+    if (this.#entry?.kept.some(({ keptAs }) => this.#inside(keptAs) === path)) return await this.#find(path);
+    const index = this.#download.info.files.findIndex((file) => file.kind === 'file' && file.path.join('/') === path);
+    if (index < 0) return undefined;
+    const state = (await this.#conditions([index])).get(index)?.state;
+    const needsDisk = state === 'edited' || (state === 'untouched' && this.#lacksPieces(index));
+    return needsDisk ? await this.#find(path) : undefined;
+  }
+
+  async #keptRows(): Promise<KeptRow[]> {
+    await this.#entry?.lookForKept();
+    const rows = (this.#entry?.kept ?? []).map(async ({ path: was, keptAs }) => {
+      const path = this.#inside(keptAs);
+      return { path, was: this.#inside(was), size: (await this.#find(path))?.size ?? null };
+    });
+    return await Promise.all(rows);
+  }
+
+  /** Lets a download hash the files whose changes are news to it, so that its status agrees with the listing. */
+  async #checkedConditions(indexes: readonly number[]): Promise<FileConditions> {
+    const conditions = await this.#conditions(indexes);
+    const { userModified, isShared } = this.#download;
+    const known = new Map(userModified.map(({ index, isMissing }) => [index, isMissing ? 'missing' : 'edited']));
+    const news = [...conditions].filter(([index, { state }]) => state !== (known.get(index) ?? 'untouched'));
+    // A share stops when it finds a change, and a look at its page must not cause that.
+    if (news.length === 0 || isShared) return conditions;
+    const hashed = this.#content.verify(news.map(([index]) => index));
+    await this.#unlessClosed(Promise.race([hashed, this.#content.scope.sleep(HASHING_MS)]));
+    return await this.#conditions(indexes);
+  }
+
+  async #conditions(indexes: readonly number[]): Promise<FileConditions> {
+    if (indexes.length === 0 || this.#content.state === 'downloading') return new Map();
+    return (await this.#unlessClosed(this.#download.files.conditions(indexes))) ?? new Map();
+  }
+
+  /** A new version may replace the content at any time. */
+  #unlessClosed<Result>(work: Promise<Result>): Promise<Result | undefined> {
+    return work.catch((error) => (this.#content.scope.isClosed ? undefined : Promise.reject(error)));
+  }
+
+  readonly #lacksPieces = (index: number): boolean => {
+    const { kind, length } = this.#download.info.files[index];
+    return kind === 'file' && !this.#download.unwanted.has(index) && bytesOfFile(this.#download, index) < length;
+  };
+
+  #find(path: string): Promise<ReadableFile | undefined> {
+    return findUserFile({ folder: this.#content.folder, savedAs: this.#download.savedAs }, path.split('/'));
+  }
+
+  #inside(absolute: string): string {
+    return relative(this.#content.folder, absolute).replaceAll(sep, '/');
+  }
+}

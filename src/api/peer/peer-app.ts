@@ -26,6 +26,7 @@ import { isRemote, type RemoteOptions } from './remote/remote-listener.ts';
 import { SESSION_ROUTE, sessionRoutes } from './remote/session-routes.ts';
 import { Sessions } from './remote/sessions.ts';
 import { roomRoutes } from './room-routes.ts';
+import { settingsRoutes } from './settings-routes.ts';
 import { shareRoutes } from './share-routes.ts';
 import { statusRoutes } from './status-routes.ts';
 
@@ -102,6 +103,7 @@ export async function buildPeerApp(
   await app.register(linkRoutes(peer, service, links));
   await app.register(offerRoutes(peer, service));
   await app.register(roomRoutes(peer, service));
+  await app.register(settingsRoutes(service));
   await app.register(statusRoutes(service, run, (response) => events.listen(streams.open(response)), onStop));
   if (remote !== undefined) await app.register(sessionRoutes(remote.password, sessions));
   app.get(OPENAPI_PATH, { schema: { hide: true } }, openApi);

@@ -183,6 +183,10 @@ export const OfferSchema = z
     sha1: Sha1Schema,
     name: z.string(),
     size: bytes,
+    files: z.int().optional().meta({ description: 'Number of files in a folder, as the sender claims' }),
+    isCorrection: z.boolean().optional().meta({
+      description: 'Whether it may replace files that this sender has delivered before. Missing up to release 0.5.0',
+    }),
     from: z.string().meta({ description: 'Name of the offering machine, as it claims' }),
     host: z.string().meta({ description: 'Address of the offering machine' }),
     isPrivate: z.literal(true).optional().meta({ description: 'It is sent privately, with `send`' }),
@@ -192,7 +196,7 @@ export const OfferSchema = z
     }),
     isUpdate: z.literal(true).optional().meta({ description: 'Like `isMirror`, for a public content' }),
     keepsEdits: z.literal(true).optional().meta({
-      description: 'It corrects an earlier delivery, and leaves edits in the files that the sender has not changed',
+      description: 'A correction leaves edits in the files that the sender has not changed',
     }),
     isFollowed: z.literal(true).optional().meta({
       description: 'Accepting it follows its publisher, so it keeps changing. `sha1` then only identifies the offer',

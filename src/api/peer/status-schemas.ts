@@ -15,6 +15,31 @@ export const MIN_RATE = 1024;
 const newRate = z.number().min(MIN_RATE).nullable().optional();
 export const RatesChangeSchema = z.strictObject({ upload: newRate, download: newRate });
 
+const fingerprint = z.string().regex(/^[0-9a-f]{8}$/);
+const overruledBy = z.string().nullable().meta({
+  description: 'The option or variable that overrules what is saved; null if the setting can be changed',
+});
+const SettingsSchema = z.object({
+  hostName: z.string().meta({ description: 'The name of the machine, unless the user has chosen one' }),
+  fingerprint: fingerprint.nullable().meta({ description: 'Of the key for sending; null without one' }),
+  keyFile: z.string().meta({ description: 'Where a key is saved' }),
+  labelsOverruledBy: overruledBy,
+  keyOverruledBy: overruledBy,
+});
+export type PeerSettingsView = z.infer<typeof SettingsSchema>;
+
+/** The peer has stricter rules, and explains them. */
+const target = z.string().max(1_000);
+export const NamesChangeSchema = z.strictObject({
+  name: target.nullable().optional().meta({ description: 'null returns to the host name' }),
+  labels: z.array(target).max(1_000).optional(),
+});
+
+export const KeyChangeSchema = z.strictObject({
+  file: z.base64().max(8_192).nullable().meta({ description: 'The bytes of a key file; null removes the key' }),
+  replaces: fingerprint.nullable().meta({ description: 'The fingerprint of the present key; null if there is none' }),
+});
+
 export const PeerStatusSchema = z
   .object({
     machine: z
@@ -25,6 +50,7 @@ export const PeerStatusSchema = z
       })
       .optional()
       .meta({ description: 'How other machines address this one; missing if it receives no offers' }),
+    settings: SettingsSchema.optional().meta({ description: 'Missing if `machine` is, and up to release 0.5.0' }),
     port: z.int().meta({ description: 'TCP port on which other peers can connect' }),
     tracker: z
       .string()

@@ -2,9 +2,9 @@ import { resolve } from 'node:path';
 import type { CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
+import { fingerprintOf } from '../../peer/control/saved-settings.ts';
 import { takesPath } from '../options/home-paths.ts';
 import { peerRunningCommand } from './peer-options.ts';
-import { fingerprintOf } from './sending-key.ts';
 
 /** The options that describe a peer: the values of each flag. A key appears as its fingerprint. */
 export type PeerSettings = Readonly<Record<string, readonly string[]>>;

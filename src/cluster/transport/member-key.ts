@@ -1,7 +1,7 @@
 import { createSecretKey, hkdfSync, type KeyObject, randomBytes } from 'node:crypto';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { fileProblem } from '../../runtime/files/file-problem.ts';
-import { readUserText, type UserText } from '../../runtime/files/user-text.ts';
+import { decodeUserText, readUserText, type UserText } from '../../runtime/files/user-text.ts';
 
 /**
  * The secret that the members of one cluster share. As a KeyObject it can be passed to a worker and is not printed by
@@ -63,6 +63,17 @@ export function parseMemberKey(text: string, source = 'the key'): MemberKey {
   return createSecretKey(bytes);
 }
 
+/** Parses the bytes of a key file, in UTF-8 or UTF-16. @throws {MemberKeyError} */
+export function parseKeyFile(bytes: Buffer, source: string): MemberKey {
+  try {
+    // Releases 0.1.0 and 0.2.0 read each byte as a character, and a lone CR did not end a comment. Every file that
+    // they accept must give the same key here, or a cluster would split during an upgrade.
+    return parseMemberKey(bytes.toString('latin1'), source);
+  } catch {
+    return parseMemberKey(decodeUserText(bytes), source);
+  }
+}
+
 /**
  * Reads the key of this instance from the file, or else from the variable. Returns undefined if neither is given.
  * @throws {MemberKeyError} if the file cannot be read or the key is invalid
@@ -79,13 +90,7 @@ export function readMemberKey(
     } catch (cause) {
       throw new MemberKeyError(`cannot read the key file ${keyFile}: ${fileProblem(cause as Error)}`, { cause });
     }
-    try {
-      // Releases 0.1.0 and 0.2.0 read each byte as a character, and a lone CR did not end a comment. Every file that
-      // they accept must give the same key here, or a cluster would split during an upgrade.
-      return parseMemberKey(file.bytes.toString('latin1'), keyFile);
-    } catch {
-      return parseMemberKey(file.text, keyFile);
-    }
+    return parseKeyFile(file.bytes, keyFile);
   }
   const given = environment[variable];
   return given === undefined || given === '' ? undefined : parseMemberKey(given, variable);

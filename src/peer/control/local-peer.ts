@@ -350,7 +350,7 @@ export class LocalPeer implements PeerControl {
       memory?.request(() => memory.take(asked, () => {}).then(start)) ?? start();
     const parts = { ...this.#options, peer: this.#peer, hash: this.#hash, exclusively, scope: this.#scope };
     await this.deliveries.restore();
-    this.#service = await PeerService.open(parts, options);
+    this.#service = await PeerService.open({ ...parts, deliveries: this.deliveries }, options);
     return this.#service;
   }
 

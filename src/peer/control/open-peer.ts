@@ -16,7 +16,7 @@ import { downloadsFolder, lastingFolder, trackerMemory } from './peer-folder.ts'
 export interface OpenPeerOptions
   extends Pick<
     PeerOptions,
-    'host' | 'port' | 'transport' | 'peerTransport' | 'network' | 'localDiscovery' | 'encryption'
+    'host' | 'port' | 'transport' | 'peerTransport' | 'network' | 'localDiscovery' | 'encryption' | 'chosenName'
   > {
   /**
    * The folder for the data of all peers of a user (`--data`). Without it, the peer leaves nothing behind but its
@@ -112,6 +112,7 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
     transport,
     peerTransport,
     network: options.network,
+    chosenName: options.chosenName,
     localDiscovery,
     encryption,
     ...(uploadRate === undefined ? {} : { uploadRate }),

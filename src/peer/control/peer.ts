@@ -78,6 +78,8 @@ export class Peer {
   readonly paths: Paths;
   /** See `PeerOptions.pathKeys`. */
   readonly keys: PathKeys | undefined;
+  /** See `PeerOptions.own`. */
+  readonly own: OwnData | undefined;
   readonly #events: Emitter<PeerNotice>;
   #closed: Promise<void> | undefined;
 
@@ -123,6 +125,7 @@ export class Peer {
     this.discovery = discovery;
     this.manager = manager;
     this.keys = keys;
+    this.own = own;
     const warned: PeerSources['warned'] = ({ sha1, name }, message) =>
       this.#events.emit({ type: 'tracker warning', sha1, name, message });
     const sources = { cluster, trackers, neighbours, pathKeys: keys, warned };
@@ -134,6 +137,7 @@ export class Peer {
       transport,
       identity: dataFolder,
       machine: network.machine.hostname(),
+      chosenName: () => network.chosenName,
       scope,
     };
     this.versions = new VersionNetwork({ ...member, cluster, neighbours, directory: discovery.directory });

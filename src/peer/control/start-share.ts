@@ -1,6 +1,5 @@
 // What `share` and `send` start: the next version of a local path, and perhaps its watching or its delivery.
 
-import { hostname } from 'node:os';
 import { formatMagnet } from '../../bittorrent/magnet.ts';
 import type { Deliveries } from './deliveries/deliveries.ts';
 import { modeFrom } from './deliveries/delivery-request.ts';
@@ -27,6 +26,8 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   }
   signal.throwIfAborted();
   const known = to && deliveries.knownBefore();
+  // The user may change the key while the files are hashed.
+  const { circle } = deliveries;
   const { onProgress } = options;
   const onSecrets = to ? undefined : options.onSecrets;
   const common = { exclude, followLinks, onSecrets, signal, ...(onProgress && { onProgress }) };
@@ -40,10 +41,10 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
         trackers: trackers.length > 0 ? [trackers] : [],
         isPrivate,
         areCopies,
-        sentBy: to && hostname(),
+        sentBy: to && peer.discovery.network.name,
       }));
   const { infoHash, sha1, name = '', size = 0, tiers } = content;
-  if (to) await deliveries.deliver(content, to, mode, { confirm, keepOthers: options.keepOthers }, known);
+  if (to) await deliveries.deliver(content, to, mode, { confirm, circle, keepOthers: options.keepOthers }, known);
   return {
     sha1,
     skipped,

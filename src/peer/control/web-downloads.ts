@@ -49,7 +49,7 @@ export class WebDownloads {
       transport,
       cluster,
       neighbours,
-      machine: network.machine.hostname(),
+      machine: () => network.name,
     });
     manager.sharePort(meetings);
     network.onMoved(() => meetings.moved());

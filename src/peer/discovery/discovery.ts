@@ -25,6 +25,8 @@ export interface DiscoveryOptions {
   readonly localDiscovery?: boolean | undefined;
   /** Default: the real one. */
   readonly network?: MachineNetwork | undefined;
+  /** The name that other machines see. Default: the host name. */
+  readonly chosenName?: string | undefined;
 }
 
 /** All the ways in which one peer finds contents, peers and machines, on one `Network`. */
@@ -46,8 +48,8 @@ export class Discovery {
     transport: PeerTransport,
     onEvent: (event: DiscoveryEvent) => void,
   ) {
-    const { cluster, host, scope, localDiscovery = true } = options;
-    const network = new Network({ ...cluster, host, scope, machine: options.network, onBlocked: onEvent });
+    const { cluster, host, scope, chosenName, localDiscovery = true } = options;
+    const network = new Network({ ...cluster, host, scope, chosenName, machine: options.network, onBlocked: onEvent });
     const prefersNetwork = localDiscovery && !isLoopback(host ?? '');
     this.network = network;
     this.trackers = new TrackerClient({ scope: network.scope, machine: network.machine });

@@ -47,7 +47,8 @@ export interface OfferedContent {
   readonly name: string;
   /** Bytes. */
   readonly size: number;
-  /** See `Offer`. */
+  /** For these two, see `Offer`. */
+  readonly files?: number | undefined;
   readonly isResumed?: boolean | undefined;
   /** Adds the fields that change with the version or the targets. */
   readonly complete?: ((offer: Offer) => Offer) | undefined;
@@ -342,14 +343,27 @@ export class ContentOffers {
   #datagramOf(offered: Offered, to: readonly string[]): Offer {
     const offer = this.#offerOf(offered, to);
     const { carrier } = offered;
-    return carrier ? { ...offer, infoHash: carrier.id, name: '', size: 0, isInvitation: true } : offer;
+    return carrier
+      ? { ...offer, infoHash: carrier.id, name: '', size: 0, files: undefined, isInvitation: true }
+      : offer;
   }
 
   #offerOf({ content, run }: Offered, to: readonly string[]): Offer {
-    const { infoHash, name, size, isResumed, complete = (same) => same } = content;
-    const from = this.#options.discovery.network.machine.hostname();
+    const { infoHash, name, size, files, isResumed, complete = (same) => same } = content;
+    const from = this.#options.discovery.network.name;
     const { port } = this.#options;
-    return complete({ kind: 'offer', infoHash, name, size, to, port, from, run, ...(isResumed && { isResumed }) });
+    return complete({
+      kind: 'offer',
+      infoHash,
+      name,
+      size,
+      files,
+      to,
+      port,
+      from,
+      run,
+      ...(isResumed && { isResumed }),
+    });
   }
 }
 

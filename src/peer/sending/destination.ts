@@ -84,6 +84,21 @@ export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promis
   return { action: 'add', obsolete };
 }
 
+/**
+ * Returns whether `destinationOf` may let an offer replace files of an earlier delivery. It reads no file, so it can
+ * answer while the user is asked. It looks in every folder, because the user may yet choose one.
+ */
+export function isCorrection(peer: SendingPeer, offered: Arrival): boolean {
+  const arrival = { ...offered, isInReach: () => true };
+  const { mode, wanted, options } = arrival;
+  const sha1 = formatInfoHash(wanted.infoHash);
+  const own = peer.contents.all.filter((each) => isEarlierDelivery(peer, arrival, each));
+  const older = own.filter((each) => each.sha1 !== sha1 && isBefore(each, options.version!));
+  // These modes undo edits even if the version is the same.
+  const replaceable = isExact(mode) || mode === 'follow' ? own : older;
+  return toContinue(replaceable, undefined, arrival) !== undefined;
+}
+
 /** Returns whether the sender has proven that it is the publisher of a download that the offer can mean. */
 export function isSenders({ options, isInReach, isOriginOf }: Arrival, content: PeerContent): boolean {
   if (!options.version || publisherOf(content) !== options.version.key) return false;

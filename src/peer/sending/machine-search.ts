@@ -130,7 +130,7 @@ export class MachineSearch {
     const { network } = this.#options.discovery;
     if (network.isForThisMachine || isAll(target)) return false;
     if (isAddress(target)) return network.isOwnAddress(target);
-    return answersTo({ name: network.machine.hostname(), labels: ['localhost'] }, sentAs(target));
+    return answersTo({ name: network.name, labels: ['localhost'] }, sentAs(target));
   }
 
   /** Begins a new search, for which earlier answers do not count. @param addresses as for `tick` */

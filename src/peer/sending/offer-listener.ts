@@ -34,7 +34,7 @@ const GREETED_MS = 900;
 const NO_CHALLENGE = new Uint8Array(TOKEN_BYTES);
 const NO_REPLY = { kind: 'none', atMs: Number.NEGATIVE_INFINITY } as const;
 
-/** The machine that receives offers. */
+/** The machine that receives offers. Its name and its folder make its identity. */
 export interface OwnMachine extends Named {
   /** Distinguishes several peers of one machine: the data folder. */
   readonly folder: string;
@@ -46,6 +46,8 @@ export interface OfferListenerOptions {
   readonly discovery: Pick<Discovery, 'network' | 'meetings'>;
   readonly key: MemberKey | null;
   readonly machine: OwnMachine;
+  /** Returns the name and the labels that it answers to now. Default: those of `machine`. */
+  readonly named?: (() => Named) | undefined;
   /** This peer's port for other peers. */
   readonly port: number;
   /** @param isDirect true if it was sent to this machine alone */
@@ -54,9 +56,9 @@ export interface OfferListenerOptions {
 
 export class OfferListener {
   /** See `Report`. */
-  readonly #identity: Pick<Hello, 'machine' | 'instance' | 'name'>;
+  readonly #identity: Pick<Hello, 'machine' | 'instance'>;
   /** The other fields of a hello that never change. */
-  readonly #about: Omit<Hello, 'kind' | 'run' | 'addresses' | 'machine' | 'instance' | 'name'>;
+  readonly #about: Omit<Hello, 'kind' | 'run' | 'addresses' | 'machine' | 'instance' | 'name' | 'labels'>;
   readonly #options: OfferListenerOptions;
   readonly #network: Network;
   readonly #seal: OfferSeal;
@@ -76,11 +78,10 @@ export class OfferListener {
     this.#network = options.discovery.network;
     const { name, folder } = options.machine;
     const machine = createHash('sha256').update(`${name}\n${folder}`).digest().subarray(0, TOKEN_BYTES);
-    this.#identity = { machine, instance: options.scope.random.bytes(TOKEN_BYTES), name };
+    this.#identity = { machine, instance: options.scope.random.bytes(TOKEN_BYTES) };
     const { key, port } = options;
     const [member] = options.discovery.meetings.flatMap((meeting) => meeting.member ?? []);
     this.#about = {
-      labels: options.machine.labels,
       version: programVersion(),
       hasKey: key !== null,
       keyMark: key === null ? undefined : keyMarkOf(key, this.#identity.instance),
@@ -88,6 +89,10 @@ export class OfferListener {
       port,
     };
     this.#seal = new OfferSeal(key);
+  }
+
+  get named(): Named {
+    return this.#options.named?.() ?? this.#options.machine;
   }
 
   async listen(): Promise<void> {
@@ -109,7 +114,7 @@ export class OfferListener {
   /** @param names the targets of the offer that include this machine */
   reportOf({ infoHash, run }: Offer, names: readonly string[], progress: ReportedProgress): Report {
     const [calledAs, ...alsoCalled] = names;
-    const about = { ...this.#identity, port: this.#options.port, calledAs, alsoCalled };
+    const about = { ...this.#identity, name: this.named.name, port: this.#options.port, calledAs, alsoCalled };
     return { kind: 'report', infoHash, run, challenge: NO_CHALLENGE, ...about, ...progress };
   }
 
@@ -158,7 +163,8 @@ export class OfferListener {
     this.#replies.set(formatEndpoint(seeker), { kind: 'hello', atMs: scope.clock.now() });
     this.#greetedAtMs.set(runOf(call), scope.clock.now());
     const { addresses } = this.#network.interfaces;
-    const hello: Hello = { kind: 'hello', run: call.run, addresses, ...this.#identity, ...this.#about };
+    const { name, labels } = this.named;
+    const hello: Hello = { kind: 'hello', run: call.run, name, labels, addresses, ...this.#identity, ...this.#about };
     // The sealed one shows a seeker with the same key that it is the same.
     if (key !== null) this.#mailbox?.send(this.#seal.seal(hello), seeker);
     this.#mailbox?.send(this.#plain.seal(hello), seeker);

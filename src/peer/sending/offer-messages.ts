@@ -77,6 +77,8 @@ const MESSAGES = {
      * With `update` and a flag, 0.5.0 would ignore the flag and reset the edits.
      */
     correction: field.optional(field.bytes(VERSION_BYTES, 'x')),
+    /** The number of files in a folder. It is only shown. Releases up to 0.5.0 neither send nor read it. */
+    files: field.optional(field.integer('d')),
   },
   /**
    * A machine tells the sender of an offer how far it is. Release 0.2.0 sends none of the optional fields but `reason`.

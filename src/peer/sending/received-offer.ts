@@ -10,7 +10,7 @@ import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { receive, recognize, type StartedArrival } from './arrival.ts';
 import { type DeliveryMode, modeOf } from './delivery-mode.ts';
-import { destinationOf } from './destination.ts';
+import { destinationOf, isCorrection } from './destination.ts';
 import { firstSha1, followedBy, followerProgress, isLater, keyOf, yieldToFollower } from './followed-offer.ts';
 import { OfferError } from './offer-error.ts';
 import type { OfferListener } from './offer-listener.ts';
@@ -30,6 +30,8 @@ import type { SendingPeer } from './sending-peer.ts';
 const ID_BYTES = 8;
 /** Targets of one offer that include this machine. */
 const MAX_NAMES = 32;
+/** The pages ask ten times per second whether an offer is a correction, which takes signatures to tell. */
+const FRESH_MS = 500;
 /** An undecided offer that was not repeated for this long is gone. */
 export const EXPIRED_MS = 10_000;
 
@@ -48,6 +50,10 @@ export interface UndecidedOffer {
   readonly name: string;
   /** Bytes. */
   readonly size: number;
+  /** The number of files in a folder, as the sender claims. */
+  readonly files?: number;
+  /** Whether accepting it may replace files that this sender has delivered here before. */
+  readonly isCorrection?: boolean;
   /** Name of the offering machine, as it claims. */
   readonly from: string;
   readonly host: string;
@@ -59,7 +65,7 @@ export interface UndecidedOffer {
   readonly isMirror?: true;
   /** The same for a public content. */
   readonly isUpdate?: true;
-  /** True if it corrects an earlier delivery, and leaves edits in the files that the sender has not changed. */
+  /** True if a correction leaves edits in the files that the sender has not changed. */
   readonly keepsEdits?: true;
   /** True if accepting it follows its publisher. `sha1` then only identifies the offer. */
   readonly isFollowed?: true;
@@ -121,6 +127,7 @@ export class ReceivedOffer {
   #acceptedRoute: OfferRoute | undefined;
   /** True if an update was under way in this run. What an earlier run has replaced is no news. */
   #hasUpdated = false;
+  #lastLook = { isCorrection: false, atMs: Number.NEGATIVE_INFINITY };
   /** The content whose changes are reported. */
   #watched: { readonly content: PeerContent; readonly end: () => void } | undefined;
 
@@ -153,9 +160,10 @@ export class ReceivedOffer {
   get shown(): UndecidedOffer {
     const { id, sha1 } = this;
     const { host, isPrivate, code } = this.route;
-    const { name, size, from } = this.offer;
+    const { name, size, files, from } = this.offer;
+    const details = { ...(files !== undefined && { files }), isCorrection: this.#isCorrection };
     const sent = isPrivate && { isPrivate, ...(code && { code }) };
-    return { id, sha1, name, size, from, host, ...sent, ...SHOWN_MODES[this.mode] };
+    return { id, sha1, name, size, from, host, ...details, ...sent, ...SHOWN_MODES[this.mode] };
   }
 
   /** Takes the offer, and each repetition of it. @param names its targets that include this machine */
@@ -236,6 +244,22 @@ export class ReceivedOffer {
     const content = this.#reception.peer.contents.get(sha1);
     if (content) return content.isPrivate && !this.route.maySee(content);
     return !this.route.isPrivate && this.#reception.isOfferedPrivately(sha1);
+  }
+
+  get #isCorrection(): boolean {
+    const atMs = this.#scope.clock.now();
+    if (atMs - this.#lastLook.atMs >= FRESH_MS) this.#lastLook = { isCorrection: this.#findsEarlier(), atMs };
+    return this.#lastLook.isCorrection;
+  }
+
+  #findsEarlier(): boolean {
+    try {
+      return isCorrection(this.#reception.peer, this.route.arrivalOf(this.offer));
+    } catch (error) {
+      // Accepting it fails with this error, and so replaces nothing.
+      if (codeOf(error) === 'NOT_AS_OFFERED') return false;
+      throw error;
+    }
   }
 
   #entryIdOf(content: PeerContent): string | undefined {

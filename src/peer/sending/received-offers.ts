@@ -11,7 +11,7 @@ import { DatagramRoute, type DatagramRouteOptions } from './datagram-route.ts';
 import type { DeliveryMode } from './delivery-mode.ts';
 import { keyOf } from './followed-offer.ts';
 import { OfferError } from './offer-error.ts';
-import { OfferListener, type OwnMachine } from './offer-listener.ts';
+import { OfferListener, type OfferListenerOptions } from './offer-listener.ts';
 import type { Offer } from './offer-messages.ts';
 import type { OfferRoute } from './offer-route.ts';
 import { PrivateReceiver } from './private/private-receiver.ts';
@@ -38,7 +38,7 @@ export const MAX_OFFERS = 1_000;
 const NAMESAKE_MS = 3_600_000;
 
 const NOT_IN_BULK: Partial<Record<DeliveryMode, string>> = {
-  mirror: 'it is a mirror, which may delete files',
+  mirror: 'it is an update, which may delete files',
   update: 'it is an update, which may delete files',
   follow: 'it will keep changing',
 };
@@ -47,9 +47,8 @@ export type { UndecidedOffer };
 
 export interface ReceivedOffersOptions
   extends ReceivingOptions,
-    Pick<DatagramRouteOptions, 'downloads' | 'exclusively'> {
-  readonly machine: OwnMachine;
-}
+    Pick<DatagramRouteOptions, 'downloads' | 'exclusively'>,
+    Pick<OfferListenerOptions, 'machine' | 'named'> {}
 
 /**
  * Receives the offers of other machines. Offers sealed with the key are accepted immediately, others wait for the user.
@@ -187,7 +186,7 @@ export class ReceivedOffers {
 
   /** Returns the targets that include this machine. A sender names an address only to the machine that has it. */
   #namesIn({ to }: Offer, isDirect: boolean): string[] {
-    return to.filter((target) => answersTo(this.#options.machine, target) || (isDirect && isAddress(target)));
+    return to.filter((target) => answersTo(this.#listener.named, target) || (isDirect && isAddress(target)));
   }
 
   /** @param variant tells offers of one run apart @returns undefined if there is no room for a new one */

@@ -66,6 +66,7 @@ type Search = Pick<MachineSearch, 'table' | 'isComplete' | 'slownessMs' | 'isOwn
 
 interface Line extends Likeness {
   readonly id: string;
+  name: string;
   host: string;
   targets: readonly string[];
   outcome?: FinalOutcome | undefined;
@@ -275,8 +276,10 @@ export class Recipients {
     const own = this.#lines.get(id);
     if (own) {
       const added = targets.filter((target) => !own.targets.includes(target));
+      const isRenamed = own.name !== name;
       own.targets = [...own.targets, ...added];
-      if (added.length > 0) this.changes.emit(false);
+      own.name = name;
+      if (added.length > 0 || isRenamed) this.changes.emit(false);
       return own;
     }
     const likeness = { machine, name, host, addresses: present.contact?.hello.addresses };

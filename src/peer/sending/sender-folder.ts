@@ -3,7 +3,7 @@
 import { familyOf } from '../../net/address.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 
-const MAX_SENDER_CHARACTERS = 50;
+export const MAX_SENDER_CHARACTERS = 50;
 
 export interface Sender {
   /** Its name, as it claims. */

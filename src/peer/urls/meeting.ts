@@ -20,7 +20,7 @@ const SEARCHES = { firstMs: 1_000, longestMs: 60_000 };
 
 export interface MeetingHost extends SwarmHost, MemberSources {
   /** The name that other machines show for this one. */
-  readonly machine: string;
+  readonly machine: () => string;
 }
 
 /** The download that a member speaks for. */
@@ -49,7 +49,7 @@ export class UrlMeeting {
     this.#host = host;
     this.#scope = scope;
     const id = scope.random.bytes(ID_BYTES).toString('hex');
-    const own = { id, name: host.machine, beat: 0 };
+    const own = { id, name: host.machine(), beat: 0 };
     this.#seeker = 'election' in role ? role : undefined;
     this.#own = 'election' in role ? { ...own, phase: 'waiting', bytes: role.bytes() } : { ...own, ...statusOf(role) };
     this.#searchAtMs = scope.clock.now() + this.#searchDelay.next();

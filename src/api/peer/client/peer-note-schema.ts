@@ -11,7 +11,7 @@ export const PeerNoteSchema = z.object({
   /** `PeerApi.run`. Clients never send it, so a server that says the same is this peer, and not whatever has its port now. */
   run: z.string(),
   token: z.string().optional(),
-  /** The options that it was started with, by their flags. */
+  /** The options that it was started with, by their flags. The labels and the key are the present ones. */
   settings: z.record(z.string(), z.string()),
   /** Such as `0.6.0`. Missing up to release 0.5.0. */
   release: z.string().optional(),

@@ -2,8 +2,8 @@ import { hostname } from 'node:os';
 import { pagesAddress } from '../../../api/access/local-token.ts';
 import { findPeer, type RunningPeer } from '../../../api/peer/client/find-peer.ts';
 import type { PeerNote } from '../../../api/peer/client/peer-note.ts';
+import { shortFingerprint } from '../../../peer/control/saved-settings.ts';
 import { KEY_FLAG } from '../peer-settings.ts';
-import { shortFingerprint } from '../sending-key.ts';
 
 /** What commands say about the user's running peer. */
 export interface PeerDescription {

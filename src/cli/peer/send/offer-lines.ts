@@ -5,23 +5,28 @@ import type { UndecidedOffer } from '../../../peer/control/service/peer-service.
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { formatBytes } from '../../terminal/table.ts';
 
-const MIRROR_WARNING = 'It is a mirror: files that it replaces or deletes in an earlier delivery are not kept.';
 export const FOLLOW_WARNING =
   'It will keep changing: your peer downloads each new version from this sender, until you remove it.';
 
 const UPDATE_WARNING =
   "It replaces this sender's earlier delivery. Replaced files are not kept; your edits get another name.";
 const KEEP_EDITS_NOTE =
-  'It corrects any earlier delivery. Your edits stay, and get another name only if the sender changed that file.';
+  'It corrects an earlier delivery. Your edits stay, and get another name only if the sender changed that file.';
 
-type Effects = { readonly [Name in 'isMirror' | 'isUpdate' | 'keepsEdits' | 'isFollowed']?: boolean | undefined };
+const CORRECTION_NOTE = 'It corrects an earlier delivery. Replaced files are kept, and your edits get another name.';
+
+type Effects = {
+  readonly [Name in 'isCorrection' | 'isMirror' | 'isUpdate' | 'keepsEdits' | 'isFollowed']?: boolean | undefined;
+};
 
 /** Says what accepting an offer does besides adding files. */
-export function effectsOf({ isMirror, isUpdate, keepsEdits, isFollowed }: Effects): string[] {
-  if (isFollowed) return [FOLLOW_WARNING];
-  if (isMirror) return [MIRROR_WARNING];
-  if (isUpdate) return [UPDATE_WARNING];
-  return keepsEdits ? [KEEP_EDITS_NOTE] : [];
+export function effectsOf({ isCorrection, isMirror, isUpdate, keepsEdits, isFollowed }: Effects): string[] {
+  if (isFollowed) return isCorrection ? [FOLLOW_WARNING, UPDATE_WARNING] : [FOLLOW_WARNING];
+  // A running peer of release 0.5.0 does not tell, so any of its offers may be one.
+  if (isCorrection === false) return [];
+  if (keepsEdits) return [KEEP_EDITS_NOTE];
+  if (isMirror || isUpdate) return [UPDATE_WARNING];
+  return isCorrection ? [CORRECTION_NOTE] : [];
 }
 
 export function codeText(code: string | undefined): string {
@@ -30,8 +35,9 @@ export function codeText(code: string | undefined): string {
 
 /** For the recipient. @param url of the peer's pages */
 export function offerLine(offer: UndecidedOffer, url: string): string {
-  const { name, size, from, host, code } = offer;
-  const offers = `${shownName(from)} (${host}) offers ${shownName(name)} (${formatBytes(size)}).`;
+  const { name, size, files, from, host, code } = offer;
+  const count = files === undefined ? '' : `${files.toLocaleString('en')} ${files === 1 ? 'file' : 'files'}, `;
+  const offers = `${shownName(from)} (${host}) offers ${shownName(name)} (${count}${formatBytes(size)}).`;
   return [
     `${codeText(code)}: ${offers}`,
     ...(code === undefined ? [] : ['The sender must show the same code.']),

@@ -2,6 +2,7 @@
 
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
+import { savedKeyFile, saveKey } from '../../../peer/control/saved-settings.ts';
 import { CommandError } from '../../command-error.ts';
 import { isTyped } from '../../options/configuration.ts';
 import { printLine } from '../../terminal/output.ts';
@@ -10,7 +11,6 @@ import { backgroundPeer } from '../running/background-peer.ts';
 import { keepOptions, readKeptOptions } from '../running/kept-options.ts';
 import { stopCall } from '../running/peer-data.ts';
 import { describePeer, describeRunningPeer, identityLines, peerLines } from '../running/peer-description.ts';
-import { savedKeyFile, saveKey } from '../sending-key.ts';
 import { TransferView } from '../view/transfer-view.ts';
 
 /** How long a peer that has the folder may take to tell its process. It may have to load its routes first. */

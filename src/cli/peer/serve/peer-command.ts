@@ -1,10 +1,10 @@
 import { homedir, hostname } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { newToken, publishToken } from '../../../api/access/local-token.ts';
-import { leaveNote, type PeerNote } from '../../../api/peer/client/peer-note.ts';
+import { leaveNote } from '../../../api/peer/client/peer-note.ts';
 import { type PeerApi, startPeerApi } from '../../../api/peer/peer-server.ts';
 import type { RemoteOptions } from '../../../api/peer/remote/remote-listener.ts';
-import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
+import { KEY_VARIABLE, type MemberKey } from '../../../cluster/transport/member-key.ts';
 import { authority } from '../../../net/address.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import { openPeer } from '../../../peer/control/open-peer.ts';
@@ -23,10 +23,10 @@ import { openLog } from '../../terminal/log.ts';
 import { printJson, printLine } from '../../terminal/output.ts';
 import { returnFreedMemory } from '../freed-memory.ts';
 import { DEFAULT_API_PORT, LINK_PORT, peerOptionsOf, peerRunningCommand } from '../peer-options.ts';
-import { notedSettings, peerSettings } from '../peer-settings.ts';
+import { notedSettings, type PeerSettings, peerSettings } from '../peer-settings.ts';
 import { describePeer, identityLines } from '../running/peer-description.ts';
 import { secretPaths } from '../secret-paths.ts';
-import { keyHints, sendingKey, withoutKeyOption } from '../sending-key.ts';
+import { keyHints, keyOverruledBy, sendingKey, withoutKeyOption } from '../sending-key.ts';
 import { renamedLines, warningOf } from '../view/peer-warning.ts';
 import { defaultDownloadFolders } from './download-folders.ts';
 import { PeerNews } from './peer-news.ts';
@@ -39,7 +39,7 @@ function declare() {
     .description('Share and download files in the browser or through an API; everything resumes after a restart')
     .option(
       '--background',
-      'Start the peer and return; its options are kept for later starts in the background. Counts only on the command line',
+      'Start the peer and return; its options are kept for later starts in the background. Works only on the command line',
     )
     .option('--fresh', 'With --background: forget the options that were kept')
     .option(
@@ -70,7 +70,7 @@ function declare() {
     )
     .option(
       '--label <name>',
-      'Name of a group of machines that this one belongs to, such as a room, for `send` and `share --to`; may be repeated',
+      'Name of a group of machines that this one belongs to, such as a room, for `send` and `share --to`; may be repeated. It overrules the labels that were set on the pages',
       machineNames,
     )
     .option(
@@ -122,8 +122,8 @@ export function peerCommand() {
       const remote = await remotePages?.();
       // Other machines and their firewalls know only the usual port.
       const takesAnyPort = command.getOptionValueSource('apiPort') === 'default' && remote === undefined;
-      const settings = notedSettings(peerSettings(command, key, 'all'));
-      await serve(peer, options, { otherFolders, remote, takesAnyPort, settings, logger, signalled });
+      const settingsWith = (key: MemberKey | null) => peerSettings(command, key, 'all');
+      await serve(peer, options, { otherFolders, remote, takesAnyPort, settingsWith, logger, signalled });
     } finally {
       await peer.close();
     }
@@ -136,14 +136,14 @@ interface Serving {
   readonly remote: RemoteOptions | undefined;
   /** Whether the pages move to a free port if theirs is taken, for example by the peer of another user. */
   readonly takesAnyPort: boolean;
-  readonly settings: PeerNote['settings'];
+  readonly settingsWith: (key: MemberKey | null) => PeerSettings;
   readonly logger: Logger;
   readonly signalled: Promise<undefined>;
 }
 
 /** Serves the pages and the API until the signal arrives, or the user stops the peer there. */
 async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving): Promise<void> {
-  const { otherFolders, remote, takesAnyPort, settings, logger, signalled } = serving;
+  const { otherFolders, remote, takesAnyPort, settingsWith, logger, signalled } = serving;
   const { apiPort, shareFolder, allowHost: allowHosts, label: labels = [], json = false } = options;
   const data = lastingFolder(options.data);
   const news = new PeerNews(json);
@@ -159,14 +159,14 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
     warnOfRenamed(peer, event.content.sha1, logger, json);
     news.hasArrived(event.content);
   });
-  const machine = { name: hostname(), labels };
   const service = await peer.serve({
     otherFolders,
     uploadFolder: resolve(options.uploadFolder ?? join(data, 'uploads')),
     shareFolder: shareFolder === undefined ? undefined : resolve(shareFolder),
     homeFolder: homedir(),
     surroundings: { host: options.host, interfaces: options.interface, localDiscovery: options.localDiscovery },
-    machine,
+    machine: { name: hostname(), labels },
+    keyOverruledBy: keyOverruledBy(options),
     onOffer: (offer) => news.offerWaits(offer),
   });
   const { downloads, uploads } = service.status;
@@ -187,13 +187,23 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
   const report = await serviceReporter(logger);
   let withdrawNote: (() => Promise<void>) | undefined;
   try {
-    const note = { port: api.port, peerPort: peer.port, run: api.run, token, settings, machine };
-    withdrawNote = await leaveNote(data, note).catch((error: Error) => {
-      // On a full disk, the user needs the pages to remove contents.
-      logger.warn(`\`swarmkeeper list\` and other commands will not find this peer: ${error.message}`);
-      return undefined;
-    });
-    const description = describePeer({ ...note, version: 1, pid: process.pid });
+    const note = () => {
+      const { named, key } = service.settings;
+      const noted = notedSettings({ ...settingsWith(key), '--label': named.labels });
+      return { port: api.port, peerPort: peer.port, run: api.run, token, settings: noted, machine: named };
+    };
+    const updateNote = async () => {
+      try {
+        withdrawNote = await leaveNote(data, note());
+      } catch (error) {
+        // On a full disk, the user needs the pages to remove contents.
+        logger.warn(`\`swarmkeeper list\` and other commands will not find this peer: ${(error as Error).message}`);
+        // A command that read the old note could send without the key that it asks for.
+        await withdrawNote?.();
+      }
+    };
+    await service.settings.follow(updateNote);
+    const description = describePeer({ ...note(), version: 1, pid: process.pid });
     const { url } = description;
     const remoteUrls = api.remoteHosts.map((host) => `https://${authority(host, api.port)}/`);
     const fingerprint = remote?.certificate.fingerprint ?? null;

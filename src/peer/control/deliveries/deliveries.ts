@@ -3,6 +3,7 @@
 
 import { INFO_HASH_DIGITS } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { Emitter } from '../../../runtime/emitter.ts';
 import { KeyedQueue } from '../../../runtime/queue.ts';
 import type { Scope } from '../../../runtime/scope.ts';
@@ -41,6 +42,11 @@ export interface DeliveriesOptions extends Pick<ContentOffersOptions, 'key'> {
   readonly userFolder?: string | undefined;
 }
 
+interface DeliverChoices extends Command, Pick<SendOptions, 'keepOthers'> {
+  /** `Deliveries.circle` at the time of the user's command. */
+  readonly circle?: string;
+}
+
 /** The deliveries of a peer, at most one for each content. The sockets open with the first, which most peers never have. */
 export class Deliveries {
   /** Emits when the table of machines, the `status` of a delivery or any followers have changed. */
@@ -55,6 +61,9 @@ export class Deliveries {
   readonly #followed = new Set<string>();
   /** The commands for each id, in their order. */
   readonly #commands = new KeyedQueue<string>();
+  #key: MemberKey | null;
+  /** Commands wait for it. It never rejects. */
+  #keyChange: Promise<unknown> | undefined;
   #offers: Promise<ContentOffers> | undefined;
   #jobs: Jobs<DeliveryRecord> | undefined;
   #lastCommand: { readonly known: readonly SeenMachine[]; readonly atMs: number } | undefined;
@@ -63,6 +72,7 @@ export class Deliveries {
     this.#peer = peer;
     this.#scope = peer.scope.child();
     this.#options = options;
+    this.#key = options.key;
     this.#wakeup = new Wakeup(this.#scope, () => this.changes.emit());
     this.#scope.defer(peer.versions.onMachines(() => this.changes.hasListeners && this.#wakeup.news()));
   }
@@ -74,6 +84,22 @@ export class Deliveries {
       if (record.format > RECORD_FORMAT) this.#scope.logger.warn(`the delivery of ${id} needs a later release`);
       else await this.#enqueue(id, async () => this.#loops.has(id) || (await this.#start(record)));
     }
+  }
+
+  /** See `DeliveryRecord`. */
+  get circle(): string {
+    return circleOf(this.#peer.discovery.network.settings.group, this.#key);
+  }
+
+  /**
+   * Does what a restart with another key would: all runs and passes end, and only the deliveries that were made with
+   * this key resume. Calls must not overlap.
+   */
+  async useKey(key: MemberKey | null): Promise<void> {
+    const earlierCommands = this.#commands.drained();
+    const change = this.#scope.run(() => earlierCommands.then(() => this.#restartWith(key)));
+    this.#keyChange = Promise.allSettled([change]);
+    await change;
   }
 
   /** Looks for machines while a content is still being hashed, so that its delivery can end sooner. */
@@ -103,7 +129,7 @@ export class Deliveries {
     content: PeerContent,
     to: readonly string[],
     mode: DeliveryMode,
-    { keepOthers, ...command }: Command & Pick<SendOptions, 'keepOthers'> = {},
+    { keepOthers, circle = this.circle, ...command }: DeliverChoices = {},
     known = this.knownBefore(),
   ): Promise<void> {
     const isFollowed = mode === 'follow';
@@ -118,7 +144,7 @@ export class Deliveries {
       path: isFollowed ? content.sharedPath : undefined,
       to: [...to],
       mode,
-      circle: this.#circle,
+      circle,
       confirms: command.confirm !== undefined,
       until: hasTerm ? Math.round(this.#scope.clock.unixMs()) + LIFETIME_MS : null,
       machines: [],
@@ -207,7 +233,7 @@ export class Deliveries {
 
   /** See `PeerControl.machines`. */
   async machines(): Promise<NearbyMachine[]> {
-    const machines = await (await this.#opened()).machines();
+    const machines = await this.#answering();
     this.#lastCommand = undefined;
     return machines.map(asNearby).sort((a, b) => compareNames(a.name, b.name) || compareNames(a.host, b.host));
   }
@@ -223,11 +249,18 @@ export class Deliveries {
 
   get #seen(): SeenMachines | undefined {
     const { userFolder } = this.#options;
-    return userFolder ? new SeenMachines(seenFileIn(userFolder), this.#circle, this.#scope) : undefined;
+    return userFolder ? new SeenMachines(seenFileIn(userFolder), this.circle, this.#scope) : undefined;
   }
 
-  get #circle(): string {
-    return circleOf(this.#peer.discovery.network.settings.group, this.#options.key);
+  /** A change of the key ends the search, so it begins again. */
+  async #answering(): Promise<KnownMachine[]> {
+    const key = this.#key;
+    try {
+      return await (await this.#opened()).machines();
+    } catch (error) {
+      if (key === this.#key) throw error;
+      return await this.#answering();
+    }
   }
 
   /** It needs no sync, because the delivery's record is saved in the same row next. */
@@ -248,7 +281,25 @@ export class Deliveries {
   }
 
   async #enqueue(id: string, command: () => Promise<unknown>): Promise<void> {
-    await this.#scope.run(() => this.#commands.run(id, command));
+    const keyChange = this.#keyChange;
+    await this.#scope.run(() => this.#commands.run(id, () => (keyChange ? keyChange.then(command) : command())));
+  }
+
+  async #restartWith(key: MemberKey | null): Promise<void> {
+    const { contents, manager } = this.#peer;
+    const loops = [...this.#loops.values()];
+    // No loop of the old key may ever get the sockets of the new one.
+    await Promise.all(loops.map((loop) => loop.close()));
+    for (const content of contents.all) manager.sentKeys.close(content);
+    const opening = this.#offers;
+    this.#key = key;
+    this.#offers = undefined;
+    this.#lastCommand = undefined;
+    // Whoever has opened the sockets reports a failure to do so.
+    const offers = await opening?.catch(() => undefined);
+    await offers?.close();
+    for (const { record } of loops) await this.#start(record);
+    this.#wakeup.news();
   }
 
   /** The record is durable before anything is offered, so that no restart brings back the targets of the earlier one. */
@@ -263,8 +314,8 @@ export class Deliveries {
     const parts = {
       scope: this.#scope,
       peer: this.#peer,
-      key: this.#options.key,
-      circle: this.#circle,
+      key: this.#key,
+      circle: this.circle,
       jobs: this.#jobs,
       offers: () => this.#opened(),
       seen: () => this.#seen?.readAll() ?? [],
@@ -322,12 +373,12 @@ export class Deliveries {
 
   async #open(): Promise<ContentOffers> {
     const { ContentOffers } = await import('../../sending/content-offers.ts');
-    const { key, userFolder } = this.#options;
+    const { userFolder } = this.#options;
     const peer = this.#peer;
     const offers = await ContentOffers.open({
       scope: this.#scope,
       discovery: peer.discovery,
-      key,
+      key: this.#key,
       port: peer.port,
       seenFile: userFolder && seenFileIn(userFolder),
       tracker: () => peer.discovery.cluster.tracker?.host,

@@ -407,6 +407,6 @@ function hasChanged({ state, reasonCode = '' }: PeerContent): boolean {
 
 const ABOUT_TO_BEGIN: State = { name: 'held', problem: 'it is about to begin' };
 const SOURCE_CHANGED = 'its files have changed since; send it again';
-const OTHER_CIRCLE = 'your peer had another key or group when you sent this; start it as it was, or send again';
+const OTHER_CIRCLE = 'your peer had another key or group when you sent this; change that back, or send again';
 const NOBODY_CONFIRMS = 'its code must be confirmed, and the sender has restarted; send again';
 const NOBODY_KNOWN = 'no machine answered before the sender restarted; send again';

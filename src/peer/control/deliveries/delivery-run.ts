@@ -27,7 +27,7 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
   const { peer, key, record, content, confirm, recipients, isResumed } = options;
   const orders = ordersOf(record);
   // Receivers compare the size with the torrent, so it includes pad files.
-  const { size } = content.download!.info;
+  const { size, isFolder, files } = content.download!.info;
   const isContinued = isResumed || orders.length > 1;
   const common = { infoHash: parseInfoHash(record.id), name: content.name!, size, isResumed, isContinued };
   if (record.mode === 'follow') {
@@ -38,6 +38,7 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
   const termsFor = (target: string) => terms.find(({ targets }) => targets.has(target)) ?? terms[0];
   const offered: OfferedContent = {
     ...common,
+    files: isFolder ? files.filter(({ kind }) => kind === 'file').length : undefined,
     isIndividual: orders.length > 1 && orders.some(({ mode }) => mode !== 'plain'),
     complete: (offer) => termsFor(offer.to[0]).complete(offer),
     judge: (report) => termsFor(report.calledAs).judge(report),

@@ -4,10 +4,12 @@ import { makeFolder } from '../../../runtime/files/make-folder.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { ReceivedOffers, type ReceivedOffersOptions, type UndecidedOffer } from '../../sending/received-offers.ts';
+import type { Deliveries } from '../deliveries/deliveries.ts';
 import type { Peer } from '../peer.ts';
 import { PeerError } from '../peer-error.ts';
 import { AllowedFolders, requireAbsolute } from './allowed-folders.ts';
 import { freeBytes } from './folder-contents.ts';
+import { MachineSettings, type MachineSettingsStatus } from './machine-settings.ts';
 import { type Reach, reachOf, type Surroundings } from './reach.ts';
 import { ShareFolder } from './share-folder.ts';
 import { type Hash, Shares } from './shares.ts';
@@ -29,8 +31,10 @@ export interface ServiceOptions {
   readonly homeFolder?: string | undefined;
   /** Where the peer listens and looks for others; by default everywhere. */
   readonly surroundings?: Surroundings | undefined;
-  /** How other machines address this one. Without it, the peer receives no offers. */
+  /** The host name, and labels that overrule the saved ones. Without it, the peer receives no offers. */
   readonly machine?: { readonly name: string; readonly labels: readonly string[] } | undefined;
+  /** The option or variable that has chosen the peer's key in place of the saved one. */
+  readonly keyOverruledBy?: string | undefined;
   /** Called when an offer begins to wait for the user. */
   readonly onOffer?: ((offer: UndecidedOffer) => void) | undefined;
 }
@@ -40,7 +44,9 @@ export interface ServiceParts extends Pick<ReceivedOffersOptions, 'key' | 'downl
   readonly scope: Scope;
   readonly peer: Peer;
   readonly hash: Hash;
+  readonly deliveries: Deliveries;
   readonly dataFolder: string;
+  readonly userFolder?: string | undefined;
 }
 
 /** Bytes per second for all contents together; null for no limit. */
@@ -52,6 +58,7 @@ export interface Rates {
 /** The peer as a whole. `PeerStatusSchema` describes the fields. */
 export interface ServiceStatus {
   readonly machine?: { readonly name: string; readonly labels: string[]; readonly hasKey: boolean } | undefined;
+  readonly settings?: MachineSettingsStatus | undefined;
   readonly port: number;
   readonly tracker: string | null;
   readonly clusterNotice: string | null;
@@ -81,32 +88,39 @@ export class PeerService {
   readonly #uploads: UploadFolder;
   readonly #scope: Scope;
   readonly #surroundings: Surroundings;
-  readonly #machine: ServiceStatus['machine'];
+  readonly #settings: MachineSettings | undefined;
   #received: ReceivedOffers | undefined;
   #freeBytes: number | null = null;
 
   /** @throws {ShareFolderError}; the system's error if a folder cannot be created */
   static async open(parts: ServiceParts, options: ServiceOptions): Promise<PeerService> {
-    const { dataFolder, downloads } = parts;
-    const { machine, onOffer } = options;
-    makeFolder(downloads);
+    makeFolder(parts.downloads);
     makeFolder(options.uploadFolder);
     const service = new PeerService(parts, options);
-    if (machine === undefined) return service;
-    service.#received = await ReceivedOffers.open({
-      ...parts,
-      machine: { ...machine, folder: dataFolder },
-      onOffer,
-    }).catch(async (error) => {
+    await service.#receive(parts, options).catch(async (error) => {
       await service.close();
       throw error;
     });
     return service;
   }
 
-  private constructor({ peer, hash, downloads, key, scope }: ServiceParts, options: ServiceOptions) {
-    const { otherFolders = [], uploadFolder, shareFolder, homeFolder, machine } = options;
-    this.#machine = machine && { name: machine.name, labels: [...machine.labels], hasKey: key !== null };
+  private constructor(parts: ServiceParts, options: ServiceOptions) {
+    const { peer, hash, downloads, key, dataFolder, userFolder = dataFolder, scope } = parts;
+    const { otherFolders = [], uploadFolder, shareFolder, homeFolder, machine, keyOverruledBy } = options;
+    this.#settings =
+      machine &&
+      new MachineSettings({
+        machine,
+        key,
+        keyOverruledBy,
+        dataFolder,
+        userFolder,
+        useName: (name) => {
+          peer.discovery.network.chosenName = name;
+        },
+        useKey: (key) => this.#scope.run(() => this.#useKey({ ...parts, key }, options)),
+        isPreparingToSend: () => this.shares.all.some(({ to, state }) => to && state !== 'done' && state !== 'failed'),
+      });
     this.#peer = peer;
     this.#downloads = [downloads, ...otherFolders];
     this.#shareFolder = shareFolder === undefined ? undefined : new ShareFolder(shareFolder);
@@ -132,8 +146,9 @@ export class PeerService {
     const { cluster } = discovery;
     const tracker = cluster.tracker ? formatEndpoint(cluster.tracker) : null;
     const limit = (rate: number) => (Number.isFinite(rate) ? rate : null);
+    const settings = this.#settings;
     return {
-      ...(this.#machine && { machine: this.#machine }),
+      ...(settings && { machine: { ...settings.named, hasKey: settings.key !== null }, settings: settings.status }),
       port,
       tracker,
       clusterNotice: cluster.notice ?? null,
@@ -147,6 +162,12 @@ export class PeerService {
       uploads: this.#uploads.path,
       rates: { upload: limit(rates.upload), download: limit(rates.download) },
     };
+  }
+
+  /** @throws {PeerError} NOT_NOW if this peer receives no offers */
+  get settings(): MachineSettings {
+    if (this.#settings) return this.#settings;
+    throw new PeerError('NOT_NOW', 'this peer is part of another program, and has no name, labels or key to set');
   }
 
   /** Changes the limits with immediate effect. Omitted limits stay as they are. */
@@ -211,6 +232,28 @@ export class PeerService {
   /** Cancels shares and uploads. May be called more than once. */
   async close(): Promise<void> {
     await Promise.all([this.#received?.close(), this.#scope.close()]);
+  }
+
+  async #receive(parts: ServiceParts, { machine, onOffer }: ServiceOptions): Promise<void> {
+    if (machine === undefined) return;
+    this.#received = await ReceivedOffers.open({
+      ...parts,
+      machine: { ...machine, folder: parts.dataFolder },
+      named: () => this.settings.named,
+      onOffer,
+    });
+    if (this.#scope.isClosed) await this.#received.close();
+  }
+
+  /** The waiting offers and the open channels belong to the old key, so they end with it. */
+  async #useKey(parts: ServiceParts, options: ServiceOptions): Promise<void> {
+    const { peer, deliveries, key } = parts;
+    const received = this.#received;
+    this.#received = undefined;
+    await received?.close();
+    if (peer.own) peer.own.key = key;
+    await deliveries.useKey(key);
+    await this.#receive(parts, options);
   }
 
   /** Calls `look` again and again until the service is closed, also after a failure. */

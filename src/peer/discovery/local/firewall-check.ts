@@ -33,7 +33,7 @@ export interface FirewallCheckOptions {
   readonly isOwnAddress: (host: string) => boolean;
   readonly mdns: MdnsSocket;
   readonly own: OwnContents;
-  readonly machine: string;
+  readonly machine: () => string;
   readonly report: (blockage: Blockage) => void;
   /** Is told the other address of each connection, in either direction. */
   readonly linked: (host: string) => void;
@@ -153,7 +153,7 @@ export class FirewallCheck implements PeerTransport {
   #here(other: PeerEndpoint, { content }: OwnContent): CheckedEnd {
     const heardAtMs = this.#heardAtMs.get(formatEndpoint(other)) ?? Number.NEGATIVE_INFINITY;
     return {
-      machine: this.#options.machine,
+      machine: this.#options.machine(),
       port: content.port,
       hasUtp: this.#options.transport.admit !== undefined,
       hasHeard: this.#scope.clock.now() - heardAtMs < 2 * ROUNDS * ROUND_MS,

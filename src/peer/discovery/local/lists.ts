@@ -43,7 +43,7 @@ export interface NearbyList {
 }
 
 /** Answers other peers' questions for the list. Its port is opened only when a list needs more than one page. */
-export function serveList(network: Network, own: OwnContents, machine: string, roster: Roster): void {
+export function serveList(network: Network, own: OwnContents, roster: Roster): void {
   const { mdns, scope } = network;
   const { clock } = scope;
   // Only the local network hears it, so nobody elsewhere can have pages sent to a forged address.
@@ -65,7 +65,7 @@ export function serveList(network: Network, own: OwnContents, machine: string, r
     const theirs = familyOf(host) === 4 ? port : port6;
     const socket = page.hasMore && theirs !== undefined ? await towards(host, sockets, network) : undefined;
     if (theirs !== undefined) socket?.send(new Uint8Array(1), { host, port: theirs });
-    answer(encodeNeighbourMessage({ machine, ...page, ...(socket && { port: socket.port, token }) }));
+    answer(encodeNeighbourMessage({ machine: network.name, ...page, ...(socket && { port: socket.port, token }) }));
   };
   mdns.on(TOPIC, (heard) => heard.kind === 'question' && scope.spawn(() => answerFirstPage(heard)));
 }

@@ -36,7 +36,7 @@ interface Overheard {
 export class NameAnswers {
   readonly #mdns: MdnsSocket;
   readonly #own: OwnContents;
-  readonly #machine: string;
+  readonly #machine: () => string;
   readonly #roster: Roster;
   readonly #scope: Scope;
   readonly #allowance: Allowance;
@@ -48,7 +48,7 @@ export class NameAnswers {
   readonly #standIns = new RecentMap<string, Overheard>(MAX_REMEMBERED);
   readonly #waiting = new Map<string, Scope>();
 
-  constructor(mdns: MdnsSocket, own: OwnContents, machine: string, roster: Roster, scope: Scope) {
+  constructor(mdns: MdnsSocket, own: OwnContents, machine: () => string, roster: Roster, scope: Scope) {
     this.#scope = scope;
     this.#allowance = new Allowance(NAME_ANSWERS, scope.clock);
     this.#denials = new Allowance(DENIALS, scope.clock);
@@ -99,7 +99,8 @@ export class NameAnswers {
 
   #answer({ answer }: Heard, name: string, key: string): void {
     this.#stopWaiting(key);
-    if (this.#allowance.take()) answer(encodeNeighbourMessage({ machine: this.#machine, name, ...this.#pageOf(name) }));
+    if (this.#allowance.take())
+      answer(encodeNeighbourMessage({ machine: this.#machine(), name, ...this.#pageOf(name) }));
   }
 
   #stopWaiting(key: string): void {

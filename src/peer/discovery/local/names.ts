@@ -41,11 +41,11 @@ export interface NameSearch {
 export class Names {
   readonly #mdns: MdnsSocket;
   readonly #own: OwnContents;
-  readonly #machine: string;
+  readonly #machine: () => string;
   readonly #roster: Roster;
   readonly #scope: Scope;
 
-  constructor(mdns: MdnsSocket, own: OwnContents, machine: string, roster: Roster, scope: Scope) {
+  constructor(mdns: MdnsSocket, own: OwnContents, machine: () => string, roster: Roster, scope: Scope) {
     this.#scope = scope;
     this.#roster = roster;
     this.#mdns = mdns;
@@ -60,7 +60,7 @@ export class Names {
     const counts = (each: { readonly name: string }) =>
       match === 'start' ? comparable(each.name).startsWith(name) : comparable(each.name) === name;
     const found = new NearbyContents();
-    found.add({ machine: this.#machine, host: undefined }, [...this.#own.named(name)].filter(counts));
+    found.add({ machine: this.#machine(), host: undefined }, [...this.#own.named(name)].filter(counts));
     // A peer that had nothing is not among the holders, so it answers again once it has.
     const answered = new Set<string>();
     const holders = new Set<string>();

@@ -30,7 +30,6 @@ export class Neighbourhood {
   readonly roster: Roster;
   readonly #options: NeighbourhoodOptions;
   readonly #scope: Scope;
-  readonly #machine: string;
   readonly #own = new OwnContents();
   readonly #meetings: Meetings;
   readonly #check: FirewallCheck;
@@ -39,11 +38,10 @@ export class Neighbourhood {
   constructor(options: NeighbourhoodOptions) {
     const { network, transport, onBlockage: report } = options;
     const { mdns, isOwnAddress } = network;
-    const machine = network.machine.hostname();
+    const machine = () => network.name;
     const own = this.#own;
     const scope = network.scope.child();
     this.#scope = scope;
-    this.#machine = machine;
     this.#options = options;
     this.roster = new Roster(mdns);
     network.onMoved(() => this.roster.begin());
@@ -51,7 +49,7 @@ export class Neighbourhood {
     this.names = new Names(mdns, own, machine, this.roster, scope);
     this.#meetings = new Meetings({ mdns, own, roster: this.roster, admit: (to) => this.admit(to), scope });
     network.onMoved(() => this.#meetings.moved());
-    serveList(network, own, machine, this.roster);
+    serveList(network, own, this.roster);
     const linked = (host: string) => this.#meetings.linked(host);
     this.#check = new FirewallCheck({ transport, mdns, own, machine, report, linked, isOwnAddress, scope });
     this.#otherClients = new LocalDiscovery(network, scope, options.groups, this.roster);
@@ -83,7 +81,7 @@ export class Neighbourhood {
   /** Lists the contents of all peers in this network, including this one. @throws {TrackerError} STOPPED */
   async list(signal: AbortSignal, hasTracker?: () => boolean): Promise<NearbyList> {
     const list = await listNearby(this.#options.network, this.roster, signal, hasTracker);
-    list.found.add({ machine: this.#machine, host: undefined }, this.#own.after(''));
+    list.found.add({ machine: this.#options.network.name, host: undefined }, this.#own.after(''));
     return list;
   }
 

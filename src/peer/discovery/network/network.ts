@@ -59,6 +59,8 @@ export interface NetworkSettings extends InterfaceChoice {
   readonly group: PeerEndpoint;
   /** Default: the real one. */
   readonly machine?: MachineNetwork | undefined;
+  /** See `Network.chosenName`. */
+  readonly chosenName?: string | undefined;
   /** By default, the network has a root scope of its own. */
   readonly scope?: Scope | undefined;
 }
@@ -106,6 +108,8 @@ export class Network {
   readonly scope: Scope;
   /** Returns whether any interface of the machine has the address. */
   readonly isOwnAddress: (host: string) => boolean;
+  /** The name that the user has given this machine, in place of its host name. */
+  chosenName: string | undefined;
   readonly #sockets = new Set<Sockets<Closable>>();
   readonly #moves = new Emitter<readonly string[]>();
   #seen: Interfaces;
@@ -114,6 +118,7 @@ export class Network {
 
   constructor(settings: NetworkSettings) {
     this.settings = settings;
+    this.chosenName = settings.chosenName;
     this.machine = settings.machine ?? SYSTEM_NETWORK;
     this.scope = settings.scope?.child() ?? Scope.root();
     this.isOwnAddress = ownAddressCheck(this.machine.interfaces, this.scope.clock);
@@ -122,6 +127,11 @@ export class Network {
     watchAddresses(this.scope, addresses, (added) => this.#moved(added));
     this.scope.every(REFRESH_MS, () => this.#tick()).unref();
     this.scope.defer(() => this.#closeSockets());
+  }
+
+  /** The name that other machines see. */
+  get name(): string {
+    return this.chosenName ?? this.machine.hostname();
   }
 
   /** True if the user chose only loopback interfaces. Such a peer is there for others on the same machine. */

@@ -25,8 +25,8 @@ const BARE_KEY_BYTES = [64n, 65n, 66n];
 export interface OwnData {
   /** Of data folders, and of files with keys, tokens and passwords. They need not exist. */
   readonly paths: readonly string[];
-  /** Its key, which may have come from a file with any name. */
-  readonly key?: MemberKey | null | undefined;
+  /** Its key, which may have come from a file with any name. The user can replace it while the peer runs. */
+  key?: MemberKey | null | undefined;
 }
 
 /** All paths are absolute and without links. */

@@ -51,6 +51,8 @@ export interface VersionNetworkOptions extends Omit<SwarmHost, 'incoming' | 'adm
   readonly identity: string;
   /** The name under which publishers list this peer. Default: the host name. */
   readonly machine?: string | undefined;
+  /** Returns the name that reports carry instead, if any. It does not change the machine's ID. */
+  readonly chosenName?: (() => string | undefined) | undefined;
   /** Without it, `whole` finds nothing. */
   readonly directory?: Pick<Directory, 'seeded'> | undefined;
 }
@@ -144,15 +146,16 @@ export class VersionNetwork {
       toldRival = rival.number;
       onProblem?.(conflictOf(newest, rival));
     });
-    const { identity, machine: name = hostname() } = this.#options;
+    const { identity, chosenName, machine: hostName = hostname() } = this.#options;
     // With the key in it, publishers cannot link the ID to that for other folders.
-    const machine = hash('sha256', JSON.stringify([have.key, name, identity])).slice(0, 2 * ID_BYTES);
+    const machine = hash('sha256', JSON.stringify([have.key, hostName, identity])).slice(0, 2 * ID_BYTES);
     let reported = '';
     let isClosed = false;
     return {
       swarm,
       report: ({ number, state, problem }) => {
-        const text = JSON.stringify([number, state, problem]);
+        const name = chosenName?.() ?? hostName;
+        const text = JSON.stringify([name, number, state, problem]);
         if (isClosed || text === reported) return;
         reported = text;
         // The report of a leave takes a number in between.

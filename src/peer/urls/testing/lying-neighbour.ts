@@ -32,7 +32,12 @@ export async function lyingNeighbour(t: TestContext): Promise<LyingNeighbour> {
   const { manager, port } = peer;
   const claims = scope.child();
   t.after(() => claims.close().then(() => peer.close()));
-  const meetings = new UrlMeetings({ peerId: manager.peerId, port, transport: manager.transport, machine: 'liar' });
+  const meetings = new UrlMeetings({
+    peerId: manager.peerId,
+    port,
+    transport: manager.transport,
+    machine: () => 'liar',
+  });
   manager.sharePort(meetings);
   return {
     endpoint: { host: HOST, port },

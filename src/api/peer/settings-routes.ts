@@ -1,0 +1,50 @@
+// Routes that change the name, the labels and the key for sending. A key only ever goes in: no route returns one.
+
+import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
+import { parseKeyFile } from '../../cluster/transport/member-key.ts';
+import type { PeerService } from '../../peer/control/service/peer-service.ts';
+import { ErrorSchema } from '../schemas.ts';
+import { refuse } from './peer-errors.ts';
+import { KeyChangeSchema, NamesChangeSchema, PeerStatusSchema } from './peer-schemas.ts';
+
+const response = { 200: PeerStatusSchema, 400: ErrorSchema, 409: ErrorSchema, 422: ErrorSchema };
+
+export function settingsRoutes(service: PeerService): FastifyPluginAsyncZod {
+  const statusAfter = (change: () => Promise<void>) => Promise.try(change).then(() => service.status, refuse);
+  return async (app) => {
+    app.route({
+      method: 'PATCH',
+      url: '/api/v1/peer/machine',
+      schema: {
+        operationId: 'setNames',
+        summary: 'Save and use another name or other labels for this machine',
+        body: NamesChangeSchema,
+        response,
+      },
+      handler: ({ body }) => statusAfter(() => service.settings.setNames(body)),
+    });
+
+    app.route({
+      method: 'PUT',
+      url: '/api/v1/peer/key',
+      schema: {
+        operationId: 'setKey',
+        summary: 'Save and use a key for sending, or remove it. Deliveries that were made with another key are held',
+        body: KeyChangeSchema,
+        response,
+      },
+      handler: ({ body: { file, replaces } }) =>
+        statusAfter(() => {
+          const key = file === null ? null : parseKeyFile(Buffer.from(file, 'base64'), 'this');
+          return service.settings.setKey(key, replaces);
+        }),
+    });
+
+    app.route({
+      method: 'POST',
+      url: '/api/v1/peer/key/reload',
+      schema: { operationId: 'reloadKey', summary: 'Use the key that `swarmkeeper key` has saved', response },
+      handler: () => statusAfter(() => service.settings.loadKey()),
+    });
+  };
+}

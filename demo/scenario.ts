@@ -35,7 +35,7 @@ export async function runScenario(sandbox: Sandbox): Promise<void> {
   heading('3. Kill the master');
   const survivors = await killMaster(sandbox, founders, sha1);
   // Meanwhile, the pages replay the election.
-  await watchDownload(sandbox, downloader, sha1, 65);
+  await watchDownload(sandbox, downloader, sha1, 70);
 
   heading('4. Start a new slave with an empty folder');
   const instances = await addSlave(sandbox, survivors, sha1);

@@ -10,7 +10,7 @@ const ANNOUNCE_PAUSE_MS = 100;
 
 describe('the overview', { skip: browserMissing }, () => {
   let browser: TestBrowser;
-  /** Each test leaves all of its voters running. */
+  /** Each test but the last leaves all of its voters running. */
   let cluster: TestCluster;
   before(async () => {
     browser = await TestBrowser.start();
@@ -66,7 +66,7 @@ describe('the overview', { skip: browserMissing }, () => {
       await happened(page).getByText(lost).first().waitFor();
       await happened(page).getByText(`${next.listening.name} became the master`).first().waitFor();
       for (const step of [
-        `${master.listening.name} died`,
+        new RegExp(`${master.listening.name} (died|stopped responding)`),
         `${next.listening.name} asked for votes`,
         /took over after \d/,
       ]) {
@@ -156,6 +156,20 @@ describe('the overview', { skip: browserMissing }, () => {
       await single.restart(0);
       await status.getByText('Connected to instance-0').waitFor();
       await row(page, 'instance-0').getByText('Master').waitFor();
+    });
+  });
+
+  test('draws no master without a majority, and nothing moves without a connection', async () => {
+    const [first, second, own, learner] = cluster.instances;
+    const servers = cluster.instances.map(({ url }) => url);
+    await browser.visit(own.url, { servers, serversMayGo: true, still: false }, async (page) => {
+      await picture(page).waitFor();
+      await Promise.all([first.stop('SIGKILL'), second.stop('SIGKILL')]);
+      await picture(page).getByText('A master needs 2 of the 3 voting instances').waitFor();
+      await page.locator('.picture-master').waitFor({ state: 'detached' });
+      await Promise.all([own.stop('SIGKILL'), learner?.stop('SIGKILL')]);
+      await picture(page).getByText('Last known state').waitFor();
+      assert.equal(await page.locator(MOVING).count(), 0);
     });
   });
 });

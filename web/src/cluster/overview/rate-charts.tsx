@@ -37,7 +37,7 @@ const CHARTS: readonly Chart[] = [
     ],
   },
   {
-    title: 'Time to store a change',
+    title: 'Commit latency',
     format: formatLatency,
     lines: [
       { of: 'commitP50Ms', label: 'median', colour: 3 },
@@ -54,13 +54,13 @@ const CHARTS: readonly Chart[] = [
     ],
   },
   {
-    title: 'Memory use',
+    title: 'Memory usage',
     format: formatBytes,
     binary: true,
     lines: [{ of: 'rssBytes', label: 'resident', colour: 4, area: true }],
   },
   {
-    title: 'CPU use',
+    title: 'CPU usage',
     format: (cores) => `${Number((cores * 100).toFixed(1))}%`,
     lines: [{ of: 'cpu', label: 'of one core', colour: 1, area: true }],
   },

@@ -7,7 +7,7 @@ import { Badge, type Look } from '../../../components/badge.tsx';
 import { Card } from '../../../components/card.tsx';
 import { Icon } from '../../../components/icon.tsx';
 import { Name } from '../../../components/text.tsx';
-import { formatCompact, formatPlural } from '../../../formatting/numbers.ts';
+import { formatPlural } from '../../../formatting/numbers.ts';
 import { cluster, connection, masterSample, ownSamples, timeline } from '../../../live/cluster-live.ts';
 import { memberName } from '../member-facts.ts';
 import { lastFailover } from './failover.ts';
@@ -15,7 +15,7 @@ import { FailoverSteps } from './failover-steps.tsx';
 import { type Scene, type SceneMember, type SceneRole, sceneOf } from './scene.ts';
 
 /** The least width of a member in a row, in pixels. */
-const MEMBER_WIDTH = 160;
+const MEMBER_WIDTH = 136;
 
 const MODES: Record<Scene['mode'], Look> = {
   live: { label: 'Live', icon: 'activity', tone: 'ok' },
@@ -41,8 +41,8 @@ export function ClusterPicture() {
   return (
     <Card
       title="Cluster"
-      note={<span class="picture-description">{scene.description}</span>}
-      actions={
+      actions={<span class="picture-description">{scene.description}</span>}
+      note={
         <Badge icon={icon} tone={tone}>
           {label}
         </Badge>
@@ -65,7 +65,7 @@ function Diagram({ scene: { members, network, mode }, beat }: { scene: Scene; be
   const sample = mode === 'stale' ? undefined : masterSample.value;
   const path = requestPath((masterIndex + 0.5) / members.length, isRow);
   return (
-    <div ref={ref} class={`picture picture-${mode}`}>
+    <div ref={ref} class={`picture picture-${mode}${hearsOthers ? '' : ' picture-alone'}`}>
       <div class={isRow ? 'picture-row' : 'picture-column'} style={{ '--members': String(members.length) }}>
         <Peers hasMaster={masterIndex >= 0} replies={sample?.replies} />
         <svg class="picture-requests" viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
@@ -93,7 +93,7 @@ function Diagram({ scene: { members, network, mode }, beat }: { scene: Scene; be
 /** @param replies of the master, per second */
 function Peers({ hasMaster, replies }: { hasMaster: boolean; replies: number | undefined }) {
   const peers = ownSamples.value.at(-1)?.peers;
-  const rate = replies === undefined ? 'request rate unknown' : `${formatCompact(Math.round(replies))} requests/s`;
+  const rate = replies === undefined ? 'request rate unknown' : `${formatPlural(Math.round(replies), 'request')}/s`;
   return (
     <p class="picture-peers">
       <Icon name="peers" size={18} />

@@ -13,7 +13,7 @@ const LOOKS: Record<FailoverStage, Look> = {
   promoted: { label: 'Caught up', icon: 'check', tone: 'ok' },
 };
 
-/** Lists the steps of the last failover, at least one. They stay until the next failover. */
+/** Lists the steps of the last failover, at least one. */
 export function FailoverSteps({ steps }: { steps: readonly FailoverStep[] }) {
   return (
     <div class="failover">

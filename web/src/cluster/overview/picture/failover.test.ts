@@ -6,6 +6,7 @@ import { lastFailover, STEP_MS, stepsDue } from './failover.ts';
 const VOTE = 'b asked for votes in term 2';
 const STORIES: [what: string, events: string, steps: string[]][] = [
   ['the first election is no failover', 'vote a, master a, joined b, promoted b', []],
+  ['a late vote for the master is no failover', 'master a, voted a', []],
   ['the death of a slave is no failover', 'master a, suspected b, died b', []],
   ['a false alarm is no failover', 'master a, suspected a, election b, returned a', []],
   ['no election is invented without a majority', 'master a, died a, election b', ['a died']],

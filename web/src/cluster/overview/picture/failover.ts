@@ -36,6 +36,7 @@ const LOSSES: Partial<Record<TimelineKind, string>> = {
  */
 export function lastFailover(timeline: readonly TimelineEvent[]): FailoverStep[] {
   let master: FailoverStep['member'] | undefined;
+  let masterTerm = 0;
   /** The last failover that has led to a master, and the one that has not yet. */
   let finished: Failover | undefined;
   let open: Failover | undefined;
@@ -43,7 +44,8 @@ export function lastFailover(timeline: readonly TimelineEvent[]): FailoverStep[]
     const { kind, member, at, term, ms } = event;
     if (member === null) continue;
     const loss = member.id === master?.id ? LOSSES[kind] : undefined;
-    const isVote = kind === 'vote' || kind === 'voted';
+    // A vote that was not needed may leave after the winner is known. It begins nothing.
+    const isVote = (kind === 'vote' || kind === 'voted') && term > masterTerm;
     // Another slave may notice the loss first. The election is then the first sign of it.
     if (master && (loss || isVote || kind === 'master')) {
       open ??= { lost: { stage: 'lost', at, member: master, text: 'was the master' } };
@@ -57,6 +59,7 @@ export function lastFailover(timeline: readonly TimelineEvent[]): FailoverStep[]
       finished = open && { ...open, master: { stage: 'master', at, member, text } };
       open = undefined;
       master = member;
+      masterTerm = term;
     } else if (kind === 'returned' && member.id === master?.id && !open?.election) {
       // A false alarm.
       open = undefined;

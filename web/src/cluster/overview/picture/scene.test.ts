@@ -23,6 +23,17 @@ test('replays a failover, says so, and returns to the present', () => {
   assert.equal(rolesWith({ now: 10 + 2 * STEP_MS }), 'live: dead master slave');
 });
 
+test('a new slave that was quicker than the replay waits for its step', () => {
+  const failover = lastFailover(timelineOf('master a, died a, master b, joined c, promoted c'));
+  assert.equal(rolesWith({ failover, now: 10 + STEP_MS }), 'replay: dead master');
+  assert.equal(rolesWith({ failover, now: 10 + 2 * STEP_MS }), 'replay: dead master learner');
+  assert.equal(rolesWith({ failover, now: 10 + 3 * STEP_MS }), 'live: dead master slave');
+});
+
+test('an old failover is no longer shown', () => {
+  assert.deepEqual(sceneOf({ ...AFTER_FAILOVER, now: 3_600_000 }).steps, []);
+});
+
 test('a replay ends when the connection or the majority is lost', () => {
   assert.equal(rolesWith({ isConnected: false }), 'stale: dead master slave');
   const cluster = clusterOf([member('a', DEAD), member('b', DEAD), member('c')], { master: null, self: 'c' });
@@ -39,7 +50,7 @@ test('names the broker, lag, missing votes, and what is unknown', () => {
   ]);
   const { network, members, description } = sceneOf({ ...AFTER_FAILOVER, cluster, failover: [] });
   assert.equal(network, 'Keepalives through the JMS broker');
-  assert.equal(description, 'a is the master. It copies each change to 1 slave.');
+  assert.equal(description, 'a is the master. 1 slave keeps a copy of its data.');
   assert.deepEqual(
     members.map(({ activity, keepalive }) => `${activity}; ${keepalive}`),
     [

@@ -36,6 +36,9 @@ export interface SceneFacts {
   readonly isConnected: boolean;
 }
 
+/** After this time, only the history tells of a failover. */
+const FAILOVER_SHOWN_MS = 15 * 60_000;
+
 const NETWORKS: Readonly<Record<string, string>> = {
   multicast: 'by UDP multicast',
   unicast: 'by unicast',
@@ -47,20 +50,22 @@ export function sceneOf({ cluster, failover, now, isConnected }: SceneFacts): Sc
   const mayReplay = isConnected && healthOf(cluster).state !== 'no-quorum';
   const steps = mayReplay ? stepsDue(failover, now) : failover;
   const replayed = steps.length < failover.length ? steps.at(-1) : undefined;
-  const members = byName(cluster.members).map((member) => {
+  const joinsLater = failover.slice(steps.length).find(({ stage }) => stage === 'joined');
+  const present = cluster.members.filter(({ id }) => id !== joinsLater?.member.id);
+  const members = byName(present).map((member) => {
     const role = roleOf(member, replayed);
     const isCopying = role === 'learner' && replayed?.member.id === member.id;
     return {
       member,
       role,
-      activity: isCopying ? 'catching up' : activityOf(member, role),
+      activity: isCopying ? 'catching up' : activityOf(member, role, cluster),
       keepalive: member.id === cluster.self ? 'this instance' : keepaliveAge(member),
     };
   });
   return {
     mode: isConnected ? (replayed ? 'replay' : 'live') : 'stale',
     members,
-    steps,
+    steps: steps.some(({ at }) => now - at < FAILOVER_SHOWN_MS) ? steps : [],
     network: networkOf(cluster),
     description: describe(cluster, members),
   };
@@ -75,11 +80,12 @@ function roleOf({ id, alive, role }: Member, replayed: FailoverStep | undefined)
   return isMasterless && role !== 'learner' ? 'slave' : role;
 }
 
-function activityOf({ lag, problems }: Member, role: SceneRole): string {
+function activityOf({ lag, problems }: Member, role: SceneRole, { master }: Cluster): string {
   if (role === 'dead') return 'does not respond';
   if (problems.length > 0) return 'reports a problem';
   if (role === 'master') return 'answers the peers';
   if (role === 'candidate') return 'asks for votes';
+  if (master === null) return 'has no master';
   if (lag > 0) return `${formatPlural(lag, 'change')} behind`;
   return role === 'learner' ? 'no lag, no vote' : 'no lag';
 }
@@ -99,6 +105,7 @@ function describe(cluster: Cluster, members: readonly SceneMember[]): string {
   const master = members.find(({ role }) => role === 'master');
   if (master === undefined) return 'The slaves elect a master. Requests wait meanwhile.';
   const slaves = members.filter(({ role }) => role === 'slave').length;
-  const copies = slaves === 0 ? 'It has no slave' : `It copies each change to ${formatPlural(slaves, 'slave')}`;
+  const copies =
+    slaves === 0 ? 'It has no slave' : `${formatPlural(slaves, 'slave keeps', 'slaves keep')} a copy of its data`;
   return `${memberName(master.member)} is the master. ${copies}.`;
 }

@@ -42,11 +42,14 @@ export function clusterOf(members: Member[], told: Partial<Cluster> = {}): Clust
   };
 }
 
-/** Turns a text such as `master a, died a` into events that are a millisecond apart, newest first. */
+/**
+ * Turns a text such as `master a, died a` into events that are a millisecond apart, newest first.
+ * Events about `a` have the term 1, and all others the term 2.
+ */
 export function timelineOf(story: string): TimelineEvent[] {
   const events = story.split(', ').map((text, at) => {
     const [kind, name] = text.split(' ');
-    return { id: at + 1, at, kind: kind as TimelineKind, member: { id: name, name }, term: 2, text };
+    return { id: at + 1, at, kind: kind as TimelineKind, member: { id: name, name }, term: name === 'a' ? 1 : 2, text };
   });
   return events.toReversed();
 }

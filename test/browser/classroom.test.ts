@@ -4,6 +4,8 @@ import { test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { assertAccessibleIn, browserMissing, TestBrowser } from './browser.ts';
 import { Classroom } from './classroom.ts';
+import { assertOnScreen, tile } from './room-steps.ts';
+import { sendPath } from './send-steps.ts';
 
 const LAPTOP = { width: 1_280, height: 720 } as const;
 const VIEWS = [
@@ -33,25 +35,23 @@ test('a teacher needs only the pages for a whole lesson', { skip: browserMissing
       await click('Send to lab-a');
       await page.getByRole('button', { name: 'Send exam' }).waitFor();
       await assertAccessibleIn(page, VIEWS);
-      await click('Send exam');
+      await sendPath(page, 'exam');
       await room.accept([pupils[0]]);
-      await card('Deliveries').getByText('1 of 2 has it').waitFor();
-      await card('Deliveries').getByText('pc-02: its user has not accepted yet').waitFor();
+      await card('Room').getByText('1 of 2 has it').waitFor();
+      await tile(page, 'pc-02', /Asked\d{4} \d{4}/).waitFor();
+      await tile(page, 'pc-03', 'Not included').waitFor();
       await room.accept([pupils[1]]);
       await card('On this machine').getByText('2 of 2 have it').waitFor();
       assert.deepEqual(pupils[2].service.offers, []);
 
       await room.write('teacher/exam/task', 200);
       await click('Send to lab-a');
-      await click('Send exam');
+      await sendPath(page, 'exam');
       await waitFor('the correction', () => pupils.slice(0, 2).every(({ service }) => service.offers[0]?.size === 200));
       await room.accept(pupils.slice(0, 2));
       await assertCopy('pc-02/Downloads/from-teacher/exam/task', 'teacher/exam/task');
 
-      // The page may still show the row of the first version.
-      const [{ sha1 }] = teacher.peer.contents;
-      const link = card('On this machine').getByRole('link', { name: 'exam' });
-      await link.and(page.locator(`[href="/downloads/${sha1}"]`)).click();
+      await card('Room').getByRole('link', { name: 'Open exam' }).click();
       await card('Machines').getByText('To lab-a: 2 of 2 have it').waitFor();
       assert.doesNotMatch(await page.getByRole('main').ariaSnapshot(), /shar(e|ing)|tracker/i);
     });
@@ -75,15 +75,14 @@ test('a teacher needs only the pages for a whole lesson', { skip: browserMissing
       await assertAccessibleIn(page, VIEWS);
     });
 
-    await t.test('sees thirty answers on one screen, and accepts all but one that has just arrived', async () => {
+    await t.test('sees the room below thirty answers, and accepts all but one that has just arrived', async () => {
       const answers = Array.from({ length: 10 }, (_, i) => `answer-${i}.txt`);
       for (const pupil of pupils) await room.handIn(pupil, answers, 100);
       await page.getByRole('link', { name: 'Home 30 waiting' }).click();
       await page.getByRole('button', { name: 'Accept all 30' }).waitFor();
       await assertAccessibleIn(page, VIEWS);
       await page.setViewportSize(LAPTOP);
-      const box = (await card('Waiting for you').boundingBox())!;
-      assert.ok(box.y >= 0 && box.y + box.height <= LAPTOP.height, JSON.stringify(box));
+      await assertOnScreen(page, tile(page, 'pc-01', 'To accept'));
 
       // The page itself clicks, in the moment in which the next offer appears.
       await page.evaluate(`new MutationObserver((_, observer) => {

@@ -4,6 +4,8 @@ import { test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { assertAccessibleIn, browserMissing, type Page, TestBrowser } from './browser.ts';
 import { Classroom } from './classroom.ts';
+import { openTile, tile } from './room-steps.ts';
+import { sendCorrection, sendPath, uploadFile } from './send-steps.ts';
 
 const VIEWS = [
   { colorScheme: 'light', width: 390 },
@@ -13,7 +15,7 @@ const VIEWS = [
 const card = (page: Page, name: string) => page.getByRole('region', { name, exact: true });
 const see = (page: Page, name: string, text: string | RegExp) => card(page, name).getByText(text).waitFor();
 const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
-const open = (page: Page, name: string) => card(page, 'Deliveries').getByRole('link', { name }).click();
+const open = (page: Page, name: string) => card(page, 'Room').getByRole('link', { name }).click();
 
 test('the pages tell the truth about an exam', { skip: browserMissing }, async (t) => {
   await using room = await Classroom.open(['lab', 'lab']);
@@ -26,26 +28,25 @@ test('the pages tell the truth about an exam', { skip: browserMissing }, async (
 
   await t.test('a machine that is off is named, and a correction keeps what a pupil wrote', async () => {
     await browser.visit(await room.pagesOf(teacher), {}, async (page) => {
-      await see(page, 'Machines nearby', '2 found');
+      await see(page, 'Room', '2 on');
       await late.peer.close();
       await click(page, 'Send to lab');
-      await click(page, 'Send exam');
+      await sendPath(page, 'exam');
       await room.accept([punctual]);
-      await see(page, 'Deliveries', /1 of 2 has it. Machines that are off get it until \d/);
-      await see(page, 'Deliveries', 'pc-02: no answer');
+      await see(page, 'Room', '1 of 2 has it');
+      await see(page, 'Room', /Machines that are off get it until \d/);
+      await tile(page, 'pc-02', /No answer|Off/).waitFor();
 
       const sheet = await room.write('pc-01/Downloads/from-teacher/exam/sheet', 50);
       const written = await readFile(sheet);
       await room.write('teacher/exam/questions', 200);
-      await open(page, 'exam');
-      await click(page, 'Send a correction');
-      await assertAccessibleIn(page, VIEWS);
-      await click(page, 'Send exam');
+      await sendCorrection(page);
       await browser.visit(await room.pagesOf(punctual), {}, async (asked) => {
         await see(asked, 'Waiting for you', 'Your edits stay');
         await room.accept([punctual]);
       });
-      await see(page, 'Deliveries', 'pc-01: kept 1 edited file in place');
+      await openTile(page, 'pc-01', 'kept 1 edited file in place');
+      await click(page, 'Close');
       assert.deepEqual(await readFile(sheet), written);
       assert.deepEqual(await read('pc-01/Downloads/from-teacher/exam/questions'), await read('teacher/exam/questions'));
 
@@ -60,25 +61,25 @@ test('the pages tell the truth about an exam', { skip: browserMissing }, async (
 
   await browser.visit(await room.pagesOf(teacher), {}, async (page) => {
     await t.test('after a restart of the sender, the latecomer is still missed and gets the correction', async () => {
-      await see(page, 'Deliveries', '1 of 2 has it');
-      await see(page, 'Deliveries', 'pc-02: no answer');
+      await see(page, 'Room', '1 of 2 has it');
+      await tile(page, 'pc-02', 'Off').waitFor();
       await see(page, 'On this machine', /^Sending$/);
       await assertAccessibleIn(page, VIEWS);
       await room.restart(late);
       await room.accept([late]);
       await see(page, 'On this machine', /^Sent$/);
-      await see(page, 'Deliveries', '2 of 2 have it');
+      await see(page, 'Room', '2 of 2 have it');
       assert.deepEqual(await read('pc-02/Downloads/from-teacher/exam/questions'), await read('teacher/exam/questions'));
     });
 
     await t.test('an answer that nobody has accepted is missing on both sides', async () => {
       await room.handIn(punctual, ['first.txt'], 100);
       await room.accept([teacher]);
-      await see(page, 'Handed in', /lab: 1 of 2 has handed in since \d/);
-      await see(page, 'Handed in', 'pc-02: nothing has arrived');
+      await see(page, 'Room', /1 of 2 has handed in since \d/);
+      await tile(page, 'pc-01', 'Handed in').waitFor();
       await room.handIn(late, ['second.txt'], 100);
       await browser.visit(await room.pagesOf(late), {}, async (pupil) => {
-        await see(pupil, 'Deliveries', 'teacher: its user has not accepted yet');
+        await tile(pupil, 'teacher', 'Asked').waitFor();
         await open(pupil, 'second.txt');
         await see(pupil, 'Files', 'second.txt');
         assert.doesNotMatch(await pupil.getByRole('main').ariaSnapshot(), /100\s?%|\bSent\b/);
@@ -86,23 +87,22 @@ test('the pages tell the truth about an exam', { skip: browserMissing }, async (
         await click(pupil, 'Remove');
         await pupil.getByRole('dialog').getByText('second.txt has not reached teacher').waitFor();
       });
-      await see(page, 'Handed in', 'pc-02: its offer waits for you');
+      await tile(page, 'pc-02', 'To accept').waitFor();
       await assertAccessibleIn(page, VIEWS);
     });
 
-    await t.test('the teacher dismisses the finished delivery, and starts counting anew', async () => {
-      await click(page, 'Remove exam from this list');
-      await card(page, 'Deliveries').waitFor({ state: 'detached' });
+    await t.test('the teacher marks the finished delivery as seen, and starts counting anew', async () => {
+      await click(page, 'Mark as seen');
+      await page.getByText('Mark as seen').waitFor({ state: 'detached' });
       await page.getByRole('checkbox', { name: 'Select first.txt' }).check();
       await click(page, 'Remove');
       await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
-      await see(page, 'Handed in', '0 of 2 have handed in');
+      await see(page, 'Room', '0 of 2 have handed in');
     });
 
     await t.test('an upload offers no correction, and its delivery can be ended', async () => {
       await click(page, 'Send to lab');
-      const hint = { name: 'hint.txt', mimeType: 'text/plain', buffer: Buffer.from('42') };
-      await page.locator('input[type=file][multiple]').setInputFiles(hint);
+      await uploadFile(page, 'hint.txt', '42');
       await open(page, 'hint.txt');
       await see(page, 'Machines', 'does not correct it');
       assert.equal(await page.getByRole('button', { name: 'Send a correction' }).count(), 0);

@@ -1,35 +1,32 @@
 // Makes the README's picture of a peer's first page, with real peers: `npm run build:web && node test/browser/make-picture.ts`
 
 import { join } from 'node:path';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { TestBrowser } from './browser.ts';
 import { Classroom } from './classroom.ts';
 
 const PICTURE = join(import.meta.dirname, '../../docs/images/peer.png');
-const PUPILS = 12;
-const ANSWERS = 4;
+const PUPILS = 24;
+const ANSWERS = [0, 2, 3, 7, 11, 12, 16, 21];
 
-await using room = await Classroom.open(Array.from({ length: PUPILS }, (_, i) => (i < PUPILS / 2 ? 'lab-a' : 'lab-b')));
+await using room = await Classroom.open(Array(PUPILS).fill('lab-a'));
 await using browser = await TestBrowser.start();
 const { teacher, pupils } = room;
+const absent = pupils[9];
+const slow = pupils[19];
 
-await teacher.peer.send(await room.write('teacher/exam.pdf', 420_000), ['lab-a']);
-await room.accept(pupils.slice(0, PUPILS / 2));
-await room.write('teacher/lesson/film.mp4', 8_000_000);
-const { sha1 } = await teacher.peer.share(room.path('teacher/lesson'), { watch: true });
-await teacher.peer.offer(sha1, ['all'], { follow: true });
-await room.accept(pupils);
-for (const [i, pupil] of pupils.slice(0, ANSWERS).entries())
-  await room.handIn(pupil, ['answers.odt'], 21_000 + 3_700 * i);
+await waitFor('the room', async () => (await teacher.peer.machines()).length === PUPILS);
+await absent.peer.close();
+await teacher.peer.send(await room.write('teacher/exam.pdf', 420_000), ['lab-a'], { keepEdits: true });
+await room.accept(pupils.filter((pupil) => pupil !== absent && pupil !== slow));
+for (const i of ANSWERS) {
+  await room.handIn(pupils[i], ['answers.odt'], 21_000 + 700 * i);
+  await room.accept([teacher]);
+}
 
-await browser.visit(await room.pagesOf(teacher), { width: 1_280, height: 800 }, async (page) => {
-  for (const text of [
-    `Accept all ${ANSWERS}`,
-    `${PUPILS} found`,
-    `${PUPILS} of ${PUPILS} have`,
-    'of 6 have it',
-    'have handed in',
-  ]) {
-    await page.getByText(text).waitFor();
+await browser.visit(await room.pagesOf(teacher), { width: 1_280, height: 760 }, async (page) => {
+  for (const text of ['1 off', `${PUPILS - 2} of ${PUPILS} have it`, `${ANSWERS.length} of ${PUPILS} have handed in`]) {
+    await page.getByRole('region', { name: 'Room' }).getByText(text).waitFor();
   }
   await page.locator('.downloads-rate div').first().waitFor({ state: 'detached' });
   await page.screenshot({ path: PICTURE });

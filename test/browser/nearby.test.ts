@@ -5,6 +5,7 @@ import type { Locator, Page } from 'playwright-core';
 import { Stage } from '../peer/stage.ts';
 import { assertAccessibleIn, browserMissing, TestBrowser } from './browser.ts';
 import { PeerDaemon } from './peer-daemon.ts';
+import { uploadFile } from './send-steps.ts';
 
 const PHONE = { width: 390 } as const;
 const VIEWS = [
@@ -39,19 +40,18 @@ test('without a tracker, the pages send to a machine nearby, list what it shares
   await t.test('a file goes only to the chosen machine, and both sides show the same code', async () => {
     await browser.visit(mine.url, PHONE, async (page) => {
       await page.getByText('Only this machine can find what you share').waitFor();
-      const machine = page.getByRole('listitem').filter({ hasText: 'lab-a' }).getByRole('button');
+      const machine = page.locator('.room-tile');
       await machine.waitFor();
-      await drop(page, page.getByRole('heading', { name: 'Machines nearby' }), 'missed.txt');
+      await drop(page, page.getByRole('heading', { name: 'Room' }), 'missed.txt');
       await page.getByText(/Nothing was sent/).waitFor();
 
-      const chooser = page.waitForEvent('filechooser');
       await machine.click();
       await page
         .getByRole('dialog')
         .getByText(/version \d/)
         .waitFor();
-      await page.getByRole('button', { name: 'Choose files' }).click();
-      await (await chooser).setFiles({ name: 'answer.txt', mimeType: 'text/plain', buffer: Buffer.from('42') });
+      await page.getByRole('button', { name: 'Send files' }).click();
+      await uploadFile(page, 'answer.txt', '42');
       const code = await page.locator('.short-code').textContent();
       assert.match(code!, /^[\d ]{6,}$/);
       await assertAccessibleIn(page, VIEWS);
@@ -61,15 +61,16 @@ test('without a tracker, the pages send to a machine nearby, list what it shares
         await asked.getByRole('button', { name: /^Accept answer/ }).click();
         await asked.getByText('· Received').waitFor();
       });
-      await page.getByRole('region', { name: 'Deliveries' }).getByText('1 of 1 has it').waitFor();
+      await page.getByRole('region', { name: 'Room' }).getByText('1 of 1 has it').waitFor();
       await page
         .getByRole('row', { name: /answer\.txt/ })
         .getByText('· Sent')
         .waitFor();
       await drop(page, machine, 'dropped.txt');
-      await page.locator('.short-code').waitFor();
+      await page.getByRole('link', { name: 'Open dropped.txt' }).waitFor();
       await drop(page, page.getByRole('button', { name: 'Send to lab-a' }), 'for-the-lab.txt');
-      await page.locator('.short-code').nth(1).waitFor();
+      await page.getByRole('button', { name: /^dropped.txt ?: 0 of 1/ }).click();
+      await page.getByRole('link', { name: 'Open dropped.txt' }).waitFor();
     });
     const sent = (await mine.contents()).map(({ name, sentBy }) => [name, sentBy !== undefined]);
     assert.deepEqual(sent.sort(), [

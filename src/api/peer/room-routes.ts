@@ -25,11 +25,10 @@ export function roomRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
         const sha1s = content === undefined ? [] : peer.sha1sOf(content).filter((sha1) => peer.has(sha1));
         const followers = sha1s.length === 0 ? [] : await peer.followers(sha1s[0]);
         const [delivery] = sha1s.flatMap((sha1) => deliveries.inRoom(sha1, followers) ?? []);
-        const ownLabels = service.status.machine?.labels ?? [];
         const today = new Date().setHours(0, 0, 0, 0);
         const { contents } = peer;
         const { offers } = service;
-        return { machines: roomOf({ machines, delivery, followers, ownLabels, today, contents, offers }) };
+        return { machines: roomOf({ machines, delivery, followers, today, contents, offers }) };
       },
     });
 

@@ -117,7 +117,7 @@ export class MachineTable {
     return instance && this.#accepting.ids.find(machine, instance);
   }
 
-  /** Returns the id under which a machine that has fallen silent has probably returned, at a new address. */
+  /** Returns the id under which a machine that has stopped answering has probably returned, at a new address. */
   movedTo(id: string): string | undefined {
     return this.get(id) ? undefined : this.#accepting.ids.successorOf(id);
   }

@@ -1,26 +1,22 @@
 import { useComputed } from '@preact/signals';
 import { Page } from '../components/page.tsx';
 import { Name } from '../components/text.tsx';
-import { HandInsCard } from './deliveries/hand-ins-card.tsx';
 import { DownloadsCard } from './downloads/downloads-card.tsx';
 import { AwaitedCard } from './following/awaited-card.tsx';
 import { peer } from './live/peer-live.ts';
-import { NearbyCard } from './machines/nearby-card.tsx';
 import { OffersCard } from './offers/offers-card.tsx';
 import { ReachBanner } from './reach.tsx';
-import { SharesCard } from './share/shares-card.tsx';
+import { RoomCard } from './room/room-card.tsx';
 import { StopButton } from './stop.tsx';
 
-/** Shows this machine's name, the waiting offers, the machines nearby, and the peer's contents. */
+/** Shows this machine's name, the waiting offers, the room, and the user's files. */
 export function HomePage() {
   const name = useComputed(() => peer.status.value!.machine?.name ?? 'Home').value;
   return (
     <Page title={name} heading={<Name value={name} />} note={<About />} actions={<StopButton />}>
       {peer.contents.value.length === 0 && <ReachBanner />}
       <OffersCard />
-      <NearbyCard />
-      <SharesCard isPrivate />
-      <HandInsCard />
+      <RoomCard />
       <AwaitedCard />
       <DownloadsCard />
     </Page>
@@ -34,7 +30,8 @@ function About() {
   return (
     <span class="about-machine wrap">
       This machine{labels.length > 0 && `, in ${labels.join(' and ')}`}.{' '}
-      {hasKey ? 'It accepts files from machines with its key.' : 'It asks you before it accepts files.'}
+      {hasKey ? 'It accepts files from machines with its key.' : 'It asks you before it accepts files.'}{' '}
+      <a href="/settings">Name, labels and key</a>
     </span>
   );
 }

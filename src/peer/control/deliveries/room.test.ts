@@ -10,7 +10,7 @@ const pc = (n, other = {}) => {
 };
 const off = (n, other = {}) => pc(n, { id: `m${n}@10.0.0.${n}`, isPresent: false, contact: undefined, ...other });
 const answer = (n, hour, state = 'seeding') => ({ sha1: `${n} ${hour}`, sentBy: `pc-${n}`, added: hour * HOUR, state });
-const room = (facts) => roomOf({ followers: [], ownLabels: [], contents: [], offers: [], today: 0, ...facts });
+const room = (facts) => roomOf({ followers: [], contents: [], offers: [], today: 0, ...facts });
 const handedIn = (facts) => room(facts).map(({ handIn }) => handIn?.state);
 
 /** @param commands targets by hour */
@@ -66,6 +66,7 @@ test('without a delivery, the whole files of today count', () => {
 });
 
 test('a pupil expects nothing from the teacher', () => {
+  assert.deepEqual(handedIn({ machines: [pc(1), pc(2)], contents: [answer(1, 10)] }), [undefined, undefined]);
   const machines = [pc(1, { labels: [] })];
   assert.deepEqual(handedIn({ machines, delivery: deliveryTo(machines), contents: [answer(1, 10)] }), [undefined]);
 });

@@ -12,7 +12,7 @@ import { isAddress, isAll, type Named, sentAs, targetsOf } from '../../sending/t
 import { listedEntries } from '../listed-entries.ts';
 import type { ContentStatus, FollowerStatus, MachineStatus } from '../peer-control.ts';
 import { remarksOn, stateInWords } from './delivery-summary.ts';
-import { type HandInFacts, handIns, hasArrived } from './hand-ins.ts';
+import { type HandInFacts, hasArrived } from './hand-ins.ts';
 import { handedOutAt } from './hand-outs.ts';
 
 /** For each machine. The list of contents has them all. */
@@ -43,7 +43,7 @@ export interface RoomDelivery {
   readonly handOuts: readonly HandOut[];
 }
 
-export interface RoomFacts extends HandInFacts {
+export interface RoomFacts extends Pick<HandInFacts, 'contents' | 'offers'> {
   readonly machines: readonly KnownMachine[];
   readonly delivery: RoomDelivery | undefined;
   readonly followers: readonly FollowerStatus[];
@@ -158,14 +158,19 @@ function handInFinder(
   const waiting = new Set(offers.filter(({ isPrivate }) => isPrivate).map(({ from }) => from));
   const possibleSenders = seats.filter(({ known, line }) => line || !known?.refusal);
   const namesakes = Map.groupBy(possibleSenders, ({ name }) => name);
-  const collections = handIns({ ...facts, contents: delivery ? received : addedSince(today, received) });
-  const collected = new Set(collections.map(({ label }) => label));
+  const hasSentToday = ({ name }: Seat) => waiting.has(name) || addedSince(today, bySender.get(name) ?? []).length > 0;
+  const labelsOf = ({ labels }: Seat) => [...new Set(labels.map((label) => label.toLowerCase()))];
+  const senders = Map.groupBy(possibleSenders.filter(hasSentToday).flatMap(labelsOf), (label) => label);
+  // A single sender is more likely the teacher.
+  const isCollected = (label: string) => (senders.get(label)?.length ?? 0) > 1;
 
-  const sinceOf = ({ name, labels, line, known }: Seat): number | undefined => {
-    const isCollected = !known?.refusal && labels.some((label) => collected.has(label.toLowerCase()));
-    if (!delivery) return isCollected ? today : undefined;
+  const sinceOf = (seat: Seat): number | undefined => {
+    const { name, labels, line, known } = seat;
+    if (!delivery) return !known?.refusal && labelsOf(seat).some(isCollected) ? today : undefined;
+    if (!line) return undefined;
     // A pupil who sends her answers to one machine expects nothing back.
-    if (!line || (delivery.lines.size === 1 && !isCollected)) return undefined;
+    const isPersonal = line.targets.every((target) => !isAll(target) && !labelsOf(seat).includes(target.toLowerCase()));
+    if (delivery.lines.size === 1 && isPersonal) return undefined;
     return handedOutAt(delivery.handOuts, { name, labels: [...labels, ...line.targets] }) ?? today;
   };
   const stateOf = (name: string, sent: readonly ContentStatus[]): HandInState => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DeliveryView } from '../../../../src/api/peer/delivery-schemas.ts';
-import { byReason, deliveryLook, needsAttention } from './delivery-words.ts';
+import { deliveryLook, namesOf, needsAttention } from './delivery-words.ts';
 
 function delivery(state: DeliveryView['state'], done: number, total: number): DeliveryView {
   return { to: ['lab'], mode: 'keep-edits', state, until: 0, done, total, missing: [], remarks: [] };
@@ -22,7 +22,6 @@ test('a delivery that missed a machine needs attention until the user withdraws 
   assert.equal(needsAttention(delivery('complete', 2, 2)), false);
 });
 
-test('machines with one reason share a line, and no name poses as a code', () => {
-  const notes = ['pc-1', '1111 2222'].map((name) => ({ name, reason: 'no answer' }));
-  assert.deepEqual(byReason(notes), [{ names: 'pc-1, "1111_2222"', reason: 'no answer' }]);
+test('no name poses as a code', () => {
+  assert.equal(namesOf([{ name: 'pc-1' }, { name: '1111 2222' }]), 'pc-1, "1111_2222"');
 });

@@ -6,11 +6,6 @@ import type { Look } from '../../components/badge.tsx';
 import { formatMinute } from '../../formatting/durations.ts';
 import { howManyHave } from '../machines/machine-words.ts';
 
-export interface MachineNote {
-  readonly name: string;
-  readonly reason: string;
-}
-
 export function isEverywhere({ done, total }: DeliveryView): boolean {
   return total > 0 && done === total;
 }
@@ -22,6 +17,12 @@ export function hasEnded({ state }: DeliveryView): boolean {
 /** Returns whether the peer would still deliver it to some machine. */
 export function isPending(delivery: DeliveryView | undefined): boolean {
   return delivery !== undefined && !hasEnded(delivery) && !isEverywhere(delivery);
+}
+
+/** Returns whether an offer to one more machine joins this delivery, and does not replace it. */
+export function canAddMachine(delivery: DeliveryView | undefined): boolean {
+  if (!delivery || delivery.state === 'withdrawn' || (delivery.until ?? Infinity) < Date.now()) return false;
+  return !hasEnded(delivery) || delivery.awaited !== undefined || delivery.mode === 'keep-edits';
 }
 
 /** Returns whether the first page must show it. A user who has withdrawn it knows the result. */
@@ -63,20 +64,6 @@ export function outlookText({ state, until, awaited }: DeliveryView): string {
     default:
       return 'The delivery has ended.';
   }
-}
-
-/** Returns the machines that lack it, and then those with a remark. */
-export function notesOf(delivery: DeliveryView): MachineNote[] {
-  return [...delivery.missing, ...remarksOf(delivery)];
-}
-
-export function remarksOf({ remarks }: DeliveryView): MachineNote[] {
-  return remarks.map(({ name, text }) => ({ name, reason: text }));
-}
-
-export function byReason(notes: readonly MachineNote[]): { names: string; reason: string }[] {
-  const groups = Map.groupBy(notes, ({ reason }) => reason);
-  return [...groups].map(([reason, alike]) => ({ names: namesOf(alike), reason }));
 }
 
 export function namesOf(machines: readonly { readonly name: string }[]): string {

@@ -1,78 +1,52 @@
-import type { ReadonlySignal } from '@preact/signals';
-import type { FollowersView, FollowerView } from '../../../../src/api/peer/following-schemas.ts';
-import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
-import { Card } from '../../components/card.tsx';
-import { RelativeTime } from '../../components/text.tsx';
-import { hasEnded, outlookText, remarksOf } from '../deliveries/delivery-words.ts';
-import { MachineNotes } from '../deliveries/machine-notes.tsx';
-import { useMachines } from '../live/use-machines.ts';
-import { MachineTile, RecipientTile } from '../machines/machine-tiles.tsx';
-import { EndDeliveryButton, OfferForm } from '../machines/offer-form.tsx';
-import { followerLook, followersText } from './following-words.ts';
+// Shows the publisher which machine has which version, and asks machines to follow.
 
-/** Shows the publisher which machine has which version, those with a problem first, and asks machines to follow. */
-export function FollowersCard({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { sha1, size, following, version, delivery } = content.value;
+import type { ReadonlySignal } from '@preact/signals';
+import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
+import type { RoomMachineView } from '../../../../src/api/peer/room-schemas.ts';
+import { Card } from '../../components/card.tsx';
+import { hasEnded, outlookText } from '../deliveries/delivery-words.ts';
+import { EndDeliveryButton, OfferForm } from '../machines/offer-form.tsx';
+import { MachineGrid } from '../room/machine-grid.tsx';
+import { useRoom } from '../room/use-room.ts';
+import { followersText } from './following-words.ts';
+
+export function FollowersCard({ content: { value } }: { content: ReadonlySignal<PeerContentView> }) {
+  const isPublisher = value.following?.role === 'watch' || (value.version?.isOwn === true && !value.isPrivate);
+  return isPublisher ? <Followers content={value} /> : null;
+}
+
+function Followers({ content }: { content: PeerContentView }) {
+  const { sha1, following, version, delivery } = content;
   const isWatched = following?.role === 'watch';
-  const isPublisher = isWatched || version?.isOwn === true;
   const newest = following?.version ?? version?.number ?? null;
-  const { data, reload } = useMachines<FollowersView>(isPublisher ? `/api/v1/contents/${sha1}/followers` : undefined);
-  if (!isPublisher || !data || (!isWatched && data.followers.length === 0)) return null;
-  const { followers, absent: others = [] } = data;
+  const { machines, isLoaded, error } = useRoom(sha1, isWatched ? followsOrIsAsked : follows);
+  if (!isWatched && machines.length === 0) return null;
+  const followers = machines.flatMap(({ follower }) => follower ?? []);
+  const others = machines.flatMap(({ follower, recipient }) => (follower ? [] : recipient!));
+  const count = followersText(followers, others, newest) ?? 'No machine follows it yet';
   const isOffered = isWatched && delivery !== undefined && !hasEnded(delivery);
-  const isFine = (follower: FollowerView) => followerLook(follower, newest).tone === 'ok';
   const end = isOffered && (
     <>
       <span class="card-note wrap">Offered to {delivery.to.join(', ')}</span>
-      <EndDeliveryButton content={content.value} onChange={reload} />
+      <EndDeliveryButton content={content} />
     </>
   );
   return (
-    <Card
-      title="Followers"
-      note={followersText(followers, others, newest) ?? 'No machine follows it yet'}
-      actions={end}
-    >
-      <div class="recipients">
-        {followers.length + others.length > 0 && (
-          <ul class="machine-tiles">
-            {others.map((machine) => (
-              <RecipientTile key={machine.id} machine={machine} size={size ?? 0} />
-            ))}
-            {followers
-              .toSorted((a, b) => Number(isFine(a)) - Number(isFine(b)))
-              .map((follower) => (
-                <Follower key={follower.id} follower={follower} newest={newest} />
-              ))}
-          </ul>
-        )}
-        {isOffered && <MachineNotes notes={remarksOf(delivery)} />}
-        {isWatched && delivery && <p class="soft">{outlookText(delivery)}</p>}
-        {isWatched && !isOffered && <OfferForm content={content.value} onChange={reload} />}
+    <Card title="Followers" note={isLoaded ? count : undefined} actions={end}>
+      <div class="room">
+        {error && <p class="share-error">{error.message}</p>}
+        <MachineGrid machines={machines} content={content} newest={newest} />
+        {isWatched && delivery && <p class="room-note">{outlookText(delivery)}</p>}
+        {isWatched && !isOffered && <OfferForm content={content} />}
       </div>
     </Card>
   );
 }
 
-function Follower({ follower, newest }: { follower: FollowerView; newest: number | null }) {
-  const { name, host, version, state, problem, lastSeen } = follower;
-  const look = followerLook(follower, newest);
-  const has = version === null ? 'No whole version' : `Version ${version}`;
-  const isTold = problem === null || problem === 'REPLACED' || look.label === 'Edited';
-  return (
-    <MachineTile name={name} host={host} look={look}>
-      {state === 'away' ? (
-        <p>
-          {has}, seen <RelativeTime at={lastSeen} />
-        </p>
-      ) : (
-        (version !== newest || !isTold) && (
-          <p>
-            {has}
-            {!isTold && `, ${problem.toLowerCase().replaceAll('_', ' ')}`}
-          </p>
-        )
-      )}
-    </MachineTile>
-  );
+function follows({ follower }: RoomMachineView): boolean {
+  return follower !== undefined;
+}
+
+function followsOrIsAsked(machine: RoomMachineView): boolean {
+  return follows(machine) || machine.recipient !== undefined;
 }

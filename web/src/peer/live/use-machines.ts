@@ -1,5 +1,6 @@
 // Loads lists of machines, and loads them again when the peer's events say that a machine has changed.
 
+import type { ReadonlySignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import type { NearbyMachinesView } from '../../../../src/api/peer/machine-schemas.ts';
 import { getJson } from '../../api/api-client.ts';
@@ -14,9 +15,13 @@ export function useMachines<T>(path: string | undefined): Resource<T> {
   return useResource(path, (signal) => getJson<T>(path!, signal), peer.machineChanges);
 }
 
-/** Keeps the peer searching for machines while the component is shown. */
 export function useNearbyMachines(): Resource<NearbyMachinesView> {
-  const nearby = useMachines<NearbyMachinesView>('/api/v1/machines');
+  return useMachineSearch('/api/v1/machines', peer.machineChanges);
+}
+
+/** Keeps the peer searching for machines while the component is shown. */
+export function useMachineSearch<T>(path: string, changes: ReadonlySignal<unknown>): Resource<T> {
+  const nearby = useResource(path, (signal) => getJson<T>(path, signal), changes);
   const { data, reload } = nearby;
   useEffect(() => {
     const timer = data && setTimeout(reload, RENEW_SEARCH_MS);

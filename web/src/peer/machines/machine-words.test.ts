@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NearbyMachineView } from '../../../../src/api/peer/machine-schemas.ts';
-import { groupsOf, groupText, nearbyText } from './machine-words.ts';
+import { groupsOf, groupText } from './machine-words.ts';
 
 const machine = (labels: string[], accepts = true) => ({ labels, accepts }) as NearbyMachineView;
 
@@ -18,13 +18,6 @@ test('labels of a stranger neither pose as other targets nor crowd out those of 
   const stranger = machine(['ALL', '10.0.0.1', 'fe80::1', 'two words', ...many]);
   const targets = groupsOf([stranger, machine(['room']), machine(['room'])]).map(({ target }) => target);
   assert.deepEqual(targets, ['all', ...many.slice(0, 7), 'room']);
-});
-
-test('a user who cannot send to any machine is told that the key is the reason', () => {
-  const locked = machine([], false);
-  assert.equal(nearbyText([locked, machine([])], true), '2 found. Choose one to send it files privately.');
-  assert.match(nearbyText([locked], true), /^1 found, but none has the key of this machine/);
-  assert.match(nearbyText([locked], false), /^1 found, but this machine has no key/);
 });
 
 test('the text about a group names its machines with another key', () => {

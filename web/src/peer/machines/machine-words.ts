@@ -1,11 +1,11 @@
-// Describes machines, and how far they are with a content. Pure, so that it can be tested.
+// Describes groups of machines. Pure, so that it can be tested.
 
 import type { NearbyMachineView } from '../../../../src/api/peer/machine-schemas.ts';
 import type { MachinesView } from '../../../../src/api/peer/peer-schemas.ts';
 import { shownName } from '../../../../src/runtime/text/visible-text.ts';
-import type { Look } from '../../components/badge.tsx';
 
 export type Recipient = MachinesView['machines'][number];
+type GroupMember = Pick<NearbyMachineView, 'name' | 'labels' | 'accepts'>;
 
 /** Machines that one button stands for. */
 export interface Group {
@@ -20,7 +20,7 @@ const MAX_LABELS = 8;
 const LABEL = /^(?![\d.]+$)[\w.-]{1,100}$/;
 
 /** Returns `all` and the labels of the machines that take this peer's offers. */
-export function groupsOf(machines: readonly NearbyMachineView[]): Group[] {
+export function groupsOf(machines: readonly GroupMember[]): Group[] {
   const willing = machines.filter(({ accepts }) => accepts);
   const counts = new Map<string, number>();
   for (const { labels } of willing) {
@@ -37,7 +37,7 @@ export function groupsOf(machines: readonly NearbyMachineView[]): Group[] {
 }
 
 /** Says who gets what is sent to a group, and names its machines that do not. */
-export function groupText({ target, count }: Group, machines: readonly NearbyMachineView[]): string {
+export function groupText({ target, count }: Group, machines: readonly GroupMember[]): string {
   const who = target === 'all' ? 'the machines nearby' : 'machines with this label';
   const locked = machines
     .filter(({ accepts }) => !accepts)
@@ -46,23 +46,6 @@ export function groupText({ target, count }: Group, machines: readonly NearbyMac
   const leftOut = locked.length > 0 ? ` Left out, because the keys differ: ${locked.join(', ')}.` : '';
   return `Private: only for ${who}. That is ${count} now, and any that start before the delivery ends.${leftOut}`;
 }
-
-/** Says what the user can do with the machines nearby, or why nothing can be sent to them. */
-export function nearbyText(machines: readonly NearbyMachineView[], hasKey: boolean): string {
-  const found = `${machines.length} found`;
-  if (machines.some(({ accepts }) => accepts)) return `${found}. Choose one to send it files privately.`;
-  const why = hasKey ? 'none has the key of this machine' : 'this machine has no key';
-  return `${found}, but ${why}. To send files, both need the same key.`;
-}
-
-export const RECIPIENT_LOOKS: Readonly<Record<Recipient['state'], Look>> = {
-  silent: { label: 'Not heard from', tone: 'warning', icon: 'warning' },
-  asked: { label: 'Not accepted yet', tone: 'info', icon: 'clock' },
-  declined: { label: 'Declined', tone: 'danger', icon: 'cross' },
-  downloading: { label: 'Downloading', tone: 'info', icon: 'download' },
-  paused: { label: 'Stopped', tone: 'danger', icon: 'error' },
-  done: { label: 'Has it', tone: 'ok', icon: 'check' },
-};
 
 /** For example "28 of 30 have it". */
 export function howManyHave(count: number, total: number, what = 'it'): string {

@@ -2,21 +2,21 @@ import { useState } from 'preact/hooks';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Button } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
+import { hasEnded, needsAttention } from '../deliveries/delivery-words.ts';
 import { useNearbyMachines } from '../live/use-machines.ts';
 import { endDelivery, offerTo } from '../peer-actions.ts';
 import { groupsOf } from './machine-words.ts';
 
 interface OfferProps {
   readonly content: PeerContentView;
-  readonly onChange: () => void;
 }
 
 /** Offers a content that this peer has to all machines, to a label, or to named machines. */
-export function OfferForm({ content, onChange }: OfferProps) {
+export function OfferForm({ content }: OfferProps) {
   const { data } = useNearbyMachines();
   const [names, setNames] = useState('');
   const named = names.split(/[\s,]+/).filter((name) => name !== '');
-  const offer = (to: readonly string[]) => offerTo(content, to).then(onChange);
+  const offer = (to: readonly string[]) => offerTo(content, to);
   const words = (whom: string) => {
     if (content.following?.role === 'watch') return `Ask ${whom} to follow`;
     return content.sentBy === undefined ? `Share with ${whom}` : `Send to ${whom}`;
@@ -48,10 +48,13 @@ export function OfferForm({ content, onChange }: OfferProps) {
   );
 }
 
-export function EndDeliveryButton({ content: { sha1 }, onChange }: OfferProps) {
+/** A delivery that has ended by itself may still need attention. Withdrawing it ends that too. */
+export function EndDeliveryButton({ content: { sha1, delivery } }: OfferProps) {
+  const isOver = !delivery || (hasEnded(delivery) && !delivery.awaited);
+  if (isOver && !needsAttention(delivery)) return null;
   return (
-    <Button size="small" onClick={() => endDelivery(sha1).then(onChange)}>
-      End the delivery
+    <Button size="small" onClick={() => endDelivery(sha1)}>
+      {isOver ? 'Mark as seen' : 'End the delivery'}
     </Button>
   );
 }

@@ -29,7 +29,7 @@ export function SharePage() {
           </div>
           <OwnFiles audience={{ watch: watches }} />
         </Card>
-        <SharesCard isPrivate={false} />
+        <SharesCard />
       </div>
     </Page>
   );

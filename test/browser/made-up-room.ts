@@ -1,0 +1,68 @@
+// A room of any size for the page of one real peer. The machines are made up, and the peer's own code joins them.
+
+import { tally } from '../../src/peer/control/deliveries/delivery-summary.ts';
+import { roomOf } from '../../src/peer/control/deliveries/room.ts';
+import type { Page } from './browser.ts';
+
+export const EXAM_BYTES = 100_000;
+const LAB_SIZE = 40;
+const SEATS = 30;
+
+/** What is special about the machines, by their numbers. All others have the exam. */
+const RECIPIENTS = {
+  2: { state: 'downloading', bytesDone: 0.62 * EXAM_BYTES },
+  4: { state: 'silent' },
+  9: { state: 'asked', code: '4821 0937' },
+  14: { state: 'paused', reason: 'the disk is full; free some space there' },
+  17: { edits: { kept: 0, setAside: 1 } },
+  23: { state: 'declined' },
+};
+const OFF = 4;
+const OUTSIDE = 29;
+const OTHER_KEY = 30;
+
+/**
+ * Loads the page again with this many machines.
+ * @param sender the peer of the page, if it has a delivery
+ */
+export async function showMadeUpRoom(page: Page, count: number, sender?, prefix = 'pc-'): Promise<void> {
+  const machines = Array.from({ length: count }, (_, i) => machineAt(i, prefix));
+  const included = machines.filter(({ seat }) => seat < OUTSIDE);
+  const served = { state: 'done', bytesDone: 0, bytesPerSecond: 0, reason: null };
+  const recipients = included.map(({ id, name, host, seat }) => ({ id, name, host, ...served, ...RECIPIENTS[seat] }));
+  const lines = new Map(included.map((each) => [each.id, { ...each, targets: each.labels }]));
+  const now = Date.now();
+  const finished = sender ? included.filter(({ seat }) => !RECIPIENTS[seat] && seat % 5 < 2) : [];
+  const contents = finished.map(({ id, name }) => ({
+    id,
+    name: 'answers.odt',
+    sentBy: name,
+    state: 'seeding',
+    added: now,
+  }));
+  const offers = sender ? [{ from: `${prefix}8`, isPrivate: true }] : [];
+  const delivery = sender && { recipients, lines, handOuts: [] };
+  const room = roomOf({ machines, delivery, contents, offers, followers: [], today: now });
+  if (sender) {
+    const { deliveries } = sender;
+    const summary = deliveries.summary.bind(deliveries);
+    deliveries.summary = (sha1) => summary(sha1) && { ...summary(sha1), ...tally(recipients) };
+  }
+  await page.route('**/api/v1/room*', (route) => route.fulfill({ json: { machines: room } }));
+  await page.reload();
+  await page.getByText(/^\d+ on, \d+ off$/).waitFor();
+}
+
+function machineAt(index: number, prefix: string) {
+  const seat = (index % SEATS) + 1;
+  return {
+    seat,
+    id: `m${index}`,
+    machine: `m${index}`,
+    name: `${prefix}${index + 1}`,
+    host: `192.0.2.${index + 1}`,
+    labels: [`lab-${'abcde'[Math.floor(index / LAB_SIZE)]}`],
+    isPresent: seat !== OFF,
+    refusal: seat === OTHER_KEY ? 'it has another key' : undefined,
+  };
+}

@@ -1,0 +1,87 @@
+// The lines above the grid: the chosen delivery with its counts and actions, and the others that need attention.
+
+import type { RoomMachineView } from '../../../../src/api/peer/room-schemas.ts';
+import { shownName } from '../../../../src/runtime/text/visible-text.ts';
+import { Button, IconLink } from '../../components/button.tsx';
+import { Select } from '../../components/field.tsx';
+import { formatMinute } from '../../formatting/durations.ts';
+import { CorrectionButton } from '../deliveries/correction.tsx';
+import { countText, isEverywhere, needsAttention } from '../deliveries/delivery-words.ts';
+import { idOf } from '../live/peer-state.ts';
+import { howManyHave } from '../machines/machine-words.ts';
+import { EndDeliveryButton } from '../machines/offer-form.tsx';
+import {
+  chooseDelivery,
+  chosenDelivery,
+  type Delivered,
+  deliveries,
+  deliveryKey,
+  NO_DELIVERY,
+} from './chosen-delivery.ts';
+
+/** The page of each item shows its delivery too. */
+const MAX_CHOICES = 50;
+const MAX_OTHERS = 3;
+
+export function DeliveryBar({ machines }: { machines: readonly RoomMachineView[] }) {
+  const chosen = chosenDelivery.value;
+  if (deliveries.value.length === 0) return <HandInCount machines={machines} />;
+  const options = deliveries.value
+    .filter((each, index) => index < MAX_CHOICES || each === chosen || needsAttention(each.delivery))
+    .map((each) => ({ value: deliveryKey(each), label: `${each.name} to ${targetsText(each, machines)}` }));
+  return (
+    <div class="room-bar">
+      <Select
+        label="Delivery"
+        value={chosen ? deliveryKey(chosen) : NO_DELIVERY}
+        options={[...options, { value: NO_DELIVERY, label: 'No delivery' }]}
+        onChange={chooseDelivery}
+      />
+      {chosen && <IconLink icon="folder" href={`/downloads/${idOf(chosen)}`} label={`Open ${chosen.name}`} />}
+      <div class="room-counts">
+        {chosen && <strong>{countText(chosen.delivery)}</strong>}
+        <HandInCount machines={machines} isExpected={chosen?.delivery.mode === 'keep-edits'} />
+      </div>
+      {chosen && (
+        <div class="card-actions" key={deliveryKey(chosen)}>
+          <CorrectionButton content={chosen} />
+          <EndDeliveryButton content={chosen} />
+        </div>
+      )}
+    </div>
+  );
+}
+
+/** @param isExpected shows the count even before the first machine hands something in */
+export function HandInCount({ machines, isExpected }: { machines: readonly RoomMachineView[]; isExpected?: boolean }) {
+  const handIns = machines.flatMap(({ handIn }) => handIn ?? []);
+  if (!handIns.some(({ state }) => isExpected || state !== 'none')) return null;
+  const done = handIns.filter(({ state }) => state === 'done').length;
+  const since = Math.min(...handIns.map((each) => each.since));
+  return (
+    <p class="room-note">
+      <strong>{howManyHave(done, handIns.length, 'handed in')}</strong> since {formatMinute(since)}
+    </p>
+  );
+}
+
+export function OtherDeliveries() {
+  const others = deliveries.value.filter((each) => each !== chosenDelivery.value && needsAttention(each.delivery));
+  if (others.length === 0) return null;
+  return (
+    <div class="room-others room-note">
+      Also check
+      {others.slice(0, MAX_OTHERS).map((each) => (
+        <Button key={deliveryKey(each)} size="small" icon="warning" onClick={() => chooseDelivery(deliveryKey(each))}>
+          <bdi>{each.name}</bdi>: {isEverywhere(each.delivery) ? 'see the remarks' : countText(each.delivery)}
+        </Button>
+      ))}
+      {others.length > MAX_OTHERS && `and ${others.length - MAX_OTHERS} more`}
+    </div>
+  );
+}
+
+/** A click on a machine sends to its address, but the user knows it by its name. */
+function targetsText({ delivery }: Delivered, machines: readonly RoomMachineView[]): string {
+  return delivery.to.map((to) => shownName(machines.find(({ target }) => target === to)?.name ?? to)).join(', ');
+}

@@ -1,0 +1,86 @@
+// What a tile says about its machine. Pure, so that it can be tested.
+
+import type { RoomMachineView } from '../../../../src/api/peer/room-schemas.ts';
+import { withoutCodes } from '../../../../src/runtime/text/visible-text.ts';
+import type { Look } from '../../components/badge.tsx';
+import { formatPercent } from '../../formatting/numbers.ts';
+import { followerLook } from '../following/following-words.ts';
+
+type RoomRecipient = NonNullable<RoomMachineView['recipient']>;
+type HandInState = NonNullable<RoomMachineView['handIn']>['state'];
+
+/** The item that the tiles are about. */
+export interface TileSubject {
+  readonly size: number;
+  /** Only if the tiles show followers. */
+  readonly newest?: number | null | undefined;
+}
+
+export interface TileLook extends Look {
+  /** From 0 to 1, while it downloads. */
+  readonly progress?: number;
+  /** For both users to compare. */
+  readonly code?: string;
+  /** Undefined if the item is not meant for it. */
+  readonly hasIt?: boolean;
+}
+
+export const HAND_IN_WORDS: Readonly<Record<HandInState, { mark?: string; text: string }>> = {
+  none: { text: 'Nothing handed in' },
+  offered: { mark: 'To accept', text: 'Its offer waits for you to accept it' },
+  incomplete: { mark: 'Incomplete', text: 'What it hands in has not arrived completely' },
+  ambiguous: { mark: 'Same name', text: 'Several machines have this name, and at least one has handed in' },
+  done: { mark: 'Handed in', text: 'Handed in' },
+};
+
+const OTHER_KEY: Look = { label: 'Other key', icon: 'lock', tone: 'neutral' };
+const OFF: Look = { label: 'Off', icon: 'power', tone: 'neutral' };
+
+export function tileLook(machine: RoomMachineView, subject: TileSubject | undefined): TileLook {
+  const { recipient, follower, refusal, presence, labels } = machine;
+  if (follower && subject?.newest !== undefined) {
+    return { ...followerLook(follower, subject.newest), hasIt: follower.version === subject.newest };
+  }
+  if (recipient && subject) {
+    return { ...recipientLook(machine, recipient, subject.size), hasIt: recipient.state === 'done' };
+  }
+  if (refusal) return OTHER_KEY;
+  if (presence === 'absent') return subject ? { ...OFF, label: 'Off, not included' } : OFF;
+  if (subject) return { label: 'Not included', icon: 'minus', tone: 'neutral' };
+  return { label: withoutCodes(labels.join(', ')) || 'On', icon: 'system', tone: 'neutral' };
+}
+
+function recipientLook({ presence, refusal }: RoomMachineView, recipient: RoomRecipient, size: number): TileLook {
+  const { state, code, stall, reason, mistake, bytesDone } = recipient;
+  if (state === 'done') return arrivedLook(recipient, presence === 'absent');
+  if (refusal || mistake === 'key') return { ...OTHER_KEY, tone: 'danger' };
+  switch (state) {
+    case 'silent':
+      if (mistake) return { label: 'Unknown name', icon: 'error', tone: 'danger' };
+      if (presence === 'absent') return { ...OFF, tone: 'warning' };
+      return { label: 'No answer', icon: 'warning', tone: 'warning' };
+    case 'asked':
+      if (code === undefined) return { label: 'Not accepted yet', icon: 'clock', tone: 'info' };
+      return { label: 'Asked', icon: 'clock', tone: 'info', code };
+    case 'declined':
+      return { label: 'Declined', icon: 'cross', tone: 'danger' };
+    case 'paused':
+      if (reason === null) return { label: 'Paused', icon: 'pause', tone: 'warning' };
+      return { label: capitalized(withoutCodes(reason)), icon: 'error', tone: 'danger' };
+    case 'downloading': {
+      const progress = size > 0 ? Math.min(1, bytesDone / size) : 0;
+      if (stall) return { label: `Stuck at ${formatPercent(progress)}`, icon: 'warning', tone: 'warning', progress };
+      return { label: formatPercent(progress), icon: 'download', tone: 'info', progress };
+    }
+  }
+}
+
+function arrivedLook({ edits, isBeside }: RoomRecipient, isOff: boolean): Look {
+  if (edits?.setAside) return { label: 'Has it, edits renamed', icon: 'info', tone: 'warning' };
+  if (isBeside) return { label: 'Has it, renamed', icon: 'info', tone: 'warning' };
+  return { label: isOff ? 'Has it, off' : 'Has it', icon: 'check', tone: 'ok' };
+}
+
+export function capitalized(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}

@@ -36,7 +36,7 @@ export class Nightly implements EntryStory {
     this.#steps = steps;
     this.#sender = new Sender(room.addUser('ann'), steps);
     this.#receivers = random.pick([['bob'], ['bob', 'cat']]).map((name) => room.addUser(name));
-    this.#mode = random.pick(['update', 'update', 'mirror', 'mirror', 'keep-edits', 'send'] as const);
+    this.#mode = random.pick(['update', 'update', 'mirror', 'mirror', 'correct', 'keep-edits', 'send'] as const);
     // A plain `send` updates only folders.
     this.#builds = new Builds('build', this.#mode === 'send' || random.chance(0.75), random);
     this.#build = this.#builds.next();

@@ -13,8 +13,8 @@ import type { Steps } from './steps.ts';
 
 const LIKE_A_COMMAND = { keepOthers: true };
 
-/** `offer` and `update` are public, as with `share --to`. */
-export type Mode = 'offer' | 'update' | 'send' | 'mirror' | 'keep-edits';
+/** `offer`, `update` and `correct` are public, as with `share --to`. The last keeps edits. */
+export type Mode = 'offer' | 'update' | 'correct' | 'send' | 'mirror' | 'keep-edits';
 
 export interface Shipment {
   readonly build: Build;
@@ -29,7 +29,7 @@ export function isExact(mode: Mode): boolean {
 }
 
 function isPublic(mode: Mode): boolean {
-  return mode === 'offer' || mode === 'update';
+  return mode === 'offer' || mode === 'update' || mode === 'correct';
 }
 
 export class Sender {
@@ -98,13 +98,17 @@ export class Sender {
   }
 
   async #offer(peer: LocalPeer, { build, source, to, mode }: Shipment, signal?: AbortSignal): Promise<Delivery> {
+    const options = {
+      ...LIKE_A_COMMAND,
+      update: isExact(mode),
+      keepEdits: mode === 'keep-edits' || mode === 'correct',
+    };
     if (isPublic(mode)) {
       const { sha1 } = await peer.share(source, { signal });
       this.#shipped.set(build, sha1);
-      return await peer.offer(sha1, namesOf(to), { ...LIKE_A_COMMAND, update: mode === 'update' });
+      return await peer.offer(sha1, namesOf(to), options);
     }
-    const options = { ...LIKE_A_COMMAND, signal, mirror: mode === 'mirror', keepEdits: mode === 'keep-edits' };
-    const sent = await peer.send(source, namesOf(to), options);
+    const sent = await peer.send(source, namesOf(to), { ...options, signal });
     this.#shipped.set(build, sent.sha1);
     return sent;
   }

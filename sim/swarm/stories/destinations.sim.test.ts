@@ -7,12 +7,14 @@ import { simulate } from './simulate.ts';
 const MODES = {
   send: {},
   'send --keep-edits': { keepEdits: true },
-  'send --mirror': { mirror: true },
+  'send --update': { update: true },
   share: {},
+  'share --keep-edits': { keepEdits: true },
   'share --update': { update: true },
 };
-const EXACT = ['send --mirror', 'share --update'];
-const UPDATING = ['send', 'send --keep-edits', ...EXACT];
+const EXACT = ['send --update', 'share --update'];
+const PUBLIC = ['share --update', 'share --keep-edits'];
+const UPDATING = ['send', 'send --keep-edits', 'share --keep-edits', ...EXACT];
 const SOURCE = '/home/exam';
 
 /** A sender with a folder, and a machine that gets it with this command. */
@@ -92,7 +94,7 @@ for (const command of UPDATING) {
   });
 }
 
-for (const command of ['share', 'share --update']) {
+for (const command of ['share', ...PUBLIC]) {
   simulate(`${command}: a copy that the user shares or has downloaded elsewhere does not count`, async (lab) => {
     const { boss, node, write, refuses } = await pair(lab, command);
     write('second');
@@ -121,27 +123,43 @@ for (const command of EXACT) {
   });
 }
 
-simulate('share --update takes over equal files that are not in the list, but no paused download', async (lab) => {
-  const { node, write, deliver, refuses, forget } = await pair(lab, 'share --update');
-  await forget();
-  await deliver();
-  await node.call((peer) => peer.pause(peer.contents[0].sha1));
-  write('second');
-  await refuses(/has paused the earlier version/);
-});
-
-for (const earlier of ['get', 'offer']) {
-  simulate(`share --update leaves the user's files that have stopped an earlier ${earlier}`, async (lab) => {
-    const { boss, node, copy, write, deliver, refuses, forget } = await pair(lab, 'share --update');
-    await forget();
-    write('my own work', node, copy);
-    if (earlier === 'get') await node.call((peer) => peer.get('exam'));
-    else await boss.call((peer) => peer.offer(peer.contents[0].sha1, ['node']));
-    await lab.until('the stop', () => node.contents[0]?.state === 'paused');
-    write('second');
-    await refuses(/taken there by its user's own files/);
-    node.machine.disk.rename(copy, '/downloads/mine');
+for (const command of PUBLIC) {
+  simulate(`${command} takes over equal files that are not in the list, but no paused download`, async (lab) => {
+    const { node, write, deliver, refuses, forget } = await pair(lab, command);
     await forget();
     await deliver();
+    await node.call((peer) => peer.pause(peer.contents[0].sha1));
+    write('second');
+    await refuses(/has paused the earlier version/);
   });
+
+  for (const earlier of ['get', 'offer']) {
+    simulate(`${command} leaves the user's files that have stopped an earlier ${earlier}`, async (lab) => {
+      const { boss, node, copy, write, deliver, refuses, forget } = await pair(lab, command);
+      await forget();
+      write('my own work', node, copy);
+      if (earlier === 'get') await node.call((peer) => peer.get('exam'));
+      else await boss.call((peer) => peer.offer(peer.contents[0].sha1, ['node']));
+      await lab.until('the stop', () => node.contents[0]?.state === 'paused');
+      write('second');
+      await refuses(/taken there by its user's own files/);
+      node.machine.disk.rename(copy, '/downloads/mine');
+      await forget();
+      await deliver();
+    });
+  }
 }
+
+simulate(
+  'share without a key counts a copy in the folder that its user chose, but only while it is intact',
+  async (lab) => {
+    const { node, write, deliver } = await pair(lab, 'share', { key: null });
+    write('second');
+    await deliver('done', '/trials');
+    await node.stop();
+    await node.start();
+    await deliver();
+    write('edited', node, '/trials/exam');
+    assert.match((await deliver('paused')).reason, /has edited/);
+  },
+);

@@ -78,6 +78,7 @@ export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promis
   if (same) obsolete.push(same);
   if (entry) return await updateOf(entry, arrival, obsolete);
   if (isExact(mode)) await requireName(peer, arrival, obsolete);
+  else if (mode === 'keep-edits' && !arrival.isPrivate) await requireNoUsersFiles(peer, arrival, obsolete);
   // An earlier run has begun this very download, which keeps its entry.
   const isRepeated = same?.folder === options.folder && own.includes(same) && !hasBegun(same);
   if (isRepeated && obsolete.length === 1) return { action: 'keep', content: same };
@@ -161,7 +162,7 @@ async function needsRepair(
 
 async function updateOf(
   entry: PlacedEntry,
-  { isPrivate }: Arrival,
+  { mode, isPrivate }: Arrival,
   obsolete: readonly PeerContent[],
 ): Promise<OfferDestination> {
   if (entry.contents.some(({ sharedPath }) => sharedPath !== undefined)) {
@@ -171,16 +172,21 @@ async function updateOf(
   if (!isPrivate && entry.contents.some(({ isPausedByHand }) => isPausedByHand)) {
     throw new OfferError('PAUSED', 'its user has paused the earlier version');
   }
-  if (!isPrivate && entry.contents.every(hasOnlyUsersFiles) && (await mayExist(entry.path))) {
+  // An update would rename the files that are in the way.
+  const isRefused = mode === 'keep-edits' ? isBlocked : hasOnlyUsersFiles;
+  if (!isPrivate && entry.contents.every(isRefused) && (await mayExist(entry.path))) {
     throw nameTaken(BLOCKED);
   }
   return { action: 'update', entry, obsolete };
 }
 
-/** Returns true for a download that has found its path taken, and has delivered nothing. */
-function hasOnlyUsersFiles({ download, reasonCode }: PeerContent): boolean {
-  const isBlocked = reasonCode === 'FILE_EXISTS' || reasonCode === 'FOLDER_EXISTS';
-  return isBlocked && download?.bytesDone === 0 && download.userModified.length === 0;
+/** Returns true for a download that has found its path taken by files that it has not written. */
+function isBlocked({ download, reasonCode }: PeerContent): boolean {
+  return (reasonCode === 'FILE_EXISTS' || reasonCode === 'FOLDER_EXISTS') && download?.userModified.length === 0;
+}
+
+function hasOnlyUsersFiles(content: PeerContent): boolean {
+  return isBlocked(content) && content.download?.bytesDone === 0;
 }
 
 /** Returns whether the offered bytes are where this offer could have put them, although it has no entry to update. */
@@ -203,22 +209,41 @@ function givesWay(same: PeerContent, own: readonly PeerContent[], folder: string
 
 /** Makes sure that a new entry gets the offered name, and no numbered one. */
 async function requireName(peer: SendingPeer, arrival: Arrival, obsolete: readonly PeerContent[]): Promise<void> {
+  const holder = await holderOfName(peer, arrival, obsolete);
+  if (holder) throw nameTaken(holder);
+}
+
+/** A public download takes a numbered name beside another download, but would stop halfway at the user's files. */
+async function requireNoUsersFiles(
+  peer: SendingPeer,
+  arrival: Arrival,
+  obsolete: readonly PeerContent[],
+): Promise<void> {
+  const holder = await holderOfName(peer, arrival, obsolete);
+  if (holder === USERS_FILES || holder === BLOCKED) throw nameTaken(holder);
+}
+
+/** Describes what has the offered name in the download folder; undefined if a new entry can have it. */
+async function holderOfName(
+  peer: SendingPeer,
+  arrival: Arrival,
+  obsolete: readonly PeerContent[],
+): Promise<string | undefined> {
   const { isPrivate, wanted, options } = arrival;
   const savedAs = visibleName(wanted.name);
   const namesakes = peer.contents.all.filter((each) => each.folder === options.folder && nameOnDisk(each) === savedAs);
   // A plain offer that never began may be this sender's, and would hold the name forever.
   const holder = namesakes.find((each) => !obsolete.includes(each) && (hasBegun(each) || publisherOf(each)));
-  if (holder) throw nameTaken(describeHolder(peer, holder, arrival));
+  if (holder) return describeHolder(peer, holder, arrival);
   const entry = peer.paths.at({ folder: options.folder, savedAs });
   const record = await entry.record();
-  if (record?.sha1 === formatInfoHash(wanted.infoHash)) return;
-  if (record) throw nameTaken("its user's own download");
-  if (!(await mayExist(entry.path))) return;
+  if (record) return record.sha1 === formatInfoHash(wanted.infoHash) ? undefined : "its user's own download";
+  if (!(await mayExist(entry.path))) return undefined;
   // A private content never joins existing files.
-  if (isPrivate) throw nameTaken(USERS_FILES);
+  if (isPrivate) return USERS_FILES;
   // Many peers only receive, and never need the code that makes torrents.
   const { isEmptyOrEqual } = await import('./unlisted-files.ts');
-  if (!(await isEmptyOrEqual(entry.path, wanted, peer.scope))) throw nameTaken(USERS_FILES);
+  return (await isEmptyOrEqual(entry.path, wanted, peer.scope)) ? undefined : USERS_FILES;
 }
 
 function describeHolder({ paths }: SendingPeer, holder: PeerContent, { isPrivate, options }: Arrival): string {

@@ -12,3 +12,15 @@ test('a machine that cannot say where it saved something is named, and is no suc
     assert.deepEqual(judged({ state: 'done', savedAs: 'exam' }, demand), { state: 'done', savedAs: 'exam' });
   }
 });
+
+test('a public correction counts only on a machine that has understood it', () => {
+  const demand = { mode: 'keep-edits', isPrivate: false, isFolder: true, hasEarlier: true };
+  const done = { state: 'done', savedAs: 'exam' };
+  assert.equal(judged({ ...done, isCorrecting: true }, demand).state, 'done');
+  assert.equal(judged(done, { ...demand, isPrivate: true }).state, 'done');
+  for (const report of [done, { state: 'paused', reason: 'its user has edited exam', editsKept: 1 }]) {
+    const { state, reason } = judged(report, demand);
+    assert.equal(state, 'paused');
+    assert.match(reason, /its release cannot do --keep-edits/);
+  }
+});

@@ -24,9 +24,9 @@ interface Deciding {
 
 export function acceptCommand() {
   return runningPeerCommand('accept')
-    .description('Accept what other machines send to you; without an argument, list what waits')
-    .argument('[offer...]', "The code on the sender's screen, a machine, or the name or sha1 of an offer")
-    .option('--all', 'Accept all that wait, or all of that name, into a folder for each machine')
+    .description('Accept what other machines send to you; without an argument, list the waiting offers')
+    .argument('[offer...]', "The code on the sender's screen, a machine, or the name or info hash of an offer")
+    .option('--all', 'Accept all waiting offers, or all with that name, into one folder per machine')
     .option('-o, --output <folder>', 'Folder to save it in (default: the download folder of the peer)')
     .addOption(new Option('--decline', 'Decline it instead; the sender is told').conflicts('output'))
     .addHelpText(

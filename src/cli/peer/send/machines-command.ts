@@ -18,11 +18,11 @@ export function machinesCommand() {
     .addOption(withoutKeyOption())
     .option(
       '--forget <machine>',
-      'Stop missing a machine that will not return, when you send to `all` or a label: a name, a label or `all`; may be repeated',
+      'Stop waiting for a machine when you send to `all` or a label. Takes a name, a label or `all`; may be repeated',
       machineTargets,
     )
     .option('--data <folder>', "Folder for the peer's own data (default: ~/.local/share/swarmkeeper-peer)")
-    .option('--json', 'Print one JSON object per line, one for each machine')
+    .option('--json', 'Print one JSON line per machine')
     .addHelpText('after', '\nExample:\n  swarmkeeper machines --key-file lab.key')
     .action(async (options) => {
       const { forget, json = false, tracker, host } = options;

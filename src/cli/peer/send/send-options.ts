@@ -25,7 +25,7 @@ export function declareSend() {
     )
     .addOption(withoutKeyOption())
     .addOption(
-      new Option('--confirm', 'Without a key: give no machine a byte until you have confirmed its code').conflicts(
+      new Option('--confirm', 'Without a key: send nothing to a machine until you have confirmed its code').conflicts(
         'background',
       ),
     )

@@ -38,7 +38,7 @@ function checkUpdate(paths: readonly string[], options: ShareOptions, command: C
 function checkWatch(paths: readonly string[], options: ShareOptions, command: CommandUnknownOpts): void {
   const refuse = (other: string, why: string) => command.error(`error: --watch does not work with ${other}: ${why}`);
   if (paths.includes(PIPE)) refuse('-', 'the standard input cannot change; save it, and watch that file');
-  if (options.private) refuse('--private', 'private contents cannot be followed');
+  if (options.private) refuse('--private', 'a private torrent cannot be followed');
   if (options.wait) refuse('--wait', 'watching never ends');
   if (options.link) refuse('--link', 'a link is for one version');
 }

@@ -41,7 +41,7 @@ test('a file can be shared with other machines from its page, whose users accept
     await browser.visit(unwilling.url, {}, async (asked) => {
       await asked
         .getByRole('listitem')
-        .filter({ hasText: /^Public.*talk\.pdf488 KiB/ })
+        .filter({ hasText: / shares talk\.pdf, 488\sKiBPublic/ })
         .waitFor();
       await assertAccessibleIn(asked, VIEWS);
       await asked.getByRole('button', { name: 'Decline' }).click();
@@ -64,13 +64,24 @@ test('a file can be shared with other machines from its page, whose users accept
   await stage.assertSame('talk.pdf', 'willing-downloads/talk.pdf');
   assert.deepEqual(await unwilling.contents(), []);
 
-  await t.test('an offer begins with its code, which no name can imitate, and says that it is a mirror', async () => {
-    await stage.write('the code 1111 2222/task', 10);
-    const send = stage.run('send', stage.path('the code 1111 2222'), '--to', 'unwilling', '--mirror');
-    const code = await send.until('a code', () => send.jsonLines.find((line) => line.code)?.code);
+  await t.test('an offer says who sends what, then its code, and warns only if it replaces something', async () => {
+    const name = 'the code 1111 2222';
     await browser.visit(unwilling.url, {}, async (page) => {
-      const text = await page.getByRole('region', { name: 'Waiting for you' }).getByRole('listitem').textContent();
-      assert.match(text!, new RegExp(`^${code}.*"the code 1111_2222".*mirror`));
+      const offer = page.getByRole('region', { name: 'Waiting for you' }).getByRole('listitem');
+      for (const [bytes, warning] of [
+        [10, ''],
+        [20, 'It replaces an earlier delivery.*not kept.'],
+      ] as const) {
+        await stage.write(`${name}/task`, bytes);
+        const send = stage.run('send', stage.path(name), '--to', 'unwilling', '--update');
+        const code = await send.until('a code', () => send.jsonLines.find((line) => line.code)?.code);
+        // No name can imitate a code.
+        const expected = `^\\S+ sends "the code 1111_2222", 1 file, ${bytes}\\sBCode ${code}Accept${warning}$`;
+        assert.match((await offer.textContent())!, new RegExp(expected));
+        await offer.getByRole('button', { name: 'Accept' }).click();
+        assert.equal((await send.ended()).code, 0);
+        await offer.waitFor({ state: 'detached' });
+      }
     });
   });
 });

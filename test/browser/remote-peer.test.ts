@@ -40,6 +40,8 @@ test('a browser on another machine uses the pages after a login', { skip }, asyn
     await page.getByText('Enter the password of this peer').waitFor();
     await assertAccessible(page);
     assert.equal(await page.getByRole('navigation').count(), 0, 'the other pages need the password too');
+    const rename = `fetch('/api/v1/peer/machine', { method: 'PATCH' }).then(({ status }) => status)`;
+    assert.equal(await page.evaluate(rename), 401);
     await page.getByLabel('Password').fill('wrong');
     await page.getByRole('button', { name: 'Sign in' }).click();
     await page.getByText('the password is wrong').waitFor();

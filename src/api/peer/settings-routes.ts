@@ -1,7 +1,8 @@
 // Routes that change the name, the labels and the key for sending. A key only ever goes in: no route returns one.
 
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
-import { parseKeyFile } from '../../cluster/transport/member-key.ts';
+import { type MemberKey, parseKeyFile } from '../../cluster/transport/member-key.ts';
+import { PeerError } from '../../peer/control/peer-error.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { refuse } from './peer-errors.ts';
@@ -34,10 +35,7 @@ export function settingsRoutes(service: PeerService): FastifyPluginAsyncZod {
         response,
       },
       handler: ({ body: { file, replaces } }) =>
-        statusAfter(() => {
-          const key = file === null ? null : parseKeyFile(Buffer.from(file, 'base64'), 'this');
-          return service.settings.setKey(key, replaces);
-        }),
+        statusAfter(() => service.settings.setKey(file === null ? null : keyIn(file), replaces)),
     });
 
     app.route({
@@ -47,4 +45,13 @@ export function settingsRoutes(service: PeerService): FastifyPluginAsyncZod {
       handler: () => statusAfter(() => service.settings.loadKey()),
     });
   };
+}
+
+/** @throws {PeerError} NOT_A_KEY, because BAD_KEY means that the saved key is damaged */
+function keyIn(base64: string): MemberKey {
+  try {
+    return parseKeyFile(Buffer.from(base64, 'base64'), 'the file');
+  } catch (cause) {
+    throw new PeerError('NOT_A_KEY', (cause as Error).message, { cause });
+  }
 }

@@ -16,6 +16,7 @@ import { CorrectionPage } from './deliveries/correction.tsx';
 import { ContentPage } from './downloads/content-page.tsx';
 import { HomePage } from './home-page.tsx';
 import { connection, isKnown, peer } from './live/peer-live.ts';
+import { SettingsPage } from './settings/settings-page.tsx';
 import { SharePage } from './share/share-page.tsx';
 import { SignIn, SignOut } from './sign-in.tsx';
 import { hasStopped, Stopped } from './stop.tsx';
@@ -62,9 +63,10 @@ function useNav(): NavItem[] {
       waiting: peer.offers.value.length,
       count: contents === 0 ? undefined : formatCompact(contents),
     },
-    { href: '/contents', label: 'Contents', icon: 'contents' },
+    { href: '/contents', label: 'Browse', icon: 'search' },
     { href: '/share', label: 'Share', icon: 'share', count: underWay === 0 ? undefined : formatCompact(underWay) },
     { href: '/transfer', label: 'Transfer', icon: 'activity' },
+    { href: '/settings', label: 'Settings', icon: 'settings' },
   ];
 }
 
@@ -75,6 +77,7 @@ function CurrentPage() {
     if (first === 'contents') return <ContentsPage />;
     if (first === 'share') return <SharePage />;
     if (first === 'transfer') return <TransferPage />;
+    if (first === 'settings') return <SettingsPage />;
   }
   if (first === 'downloads' && second !== undefined) {
     if (rest.length === 0) return <ContentPage sha1={second} />;

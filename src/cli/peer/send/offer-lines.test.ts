@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { finalLines, machineLines, machineRows } from './machine-lines.ts';
-import { askedLine, offerLine, questionLine } from './offer-lines.ts';
+import { askedLine, effectsOf, offerLine, questionLine } from './offer-lines.ts';
 
 const [CODE, HOST] = ['1234 5678', '10.0.0.7'];
 const IMITATIONS = [
@@ -50,4 +50,17 @@ test('ordinary names stay as they are, and a mirror is named', () => {
     offerLine({ ...offer, isMirror: true }, 'URL'),
     /: pc-07\.lab \(10\.0\.0\.7\) offers exam-2026 .*not kept/,
   );
+});
+
+test('an offer mentions an earlier delivery just if it corrects one', () => {
+  for (const mode of [{}, { isMirror: true }, { isUpdate: true }, { keepsEdits: true }, { isFollowed: true }]) {
+    for (const isCorrection of [true, false]) {
+      assert.equal(
+        effectsOf({ ...mode, isCorrection })
+          .join()
+          .includes('earlier delivery'),
+        isCorrection,
+      );
+    }
+  }
 });

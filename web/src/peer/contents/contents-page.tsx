@@ -18,6 +18,7 @@ import { formatCount, formatPercent, formatPlural } from '../../formatting/numbe
 import { changeQuery, query } from '../../routing/router.ts';
 import { progressOf, stateOf } from '../downloads/content-words.ts';
 import { peer } from '../live/peer-live.ts';
+import { idOf } from '../live/peer-state.ts';
 import { downloadListed, show } from '../peer-actions.ts';
 import { whoFinds } from '../reach.tsx';
 
@@ -87,7 +88,7 @@ const COLUMNS: readonly TableColumn<Content>[] = [
     hideBelow: 'tablet',
     cell: ({ sharedAt }) => (sharedAt === null ? <span class="faint">unknown</span> : <RelativeTime at={sharedAt} />),
   },
-  { key: 'sha1', title: 'Sha1', hideBelow: 'desk', cell: ({ sha1 }) => <Sha1 value={sha1} /> },
+  { key: 'sha1', title: 'Info hash', hideBelow: 'desk', cell: ({ sha1 }) => <Sha1 value={sha1} /> },
   { key: 'action', title: 'Download', align: 'end', cell: (content) => <DownloadCell content={content} /> },
 ];
 
@@ -107,16 +108,16 @@ export function ContentsPage() {
   if (isAlone && data === undefined) return <Alone />;
   return (
     <Page
-      title="Contents"
-      note="Everything that this peer can find. Click a name to look inside. Seeders have a complete copy, leechers are still downloading."
+      title="Browse"
+      note="Files and folders that are shared with everybody. Click a name to look inside. Seeders have a complete copy; leechers are still downloading."
     >
       {error !== undefined && !isAlone && <Banner tone="danger" title={error.message} />}
       <Card flush>
         <div class="toolbar">
-          <ContentSearch />
+          <ContentSearch label="Search files and folders" placeholder="Name or start of an info hash" />
         </div>
         <DataTable
-          caption="Contents that this peer can find"
+          caption="Files and folders that this peer can find"
           columns={COLUMNS}
           rows={rows}
           rowKey={({ sha1 }) => sha1}
@@ -128,7 +129,7 @@ export function ContentsPage() {
           empty={data === undefined ? undefined : <NoContents search={search} />}
         />
         <Pager
-          what="contents"
+          what="items"
           from={before + 1}
           to={rows.length === 0 ? 0 : before + rows.length}
           total={data?.total ?? undefined}
@@ -169,7 +170,7 @@ function DownloadCell({ content: { sha1, name } }: { content: Content }) {
     return (
       <a
         class="button button-quiet button-small own-state"
-        href={`/downloads/${sha1}`}
+        href={`/downloads/${idOf(own)}`}
         aria-label={`${state}: show ${called}`}
       >
         {state}
@@ -215,7 +216,7 @@ async function tellStart(sha1: string, called: string): Promise<void> {
 
 function Alone() {
   return (
-    <Page title="Contents">
+    <Page title="Browse">
       <Card>
         <EmptyState icon="contents" title="No tracker found">
           This peer does not look for others in the local network, and no tracker is responding. Start one with{' '}
@@ -230,7 +231,7 @@ function NoContents({ search }: { search: string }) {
   if (search !== '') {
     return (
       <EmptyState icon="search" title="Nothing found">
-        No name contains <bdi>“{search}”</bdi>, and no sha1 starts with it.
+        No name contains <bdi>“{search}”</bdi>, and no info hash starts with it.
       </EmptyState>
     );
   }

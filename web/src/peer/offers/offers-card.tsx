@@ -1,21 +1,21 @@
+// The offers that wait for the user. Each says who sends what, then its code, and then what it would replace.
+
 import { computed, signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
 import type { OfferView } from '../../../../src/api/peer/peer-schemas.ts';
 import { shownName } from '../../../../src/runtime/text/visible-text.ts';
 import { Button, IconButton } from '../../components/button.tsx';
 import { Card } from '../../components/card.tsx';
-import { Name } from '../../components/text.tsx';
 import { toast } from '../../components/toasts.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { peer } from '../live/peer-live.ts';
 import { ShortCode } from '../machines/short-code.tsx';
 import { acceptOffer, declineOffer } from '../peer-actions.ts';
+import { effectsOf, worksInBulk } from './offer-words.ts';
 
 /** An offer can be accepted once it has been on the page this long. An earlier click was meant for something else. */
 const NOTICE_MS = 1_000;
-const KEEPS_EDITS =
-  'may correct an earlier delivery. Your edits stay, and get another name only if the sender changed that file.';
 
 /** The ids of the offers whose acceptance is under way. */
 const accepting = signal<ReadonlySet<OfferView['id']>>(new Set());
@@ -29,12 +29,11 @@ const shown = computed(() => {
   return listed;
 });
 
-/** Asks the user about the contents that other machines offer. */
 export function OffersCard() {
   const offers = shown.value;
   const seen = useSeen(offers);
   if (offers.length === 0) return null;
-  const plain = offers.filter(({ isMirror, isUpdate, isFollowed }) => !isMirror && !isUpdate && !isFollowed);
+  const plain = offers.filter(worksInBulk);
   const meant = plain.filter((offer) => seen.includes(offer) && !accepting.value.has(offer.id));
   const all = plain.length > 1 && (
     <Button variant="primary" size="small" disabled={meant.length === 0} onClick={() => accept(meant, true)}>
@@ -44,26 +43,22 @@ export function OffersCard() {
   const advice = offers.some(({ code }) => code)
     ? 'If in doubt, compare the code with the sender’s.'
     : 'Accept only what you expect.';
-  // A line for each of thirty answers would not fit on the screen.
-  const allKeepEdits = offers.length > 1 && offers.every(({ keepsEdits }) => keepsEdits);
+  // The list scrolls, so "Accept all" must tell of the rows that are out of sight.
+  const corrections = plain.filter(({ isCorrection }) => isCorrection).length;
+  const others = offers.length - plain.length;
   const note = (
     <span role="status">
-      {formatPlural(offers.length, 'offer')}. Any machine can claim a name. {advice}
-      {allKeepEdits && ` Each offer ${KEEPS_EDITS}`}
-      {all && plain.length < offers.length && ' Offers with a warning need their own “Accept”.'}
+      {formatPlural(offers.length, 'offer')}
+      {all && corrections > 0 && <strong>, including {formatPlural(corrections, 'correction')}</strong>}. Any machine
+      can claim a name. {advice}
+      {all && others > 0 && ` “Accept all” leaves out ${formatCount(others)} that you must accept separately.`}
     </span>
   );
   return (
     <Card title="Waiting for you" note={note} actions={all} flush>
       <ul class="offers">
         {offers.map((offer) => (
-          <Offer
-            key={offer.id}
-            offer={offer}
-            isSeen={seen.includes(offer)}
-            isOnly={offers.length === 1}
-            isExplained={allKeepEdits}
-          />
+          <Offer key={offer.id} offer={offer} isSeen={seen.includes(offer)} isOnly={offers.length === 1} />
         ))}
       </ul>
     </Card>
@@ -111,31 +106,31 @@ interface OfferProps {
   readonly offer: OfferView;
   readonly isSeen: boolean;
   readonly isOnly: boolean;
-  /** True if the card says what happens to edits. */
-  readonly isExplained: boolean;
 }
 
-/** The code comes first, before anything that a stranger has chosen. */
-function Offer({ offer, isSeen, isOnly, isExplained }: OfferProps) {
-  const { size, host, code, isPrivate, isMirror, isUpdate, keepsEdits, isFollowed } = offer;
+/** Strangers choose both names. `shownName` keeps them from imitating a code, which also has a place of its own. */
+function Offer({ offer, isSeen, isOnly }: OfferProps) {
+  const { size, files, host, code, isPrivate } = offer;
   const isAccepted = accepting.value.has(offer.id);
-  const [from, name] = [shownName(offer.from), shownName(offer.name)];
+  const from = shownName(offer.from);
+  const name = shownName(offer.name);
   return (
     <li class="offer">
-      {code === undefined ? (
-        <span class="offer-kind">{isPrivate ? 'Private' : 'Public'}</span>
-      ) : (
-        <ShortCode code={code} />
-      )}
-      <span class="offer-text">
-        <strong class="offer-from">
-          <bdi class="name" title={`${from} at ${host}`}>
-            {from}
-          </bdi>
-        </strong>
-        {code === undefined && <span class="offer-host faint">{host}</span>}
-        <Name value={name} />
-        <span class="faint nowrap">{formatBytes(size)}</span>
+      <p class="offer-text">
+        <bdi title={`${from} at ${host}`}>{from}</bdi> {isPrivate ? 'sends' : 'shares'} <bdi>{name}</bdi>,{' '}
+        <span class="nowrap">
+          {files !== undefined && `${formatPlural(files, 'file')}, `}
+          {formatBytes(size)}
+        </span>
+      </p>
+      <span class="offer-code">
+        {code === undefined ? (
+          `Public, from ${host}`
+        ) : (
+          <>
+            Code <ShortCode code={code} />
+          </>
+        )}
       </span>
       <Button
         size="small"
@@ -153,23 +148,11 @@ function Offer({ offer, isSeen, isOnly, isExplained }: OfferProps) {
         label={`Decline ${name} from ${from}`}
         onClick={() => declineOffer(offer)}
       />
-      {isMirror && (
-        <p class="offer-detail">
-          <strong>It is a mirror:</strong> files that it replaces or deletes in an earlier delivery are not kept.
+      {effectsOf(offer).map(({ title, text }) => (
+        <p key={title} class="offer-detail">
+          <strong>{title}</strong> {text}
         </p>
-      )}
-      {isUpdate && (
-        <p class="offer-detail">
-          <strong>It replaces this sender’s earlier delivery:</strong> replaced files are not kept, and your edits get
-          another name.
-        </p>
-      )}
-      {keepsEdits && !isExplained && <p class="offer-detail">It {KEEPS_EDITS}</p>}
-      {isFollowed && (
-        <p class="offer-detail">
-          <strong>It will keep changing:</strong> you get each new version, until you remove it.
-        </p>
-      )}
+      ))}
     </li>
   );
 }

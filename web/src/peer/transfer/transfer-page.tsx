@@ -23,7 +23,7 @@ export function TransferPage() {
   const [down = 0, up = 0] = transfer.samples.at(-1) ?? [];
   const { downloaded, uploaded } = transfer;
   return (
-    <Page title="Transfer" note="All contents together">
+    <Page title="Transfer" note="All files and folders together">
       <StatTiles label="Transfer statistics">
         <StatTile label="Download speed" value={formatRate(down / SAMPLE_SECONDS)} detail="in the last second" />
         <StatTile label="Upload speed" value={formatRate(up / SAMPLE_SECONDS)} detail="in the last second" />
@@ -34,7 +34,7 @@ export function TransferPage() {
           detail={
             downloaded === 0
               ? 'since this peer started'
-              : `${(uploaded / downloaded).toFixed(2)} bytes for each byte downloaded`
+              : `${(uploaded / downloaded).toFixed(2)} bytes per byte downloaded`
           }
         />
       </StatTiles>

@@ -22,6 +22,7 @@ import { peerAccess } from './peer-access.ts';
 import { withStatus } from './peer-errors.ts';
 import { PeerEvents } from './peer-events.ts';
 import { peerRoutes } from './peer-routes.ts';
+import { previewRoutes } from './preview-routes.ts';
 import { isRemote, type RemoteOptions } from './remote/remote-listener.ts';
 import { SESSION_ROUTE, sessionRoutes } from './remote/session-routes.ts';
 import { Sessions } from './remote/sessions.ts';
@@ -99,6 +100,7 @@ export async function buildPeerApp(
   await app.register(downloadFolderRoutes(service.folders));
   await app.register(fileDataRoutes(peer, service));
   await app.register(shareRoutes(service));
+  await app.register(previewRoutes(service));
   await app.register(followingRoutes(peer, service));
   await app.register(linkRoutes(peer, service, links));
   await app.register(offerRoutes(peer, service));

@@ -17,13 +17,12 @@ export const SendSchema = z.strictObject({
   }),
 });
 
-const mirror = z.boolean().optional().meta({
-  description:
-    'Only if it is sent privately: makes the earlier delivery equal to it. Replaced files are not kept, and edits get another name',
+const update = z.boolean().optional().meta({
+  description: 'Makes the earlier delivery equal to it. Replaced files are not kept, and edits get another name',
 });
+const mirror = z.boolean().optional().meta({ description: 'The earlier name of `update`' });
 const keepEdits = z.boolean().optional().meta({
-  description:
-    'Only if it is sent privately: an edit stays in its file unless the sender changed that file, and is no failure',
+  description: 'An edit stays in its file unless the sender changed that file, and is no failure',
 });
 const keepOthers = z.boolean().optional().meta({
   description: 'Adds the machines to the open delivery of the same files, in place of ending it',
@@ -33,7 +32,7 @@ export const OfferToSchema = SendSchema.extend({
   mirror,
   keepEdits,
   keepOthers,
-  update: z.boolean().optional().meta({ description: 'Like `mirror`, for a public content that is shared here' }),
+  update,
   follow: z.boolean().optional().meta({
     description: 'Asks the machines to follow a watched content. The offer then lasts through all its versions',
   }),
@@ -45,6 +44,7 @@ const privatelyTo = SendSchema.shape.to
 
 const torrentChoices = {
   to: privatelyTo,
+  update,
   mirror,
   keepEdits,
   keepOthers,
@@ -84,7 +84,7 @@ const leftOutReason = z.string().meta({
     'unreadable, invalid-name, outside-link, broken-link, link-loop, special-file, temporary, own-data, excluded or ignored. Later releases may add more',
 });
 
-const LeftOutGroupSchema = z.object({
+export const LeftOutGroupSchema = z.object({
   reason: leftOutReason,
   why: z.string().meta({ description: 'The reason in words' }),
   count,

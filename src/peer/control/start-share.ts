@@ -4,11 +4,11 @@ import { formatMagnet } from '../../bittorrent/magnet.ts';
 import type { Deliveries } from './deliveries/deliveries.ts';
 import { modeFrom } from './deliveries/delivery-request.ts';
 import type { Peer } from './peer.ts';
-import type { SendOptions, ShareOptions } from './peer-control.ts';
+import type { ShareOptions } from './peer-control.ts';
 import { PeerError } from './peer-error.ts';
 import type { Hash, TorrentChoices } from './service/shares.ts';
 
-type Request = ShareOptions & TorrentChoices & Pick<SendOptions, 'update'> & { readonly signal: AbortSignal };
+type Request = ShareOptions & TorrentChoices & { readonly signal: AbortSignal };
 
 /** @throws {PeerError} BAD_REQUEST; as `Paths.share` and `Deliveries.deliver` */
 export async function startShare(peer: Peer, deliveries: Deliveries, path: string, options: Request): ReturnType<Hash> {
@@ -25,10 +25,11 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
     throw new PeerError('BAD_REQUEST', 'update and keepEdits need machines; give `to`, or share it and then offer it');
   }
   signal.throwIfAborted();
-  const known = to && deliveries.knownBefore();
+  const [order, ...others] = options.orders ?? (to ? [{ to, mode }] : []);
+  const known = order && deliveries.knownBefore();
   // The user may change the key while the files are hashed.
   const { circle } = deliveries;
-  const { onProgress } = options;
+  const { onProgress, checkSource, areChoicesUnknown } = options;
   const onSecrets = to ? undefined : options.onSecrets;
   const common = { exclude, followLinks, onSecrets, signal, ...(onProgress && { onProgress }) };
   // Otherwise the next change would be published with the old options, and with files that the user has just
@@ -41,10 +42,19 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
         trackers: trackers.length > 0 ? [trackers] : [],
         isPrivate,
         areCopies,
+        checkSource,
+        areChoicesUnknown,
         sentBy: to && peer.discovery.network.name,
       }));
   const { infoHash, sha1, name = '', size = 0, tiers } = content;
-  if (to) await deliveries.deliver(content, to, mode, { confirm, circle, keepOthers: options.keepOthers }, known);
+  if (order)
+    await deliveries.deliver(
+      content,
+      order.to,
+      order.mode,
+      { others, confirm, circle, keepOthers: options.keepOthers },
+      known,
+    );
   return {
     sha1,
     skipped,

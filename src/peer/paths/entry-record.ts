@@ -13,6 +13,7 @@ import type { EntryRow } from '../store/entry-table.ts';
 import type { Storage } from '../store/storage.ts';
 import type { StoredUrlJob } from '../urls/url-job.ts';
 import type { SavedSource } from './following/version-source.ts';
+import type { KeptChoices } from './kept-choices.ts';
 import type { UpdateJob } from './update/update-job.ts';
 
 /** A request to follow a name that nobody has shared yet. `GetOptions` of the library describes the options. */
@@ -34,7 +35,7 @@ export interface HandOut {
   readonly last: number;
 }
 
-/** A plain download or share has none of these fields. */
+/** A plain download has none of these fields. */
 export interface EntryRecord {
   /** Its content, until that has a place. */
   readonly sha1?: string | undefined;
@@ -46,6 +47,7 @@ export interface EntryRecord {
   readonly update?: UpdateJob | undefined;
   /** The last files of the user that updates have renamed. */
   readonly kept?: readonly KeptFile[] | undefined;
+  readonly choices?: KeptChoices | undefined;
   /** By sha1. */
   readonly contents?: Readonly<Record<string, ContentJob>> | undefined;
   /** By the IDs that `control/deliveries/` gives them. */

@@ -19,10 +19,12 @@ import { type Entry, type EntryParts, PlacedEntry } from './entry.ts';
 import { EntryRecords } from './entry-record.ts';
 import type { FollowingState, SavedSource } from './following/version-source.ts';
 import type { WatchOptions } from './following/watcher.ts';
+import { withChoices } from './kept-choices.ts';
 import type { PathParts } from './path-parts.ts';
 import { ResumedUpdates } from './resumed-updates.ts';
 import type { SharedPath, SharePathOptions, SharingPeer } from './share-path.ts';
 import { type FollowOptions, Sources } from './sources.ts';
+import type { PathSurvey, PathSurveyOptions } from './survey-path.ts';
 import { pendingUpdateOf, type UpdateInOptions } from './update/update-job.ts';
 
 /** Methods throw `StoreError`. */
@@ -78,6 +80,14 @@ export class Paths {
    */
   share(path: string, options: SharePathOptions = {}): Promise<SharedPath> {
     return this.#share(this.entries.atPath(path), path, options, false);
+  }
+
+  /** Returns what `share` would find. @throws as `surveyPath` */
+  survey(path: string, options: PathSurveyOptions): Promise<PathSurvey> {
+    return this.#parts.scope.run(async () => {
+      const { surveyPath } = await import('./survey-path.ts');
+      return await surveyPath(path, options, this.#parts);
+    });
   }
 
   isWatched(path: string): boolean {
@@ -246,8 +256,17 @@ export class Paths {
         // A follower must still find its download.
         adopt: (content) => entry.source?.saved.role !== 'follow' && entry.versions.adoptShared(content),
       };
-      return sharePath(typed, { own, createdBy: 'Swarmkeeper', ...options, signal }, peer);
+      const shared = await sharePath(typed, { own, createdBy: 'Swarmkeeper', ...options, signal }, peer);
+      if (this.#remembers && !isWatcher && !options.areChoicesUnknown)
+        this.#keepChoices(entry, shared.content, options);
+      return shared;
     });
+  }
+
+  /** It needs no sync, because a delivery is saved durably in the same row. */
+  #keepChoices(entry: Entry, content: PeerContent, options: SharePathOptions): void {
+    if (this.entries.of(content) !== entry) return;
+    entry.save({ choices: withChoices(entry.saved?.choices, content, options) }, false).catch(this.#parts.records.warn);
   }
 
   /** The next share must read a damaged source again. A watcher must not, or it would publish the damage unasked. */

@@ -25,6 +25,8 @@ import { mustGiveWay } from './same-bytes.ts';
 export interface SharePathOptions extends Omit<MakeTorrentOptions, 'scope' | 'sent' | 'isWatched'> {
   /** The name of this machine, to make it a sent content (`PeerContent.sent`). Needs `PeerOptions.pathKeys`. */
   readonly sentBy?: string | undefined;
+  /** True if this repeats a share whose `exclude` is unknown. It then stays unknown. */
+  readonly areChoicesUnknown?: boolean | undefined;
   /** See `AddOptions.areCopies`. */
   readonly areCopies?: boolean;
 }

@@ -46,8 +46,9 @@ export async function send<T = undefined>(
   path: string,
   body?: unknown,
   timeoutMs?: number,
+  signal?: AbortSignal,
 ): Promise<T> {
-  return (await request(method, path, body, undefined, timeoutMs)) as T;
+  return (await request(method, path, body, signal, timeoutMs)) as T;
 }
 
 /** Stores the token for this tab. '' deletes it. */

@@ -1,4 +1,26 @@
+// Compares two versions by their manifests, without reading any file.
+
 import { type Manifest, sharedPathOf } from './manifest.ts';
+
+/** Sorted paths of files, links and folders. That of a folder ends with a slash. */
+export interface TreeDifferences {
+  readonly added: string[];
+  readonly changed: string[];
+  readonly removed: string[];
+}
+
+/** Times do not count. A file with bytes and no chunks counts as changed. */
+export function differencesOf(earlier: Manifest, later: Manifest): TreeDifferences {
+  const before = statesByPath(earlier);
+  const after = statesByPath(later);
+  const paths = [...after.keys()].sort();
+  const isSame = (path: string) => after.get(path) !== undefined && after.get(path) === before.get(path);
+  return {
+    added: paths.filter((path) => !before.has(path)),
+    changed: paths.filter((path) => before.has(path) && !isSame(path)),
+    removed: [...before.keys()].filter((path) => !after.has(path)).sort(),
+  };
+}
 
 /**
  * Returns whether two manifests have the same paths with the same chunks, in any order. False if a file with bytes has no chunks. Equal
@@ -7,6 +29,19 @@ import { type Manifest, sharedPathOf } from './manifest.ts';
 export function haveSameChunks(one: Manifest, other: Manifest): boolean {
   const [ours, theirs] = [chunksByPath(one), chunksByPath(other)];
   return ours.size === theirs.size && ours.entries().every(([path, chunks]) => chunks && chunks === theirs.get(path));
+}
+
+function statesByPath(manifest: Manifest): Map<string, string | undefined> {
+  const { info, modes, links, folders } = manifest;
+  const states = chunksByPath(manifest);
+  for (const [index, file] of info.files.entries()) {
+    const path = sharedPathOf(file).join('/');
+    const chunks = states.get(path);
+    if (chunks) states.set(path, `${modes[index]} ${chunks}`);
+  }
+  for (const { path, target } of links) states.set(path.join('/'), `link ${target}`);
+  for (const { path } of folders.slice(1)) states.set(`${path.join('/')}/`, 'folder');
+  return states;
 }
 
 function chunksByPath({ info, chunks: { first, hashes } }: Manifest): Map<string, string | undefined> {

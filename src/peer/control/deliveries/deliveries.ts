@@ -14,7 +14,7 @@ import type { PeerContent } from '../../content/peer-content.ts';
 import { deliveryJobs } from '../../paths/entry-jobs.ts';
 import type { ContentOffers, ContentOffersOptions } from '../../sending/content-offers.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
-import type { KnownMachine } from '../../sending/machine-table.ts';
+import type { KnownMachine, MachineTable } from '../../sending/machine-table.ts';
 import { circleOf, REMEMBERED_MS, type SeenMachine, SeenMachines } from '../../sending/seen-machines.ts';
 import type { Jobs } from '../../store/jobs.ts';
 import type { Peer } from '../peer.ts';
@@ -23,7 +23,7 @@ import { closedError, PeerError, unknownContent } from '../peer-error.ts';
 import { absentFollowers } from './absent-followers.ts';
 import { signDelivery, supersedes } from './delivered-version.ts';
 import type { Command, DeliveryLoop } from './delivery-loop.ts';
-import { type DeliveryRecord, ordersOf, RECORD_FORMAT } from './delivery-record.ts';
+import { type DeliveryOrder, type DeliveryRecord, ordersOf, RECORD_FORMAT } from './delivery-record.ts';
 import { requireDeliverable } from './delivery-request.ts';
 import type { DeliveryStatus } from './delivery-wait.ts';
 import { withHandOut } from './hand-outs.ts';
@@ -45,6 +45,8 @@ export interface DeliveriesOptions extends Pick<ContentOffersOptions, 'key'> {
 interface DeliverChoices extends Command, Pick<SendOptions, 'keepOthers'> {
   /** `Deliveries.circle` at the time of the user's command. */
   readonly circle?: string;
+  /** Further targets with modes of their own, as in `DeliveryRecord.earlier`. */
+  readonly others?: readonly DeliveryOrder[];
 }
 
 /** The deliveries of a peer, at most one for each content. The sockets open with the first, which most peers never have. */
@@ -129,7 +131,7 @@ export class Deliveries {
     content: PeerContent,
     to: readonly string[],
     mode: DeliveryMode,
-    { keepOthers, circle = this.circle, ...command }: DeliverChoices = {},
+    { keepOthers, circle = this.circle, others = [], ...command }: DeliverChoices = {},
     known = this.knownBefore(),
   ): Promise<void> {
     const isFollowed = mode === 'follow';
@@ -138,23 +140,31 @@ export class Deliveries {
     if (id === undefined)
       throw new PeerError('BAD_REQUEST', 'machines can only be asked to follow what is watched here');
     const hasTerm = this.#jobs !== undefined && !isFollowed;
+    const targets = [...to, ...others.flatMap((order) => order.to)];
     const record: DeliveryRecord = {
       format: RECORD_FORMAT,
       id,
       path: isFollowed ? content.sharedPath : undefined,
-      to: [...to],
+      to: targets,
       mode,
       circle,
       confirms: command.confirm !== undefined,
       until: hasTerm ? Math.round(this.#scope.clock.unixMs()) + LIFETIME_MS : null,
       machines: [],
-      latecomers: hasTerm ? latecomersOf(to, known, content.isPrivate) : undefined,
+      latecomers: hasTerm ? latecomersOf(targets, known, content.isPrivate) : undefined,
     };
     await this.#enqueue(id, async () => {
       await this.#opened();
       const seen = this.#seen?.readAll() ?? [];
-      const signed = { ...record, signed: await signDelivery(this.#peer, content, record, seen) };
-      if (this.#jobs) await this.#noteHandOut(content, to);
+      const sign = (order: DeliveryOrder) => signDelivery(this.#peer, content, order, seen);
+      const signedOthers: DeliveryOrder[] = [];
+      for (const order of others.toReversed()) signedOthers.unshift({ ...order, signed: await sign(order) });
+      const signed = {
+        ...record,
+        signed: await sign({ to, mode }),
+        ...(others.length > 0 && { earlier: signedOthers }),
+      };
+      if (this.#jobs) await this.#noteHandOut(content, targets);
       const earlier = keepOthers && this.#loops.get(id)?.remainder;
       await this.#replace(earlier ? withEarlierTargets(signed, earlier, seen) : signed, command);
       if (this.#loops.get(id)!.isOrphan) {
@@ -196,6 +206,11 @@ export class Deliveries {
     return { to: loop.summary.to, ...loop.status() };
   }
 
+  /** Also for a delivery that has ended. */
+  recordOf(sha1: string): DeliveryRecord | undefined {
+    return this.#loops.get(sha1)?.record;
+  }
+
   summary(sha1: string): DeliverySummary | undefined {
     return this.#loopOf(sha1)?.summary;
   }
@@ -221,8 +236,13 @@ export class Deliveries {
 
   /** Like `machines`, with the absent ones. */
   async knownMachines(): Promise<KnownMachine[]> {
+    return (await this.searchedTable()).list();
+  }
+
+  /** Returns the table once the machines have had time to answer. */
+  async searchedTable(): Promise<MachineTable> {
     await this.machines();
-    return (await this.#opened()).table.list();
+    return (await this.#opened()).table;
   }
 
   /** Forgets an absent machine. @throws {PeerError} NOT_FOUND; the system's error */

@@ -7,6 +7,7 @@ import { ReceivedOffers, type ReceivedOffersOptions, type UndecidedOffer } from 
 import type { Deliveries } from '../deliveries/deliveries.ts';
 import type { Peer } from '../peer.ts';
 import { PeerError } from '../peer-error.ts';
+import type { Previews } from '../previews/previews.ts';
 import { AllowedFolders, requireAbsolute } from './allowed-folders.ts';
 import { freeBytes } from './folder-contents.ts';
 import { MachineSettings, type MachineSettingsStatus } from './machine-settings.ts';
@@ -82,6 +83,7 @@ export class PeerService {
   readonly shares: Shares;
   readonly history: TransferHistory;
   readonly #peer: Peer;
+  readonly #deliveries: Deliveries;
   readonly #downloads: readonly string[];
   readonly #shareFolder: ShareFolder | undefined;
   readonly #browsed: ShareFolder | undefined;
@@ -90,6 +92,7 @@ export class PeerService {
   readonly #surroundings: Surroundings;
   readonly #settings: MachineSettings | undefined;
   #received: ReceivedOffers | undefined;
+  #previews: Previews | undefined;
   #freeBytes: number | null = null;
 
   /** @throws {ShareFolderError}; the system's error if a folder cannot be created */
@@ -122,6 +125,7 @@ export class PeerService {
         isPreparingToSend: () => this.shares.all.some(({ to, state }) => to && state !== 'done' && state !== 'failed'),
       });
     this.#peer = peer;
+    this.#deliveries = parts.deliveries;
     this.#downloads = [downloads, ...otherFolders];
     this.#shareFolder = shareFolder === undefined ? undefined : new ShareFolder(shareFolder);
     this.#browsed = this.#shareFolder ?? homeOf(homeFolder);
@@ -180,6 +184,13 @@ export class PeerService {
 
   /** Returns a page of what others share. @throws {TrackerError} */
   readonly search: Peer['discovery']['directory']['search'] = (query) => this.#peer.discovery.directory.search(query);
+
+  /** Loads them on demand, because many peers only receive. */
+  async previews(): Promise<Previews> {
+    const { Previews } = await import('../previews/previews.ts');
+    this.#previews ??= new Previews(this.#peer, this.#deliveries, this);
+    return this.#previews;
+  }
 
   /** The folder in which the pages look for files to share. @throws {PeerError} NOT_ALLOWED if there is none */
   get browsed(): ShareFolder {

@@ -2,7 +2,9 @@ import type { Readable } from 'node:stream';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { ConcurrencyLimit } from '../../discovery/trackers/concurrency-limit.ts';
+import type { SharePathOptions } from '../../paths/share-path.ts';
 import type { PrivateSenderOptions } from '../../sending/private/private-sender.ts';
+import type { DeliveryOrder } from '../deliveries/delivery-record.ts';
 import { groupLeftOut, type LeftOutGroup } from '../left-out.ts';
 import type { LeftOut, SendOptions, SharedContent, ShareOptions } from '../peer-control.ts';
 import { PeerError } from '../peer-error.ts';
@@ -40,9 +42,12 @@ type Hashed = Pick<SharedContent, 'sha1' | 'magnet' | 'skipped' | 'leftOut'>;
 export interface TorrentChoices
   extends Pick<ShareOptions, 'trackers' | 'isPrivate' | 'exclude' | 'followLinks' | 'watch'>,
     Pick<PrivateSenderOptions, 'confirm'>,
-    Pick<SendOptions, 'mirror' | 'keepEdits' | 'keepOthers'> {
+    Pick<SendOptions, 'update' | 'mirror' | 'keepEdits' | 'keepOthers'>,
+    Pick<SharePathOptions, 'checkSource' | 'areChoicesUnknown'> {
   /** Sends it privately to these machines, instead of sharing it with everybody. */
   readonly to?: readonly string[] | undefined;
+  /** Delivers it to these targets, each in its mode. Without `to`, the content is public. */
+  readonly orders?: readonly DeliveryOrder[];
   /** True if the peer copied the files from an upload. */
   readonly areCopies?: boolean;
 }
@@ -147,6 +152,11 @@ export class Shares {
   /** Shares an uploaded folder under this name. @throws {PeerError} as `UploadFolder.placeFolder` */
   async shareFolder(id: string, name: string, sent: SentChoices = {}): Promise<ShareView> {
     return this.begin(await this.#uploads.placeFolder(id, name), { ...UPLOADED, ...sent });
+  }
+
+  /** See `UploadFolder.unplaced`. */
+  uploadedFolder(id: string): string {
+    return this.#uploads.unplaced(id);
   }
 
   async discardFolder(id: string): Promise<void> {

@@ -71,9 +71,14 @@ export class UploadFolder {
    */
   async placeFolder(id: string, name: string): Promise<string> {
     checkName(name);
+    return await this.#place(this.unplaced(id), name, true);
+  }
+
+  /** Returns the path of an uploaded folder that has no name yet. @throws {PeerError} NOT_FOUND */
+  unplaced(id: string): string {
     const uploaded = join(this.#unfinished, id);
     if (!existsSync(uploaded)) throw new PeerError('NOT_FOUND', 'no file of this folder has been uploaded');
-    return await this.#place(uploaded, name, true);
+    return uploaded;
   }
 
   /** Deletes what has arrived of a folder. */

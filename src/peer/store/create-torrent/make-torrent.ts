@@ -26,6 +26,8 @@ const CHANGES: ReadonlySet<string | undefined> = new Set(['CHANGED', 'MISSING', 
 export interface MakeTorrentOptions extends ScanOptions, HashingOptions, MetainfoFields {
   /** What `findSource` has just returned for this path. By default, the path is scanned. */
   readonly source?: Source | undefined;
+  /** Called before the hashing. It throws to refuse these files. */
+  readonly checkSource?: ((source: Source) => void) | undefined;
   /** Is told `Source.secrets` before the hashing, if there are any. */
   readonly onSecrets?: ((paths: readonly string[]) => void) | undefined;
   /** Bytes. Default: depends on the total size. */
@@ -65,6 +67,7 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   const { pieceLength, isWatched = false, isPrivate = false, memory, scope = Scope.root() } = options;
   const source = options.source ?? (await findSource(path, options));
   const { folder, folders, links, leftOut, follows } = source;
+  options.checkSource?.(source);
   if (source.secrets.length > 0) options.onSecrets?.(source.secrets);
   const whole = join(folder, source.name);
   const own = await memory?.recall(whole, isWatched);

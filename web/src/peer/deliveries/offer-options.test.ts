@@ -5,7 +5,7 @@ import { offerOptions } from './offer-options.ts';
 
 const optionsOf = (content: object) => offerOptions(content as PeerContentView);
 
-test('only a private content keeps edits', () => {
+test('by default, only a private content keeps edits', () => {
   assert.deepEqual(optionsOf({ sentBy: 'me' }), { keepEdits: true });
   assert.deepEqual(optionsOf({}), {});
 });
@@ -13,5 +13,6 @@ test('only a private content keeps edits', () => {
 test('another offer keeps the mode of the delivery', () => {
   assert.deepEqual(optionsOf({ sentBy: 'me', delivery: { mode: 'mirror' } }), { mirror: true });
   assert.deepEqual(optionsOf({ delivery: { mode: 'update' } }), { update: true });
+  assert.deepEqual(optionsOf({ delivery: { mode: 'keep-edits' } }), { keepEdits: true });
   assert.deepEqual(optionsOf({ following: { role: 'watch' } }), { follow: true });
 });

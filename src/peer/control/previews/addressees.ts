@@ -1,0 +1,24 @@
+// The machines that some targets stand for at this moment, including those that would not get a delivery now.
+
+import { compareNames } from '../../../runtime/text/name-order.ts';
+import type { KnownMachine, MachineTable } from '../../sending/machine-table.ts';
+
+export interface Addressee {
+  readonly name: string;
+  /** `unknown`: the name is a target that no known machine answers to. */
+  readonly state: 'present' | 'absent' | 'other-key' | 'unknown';
+}
+
+export function addresseesOf(to: readonly string[], table: MachineTable): Addressee[] {
+  const meant = table.list().filter((machine) => to.some((target) => table.includes(machine, target)));
+  const unknown = to.filter((target) => !meant.some((machine) => table.includes(machine, target)));
+  return [
+    ...meant.map((machine) => ({ name: machine.name, state: stateOf(machine) })),
+    ...unknown.map((name) => ({ name, state: 'unknown' as const })),
+  ].sort((a, b) => compareNames(a.name, b.name));
+}
+
+function stateOf({ isPresent, refusal }: KnownMachine): Addressee['state'] {
+  if (refusal !== undefined) return 'other-key';
+  return isPresent ? 'present' : 'absent';
+}

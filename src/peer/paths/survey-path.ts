@@ -1,0 +1,46 @@
+// Finds out what sharing a path would do, and shares nothing. It uses the scan and the hashing of a real share.
+
+import { createHash } from 'node:crypto';
+import { inSlices } from '../../runtime/steps.ts';
+import { differencesOf, type TreeDifferences } from '../base/manifest/compare-manifests.ts';
+import { readManifest } from '../base/manifest/parse-manifest.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import { filesIn } from '../disk/tree/packed-files.ts';
+import { makeTorrent } from '../store/create-torrent/make-torrent.ts';
+import { findSource, type ScanOptions, type Source } from '../store/create-torrent/source-files.ts';
+import { readMetainfo } from '../store/local-metainfo.ts';
+import type { PathParts } from './path-parts.ts';
+
+export interface PathSurveyOptions extends Pick<ScanOptions, 'exclude' | 'followLinks' | 'signal'> {
+  /** The version to compare with. That needs hashing, because the time of a file says nothing about its bytes. */
+  readonly earlier?: PeerContent | undefined;
+}
+
+export interface PathSurvey {
+  readonly source: Source;
+  /** Undefined without an earlier version, or if its list of files is lost. */
+  readonly differences?: TreeDifferences;
+}
+
+/** @throws as `makeTorrent` */
+export async function surveyPath(path: string, options: PathSurveyOptions, parts: PathParts): Promise<PathSurvey> {
+  const { scope, own, hashes, manager } = parts;
+  const { earlier, signal } = options;
+  const source = await findSource(path, { ...options, scope, own });
+  const earlierInfo = earlier?.download?.info;
+  const stored = earlierInfo && (await manager.storage.manifestBytes(earlier.sha1));
+  if (!stored) return { source };
+  const { metainfo, manifest } = await makeTorrent(path, { source, scope, signal, memory: hashes });
+  const before = await inSlices(readManifest(stored, earlierInfo), scope.clock);
+  const after = await inSlices(readManifest(manifest, readMetainfo(metainfo).info), scope.clock);
+  return { source, differences: differencesOf(before, after) };
+}
+
+/** Returns a text that changes with anything that the source shares. Files that are left out do not affect it. */
+export function fingerprintOf({ files, folders, links }: Source): string {
+  const digest = createHash('sha256');
+  for (const { path, mode, state } of filesIn(files)) digest.update(JSON.stringify([path, mode, state]));
+  for (const { path } of folders) digest.update(JSON.stringify(path));
+  for (const { path, target } of links) digest.update(JSON.stringify([path, target]));
+  return digest.digest('hex');
+}

@@ -4,7 +4,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
-const PHRASES: readonly (readonly [RegExp, string])[] = [
+const PHRASES: readonly (readonly [phrase: RegExp, advice: string, onlyIn?: RegExp])[] = [
   [/\b(?:go|goes|going|gone|went) on\b/i, 'write "continues", "resumes" or "keeps"'],
   [/\bat once\b/i, 'write "immediately" or "at the same time"'],
   [/\bfor good\b(?! reason)/i, 'write "permanently", or say that it does not return'],
@@ -23,6 +23,15 @@ const PHRASES: readonly (readonly [RegExp, string])[] = [
     /(?:^|[.;:] |\/\*\* |\* |\/\/ )(?:Who|who) (?:lacks?|waits?|asks?|moves?|needs?|comes?|wants?|has|cannot|begins?|gets?)\b(?!.*\?)/,
     'start with a noun: "a member that ..."',
   ],
+  [/\b(?:falls?|fell|fallen|falling) silent\b/i, 'write "hangs", "loses power" or "stops responding"'],
+  [
+    /\b(?:announces|answers|bytes|changes|connections|datagrams|frames|messages|packets|peers|replies|requests|[KMG]i?B) a second\b(?! (?:time|one|later|after|before))/i,
+    'write "per second"',
+  ],
+  [/\b(?:bytes|[KMG]iB|memory|CPU time) for each (?:peer|announce|request)\b/i, 'write "per" in place of "for each"'],
+  // Some error messages have the hyphen, and programs may match them.
+  [/\binfo-hash(?![\w-]*\.ts)/i, 'write "info hash"', /\.md$/],
+  [/\b(?:a|each|this|that) content\b/i, 'write "file or folder", "download" or "item"', /^docs\/using\b/i],
 ];
 
 const files = execFileSync('git', ['ls-files', '*.ts', '*.tsx', '*.md', '*.mjs', '*.c', '*.h', '*.css'], {
@@ -32,7 +41,8 @@ let found = 0;
 for (const file of files.trim().split('\n')) {
   if (file === 'scripts/check-words.ts') continue;
   for (const [index, line] of readFileSync(file, 'utf8').split('\n').entries()) {
-    for (const [phrase, advice] of PHRASES) {
+    for (const [phrase, advice, onlyIn] of PHRASES) {
+      if (onlyIn && !onlyIn.test(file)) continue;
       const match = phrase.exec(line);
       if (!match) continue;
       found++;

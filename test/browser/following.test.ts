@@ -35,15 +35,20 @@ test('a folder is watched on one page and followed on another', { skip: browserM
       await page.getByText('version 1 ·').waitFor();
       await page.getByRole('checkbox', { name: 'Select lesson' }).check();
       await stage.write('pupil-downloads/lesson/task.txt', 100);
+      await page.getByText('1 file edited by you').waitFor();
+      await page.getByRole('button', { name: 'Pause lesson' }).click();
+      await page.getByRole('button', { name: 'Resume lesson' }).click();
+      await page.getByRole('row').getByText('Following', { exact: true }).waitFor();
+      assert.equal((await pupil.contents())[0].kept, undefined, 'the end of a pause has renamed the edit');
       await save();
       await page.getByText('version 2 ·').waitFor();
       assert.ok(await page.getByRole('checkbox', { name: 'Select lesson' }).isChecked());
       await page.getByRole('link', { name: 'lesson' }).click();
-      await page.getByRole('list', { name: 'Kept edits' }).getByText(/task/).waitFor();
+      await page.getByRole('list', { name: 'Kept edits' }).getByText('task (edited).txt').waitFor();
       await assertAccessibleIn(page, PHONE);
 
       await publishing.getByText('1 of 1 has version 2').waitFor();
-      assert.equal(publishing.url(), `${teacher.url}downloads/${(await teacher.contents())[0].sha1}`);
+      assert.equal(publishing.url(), `${teacher.url}downloads/${(await teacher.contents())[0].id}`);
       await page.getByRole('button', { name: 'Stop following' }).click();
       await page.getByText('This is version 2.').waitFor();
     });

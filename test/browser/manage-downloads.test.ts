@@ -77,7 +77,7 @@ test('a user can sort and select downloads, and delete them with their files', {
 
     await page.getByRole('checkbox', { name: 'Select part 2' }).check();
     await page.getByRole('checkbox', { name: 'Select part 10' }).check();
-    const actions = page.getByRole('region', { name: 'Selected contents' });
+    const actions = page.getByRole('region', { name: 'Selected items' });
     await actions.getByText('2 selected').waitFor();
     await assertAccessibleIn(page, VIEWS);
     await actions.getByRole('button', { name: 'Pause' }).click();

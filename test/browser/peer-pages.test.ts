@@ -55,12 +55,17 @@ test('a file can be shared on one page and downloaded on another, with a pause',
     await page.getByText('Shared', { exact: true }).waitFor();
     await page.getByRole('link', { name: 'film.mkv' }).click();
     await page.getByRole('heading', { name: 'film.mkv' }).waitFor();
+    assert.equal(
+      await page.getByRole('img', { name: /^Pieces of/ }).count(),
+      0,
+      'the map of a finished item is a detail',
+    );
+    await page.getByText('Details', { exact: true }).click();
     await page.getByText(/[\d,]+ pieces of /).waitFor();
-    assert.equal(await page.getByRole('img', { name: /^Pieces of/ }).count(), 0, 'a finished content needs no map');
   });
 
   await browser.visit(leecher.url, {}, async (page) => {
-    await page.getByRole('link', { name: 'Browse contents' }).click();
+    await page.getByRole('link', { name: 'See what others share' }).click();
     await page.getByRole('button', { name: 'Download film.mkv' }).click();
     await page.getByRole('link', { name: /: show film\.mkv/ }).click();
     await page.getByText('Downloading', { exact: true }).waitFor();
@@ -69,7 +74,10 @@ test('a file can be shared on one page and downloaded on another, with a pause',
     const pieces = page.getByRole('img', { name: /^Pieces of film\.mkv: [\d,]+ of [\d,]+ complete/ });
     // A lone seeder announces each piece only when it sends it.
     assert.doesNotMatch((await pieces.getAttribute('aria-label')) ?? '', /no connected peer has/);
-    await page.getByRole('table', { name: 'Connected peers of film.mkv' }).getByText('Swarmkeeper').waitFor();
+    await page.getByText('Details', { exact: true }).click();
+    const peers = page.getByRole('table', { name: 'Connected peers of film.mkv' });
+    await peers.getByText('Swarmkeeper').waitFor();
+    assert.match((await peers.textContent())!, /100\s?%/);
 
     await page.getByRole('button', { name: 'Pause' }).click();
     await page.getByText('Paused', { exact: true }).waitFor();
@@ -82,13 +90,13 @@ test('a file can be shared on one page and downloaded on another, with a pause',
     await leecher.liftLimits();
     await page.getByRole('button', { name: 'Resume' }).click();
     await page.getByText('Sharing', { exact: true }).waitFor();
-    await pieces.waitFor({ state: 'detached' });
+    await page.getByRole('group').locator(pieces).waitFor();
     await page.getByRole('button', { name: 'Re-check' }).click();
     await page.getByText('Sharing', { exact: true }).waitFor();
 
     await page.getByRole('button', { name: 'Remove' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
-    await page.getByRole('link', { name: 'Browse contents' }).waitFor();
+    await page.getByRole('link', { name: 'See what others share' }).waitFor();
   });
   assert.deepEqual(await leecher.contents(), []);
   await stage.assertSame('film.mkv', 'leecher-downloads/film.mkv');
@@ -109,6 +117,7 @@ test('a torrent can be added by its URL, and the page lists its web seeds', { sk
     await dialog.getByRole('checkbox', { name: /choose the files/ }).uncheck();
     await dialog.getByRole('button', { name: 'Download', exact: true }).click();
     await waitFor('the download', async () => (await daemon.contents())[0]?.state === 'seeding');
+    await page.getByText('Details', { exact: true }).click();
     const seeds = page.getByRole('table', { name: 'Web seeds of content' });
     await seeds.getByText(url, { exact: true }).waitFor();
     await seeds.getByText(/cannot send content: .* 404/).waitFor();
@@ -146,9 +155,9 @@ test('dropped files are shared, whatever their names, and pages show names as te
     await page.getByRole('link', { name: '← Home' }).click();
     for (const name of names) await page.getByRole('link', { name, exact: true }).waitFor();
     await assertAccessible(page);
-    await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'Contents' }).click();
+    await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'Browse' }).click();
     for (const name of names) {
-      await page.getByRole('searchbox', { name: 'Search the contents' }).fill(name);
+      await page.getByRole('searchbox', { name: 'Search files and folders' }).fill(name);
       await page.getByRole('link', { name: `Sharing: show ${name}` }).waitFor();
     }
     assert.equal(await page.locator('main img').count(), 0);

@@ -36,7 +36,7 @@ async function serve(t: TestContext, listener: RequestListener): Promise<string>
 
 async function enterUrl(page: Page, url: string): Promise<void> {
   await page.getByRole('button', { name: 'Add a download' }).click();
-  await page.getByLabel('Magnet link, sha1, name or URL').fill(url);
+  await page.getByLabel('Magnet link, info hash, name or URL').fill(url);
 }
 
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
@@ -81,9 +81,9 @@ test('one machine fetches a URL, another waits for it, and its page follows to t
     isSlow = false;
     await page.getByText('Downloaded model.bin').waitFor();
     await page.getByText('Sharing', { exact: true }).waitFor();
-    const [{ sha1, web }] = await second.contents();
+    const [{ id, sha1, web }] = await second.contents();
     assert.notEqual(sha1, web!.id);
-    await page.waitForURL(`**/downloads/${sha1}`);
+    await page.waitForURL(`**/downloads/${id}`);
     await page.getByText(/^0 B from the server/).waitFor();
     await page.getByText(SHA256, { exact: true }).waitFor();
     await button(page, 'Create a link').waitFor();

@@ -15,6 +15,7 @@ import {
   MAX_FILES_PAGE,
 } from './file-schemas.ts';
 import { refuse } from './peer-errors.ts';
+import { versionWithFiles } from './peer-routes.ts';
 import {
   ContentParamsSchema,
   PeerContentSchema,
@@ -96,7 +97,8 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         response: { 200: ContentFolderSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema },
       },
       handler: async ({ params: { sha1 }, query: { path, after, limit } }) => {
-        const { itemFiles } = await present(sha1);
+        const version = versionWithFiles(peer, sha1);
+        const { itemFiles } = peer.has(version) ? peer.content(version) : await present(sha1);
         return await itemFiles.folder(path, after, limit).catch(refuse);
       },
     });

@@ -11,7 +11,7 @@ import { fileHeaders } from './file-headers.ts';
 import { showInFileManager } from './file-manager.ts';
 import { isOwnUser } from './peer-access.ts';
 import { refuse } from './peer-errors.ts';
-import { readableContent } from './peer-routes.ts';
+import { readableContent, versionWithFiles } from './peer-routes.ts';
 import { ContentParamsSchema } from './peer-schemas.ts';
 
 /** A reader may pause for this long, or wait this long for a missing piece, before the connection is closed. */
@@ -64,7 +64,7 @@ export function fileDataRoutes(peer: LocalPeer, service: PeerService): FastifyPl
         }),
       },
       handler: async ({ params: { sha1, '*': path }, query: { save }, headers, method }, reply) => {
-        const content = await readableContent(peer, service, sha1);
+        const content = await readableContent(peer, service, versionWithFiles(peer, sha1));
         const onDisk = content.layout && (await content.itemFiles.fromDisk(path).catch(refuse));
         const file = onDisk ?? content.file(path);
         const length = file.size;

@@ -222,3 +222,8 @@ export async function readableContent(peer: LocalPeer, { folders }: PeerService,
   await folders.toRead(join(folder, savedAs ?? name ?? ''));
   return content;
 }
+
+/** Resolves an ID for a request about files. Until an update knows its own, those of the present version count. */
+export function versionWithFiles(peer: LocalPeer, id: string): string {
+  return peer.sha1sOf(id).find((sha1) => peer.has(sha1) && peer.content(sha1).layout) ?? id;
+}

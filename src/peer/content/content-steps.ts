@@ -36,7 +36,7 @@ export function stepOf(state: LoopState, desired: DesiredState, content: Stepped
     case 'searching':
       return { name: 'search', run: (signal) => content.findTorrent(signal) };
     case 'opening':
-      return { name: 'open', run: () => open(content) };
+      return { name: 'open', run: () => open(content, desired) };
     case 'hashing':
       return { name: 'hash', run: (signal) => download.hash(signal) };
     case 'claiming':
@@ -52,9 +52,13 @@ export function stepOf(state: LoopState, desired: DesiredState, content: Stepped
   }
 }
 
-async function open(content: SteppedContent): Promise<Transition | undefined> {
+async function open(content: SteppedContent, desired: DesiredState): Promise<Transition | undefined> {
   await content.openFiles();
   const { download } = content;
+  // A paused download makes no claim, so its edits would look like missing data.
+  if (desired.mode === 'paused' && download?.doubtful.pieces.count === 0 && !download.picker.isDone) {
+    await download.files.recallUserModified();
+  }
   if (!download?.wasSettled || download.version.awaitedKey !== undefined) return undefined;
   if (download.manifest.holdsDone()) return undefined;
   const appliedManifest = download.manifest.hash;

@@ -13,7 +13,7 @@ import type { EntryCalls } from './entry-table.ts';
 import { PlacedContents, type StorageListener } from './placed-contents.ts';
 import type { LiveRecord, PlacedRecord } from './stage/records.ts';
 import { Stage, type StageOptions } from './stage/stage.ts';
-import type { FileConditions } from './threads/storage-messages.ts';
+import type { FileConditions, UserModified } from './threads/storage-messages.ts';
 import {
   type ArrivedPiece,
   type ClaimChoices,
@@ -140,6 +140,11 @@ export class Storage implements ContentCalls {
   /** See `PlacedContents.lookAt`. */
   lookAt(sha1: string, indexes: readonly number[]): Promise<readonly number[]> {
     return this.#placed.lookAt(sha1, indexes);
+  }
+
+  /** See `findUserModified`. */
+  async userModified(sha1: string): Promise<UserModified | undefined> {
+    return this.staged(sha1) ? undefined : await this.#writing.call('userModified', sha1);
   }
 
   /** See `fileConditions`. An update has none until its files are in place. */

@@ -125,6 +125,12 @@ export class DownloadFiles {
     this.#savedUnwanted = unwanted;
   }
 
+  /** Learns what earlier runs have found modified, without a claim. No piece may be doubtful. */
+  async recallUserModified(): Promise<void> {
+    const found = this.#isAsked ? undefined : await this.#storage.userModified(this.#owner.sha1);
+    if (found?.files.length) this.#setUserModified(found);
+  }
+
   /** Makes sure that missing pieces can be written without damaging a user's file. */
   async claim(): Promise<void> {
     const { sha1, info, picker } = this.#owner;

@@ -18,7 +18,13 @@ export async function pause(sha1: string): Promise<void> {
   await send('POST', `${CONTENTS}/${sha1}/pause`).catch(toastError);
 }
 
+/** Ends a pause, or tries again. The user's edits stay as they are. */
 export async function resume(sha1: string): Promise<void> {
+  await send('POST', `${CONTENTS}/${sha1}/resume`, { keepEdits: true }).catch(toastError);
+}
+
+/** Asks for the originals of the files that the user has moved, deleted or edited. */
+export async function restore(sha1: string): Promise<void> {
   await send('POST', `${CONTENTS}/${sha1}/resume`).catch(toastError);
 }
 

@@ -51,6 +51,8 @@ export interface WritingCalls extends EntryCalls {
   finish(sha1: string, looksForChanges: boolean): FinishedContent;
   /** Like `finish` of a finished content, but looks only at these files. */
   lookAt(sha1: string, indexes: readonly number[]): Pick<FinishedContent, 'changed' | 'news'>;
+  /** See `findUserModified`. */
+  userModified(sha1: string): UserModified | undefined;
   /** See `fileConditions`. */
   fileConditions(sha1: string, indexes: readonly number[], isShared: boolean): FileConditions;
   /** See `readUntouched`. @param into shared memory */

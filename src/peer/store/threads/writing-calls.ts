@@ -49,6 +49,7 @@ export async function writingCalls(scope: Scope, dataFolder: string): Promise<An
     choose: (sha1, unwanted) => contents.get(sha1).choose(unwanted),
     finish: (sha1, looksForChanges) => contents.get(sha1).finish(looksForChanges),
     lookAt: (sha1, indexes) => contents.get(sha1).lookAt(indexes),
+    userModified: (sha1) => contents.get(sha1).parts.store.userModified(),
     fileConditions: (sha1, indexes, isShared) => contents.get(sha1).parts.store.fileConditions(indexes, isShared),
     readUntouched: (sha1, offset, into) => contents.get(sha1).parts.store.readUntouched(offset, into),
     news: (sha1) => contents.get(sha1).parts.store.takeNews(),

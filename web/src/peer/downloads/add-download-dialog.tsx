@@ -4,12 +4,13 @@ import { Button } from '../../components/button.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { CheckBox, TextField } from '../../components/field.tsx';
 import { toastError } from '../../components/toasts.tsx';
+import { idOf } from '../live/peer-state.ts';
 import { download, downloadTorrent, show } from '../peer-actions.ts';
 import { tellCompletion } from './tell-completion.ts';
 import { UrlFields } from './url-fields.tsx';
 import { isWebUrl, NOTHING_TYPED, urlOptions } from './url-request.ts';
 
-/** Downloads a content by magnet link, sha1, name or torrent file, or any file by its URL. */
+/** Downloads a content by magnet link, info hash, name or torrent file, or any file by its URL. */
 export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: () => void }) {
   const [text, setText] = useState('');
   const [error, setError] = useState<string>();
@@ -34,11 +35,10 @@ export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: (
     setBusy(true);
     setError(undefined);
     try {
-      const { sha1, web } = await adding();
+      const added = await adding();
       onClose();
-      // The ID leads to a download from a URL both before and after it has a sha1.
-      show(web?.id ?? sha1);
-      if (web) void tellCompletion(web.id);
+      show(idOf(added));
+      if (added.web) void tellCompletion(idOf(added));
     } catch (failure) {
       setError((failure as Error).message);
     } finally {
@@ -47,7 +47,7 @@ export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: (
   };
   const addText = () => {
     const wanted = text.trim();
-    if (wanted === '') setError('Enter a magnet link, a sha1, a name or a URL, or choose a torrent file.');
+    if (wanted === '') setError('Enter a magnet link, an info hash, a name or a URL, or choose a torrent file.');
     else void add(() => download(wanted, preview && !follows, follows, isUrl ? urlOptions(typed) : {}));
   };
   const addFiles = async (files: readonly File[]) => {
@@ -79,7 +79,7 @@ export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: (
         }}
       >
         <TextField
-          label="Magnet link, sha1, name or URL"
+          label="Magnet link, info hash, name or URL"
           value={text}
           onValue={setText}
           error={error}

@@ -1,9 +1,15 @@
 import { type Signal, signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
-import type { ConnectedPeerView, ContentChanges, ContentSnapshot } from '../../../../src/api/peer/peer-schemas.ts';
+import type {
+  ConnectedPeerView,
+  ContentChanges,
+  ContentSnapshot,
+  PeerContentView,
+} from '../../../../src/api/peer/peer-schemas.ts';
 import { withToken } from '../../api/api-client.ts';
 import { openEventStream } from '../../live/event-stream.ts';
 import { whileVisible } from '../../live/while-visible.ts';
+import { idOf } from '../live/peer-state.ts';
 import { PieceMap } from './piece-map.ts';
 
 /** No limit: this stream can be silent for a long time, and the peer's main event stream shows whether the peer is alive. */
@@ -17,32 +23,32 @@ export interface ContentLive {
   readonly peers: Signal<readonly ConnectedPeerView[]>;
 }
 
-/** Subscribes to the events of a content while the component is mounted. */
-export function useContentLive(sha1: string): ContentLive {
+/** Subscribes to the events of an item's present version while they are needed. */
+export function useContentLive(content: PeerContentView, isNeeded: boolean): ContentLive {
+  const id = idOf(content);
   const [live] = useState<ContentLive>(() => ({ map: signal(undefined), changes: signal(0), peers: signal([]) }));
-  useEffect(
-    () =>
-      whileVisible(() =>
-        openEventStream<{ snapshot: ContentSnapshot; changes: ContentChanges; removed: object }>({
-          path: () => withToken(`/api/v1/contents/${sha1}/events`),
-          silenceMs: SILENCE_MS,
-          onConnection: () => {},
-          on: {
-            snapshot: ({ pieces, peers }) => {
-              live.map.value = pieces && new PieceMap(pieces);
-              live.changes.value++;
-              live.peers.value = peers;
-            },
-            changes: ({ runs, peers }) => {
-              if (runs) live.map.value?.apply(runs);
-              if (runs) live.changes.value++;
-              if (peers) live.peers.value = peers;
-            },
-            removed: () => {},
+  useEffect(() => {
+    if (!isNeeded) return undefined;
+    return whileVisible(() =>
+      openEventStream<{ snapshot: ContentSnapshot; changes: ContentChanges; removed: object }>({
+        path: () => withToken(`/api/v1/contents/${id}/events`),
+        silenceMs: SILENCE_MS,
+        onConnection: () => {},
+        on: {
+          snapshot: ({ pieces, peers }) => {
+            live.map.value = pieces && new PieceMap(pieces);
+            live.changes.value++;
+            live.peers.value = peers;
           },
-        }),
-      ),
-    [sha1, live],
-  );
+          changes: ({ runs, peers }) => {
+            if (runs) live.map.value?.apply(runs);
+            if (runs) live.changes.value++;
+            if (peers) live.peers.value = peers;
+          },
+          removed: () => {},
+        },
+      }),
+    );
+  }, [id, content.sha1, isNeeded, live]);
   return live;
 }

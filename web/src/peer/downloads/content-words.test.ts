@@ -16,6 +16,7 @@ import {
   troubleOf,
   wrongPieces,
 } from './content-words.ts';
+import { editsText } from './edit-words.ts';
 
 const SHA1 = 'ab'.repeat(20);
 
@@ -103,12 +104,19 @@ test('nothing of a moved download counts as complete', () => {
   assert.deepEqual([stateOf(moved).label, progressOf(moved)], ['Moved', 0]);
 });
 
-test('the row of a follower counts its edits, and quotes other problems', () => {
+test('an edited item is neither partial nor moved', () => {
+  const taken = { ...TAKEN, files: [{ path: '/exam/answers', why: 'edited' as const }] };
+  const edited = content({ state: 'paused', bytesLeft: 0, taken });
+  assert.deepEqual([stateOf(edited).label, editsText(edited)], ['Paused', '1 file edited by you']);
+  assert.doesNotMatch(amountOf({ ...edited, bytesDone: 1 }), / of /);
+});
+
+test('the row of a follower quotes its problems, and an edit is none', () => {
   const follower = (code: string) => {
     const following = { version: 2, newest: 2, problem: { code, message: 'a message' } } as FollowingView;
     return content({ state: 'seeding', taken: TAKEN, following });
   };
-  assert.equal(troubleOf(follower('EDITED')), 'version 2 · 1 file changed here');
+  assert.equal(troubleOf(follower('EDITED')), null);
   assert.equal(troubleOf(follower('DISK_FULL')), 'a message');
 });
 

@@ -6,7 +6,8 @@ import { formatBytes } from '../../formatting/bytes.ts';
 import { formatDuration } from '../../formatting/durations.ts';
 import { formatPlural } from '../../formatting/numbers.ts';
 import { deliveryLook, isPending } from '../deliveries/delivery-words.ts';
-import { followingLook, versionText } from '../following/following-words.ts';
+import { followingLook, problemOf } from '../following/following-words.ts';
+import { hasEdits } from './edit-words.ts';
 import { lacksTorrent, urlLook } from './url-words.ts';
 
 export const STALLED_LOOK: Look = { label: 'Waiting', icon: 'clock', tone: 'warning' };
@@ -18,9 +19,10 @@ export function isUndecided(content: PeerContentView): boolean {
   return state === 'paused' && reason === null && bytesLeft !== null && bytesDone === 0 && size !== 0;
 }
 
-/** Returns whether the user has moved, deleted or edited all of a finished download. */
-export function isGone({ state, taken, bytesDone }: PeerContentView): boolean {
-  return state === 'paused' && taken !== undefined && bytesDone === 0;
+/** Returns whether the user has moved or deleted all of a finished download. */
+export function isGone(content: PeerContentView): boolean {
+  const { state, taken, bytesDone } = content;
+  return state === 'paused' && taken !== undefined && bytesDone === 0 && !hasEdits(content);
 }
 
 /** Returns whether nothing is left to download or to check. */
@@ -40,11 +42,11 @@ export function senderOf(content: PeerContentView): string {
 }
 
 /** Says how large a content is, and how much of it is here if that is known and not all. */
-export function amountOf({ size, bytesDone, bytesLeft }: PeerContentView): string {
+export function amountOf({ size, bytesDone, bytesLeft, taken }: PeerContentView): string {
   if (size === null) return bytesDone > 0 ? `${formatBytes(bytesDone)}, size unknown` : 'size unknown';
   if (bytesLeft) return `${formatBytes(bytesDone)} of ${formatBytes(bytesDone + bytesLeft)}`;
-  // With no bytes here and none to get, its files are away or none is chosen.
-  return bytesDone === 0 || bytesDone === size
+  // With no bytes here and none to get, its files are away or none is chosen. An edit makes nothing partial.
+  return taken || bytesDone === 0 || bytesDone === size
     ? formatBytes(size)
     : `${formatBytes(bytesDone)} of ${formatBytes(size)}`;
 }
@@ -52,6 +54,10 @@ export function amountOf({ size, bytesDone, bytesLeft }: PeerContentView): strin
 /** Returns why the trackers fail. A network without a tracker lacks nothing. */
 export function trackerProblem({ trackerError, isWithoutTracker }: PeerContentView): string | null {
   return isWithoutTracker ? null : trackerError;
+}
+
+function isOnlyPrivate({ isPrivate, publicIn }: PeerContentView): boolean {
+  return isPrivate && publicIn === undefined;
 }
 
 /** Returns whether a peer is connected or a web seed is in use. */
@@ -81,10 +87,11 @@ export function stateOf(content: PeerContentView): Look {
         : { label: 'Waiting for peers', icon: 'clock', tone: 'warning' };
     case 'seeding':
       if (content.trackerWarning) return { label: 'Tracker warns', icon: 'share', tone: 'warning' };
-      if (isReceived(content)) return { label: 'Received', icon: 'lock', tone: 'ok' };
+      if (isReceived(content))
+        return { label: 'Received', icon: isOnlyPrivate(content) ? 'lock' : 'share', tone: 'ok' };
       // A public content is still shared after its delivery.
-      if (delivery && (isPrivate || isPending(delivery))) return deliveryLook(delivery, isPrivate);
-      if (isPrivate) return { label: 'Private', icon: 'lock', tone: 'neutral' };
+      if (delivery && (isOnlyPrivate(content) || isPending(delivery))) return deliveryLook(delivery, isPrivate);
+      if (isOnlyPrivate(content)) return { label: 'Private', icon: 'lock', tone: 'neutral' };
       return { label: 'Sharing', icon: 'share', tone: 'ok' };
     case 'paused':
       if (reason !== null) return { label: 'Stopped', icon: 'error', tone: 'danger' };
@@ -103,15 +110,10 @@ export function progressOf(content: PeerContentView): number | undefined {
   return bytesDone / (bytesDone + bytesLeft);
 }
 
-/**
- * Returns what is wrong with a content, for its row. The message about edits begins with a path that would fill the
- * row.
- */
-export function troubleOf({ following, reason, taken, stall }: PeerContentView): string | null {
+/** Returns what is wrong with an item, for its row. */
+export function troubleOf({ following, reason, stall }: PeerContentView): string | null {
   if (stall) return stall.message;
-  if (!following) return reason;
-  if (following.problem?.code !== 'EDITED' || !taken) return following.problem?.message ?? null;
-  return `${versionText(following)} · ${formatPlural(taken.count, 'file')} changed here`;
+  return following ? (problemOf(following)?.message ?? null) : reason;
 }
 
 /** Estimates the time left at the current speed; undefined if the content is not being downloaded. */
@@ -157,11 +159,11 @@ const MOST_MS = 365 * 24 * 60 * 60 * 1_000;
 export type Filter = 'all' | 'downloading' | 'sharing' | 'private' | 'paused';
 
 export function isIn(content: PeerContentView, filter: Filter, search: string): boolean {
-  const { state, name, sha1, isPrivate } = content;
+  const { state, name, sha1 } = content;
   const fits =
     filter === 'all' ||
-    (filter === 'sharing' && state === 'seeding' && !isPrivate) ||
-    (filter === 'private' && isPrivate) ||
+    (filter === 'sharing' && state === 'seeding' && !isOnlyPrivate(content)) ||
+    (filter === 'private' && isOnlyPrivate(content)) ||
     (filter === 'paused' && state === 'paused') ||
     (filter === 'downloading' && (state === 'downloading' || state === 'metadata' || state === 'checking'));
   const has = (text: string) => fold(text).includes(fold(search));

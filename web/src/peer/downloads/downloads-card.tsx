@@ -65,7 +65,7 @@ function Arrivals() {
 function FirstSteps() {
   const browse = (
     <LinkButton href="/contents" variant="primary">
-      Browse contents
+      See what others share
     </LinkButton>
   );
   return (
@@ -105,7 +105,7 @@ function List() {
         <div class="toolbar downloads-toolbar">
           <SearchField
             label="Search downloads"
-            placeholder="Name, sender or sha1"
+            placeholder="Name, sender or info hash"
             value={search.value}
             onValue={(value) => {
               search.value = value;

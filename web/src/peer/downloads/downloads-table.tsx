@@ -12,14 +12,15 @@ import { countText } from '../deliveries/delivery-words.ts';
 import { versionText } from '../following/following-words.ts';
 import { idOf } from '../live/peer-state.ts';
 import { WhoHasIt } from '../machines/who-has-it.tsx';
-import { pause, resume } from '../peer-actions.ts';
-import { amountOf, isFinished, isReceived, progressOf, stateOf, timeLeft, troubleOf } from './content-words.ts';
+import { pause, restore, resume } from '../peer-actions.ts';
+import { amountOf, isFinished, isGone, isReceived, progressOf, stateOf, timeLeft, troubleOf } from './content-words.ts';
+import { editsText } from './edit-words.ts';
 import { Fetcher } from './fetcher.tsx';
 import { useRowsInView } from './rows-in-view.ts';
 import { select, selected } from './selection.tsx';
 import { lacksTorrent } from './url-words.ts';
 
-/** Pixels, the same as in peer.css. */
+/** Pixels, the same as in downloads.css. */
 const ROW_HEIGHT = 56;
 const COLUMNS = 5;
 
@@ -32,7 +33,7 @@ export function DownloadsTable({ contents }: { contents: readonly ReadonlySignal
   return (
     <div class="table-scroll">
       <table class="table downloads" aria-rowcount={contents.length + 1}>
-        <caption class="visually-hidden">Contents on this machine</caption>
+        <caption class="visually-hidden">Files and folders on this machine</caption>
         <thead>
           <tr aria-rowindex={1}>
             <th scope="col" class="cell-grow">
@@ -90,6 +91,7 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
   const { label, icon, tone } = stateOf(view);
   const progress = progressOf(view);
   const left = timeLeft(view);
+  const edits = editsText(view);
   const isUnfinished = !isFinished(view);
   const called = name ?? sha1;
   const isPaused = (following?.state ?? state) === 'paused';
@@ -111,6 +113,12 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
             </a>
             {reason === null ? (
               <span class="cell-sub">
+                {edits && (
+                  <>
+                    <bdi class="row-edits">{edits}</bdi> ·{' '}
+                  </>
+                )}
+                {view.publicIn !== undefined && 'public through a shared folder · '}
                 {isReceived(view) && (
                   <>
                     from <bdi>{sentBy}</bdi> ·{' '}
@@ -172,7 +180,11 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
       </td>
       <td class="cell-actions">
         {isPaused ? (
-          <IconButton icon="play" label={`Resume ${called}`} onClick={() => resume(idOf(view))} />
+          <IconButton
+            icon="play"
+            label={`Resume ${called}`}
+            onClick={() => (isGone(view) ? restore : resume)(idOf(view))}
+          />
         ) : (
           canPause && <IconButton icon="pause" label={`Pause ${called}`} onClick={() => pause(idOf(view))} />
         )}

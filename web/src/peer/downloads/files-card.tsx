@@ -1,77 +1,80 @@
+// The files of an item, one folder at a time. The user chooses which to download, and opens them. No event reports an edit
+// on the disk, so the list is loaded again every few seconds.
+
 import { type ReadonlySignal, useComputed } from '@preact/signals';
-import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import type { ContentFolderView } from '../../../../src/api/peer/file-schemas.ts';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
-import { getJson } from '../../api/api-client.ts';
-import { useResource } from '../../api/use-resource.ts';
+import { ApiFailure } from '../../api/api-client.ts';
+import { Banner } from '../../components/banner.tsx';
 import { Card } from '../../components/card.tsx';
-import { DataTable, Pager, type TableColumn } from '../../components/data-table.tsx';
+import { DataTable, Pager } from '../../components/data-table.tsx';
 import { CheckBox } from '../../components/field.tsx';
-import { Icon } from '../../components/icon.tsx';
-import { ProgressBar } from '../../components/progress-bar.tsx';
-import { Name } from '../../components/text.tsx';
-import { formatBytes } from '../../formatting/bytes.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { Crumbs } from '../crumbs.tsx';
+import { idOf } from '../live/peer-state.ts';
+import { usePolled } from '../live/use-polled.ts';
 import { chooseFiles } from '../peer-actions.ts';
 import { TallBox } from '../tall-box.tsx';
-import { isUndecided } from './content-words.ts';
+import { isFinished, isUndecided } from './content-words.ts';
+import { lastName } from './edit-words.ts';
 import { FileActions } from './file-actions.tsx';
-import { Player } from './player.tsx';
-
-type Entry = ContentFolderView['entries'][number];
+import { checkedOf, type FileRow, fileColumns } from './file-columns.tsx';
+import { KeptFiles } from './kept-files.tsx';
 
 const PAGE_SIZE = 50;
-/** Number of times to reload the table during a download. */
-const STEPS = 500;
 
-/** The files and folders of a content, with the progress of each. The user can choose which ones to download. */
 export function FilesCard({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { sha1 } = content.peek();
+  const id = idOf(content.peek());
+  const { isShared = false } = content.peek();
   const [folder, setFolder] = useState<string>();
   const [after, setAfter] = useState(0);
-  const [played, setPlayed] = useState<Entry>();
-  const isArriving = useComputed(() => content.value.state === 'downloading').value;
+  const isRunning = useComputed(() => content.value.state !== 'paused').value;
   const isKnown = useComputed(() => content.value.state !== 'metadata' && content.value.bytesLeft !== null).value;
   // Once everything is there, nothing is left to choose.
-  const isWhole = useComputed(() => content.value.bytesDone === content.value.size).value;
+  const hasAll = useComputed(() => content.value.bytesDone === content.value.size).value;
   const hasBegun = useComputed(() => !isUndecided(content.value)).value;
-  const hasChanged = useComputed(() => content.value.taken !== undefined && content.value.bytesLeft === 0).value;
-  // Reload in steps rather than for every change, because the table can be long.
-  const version = useComputed(() => {
-    const { bytesDone, size } = content.value;
-    return size ? Math.floor((bytesDone / size) * STEPS) : 0;
-  }).value;
+  const isInUse = useComputed(() => content.value.taken !== undefined && isFinished(content.value)).value;
   const inside = folder === undefined ? '' : `&path=${encodeURIComponent(folder)}`;
-  const path = `/api/v1/contents/${sha1}/folder?limit=${PAGE_SIZE}&after=${after}${inside}`;
-  const { data, busy, reload } = useResource(
-    isKnown ? path : undefined,
-    (signal) => getJson<ContentFolderView>(path, signal),
-    version,
-  );
-  if (!data) return null;
+  const path = `/api/v1/contents/${id}/folder?limit=${PAGE_SIZE}&after=${after}${inside}`;
+  const { data, error, busy, reload } = usePolled<ContentFolderView>(isKnown ? path : undefined);
+  // A new version may lack the open folder, or have fewer files.
+  const isLost = (error instanceof ApiFailure && error.status === 404) || data?.entries.length === 0;
+  useEffect(() => {
+    if (!isLost) return;
+    setFolder(undefined);
+    setAfter(0);
+  }, [isLost]);
+  if (!data)
+    return error ? (
+      <Banner tone="warning" title="The files cannot be listed">
+        {error.message}
+      </Banner>
+    ) : null;
   const open = (to: string) => {
     setAfter(0);
     setFolder(to);
   };
   const choose = async (path: string, isWanted: boolean) => {
-    await chooseFiles(sha1, [path], isWanted);
+    await chooseFiles(id, [path], isWanted);
     reload();
   };
-  const file = (entry: Entry) =>
-    entry.kind === 'file' && (
-      <FileActions sha1={sha1} file={entry} isArriving={isArriving && entry.wanted > 0} onPlay={setPlayed} />
-    );
+  const actionsOf = (row: FileRow) => {
+    const { kind, size, bytesDone, wanted, changes } = row;
+    const canOpen = changes ? changes.missing === 0 : bytesDone === size || (isRunning && wanted > 0);
+    return kind === 'file' && canOpen && <FileActions id={id} file={row} />;
+  };
   const { entries, total, next } = data;
   const names = data.path.split('/');
   const isFolder = data.path !== '';
   const files = entries.reduce((sum, each) => sum + each.files, 0);
   const wanted = entries.reduce((sum, each) => sum + each.wanted, 0);
+  const isWhole = hasAll || (isInUse && wanted === files);
   const isOnePage = after === 0 && next === null;
   return (
     <Card title="Files" note={isOnePage ? noteOf(files, wanted, isWhole) : undefined} flush>
-      {isFolder && (
+      {data.kept && <KeptFiles id={id} files={data.kept} />}
+      {isFolder && (names.length > 1 || !isWhole) && (
         <nav class="folder-path" aria-label="Folder">
           {!isWhole && isOnePage && (
             <CheckBox
@@ -87,7 +90,7 @@ export function FilesCard({ content }: { content: ReadonlySignal<PeerContentView
       <TallBox label="List of files">
         <DataTable
           caption="Files"
-          columns={columnsOf({ open, choose: isWhole ? undefined : choose, hasBegun, hasChanged, file })}
+          columns={fileColumns({ open, choose: isWhole ? undefined : choose, hasBegun, isShared, actionsOf })}
           rows={entries}
           rowKey={({ path }) => path}
           totalRows={total}
@@ -106,7 +109,7 @@ export function FilesCard({ content }: { content: ReadonlySignal<PeerContentView
           onNext={next === null || busy ? undefined : () => setAfter(next)}
         />
       )}
-      {played && <Player sha1={sha1} file={played} onClose={() => setPlayed(undefined)} />}
+      {hasBegun && <Location content={content} />}
     </Card>
   );
 }
@@ -117,74 +120,26 @@ function noteOf(files: number, wanted: number, isWhole: boolean): string {
     : `${formatCount(wanted)} of ${formatCount(files)} chosen`;
 }
 
-/** Returns undefined if only some are wanted. */
-function checkedOf(files: number, wanted: number): boolean | undefined {
-  return wanted === files ? true : wanted === 0 ? false : undefined;
-}
-
-function columnsOf(actions: {
-  open: (path: string) => void;
-  /** Undefined if there is nothing to choose. */
-  choose: ((path: string, isWanted: boolean) => void) | undefined;
-  hasBegun: boolean;
-  /** True if bytes are missing only because the user has moved or edited files, so that no progress is to come. */
-  hasChanged: boolean;
-  /** Renders the buttons of a file. */
-  file: (entry: Entry) => ComponentChildren;
-}): TableColumn<Entry>[] {
-  const { open, choose, hasBegun, hasChanged, file } = actions;
-  const columns: TableColumn<Entry>[] = [
-    {
-      key: 'name',
-      title: 'Name',
-      grow: true,
-      cell: ({ path, name, kind, size, files, wanted }) => (
-        <div class="file-name">
-          {choose && (
-            <CheckBox
-              label={`Download ${name}`}
-              hideLabel
-              checked={checkedOf(files, wanted)}
-              onChange={(isWanted) => choose(path, isWanted)}
-            />
-          )}
-          <div class="file-text">
-            {kind === 'folder' ? (
-              <button type="button" class="entry entry-folder" onClick={() => open(path)}>
-                <Icon name="folder" />
-                <Name value={name} />
-              </button>
-            ) : (
-              <Name value={name} />
-            )}
-            <span class="cell-sub only-below-tablet">{formatBytes(size)}</span>
-          </div>
-        </div>
-      ),
-    },
-    { key: 'size', title: 'Size', align: 'end', hideBelow: 'tablet', cell: ({ size }) => formatBytes(size) },
-  ];
-  // Where nothing is left to choose, everything is there.
-  if (hasBegun && choose) {
-    columns.push({
-      key: 'progress',
-      title: 'Progress',
-      cell: ({ name, size, bytesDone, wanted }) =>
-        wanted === 0 && bytesDone < size ? (
-          <span class="faint">not chosen</span>
-        ) : hasChanged && bytesDone < size ? (
-          <span class="faint">{bytesDone === 0 ? 'changed or gone' : 'partly changed'}</span>
+function Location({ content }: { content: ReadonlySignal<PeerContentView> }) {
+  const { folder, savedAs, name, update } = content.value;
+  return (
+    <div class="files-location">
+      <p>
+        {savedAs === name ? (
+          'In'
         ) : (
-          <div class="files-progress">
-            <ProgressBar
-              label={name}
-              value={size === 0 ? 1 : bytesDone / size}
-              tone={bytesDone === size ? 'ok' : 'accent'}
-            />
-          </div>
-        ),
-    });
-  }
-  if (hasBegun) columns.push({ key: 'actions', title: 'Open', align: 'end', cell: file });
-  return columns;
+          <>
+            Saved as <bdi>{savedAs}</bdi> in
+          </>
+        )}{' '}
+        <bdi>{folder}</bdi>
+      </p>
+      {update?.replaced && (
+        <p>
+          The last update moved {formatPlural(update.replaced.files, 'earlier file')} to the folder{' '}
+          <bdi>{lastName(update.replaced.folder)}</bdi>
+        </p>
+      )}
+    </div>
+  );
 }

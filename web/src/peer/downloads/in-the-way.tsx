@@ -6,6 +6,7 @@ import { ConfirmDialog } from '../../components/dialog.tsx';
 import { TextField } from '../../components/field.tsx';
 import { FolderField } from '../folders/folder-field.tsx';
 import { resumeWith } from '../peer-actions.ts';
+import { isReceived } from './content-words.ts';
 
 type Asking = 'replace' | 'elsewhere' | undefined;
 
@@ -21,7 +22,8 @@ export function InTheWay({ content }: { content: PeerContentView }) {
         title="A file or folder with the same name already exists"
         actions={
           <>
-            {reasonCode === 'FILE_EXISTS' && (
+            {/* A received item has a place of its own, so a file in its way is the user's work on it. */}
+            {reasonCode === 'FILE_EXISTS' && !isReceived(content) && (
               <Button size="small" onClick={() => setAsking('replace')}>
                 Replace it
               </Button>
@@ -43,8 +45,11 @@ export function InTheWay({ content }: { content: PeerContentView }) {
         onClose={close}
       >
         <p>
-          The files of this download replace your files with the same names. You cannot get your versions back. To keep
-          them, cancel and choose “Save elsewhere”.
+          <bdi class="wrap">{reason}</bdi>
+        </p>
+        <p>
+          The files of this download replace your files with the same names. All that you have written in them is lost.
+          To keep them, cancel and choose “Save elsewhere”.
         </p>
       </ConfirmDialog>
       <Elsewhere open={asking === 'elsewhere'} content={content} onClose={close} />

@@ -62,7 +62,7 @@ function columnsOf(pieceCount: number): TableColumn<ConnectedPeerView>[] {
               label={`Progress of ${host}:${port}`}
               value={share}
               tone="neutral"
-              text={share === undefined ? '–' : formatPercent(share)}
+              text={share === undefined ? 'unknown' : formatPercent(share)}
             />
           </div>
         );

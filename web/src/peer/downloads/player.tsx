@@ -1,18 +1,14 @@
 import { useState } from 'preact/hooks';
-import type { ContentFolderView } from '../../../../src/api/peer/file-schemas.ts';
 import { Banner } from '../../components/banner.tsx';
 import { Button } from '../../components/button.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { CopyButton } from '../../components/text.tsx';
-import { dataUrl } from './file-actions.tsx';
 
 /** Plays a film or sound on the page, also while it is being downloaded. */
-export function Player(props: { sha1: string; file: ContentFolderView['entries'][number]; onClose: () => void }) {
-  const { sha1, file, onClose } = props;
+export function Player({ name, address, onClose }: { name: string; address: string; onClose: () => void }) {
   const [hasFailed, setHasFailed] = useState(false);
-  const address = dataUrl(sha1, file);
   return (
-    <Dialog open title={file.name} onClose={onClose} actions={<Button onClick={onClose}>Close</Button>}>
+    <Dialog open title={name} onClose={onClose} actions={<Button onClick={onClose}>Close</Button>}>
       {/* biome-ignore lint/a11y/useMediaCaption: strangers made these files, so we have no captions for them */}
       <video class="player" src={address} controls autoplay onError={() => setHasFailed(true)} />
       {hasFailed && (

@@ -9,6 +9,7 @@ import { toastError } from '../../components/toasts.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { Undelivered } from '../deliveries/undelivered.tsx';
+import { peer } from '../live/peer-live.ts';
 import { idOf } from '../live/peer-state.ts';
 import { remove } from '../peer-actions.ts';
 import { lacksTorrent } from './url-words.ts';
@@ -41,12 +42,15 @@ function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
   const total = data?.reduce((sum, each) => sum + each.total, 0) ?? 0;
   const bytes = data?.reduce((sum, each) => sum + each.bytes, 0) ?? 0;
   const files = data?.flatMap((each) => each.files) ?? [];
+  // A path that is both shared and sent loses both.
+  const removed = new Set(ids);
+  const audiences = peer.contents.value.map((each) => each.peek()).filter((each) => removed.has(idOf(each)));
   const [first] = contents;
   const isOne = contents.length === 1;
   return (
     <ConfirmDialog
       open
-      title={isOne ? 'Remove this content?' : `Remove ${formatPlural(contents.length, 'content')}?`}
+      title={isOne ? 'Remove this item?' : `Remove ${formatPlural(contents.length, 'item')}?`}
       confirm={deletesFiles ? 'Remove and delete' : 'Remove'}
       danger
       onConfirm={async () => {
@@ -58,9 +62,9 @@ function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
     >
       <p>
         This peer stops downloading and uploading {isOne ? <bdi class="wrap">{first.name ?? first.sha1}</bdi> : 'them'}.
-        {!deletesFiles && ' The files stay on the disk.'}
+        {deletesFiles ? ' Files that you have edited or added stay on the disk.' : ' The files stay on the disk.'}
       </p>
-      <Undelivered title="Removing ends the delivery" contents={contents} />
+      <Undelivered title="Removing ends the delivery" contents={audiences} />
       {total + unlisted.length > 0 && (
         <CheckBox
           label={

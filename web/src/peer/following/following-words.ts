@@ -20,6 +20,11 @@ export function followingLook({ role, state }: FollowingView): Look | undefined 
   }
 }
 
+/** The peer reports an edit as a problem, but it is none for the user. */
+export function problemOf({ problem }: FollowingView): FollowingView['problem'] {
+  return problem?.code === 'EDITED' ? null : problem;
+}
+
 /** For example "version 3", or "version 3 → 5" while a newer one is known. */
 export function versionText({ version, newest }: FollowingView): string {
   if (version === null) return newest === null ? 'no version yet' : `getting version ${newest}`;

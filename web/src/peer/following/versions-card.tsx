@@ -6,7 +6,7 @@ import { Banner } from '../../components/banner.tsx';
 import { Button } from '../../components/button.tsx';
 import { Card, Fact, Facts } from '../../components/card.tsx';
 import { CopyButton } from '../../components/text.tsx';
-import { follow, resume, stopFollowing } from '../peer-actions.ts';
+import { follow, restore, stopFollowing } from '../peer-actions.ts';
 
 /** Enough to compare two keys by eye. */
 const KEY_DIGITS = 16;
@@ -30,6 +30,16 @@ export function VersionsCard({ content }: { content: ReadonlySignal<PeerContentV
     return (
       <Card title="Versions" actions={stop}>
         <Versions following={following} />
+        {following.problem?.code === 'EDITED' && (
+          <div class="link-text">
+            <p class="soft">
+              Your edits stay on this machine. If a published file replaces one, yours gets another name.
+            </p>
+            <Button size="small" onClick={() => restore(sha1)}>
+              Restore the originals, and rename my edits
+            </Button>
+          </div>
+        )}
       </Card>
     );
   }
@@ -51,7 +61,7 @@ export function VersionsCard({ content }: { content: ReadonlySignal<PeerContentV
   );
 }
 
-function Versions({ following: { role, version, newest, key, kept, leftOut } }: { following: FollowingView }) {
+function Versions({ following: { role, version, newest, key, leftOut } }: { following: FollowingView }) {
   return (
     <Facts>
       <Fact label={role === 'watch' ? 'Published' : 'In this folder'}>
@@ -63,11 +73,6 @@ function Versions({ following: { role, version, newest, key, kept, leftOut } }: 
           <span class="with-copy">
             <code>{key.slice(0, KEY_DIGITS)}…</code> <CopyButton text={key} label="Copy the key" />
           </span>
-        </Fact>
-      )}
-      {kept.length > 0 && (
-        <Fact label="Your edits were kept as">
-          <Paths label="Kept edits" paths={kept.map(({ keptAs }) => keptAs)} />
         </Fact>
       )}
       {leftOut.length > 0 && (
@@ -97,18 +102,12 @@ function Paths({ label, paths }: { label: string; paths: readonly string[] }) {
 }
 
 /** Says why a watched or followed content gets no new version. */
-export function FollowingProblem({ following: { role, state, sha1, problem } }: { following: FollowingView }) {
+export function FollowingProblem({ following: { role, state, problem } }: { following: FollowingView }) {
   if (!problem) return null;
   const held = role === 'watch' ? 'Changes are not published' : 'Not up to date';
-  const isEdited = problem.code === 'EDITED';
-  const title = isEdited ? 'Changed on this machine' : state === 'waiting' ? held : 'New versions may be late';
-  const restore = isEdited && (
-    <Button size="small" onClick={() => resume(sha1)}>
-      Restore, and keep my edits
-    </Button>
-  );
+  const title = state === 'waiting' ? held : 'New versions may be late';
   return (
-    <Banner tone="warning" title={title} actions={restore}>
+    <Banner tone="warning" title={title}>
       <span class="wrap">{problem.message}</span>
     </Banner>
   );

@@ -7,6 +7,7 @@ import { Button } from '../../components/button.tsx';
 import { Card } from '../../components/card.tsx';
 import { CopyButton } from '../../components/text.tsx';
 import { toastError } from '../../components/toasts.tsx';
+import { idOf } from '../live/peer-state.ts';
 import { usePolled } from '../live/use-polled.ts';
 import { QrCode } from './qr-code.tsx';
 
@@ -14,9 +15,9 @@ const TITLE = 'Link for phones and browsers';
 
 /** Creates, shows and ends the link of a complete content. */
 export function LinkCard({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { sha1, state, size, bytesDone, sentBy, following } = content.value;
+  const { state, size, bytesDone, sentBy, following } = content.value;
   const [busy, setBusy] = useState(false);
-  const path = `/api/v1/contents/${sha1}/link`;
+  const path = `/api/v1/contents/${idOf(content.value)}/link`;
   // A paused content keeps its link, so the user must still be able to end it.
   const mayHave = sentBy === undefined && (state === 'seeding' || state === 'paused');
   const { data, reload } = usePolled<ContentLinkView>(mayHave ? path : undefined);

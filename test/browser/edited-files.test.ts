@@ -1,0 +1,94 @@
+import assert from 'node:assert/strict';
+import { readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { assertAccessibleIn, browserMissing, type Page, TestBrowser } from './browser.ts';
+import { Classroom } from './classroom.ts';
+
+const VIEWS = [
+  { colorScheme: 'dark', width: 390 },
+  { colorScheme: 'light', width: 1_280 },
+] as const;
+
+async function opened(page: Page, name: string): Promise<string> {
+  const href = await page.getByRole('link', { name: `Open ${name}` }).getAttribute('href');
+  return await (await fetch(new URL(href!, page.url()))).text();
+}
+
+test('a pupil finds and opens her answers, through corrections and restarts', { skip: browserMissing }, async () => {
+  await using room = await Classroom.open(['lab']);
+  await using browser = await TestBrowser.start();
+  const [pupil] = room.pupils;
+  const handOut = async (changed: string) => {
+    await room.write(`teacher/exam/${changed}`, 100);
+    const sent = await room.teacher.peer.send(room.path('teacher/exam'), ['lab'], { keepEdits: true });
+    await room.accept([pupil]);
+    await sent.completed();
+  };
+  const restart = async () => {
+    await pupil.peer.close();
+    await room.restart(pupil);
+  };
+  const questions = await room.write('teacher/exam/questions.txt', 100);
+  await room.write('teacher/exam/Formulas and constants that you may use in the second part of the exam.pdf', 90_000);
+  await room.write('teacher/exam/pictures/circuit.png', 100);
+  await handOut('answers.txt');
+  const [{ id, sha1, folder }] = await pupil.peer.list();
+  const assertEdited = async (page: Page, text: string) => {
+    await page.getByRole('row', { name: 'answers.txt' }).getByText('edited by you').waitFor();
+    assert.equal(await opened(page, 'answers.txt'), text);
+    assert.equal(await opened(page, 'questions.txt'), await readFile(questions, 'utf8'));
+    await page.getByRole('progressbar').first().waitFor({ state: 'detached' });
+    assert.equal(await page.locator('.page :is(.banner, .tone-warning, .tone-danger)').count(), 0);
+  };
+
+  await browser.visit(`${await room.pagesOf(pupil)}downloads/${sha1}`, {}, async (page) => {
+    await page.waitForURL(`**/downloads/${id}`);
+    await writeFile(join(folder, 'exam/answers.txt'), '42');
+    await assertEdited(page, '42');
+    await page.getByRole('button', { name: 'Pause' }).click();
+    await page.getByText('Paused', { exact: true }).waitFor();
+  });
+
+  await restart();
+  await browser.visit(`${await room.pagesOf(pupil)}downloads/${id}`, {}, async (page) => {
+    await assertEdited(page, '42');
+    await page.getByRole('button', { name: 'Resume' }).click();
+    await page.getByText('Received', { exact: true }).waitFor();
+    await handOut('answers.txt');
+    assert.equal(await opened(page, 'answers (edited).txt'), '42');
+  });
+
+  await restart();
+  await writeFile(join(folder, 'exam/answers.txt'), '43');
+  await handOut('questions.txt');
+  await rm(join(folder, 'exam/pictures/circuit.png'));
+  await browser.visit(await room.pagesOf(pupil), {}, async (page) => {
+    await page.getByText('edits kept as answers (edited).txt').waitFor();
+    await page.getByRole('link', { name: 'exam' }).click();
+    await page.getByText('1 file moved or deleted').waitFor();
+    await assertEdited(page, '43');
+    assert.equal(await opened(page, 'answers (edited).txt'), '42');
+    await page.getByText('Details', { exact: true }).click();
+    await page.getByRole('img', { name: /^Pieces of exam/ }).waitFor();
+    await assertAccessibleIn(page, VIEWS);
+    await page.getByRole('button', { name: 'Send back' }).click();
+    await page.getByRole('dialog', { name: 'Send to teacher' }).waitFor();
+  });
+});
+
+test('a sent file reads as public only while a shared folder lists it', { skip: browserMissing }, async () => {
+  await using room = await Classroom.open([]);
+  await using browser = await TestBrowser.start();
+  const { peer } = room.teacher;
+  for (const name of ['exam', 'solution'])
+    await peer.send(await room.write(`teacher/course/week/${name}`, 10), ['lab']);
+  await browser.visit(await room.pagesOf(room.teacher), {}, async (page) => {
+    const row = page.getByRole('row', { name: 'public through a shared folder' });
+    await page.getByRole('checkbox', { name: 'Select exam' }).waitFor();
+    const { id } = await peer.share(room.path('teacher/course'), { exclude: ['solution'] });
+    assert.match((await row.textContent())!, /exam/);
+    await peer.remove(id);
+    await row.waitFor({ state: 'detached' });
+  });
+});

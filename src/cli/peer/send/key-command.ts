@@ -23,7 +23,7 @@ export function keyCommand() {
     .addHelpText(
       'after',
       '\nMachines with the same key accept files from each other without asking.\n' +
-        '`peer --background --key-file FILE` saves the key too.\n`--without-key` leaves it out once.\n' +
+        '`peer --background --key-file FILE` saves the key too.\n`--without-key` ignores it for one command.\n' +
         '\nExample:\n  swarmkeeper key lab.key',
     )
     .action(async (file, { forget, json, ...which }, command) => {

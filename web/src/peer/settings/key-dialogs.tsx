@@ -28,7 +28,7 @@ export function CreateKeyDialog({ replaces, onClose }: KeyDialogProps) {
       onConfirm={() => createKey(replaces)}
       onClose={onClose}
     >
-      <p>This machine uses the new key at once, and your browser saves it as a file for the others. {TRUST}</p>
+      <p>This machine uses the new key immediately, and your browser saves it as a file for the others. {TRUST}</p>
       <Consequences replaces={replaces} />
     </ConfirmDialog>
   );

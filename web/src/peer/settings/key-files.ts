@@ -3,6 +3,7 @@
 import { signal } from '@preact/signals';
 import type { PeerStatus } from '../../../../src/api/peer/peer-schemas.ts';
 import { ApiFailure, send } from '../../api/api-client.ts';
+import { uploads } from '../share/uploads.ts';
 
 const KEY_BYTES = 32;
 /** As for `--key-file`. */
@@ -26,6 +27,8 @@ export const createdKey = signal<CreatedKey | undefined>(undefined);
  * @throws an error with a message for the user
  */
 export async function setKey(file: Blob | null, replaces: string | null): Promise<string | null> {
+  // The peer does not know of the files that wait in this tab, and would send them with the next key.
+  if (uploads.isBusy) throw new Error('Files are being uploaded. Wait for them or cancel them, and try again.');
   if (file && file.size > LONGEST_FILE_BYTES) throw new Error(NOT_A_KEY);
   // The peer gets the bytes, because it knows the encodings in which editors save them.
   const base64 = file && btoa(String.fromCharCode(...new Uint8Array(await file.arrayBuffer())));

@@ -62,7 +62,7 @@ export function NamesCard({ name, labels, settings: { hostName, labelsOverruledB
             labelsOverruledBy ? (
               <Overruled by={labelsOverruledBy} />
             ) : (
-              'Give all machines of a room the same label, such as room-7, to send to them at once. Separate several with commas.'
+              'Give all machines of a room the same label, such as room-7, to send to them together. Separate several with commas.'
             )
           }
           disabled={labelsOverruledBy !== null}

@@ -114,7 +114,7 @@ test('the pages tell the truth about an exam', { skip: browserMissing }, async (
   });
 });
 
-test('an update has a warning, and "Accept all" leaves it out', { skip: browserMissing }, async () => {
+test('"Accept all" leaves out an update, and says so', { skip: browserMissing }, async () => {
   await using room = await Classroom.open(['farm']);
   await using browser = await TestBrowser.start();
   const { peer } = room.teacher;
@@ -123,7 +123,7 @@ test('an update has a warning, and "Accept all" leaves it out', { skip: browserM
     await peer.offer(sha1, ['farm'], { update: name === 'assets' });
   }
   await browser.visit(await room.pagesOf(room.pupils[0]), {}, async (page) => {
-    await see(page, 'Waiting for you', 'replaced files are not kept');
+    await see(page, 'Waiting for you', /leaves out 1/);
     await click(page, 'Accept all 2');
     await click(page, 'Accept assets from teacher');
     await waitFor('all deliveries', () => peer.contents.every(({ delivery }) => delivery?.done === 1));

@@ -48,7 +48,7 @@ test('the room is a grid of machines', { skip: browserMissing }, async (t) => {
       await room.accept([guest]);
       await tile(page, 'pc-02', 'Has it').waitFor();
       await page.getByText('1 of 2 has handed in').waitFor();
-      await openTile(page, 'pc-03', 'gone for good');
+      await openTile(page, 'pc-03', 'gone permanently');
       await click('Forget it');
       await tile(page, 'pc-03').waitFor({ state: 'detached' });
       await openTile(page, 'pc-01', 'Handed in');

@@ -63,7 +63,7 @@ export async function madeUpPeer({ downloads, pieces: pieceCount }: MadeUpPeerOp
     } satisfies ContentSnapshot);
   });
   app.get('/api/v1/awaited-names', async () => ({ names: [] }));
-  app.get('/api/v1/hand-ins', async () => ({ labels: [] }));
+  app.get('/api/v1/room', async () => ({ machines: [] }));
   app.get('/api/v1/machines', async () => ({ machines: [] }));
   app.get('/api/v1/contents/:sha1/link', async () => ({ link: null }));
   app.get('/api/v1/contents/:sha1/folder', async () => FOLDER);

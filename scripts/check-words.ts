@@ -23,6 +23,7 @@ const PHRASES: readonly (readonly [phrase: RegExp, advice: string, onlyIn?: RegE
     /(?:^|[.;:] |\/\*\* |\* |\/\/ )(?:Who|who) (?:lacks?|waits?|asks?|moves?|needs?|comes?|wants?|has|cannot|begins?|gets?)\b(?!.*\?)/,
     'start with a noun: "a member that ..."',
   ],
+  [/\bprocessor (?:times?|seconds?|ms|use)\b/i, 'write "CPU" in place of "processor"'],
   [/\b(?:falls?|fell|fallen|falling) silent\b/i, 'write "hangs", "loses power" or "stops responding"'],
   [
     /\b(?:announces|answers|bytes|changes|connections|datagrams|frames|messages|packets|peers|replies|requests|[KMG]i?B) a second\b(?! (?:time|one|later|after|before))/i,

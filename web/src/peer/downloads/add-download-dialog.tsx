@@ -83,7 +83,7 @@ export function AddDownloadDialog({ open, onClose }: { open: boolean; onClose: (
           value={text}
           onValue={setText}
           error={error}
-          hint="The URL of any file or of a torrent, or a name from the Contents page."
+          hint="The URL of any file or of a torrent, or a name from the Browse page."
         />
         {isUrl && <UrlFields value={typed} onValue={setTyped} />}
         {/* Without a submit button, Enter does nothing in a form with two fields. */}

@@ -23,8 +23,14 @@ simulate('a renamed machine stays one machine, gets what its new label is owed, 
   await pupil.stop();
   await pupil.start();
   await lab.sleep(NOTICED_MS);
-  assert.deepEqual((await machines()).map(({ id, name, labels }) => [id, name, labels]), [[id, 'anna', ['room']]]);
-  assert.deepEqual(exam.teacher.peek((peer) => peer.deliveries.remembered().map(({ name }) => name)), ['anna']);
+  assert.deepEqual(
+    (await machines()).map(({ id, name, labels }) => [id, name, labels]),
+    [[id, 'anna', ['room']]],
+  );
+  assert.deepEqual(
+    exam.teacher.peek((peer) => peer.deliveries.remembered().map(({ name }) => name)),
+    ['anna'],
+  );
 });
 
 simulate('a waiting offer outlasts a rename, and the sender shows the new name', async (lab) => {
@@ -35,7 +41,10 @@ simulate('a waiting offer outlasts a rename, and the sender shows the new name',
   await setNames(pupil, { name: 'anna' });
   await lab.sleep(NOTICED_MS);
   assert.deepEqual(offersOf(pupil), [offer]);
-  assert.deepEqual(exam.summary.missing.map(({ name }) => name), ['anna']);
+  assert.deepEqual(
+    exam.summary.missing.map(({ name }) => name),
+    ['anna'],
+  );
 });
 
 simulate('a renamed sender corrects its delivery in place, and new files go to a new folder', async (lab) => {
@@ -54,23 +63,26 @@ simulate('a renamed sender corrects its delivery in place, and new files go to a
 });
 
 for (const verb of ['send', 'share']) {
-  simulate(`${verb}: a delivery waits while the peer has another key or none, and resumes with its own`, async (lab) => {
-    const exam = await Exam.open(lab, { key: null });
-    await setKey(KEY, exam.teacher);
-    await exam[verb]('room');
-    await setKey(null, exam.teacher);
-    const pupils = [await exam.pupil('anna'), await exam.pupil('ben'), await exam.pupil('carl')];
-    await setKey(KEY, pupils[0]);
-    await setKey(OTHER_KEY, pupils[1]);
-    for (const key of [null, OTHER_KEY]) {
-      await setKey(key, exam.teacher);
-      for (const pupil of pupils) assert.ok(await exam.leavesOut(pupil));
-      assert.equal(exam.summary.state, 'held');
-    }
-    await setKey(KEY, exam.teacher);
-    await exam.reaches('complete', 1);
-    for (const pupil of pupils.slice(1)) assert.ok(await exam.leavesOut(pupil));
-  });
+  simulate(
+    `${verb}: a delivery waits while the peer has another key or none, and resumes with its own`,
+    async (lab) => {
+      const exam = await Exam.open(lab, { key: null });
+      await setKey(KEY, exam.teacher);
+      await exam[verb]('room');
+      await setKey(null, exam.teacher);
+      const pupils = [await exam.pupil('anna'), await exam.pupil('ben'), await exam.pupil('carl')];
+      await setKey(KEY, pupils[0]);
+      await setKey(OTHER_KEY, pupils[1]);
+      for (const key of [null, OTHER_KEY]) {
+        await setKey(key, exam.teacher);
+        for (const pupil of pupils) assert.ok(await exam.leavesOut(pupil));
+        assert.equal(exam.summary.state, 'held');
+      }
+      await setKey(KEY, exam.teacher);
+      await exam.reaches('complete', 1);
+      for (const pupil of pupils.slice(1)) assert.ok(await exam.leavesOut(pupil));
+    },
+  );
 
   simulate(`${verb}: a new key accepts no waiting offer, and a replaced key is no longer trusted`, async (lab) => {
     const exam = await Exam.open(lab, { key: null });
@@ -124,7 +136,10 @@ for (const verb of ['send', 'share']) {
       const exam = await Exam.open(lab, { key: null });
       const pupil = await exam.pupil('anna');
       const folder = verb === 'send' ? '/downloads/from-teacher' : '/downloads';
-      for (const [name, file, files] of [['sheet', 'sheet', undefined], ['tasks', 'tasks/one', 1]]) {
+      for (const [name, file, files] of [
+        ['sheet', 'sheet', undefined],
+        ['tasks', 'tasks/one', 1],
+      ]) {
         for (const text of ['first', 'corrected']) {
           const before = lab.read(pupil, `${folder}/${file}`)?.toString();
           lab.write(exam.teacher, `/home/${file}`, text);

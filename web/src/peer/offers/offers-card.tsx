@@ -114,6 +114,7 @@ function Offer({ offer, isSeen, isOnly }: OfferProps) {
   const isAccepted = accepting.value.has(offer.id);
   const from = shownName(offer.from);
   const name = shownName(offer.name);
+  const effects = effectsOf(offer);
   return (
     <li class="offer">
       <p class="offer-text">
@@ -135,6 +136,8 @@ function Offer({ offer, isSeen, isOnly }: OfferProps) {
       <Button
         size="small"
         variant={isOnly ? 'primary' : 'secondary'}
+        // In a list that scrolls, the warning below may be out of sight.
+        icon={effects.length > 0 && !isOnly ? 'warning' : undefined}
         disabled={!isSeen}
         busy={isAccepted}
         aria-label={`Accept ${name} from ${from}`}
@@ -148,7 +151,7 @@ function Offer({ offer, isSeen, isOnly }: OfferProps) {
         label={`Decline ${name} from ${from}`}
         onClick={() => declineOffer(offer)}
       />
-      {effectsOf(offer).map(({ title, text }) => (
+      {effects.map(({ title, text }) => (
         <p key={title} class="offer-detail">
           <strong>{title}</strong> {text}
         </p>

@@ -1,7 +1,7 @@
 // The form for the name and the labels. A field follows the peer until the user types in it, and only such fields are
 // sent. So a tab that has been open for long never undoes a later change.
 
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import type { PeerSettingsView } from '../../../../src/api/peer/peer-schemas.ts';
 import { type ApiFailure, send } from '../../api/api-client.ts';
 import { Banner } from '../../components/banner.tsx';
@@ -23,8 +23,8 @@ export function NamesCard({ name, labels, settings: { hostName, labelsOverruledB
   const [busy, setBusy] = useState(false);
   const [failure, setFailure] = useState<ApiFailure>();
   const savedLabels = labels.join(', ');
-  useEffect(() => setTypedName(undefined), [name]);
-  useEffect(() => setTypedLabels(undefined), [savedLabels]);
+  useLayoutEffect(() => setTypedName(undefined), [name]);
+  useLayoutEffect(() => setTypedLabels(undefined), [savedLabels]);
 
   const save = async (event: Event) => {
     event.preventDefault();

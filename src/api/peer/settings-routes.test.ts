@@ -1,0 +1,114 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { request } from 'node:http';
+import { type TestContext, test } from 'node:test';
+import { formatMemberKey, generateMemberKey } from '../../cluster/transport/member-key.ts';
+import { savedKey, savedNames, saveKey } from '../../peer/control/saved-settings.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
+import { TestPeerApi } from './testing/test-peer-api.ts';
+
+const KEY = generateMemberKey();
+const DIGITS = formatMemberKey(KEY).trim();
+const UNCHANGED = { name: 'pc-01', labels: [], hasKey: false };
+
+async function start(t: TestContext, options = {}) {
+  const peer = await TestPeerApi.start(t, { machine: { name: 'pc-01', labels: [] }, ...options });
+  const setKey = async (file: string | Buffer | null, replaces: string | null = null) =>
+    (await peer.ask('PUT', '/peer/key', { file: file && Buffer.from(file).toString('base64'), replaces })).body;
+  const setNames = async (names: object) => (await peer.ask('PATCH', '/peer/machine', names)).body;
+  const status = async () => (await peer.ask('GET', '/peer')).body;
+  return { peer, data: peer.path('data'), setKey, setNames, status };
+}
+
+test('names and labels are saved only if `--to` can take them', async (t) => {
+  const { data, setNames, status } = await start(t);
+  for (const text of ['', 'room 7', 'a,b', '../x', '-x', 'Zoë', 'ALL', 'all.local', '10.0.0.7', 'x'.repeat(51)]) {
+    assert.equal((await setNames({ name: text })).error.code, 'BAD_NAME', text);
+    assert.equal((await setNames({ name: 'anna', labels: [text] })).error.code, 'BAD_LABEL', text);
+  }
+  const many = Array.from({ length: 50 }, (_, i) => `room-${i}`);
+  assert.equal((await setNames({ labels: many })).error.code, 'BAD_LABEL');
+  assert.deepEqual((await status()).machine, UNCHANGED);
+
+  await setNames({ name: 'anna', labels: ['Lab', 'lab'] });
+  assert.deepEqual(savedNames(data), { name: 'anna', labels: ['Lab'] });
+  assert.deepEqual((await setNames({ name: null })).machine, { ...UNCHANGED, labels: ['Lab'] });
+});
+
+test('a key works as editors save it, and no reply or event contains it', async (t) => {
+  const { peer, data, setKey, status } = await start(t);
+  const events = await peer.listen(t, '/events');
+  const replies: unknown[] = [];
+  for (const file of ['', DIGITS.slice(1), `${DIGITS}\n${DIGITS}`, '0'.repeat(64), `{\\rtf1 ${DIGITS}}`]) {
+    const reply = await setKey(file);
+    assert.equal(reply.error.code, 'NOT_A_KEY');
+    replies.push(reply);
+  }
+  const utf16 = () => Buffer.from(`\ufeff${DIGITS}\r\n`, 'utf16le');
+  for (const file of [`\ufeff${DIGITS}\r\n`, `# room 7\r ${DIGITS.toUpperCase()} \r`, utf16(), utf16().swap16()]) {
+    await setKey(null, (await status()).settings.fingerprint);
+    assert.equal(savedKey(data), null);
+    replies.push(await setKey(file));
+    assert.ok(savedKey(data)?.equals(KEY));
+  }
+  const { fingerprint, keyFile } = (await status()).settings;
+  assert.equal(statSync(keyFile).mode & 0o77, 0);
+  await waitFor('the event', () => JSON.stringify(events).includes(fingerprint));
+  assert.ok(!JSON.stringify([replies, events]).includes(DIGITS.slice(8, 24)));
+});
+
+test('a key is lost only to a request that names it, even if another process has saved it', async (t) => {
+  const { data, setKey, status } = await start(t);
+  const other = formatMemberKey(generateMemberKey());
+  saveKey(data, KEY);
+  for (const file of [other, null]) {
+    for (const replaces of [null, '00000000']) assert.equal((await setKey(file, replaces)).error.code, 'KEY_CHANGED');
+  }
+  assert.ok(savedKey(data)?.equals(KEY));
+  await setKey(other, (await status()).settings.fingerprint);
+  assert.equal(formatMemberKey(savedKey(data)!), other);
+});
+
+test('the key stays while an upload waits to be sent with it', async (t) => {
+  const { peer, setKey } = await start(t);
+  const { settings } = await setKey(DIGITS);
+  const headers = { 'content-type': 'application/octet-stream', 'content-length': 2 };
+  const upload = request(`${peer.url}/uploads?name=exam&to=room`, { method: 'POST', headers });
+  upload.write('a');
+  await waitFor('the upload', async () => (await peer.ask('GET', '/shares')).body.shares.length > 0);
+  assert.equal((await setKey(null, settings.fingerprint)).error.code, 'NOT_NOW');
+  await once(upload.end('b'), 'response');
+});
+
+test('what an option has set cannot be changed', async (t) => {
+  const options = { machine: { name: 'pc-01', labels: ['lab'] }, keyOverruledBy: '--without-key' };
+  const { peer, data, setKey, setNames } = await start(t, options);
+  assert.match((await setNames({ labels: [] })).error.message, /--label/);
+  assert.match((await setKey(DIGITS)).error.message, /--without-key/);
+  assert.equal(savedKey(data), null);
+  assert.equal((await peer.ask('POST', '/peer/key/reload')).body.error.code, 'OVERRULED');
+  assert.deepEqual((await setNames({ name: 'anna' })).machine, { name: 'anna', labels: ['lab'], hasKey: false });
+});
+
+test('a page of another site changes nothing, and neither does a change that cannot be saved', async (t) => {
+  const { peer, setKey, setNames, status } = await start(t);
+  const foreign = { origin: 'http://other.example' };
+  assert.equal((await peer.ask('PATCH', '/peer/machine', { name: 'anna' }, foreign)).status, 403);
+  assert.equal((await peer.ask('PUT', '/peer/key', { file: btoa(DIGITS), replaces: null }, foreign)).status, 403);
+  assert.equal((await peer.ask('POST', '/peer/key/reload', undefined, foreign)).status, 403);
+
+  mkdirSync(peer.path('data', 'names.json'));
+  writeFileSync(peer.path('data', 'peer'), '');
+  assert.ok((await setNames({ name: 'anna' })).error);
+  assert.ok((await setKey(DIGITS)).error);
+  assert.deepEqual((await status()).machine, UNCHANGED);
+});
+
+test('a file of names that is damaged, or from a later release, is named in the error', async (t) => {
+  const { peer, data } = await start(t);
+  for (const text of ['', 'null', '{"version":2,"labels":[]}', '{"version":1,"name":7,"labels":[]}']) {
+    writeFileSync(peer.path('data', 'names.json'), text);
+    assert.throws(() => savedNames(data), { code: 'BAD_SETTINGS', message: /names\.json/ });
+  }
+});

@@ -24,11 +24,16 @@ test('`send` and `share --to` do the same with each option, in the foreground an
   writeFileSync(stage.path('key'), formatMemberKey(generateMemberKey()));
   const run = (who: string, command: string, ...args: string[]) =>
     stage.run(command, ...args, '--data', stage.path(who), '--key-file', stage.path('key'));
-  for (const who of ['pupil', 'teacher']) {
+  const startPeer = (who: string) => {
     const peer = run(who, 'peer', '--api-port', '0', '--label', who, '--downloads', stage.path(`${who}-in`));
-    await peer.printed('it listens', ({ event }) => event === 'listening');
-  }
+    return peer.until('it listens', () => peer.jsonLines.find(({ event }) => event === 'listening'));
+  };
+  const [{ apiPort }] = await Promise.all(['teacher', 'pupil'].map(startPeer));
   await using teacher = await connectPeer({ data: stage.path('teacher') });
+  const delivered = (name: string) =>
+    waitFor('the delivery', async () =>
+      (await teacher.list()).find((each) => each.name === name && each.delivery?.done === 1),
+    );
 
   for (const { verb, option, mode, sheets } of CASES) {
     await t.test(`${verb} ${option}`, async () => {
@@ -45,11 +50,17 @@ test('`send` and `share --to` do the same with each option, in the foreground an
       assert.deepEqual(readEntries(copy), entriesOf({ task: 'second', ...sheets }));
 
       await deliver('third', '--background');
-      const { delivery } = await waitFor('the delivery', async () =>
-        (await teacher.list()).find((each) => each.name === name && each.delivery?.done === 1),
-      );
-      assert.equal(delivery?.mode, mode);
+      assert.equal((await delivered(name)).delivery?.mode, mode);
       assert.deepEqual(readEntries(copy), entriesOf({ task: 'third', ...sheets }));
     });
   }
+
+  await t.test('the route for sending takes `update` too', async () => {
+    await stage.write('scene', 1_000);
+    const body = JSON.stringify({ path: stage.path('scene'), to: ['pupil'], update: true });
+    const headers = { 'content-type': 'application/json' };
+    const response = await fetch(`http://127.0.0.1:${apiPort}/api/v1/shares`, { method: 'POST', headers, body });
+    assert.equal(response.status, 202, await response.text());
+    assert.equal((await delivered('scene')).delivery?.mode, 'mirror');
+  });
 });

@@ -71,6 +71,7 @@ test('text from other people cannot deceive the reader of a page', { skip: brows
     });
     assert.ok(added.ok);
     await browser.visit(`${url}downloads/${shared[0].sha1}`, {}, async (page) => {
+      await page.getByText('Details', { exact: true }).click();
       await page.getByText('the tracker refused: film').first().waitFor();
       await assertHarmlessPage(page);
     });
@@ -92,6 +93,7 @@ test('text from other people cannot deceive the reader of a page', { skip: brows
     const handshake = encodeExtendedHandshake({ extensions: new Map(), client: HOSTILE });
     socket.write(encodeExtended(EXTENDED_HANDSHAKE, handshake));
     await browser.visit(`${url}downloads/${sha1}`, {}, async (page) => {
+      await page.getByText('Details', { exact: true }).click();
       await page.getByRole('table', { name: 'Peers of shared' }).getByText('film').waitFor();
       await assertHarmlessPage(page);
     });

@@ -175,3 +175,33 @@ for (const edited of ['before', 'after']) {
     assert.deepEqual(lab.read(neighbour, '/downloads/exam/sheet'), lab.read(teacher, '/home/exam/sheet'));
   });
 }
+
+for (const verb of ['send', 'share']) {
+  simulate(`${verb}: a folder that was handed in whole takes corrections once it has arrived`, async (lab) => {
+    const { teacher, pupil, publish, edit, read, begin, outcome, deliver } = await room(lab, verb);
+    publish('exam/sheet', 'Answer:');
+    await deliver(KEEP);
+    const [{ id, folder }] = pupil.contents;
+    const handIn = async (to) => {
+      await pupil.call((peer) => peer.send(`${folder}/exam`, [to], KEEP));
+      await lab.sleep(NOTICED_MS);
+    };
+    for (const [day, answer] of ['Answer:', 'first', 'second'].entries()) {
+      if (day > 0) edit('exam/sheet', answer);
+      await handIn('teacher');
+      assert.equal(lab.read(teacher, '/downloads/from-pupil/exam/sheet').toString(), answer);
+      if (day === 2) {
+        await lab.stop(pupil);
+        await lab.start(pupil);
+      }
+      publish('exam/task', `day ${day}`);
+      await deliver(KEEP);
+      assert.deepEqual([read('exam/task'), read('exam/sheet'), pupil.contents[0].id], [`day ${day}`, answer, id]);
+    }
+    publish('exam/task', 'refused');
+    await handIn('teacher');
+    assert.match((await outcome(await begin(UPDATE))).reason, /shares the earlier version/);
+    await handIn('nobody');
+    assert.match((await outcome(await begin(KEEP))).reason, /shares the earlier version/);
+  });
+}

@@ -29,6 +29,12 @@ export function deliveryJobs<State extends { readonly path?: string | undefined 
   };
 }
 
+/** Returns whether the stored delivery of a content has reached its machines, or was ended by the user. */
+export function isDeliveryOver(entry: Entry, sha1: string): boolean {
+  const { end }: { end?: string } = entry.saved?.deliveries?.[sha1] ?? {};
+  return end === 'complete' || end === 'withdrawn';
+}
+
 function saveIn(entry: Entry, id: string, delivery: object | undefined): Promise<void> {
   return entry.save({ deliveries: withValue(entry.saved?.deliveries, id, delivery) });
 }

@@ -63,9 +63,9 @@ async function start(peer: SendingPeer, arrival: Arrival): Promise<StartedArriva
   return { action, remark, content: await update(destination.entry) };
 }
 
-/** Both users hear of a content that had files. @returns the remark for the sender */
+/** Both users hear of a download that had files. @returns the remark for the sender */
 async function discard({ paths, scope }: SendingPeer, obsolete: readonly PeerContent[]): Promise<string | undefined> {
-  const copy = obsolete.find(({ savedAs }) => savedAs !== undefined);
+  const copy = obsolete.find(({ savedAs, sharedPath }) => savedAs !== undefined && sharedPath === undefined);
   for (const { sha1 } of obsolete) await paths.discard(sha1);
   if (!copy) return undefined;
   const path = join(copy.folder, copy.savedAs!);

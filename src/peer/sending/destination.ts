@@ -10,6 +10,7 @@ import type { ContentGetOptions } from '../content/get-options.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { WantedContent } from '../content/wanted-content.ts';
 import type { PlacedEntry } from '../paths/entry.ts';
+import { isDeliveryOver } from '../paths/entry-jobs.ts';
 import { mayExist } from '../paths/may-exist.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
 import { type DeliveryMode, isExact, policyOf } from './delivery-mode.ts';
@@ -35,7 +36,7 @@ export interface Arrival {
   readonly isOriginOf: (content: PeerContent) => boolean;
 }
 
-/** `obsolete` are contents of earlier offers that must leave the list first. Their files stay. */
+/** `obsolete` are contents of earlier offers or hand-ins that must leave the list first. Their files stay. */
 export type OfferDestination =
   /** The entry has the content, or is getting it. */
   | { readonly action: 'keep'; readonly content: PeerContent }
@@ -165,7 +166,10 @@ async function updateOf(
   { mode, isPrivate }: Arrival,
   obsolete: readonly PeerContent[],
 ): Promise<OfferDestination> {
-  if (entry.contents.some(({ sharedPath }) => sharedPath !== undefined)) {
+  const shared = entry.contents.filter(({ sharedPath }) => sharedPath !== undefined);
+  // A pupil may have handed in the whole folder. Once that is over, it gives way to a correction that keeps her edits.
+  const isHandedIn = ({ sent, sha1 }: PeerContent): boolean => sent !== undefined && isDeliveryOver(entry, sha1);
+  if (!shared.every((each) => mode === 'keep-edits' && isHandedIn(each))) {
     throw new OfferError('SHARED', 'its user shares the earlier version, so nobody else may change it');
   }
   // The user may have begun a public download without any offer.
@@ -177,7 +181,7 @@ async function updateOf(
   if (!isPrivate && entry.contents.every(isRefused) && (await mayExist(entry.path))) {
     throw nameTaken(BLOCKED);
   }
-  return { action: 'update', entry, obsolete };
+  return { action: 'update', entry, obsolete: [...obsolete, ...shared] };
 }
 
 /** Returns true for a download that has found its path taken by files that it has not written. */

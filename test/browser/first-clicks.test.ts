@@ -20,10 +20,11 @@ describe('after `npm start`, a new user', { skip: browserMissing }, () => {
     const network = testNetwork();
     const group = ['--group', formatGroup(network.group)];
     const ports = ['--port', '0', '--peer-port', '0'];
-    await using up = new SwarmkeeperProcess([
-      ...['up', '--peer', '--instances', '1', ...ports, '--data', join(folder.path, 'here')],
-      ...network.args,
-    ]);
+    await writeFile(join(folder.path, 'mine.txt'), 'what is shared first');
+    await using up = new SwarmkeeperProcess(
+      [...['up', '--peer', '--instances', '1', ...ports, '--data', join(folder.path, 'here')], ...network.args],
+      { env: { HOME: folder.path } },
+    );
     const [, pages] = await up.until('it prints the URL of its pages', () => /^Cluster pages: +(\S+)/m.exec(up.stdout));
     const [, peer] = await up.until('it prints the URL of its peer', () =>
       /^Share and download: (\S+)/m.exec(up.stdout),
@@ -39,10 +40,7 @@ describe('after `npm start`, a new user', { skip: browserMissing }, () => {
     await browser.visit(pages, { servers: [peer] }, async (page) => {
       await assertAccessible(page);
       await page.getByRole('link', { name: 'Share a file' }).click();
-      const chooser = page.waitForEvent('filechooser');
-      await page.getByRole('button', { name: 'Choose files' }).click();
-      const mine = { name: 'mine.txt', mimeType: 'text/plain', buffer: Buffer.from('what is shared first') };
-      await (await chooser).setFiles(mine);
+      await page.getByRole('button', { name: 'Share mine.txt' }).click();
       await page.getByRole('link', { name: 'mine.txt' }).waitFor();
 
       await page.goto(`${pages}contents`);

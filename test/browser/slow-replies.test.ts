@@ -13,7 +13,7 @@ async function doubleClick(page: Page, name: string): Promise<void> {
   const button = page.getByRole('button', { name, exact: true });
   await button.waitFor();
   const clicked = Promise.withResolvers<void>();
-  await page.route(/folder\?path=/, async (route) => {
+  await page.route(/(folder|disk)\?path=/, async (route) => {
     await clicked.promise;
     await route.continue();
   });
@@ -108,28 +108,27 @@ describe('while a reply of the peer takes a moment', { skip: browserMissing }, (
     });
   });
 
-  test('a page that sends a correction does not ask about the old version, or say that it is gone', async () => {
+  test('the dialog of a correction stays while the item is replaced, and then closes', async () => {
     await using room = await Classroom.open(['lab']);
     const { peer } = room.teacher;
-    const { sha1 } = await peer.send(await room.write('teacher/exam', 100), ['lab'], { keepEdits: true });
-    await browser.visit(await room.pagesOf(room.teacher), {}, async (page) => {
-      const pending = await holdRequests(page, sha1);
-      const deliveries = page.getByRole('region', { name: 'Deliveries' });
-      await deliveries.getByRole('link', { name: 'exam' }).click();
-      await waitFor('requests about the content', () => pending() > 0);
-      await page.getByText('Send a correction').click();
+    const { id, sha1 } = await peer.send(await room.write('teacher/exam', 100), ['lab'], { keepEdits: true });
+    await browser.visit(`${await room.pagesOf(room.teacher)}downloads/${id}`, {}, async (page) => {
       await room.write('teacher/exam', 200);
-      const correction = await clickAndHold(page, page.getByRole('button', { name: 'Send exam' }), '**/api/v1/shares');
-      await waitFor('the page to cancel its requests', () => pending() === 0);
+      await page.getByText('Send a correction').click();
+      const correction = await clickAndHold(page, page.getByRole('button', { name: 'Send now' }), '**/previews/send');
       const response = await correction.fetch();
       await waitFor('the correction', () => !peer.has(sha1));
       // Events arrive in order. Once the page counts this second content, it has heard of the correction too.
       await peer.share(await room.write('teacher/other', 10));
       await page.getByRole('link', { name: /^Home\s*2$/ }).waitFor();
-      assert.equal(await page.getByRole('heading', { level: 1 }).textContent(), 'Send a correction');
+      assert.equal(
+        await page.getByRole('dialog').getByRole('heading', { level: 2 }).textContent(),
+        'Send a correction',
+      );
       assert.equal(await page.getByText(/may have been (corrected or )?removed/).count(), 0);
       await correction.fulfill({ response });
-      await deliveries.getByText('200 B').waitFor();
+      await page.getByRole('dialog').waitFor({ state: 'detached' });
+      await page.getByText('200 B').first().waitFor();
     });
   });
 });

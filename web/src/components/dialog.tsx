@@ -25,8 +25,10 @@ function OpenDialog({ title, onClose, children, actions }: DialogProps) {
     // Close the dialog before it is removed from the page; otherwise the browser does not restore the focus.
     return () => element.close();
   }, []);
+  // That fires the event too, which must not close a dialog that has taken this one's place.
+  const onClosed = () => dialog.current?.isConnected && onClose();
   return (
-    <dialog ref={dialog} class="dialog" aria-labelledby={heading} onClose={onClose}>
+    <dialog ref={dialog} class="dialog" aria-labelledby={heading} onClose={onClosed}>
       <h2 id={heading}>{title}</h2>
       <div class="dialog-body">{children}</div>
       <div class="dialog-actions">{actions}</div>

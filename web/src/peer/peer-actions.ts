@@ -91,15 +91,9 @@ export async function downloadTorrent(file: Blob, preview: boolean): Promise<Pee
   return await sendFile<PeerContentView>(`/api/v1/torrents?paused=${preview}`, file, 'application/x-bittorrent');
 }
 
-/** Either everybody, perhaps with each later change, or privately some targets: machines, labels or `all`. */
-export type Audience = { readonly watch: boolean } | { readonly to: readonly string[] };
-
-/** Shares or sends a file or folder on the peer's machine without copying it. @throws {ApiFailure} */
-export async function share(what: { path: string } | { entry: string }, audience: Audience): Promise<ShareView> {
-  return await send<ShareView>('POST', '/api/v1/shares', {
-    ...what,
-    ...('to' in audience ? { to: audience.to, keepEdits: true, keepOthers: true } : audience),
-  });
+/** Shares a path of the peer's machine with everybody. @param watch also publishes each later change */
+export async function share(path: string, watch: boolean): Promise<void> {
+  await send('POST', '/api/v1/shares', { path, watch }).catch(toastError);
 }
 
 /** Cancels a share in progress, or removes a finished one from the list. */
@@ -121,21 +115,26 @@ export async function upload(file: File, to: string | undefined): Promise<ShareV
  * Uploads a folder to the peer, file by file, and shares it. Nothing of it stays if that fails.
  * @param to as for `upload`
  * @param progress called with the number of files that have arrived
+ * @param confirm called with the ID of the complete upload. It is deleted unless this returns true
  * @throws {ApiFailure}
  */
 export async function uploadFolder(
   { name, files }: DroppedFolder,
   to: string | undefined,
   progress: (done: number) => void,
-): Promise<ShareView> {
-  const uploaded = `/api/v1/folder-uploads/${crypto.randomUUID()}`;
+  confirm: (id: string) => Promise<boolean>,
+): Promise<void> {
+  const id = crypto.randomUUID();
+  const uploaded = `/api/v1/folder-uploads/${id}`;
   try {
     for (const [done, { path, file }] of files.entries()) {
       progress(done);
       await sendFile(`${uploaded}/files?path=${encodeURIComponent(path)}`, file, 'application/octet-stream');
     }
+    progress(files.length);
+    if (!(await confirm(id))) return await send('DELETE', uploaded);
     const only = to === undefined ? {} : { to: [to], keepEdits: true, keepOthers: true };
-    return await send<ShareView>('POST', `${uploaded}/share`, { name, ...only });
+    await send('POST', `${uploaded}/share`, { name, ...only });
   } catch (error) {
     // The first error says what went wrong. If this fails too, the peer deletes the files when it starts again.
     await send('DELETE', uploaded).catch(() => {});

@@ -12,10 +12,10 @@ import { formatCompact } from '../formatting/numbers.ts';
 import { useSignInAgain } from '../live/sign-in-again.ts';
 import { path } from '../routing/router.ts';
 import { ContentsPage } from './contents/contents-page.tsx';
-import { CorrectionPage } from './deliveries/correction.tsx';
 import { ContentPage } from './downloads/content-page.tsx';
 import { HomePage } from './home-page.tsx';
 import { connection, isKnown, peer } from './live/peer-live.ts';
+import { OpenPreviews } from './preview/preview-dialog.tsx';
 import { SettingsPage } from './settings/settings-page.tsx';
 import { SharePage } from './share/share-page.tsx';
 import { SignIn, SignOut } from './sign-in.tsx';
@@ -39,6 +39,7 @@ export function PeerApp() {
       >
         {hasStopped.value ? <Stopped /> : isKnown.value ? <CurrentPage /> : <Waiting />}
       </AppShell>
+      <OpenPreviews />
       <Toasts />
     </>
   );
@@ -79,10 +80,7 @@ function CurrentPage() {
     if (first === 'transfer') return <TransferPage />;
     if (first === 'settings') return <SettingsPage />;
   }
-  if (first === 'downloads' && second !== undefined) {
-    if (rest.length === 0) return <ContentPage sha1={second} />;
-    if (rest.join('/') === 'correction') return <CorrectionPage key={second} sha1={second} />;
-  }
+  if (first === 'downloads' && second !== undefined && rest.length === 0) return <ContentPage sha1={second} />;
   return (
     <Page title="Page not found">
       <EmptyState

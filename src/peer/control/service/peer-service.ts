@@ -122,7 +122,7 @@ export class PeerService {
           peer.discovery.network.chosenName = name;
         },
         useKey: (key) => this.#scope.run(() => this.#useKey({ ...parts, key }, options)),
-        isPreparingToSend: () => this.shares.all.some(({ to, state }) => to && state !== 'done' && state !== 'failed'),
+        isPreparingToSend: () => this.shares.isPreparingToSend,
       });
     this.#peer = peer;
     this.#deliveries = parts.deliveries;

@@ -94,6 +94,11 @@ export class Shares {
     return [...this.#jobs.values()].map(({ view }) => view);
   }
 
+  /** True while files are uploaded or hashed that may then be sent. An uploaded folder names its targets last. */
+  get isPreparingToSend(): boolean {
+    return this.#receiving > 0 || this.all.some((view) => view.to && !isOver(view));
+  }
+
   /**
    * Returns a share, with its magnet link and the names that were left out once it is done.
    * @throws {PeerError} NOT_FOUND

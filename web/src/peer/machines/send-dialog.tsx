@@ -1,7 +1,11 @@
+// Sends privately, in two steps: the user chooses a file or folder, and then confirms its preview.
+
+import { useState } from 'preact/hooks';
 import { Button } from '../../components/button.tsx';
 import { Dialog } from '../../components/dialog.tsx';
-import { DropZone } from '../share/drop-zone.tsx';
-import { OwnFiles } from '../share/own-files.tsx';
+import { peer } from '../live/peer-live.ts';
+import { PreviewDialog } from '../preview/preview-dialog.tsx';
+import { FilePicker } from '../share/file-picker.tsx';
 
 export interface Destination {
   /** A machine's address, a label, or `all`. */
@@ -11,25 +15,33 @@ export interface Destination {
   readonly about: string;
 }
 
-/** Lets the user choose what to send privately. The choice sends it. */
-export function SendDialog({
-  destination: { to, name, about },
-  onClose,
-}: {
-  destination: Destination;
-  onClose: () => void;
-}) {
-  return (
-    <Dialog open title={`Send to ${name}`} onClose={onClose} actions={<Button onClick={onClose}>Cancel</Button>}>
-      <p class="soft">{about}</p>
-      <DropZone to={to} onBegun={onClose} />
-      <h3>Send without copying</h3>
-      <p class="soft">
-        Only what you send from here can be corrected: send it again. Each upload above arrives as a new copy.
-      </p>
-      <div class="send-own">
-        <OwnFiles audience={{ to: [to] }} onBegun={onClose} />
-      </div>
-    </Dialog>
-  );
+interface SendDialogProps {
+  readonly destination: Destination;
+  /** The absolute folder to open. By default, that of the files which the destination has sent, if there are any. */
+  readonly startIn?: string | undefined;
+  readonly onClose: () => void;
+}
+
+export function SendDialog({ destination: { to, name, about }, startIn, onClose }: SendDialogProps) {
+  const [folder, setFolder] = useState(() => startIn ?? folderOfFilesFrom(name));
+  const [path, setPath] = useState<string>();
+  const title = `Send to ${name}`;
+  if (path === undefined) {
+    return (
+      <Dialog open title={title} onClose={onClose} actions={<Button onClick={onClose}>Cancel</Button>}>
+        <p class="soft">{about}</p>
+        <FilePicker to={to} startIn={folder} onChoose={setPath} onUpload={onClose} />
+      </Dialog>
+    );
+  }
+  const back = () => {
+    setFolder(path.replace(/[^\\/]+[\\/]*$/, ''));
+    setPath(undefined);
+  };
+  return <PreviewDialog title={title} request={{ path, to: [to] }} onBack={back} onClose={onClose} />;
+}
+
+function folderOfFilesFrom(machine: string): string | undefined {
+  const items = peer.contents.peek().map((each) => each.peek());
+  return items.find(({ sentBy, isShared }) => sentBy === machine && !isShared)?.folder;
 }

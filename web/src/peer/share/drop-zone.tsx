@@ -1,14 +1,15 @@
+// The place "Upload" of the picker. A browser reveals no paths, so the peer gets a copy.
+
 import { useRef } from 'preact/hooks';
 import { Button } from '../../components/button.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { toastError } from '../../components/toasts.tsx';
 import { peer } from '../live/peer-live.ts';
 import { chosenFolder, type Dropped } from './dropped-files.ts';
-import { addUploads, isDragging, useDropTarget } from './uploads.ts';
+import { addUploads } from './uploads.ts';
 
-/** Lets the user drop or choose files and folders to upload. @param to sends them privately to this target */
-export function DropZone({ to, onBegun }: { to?: string; onBegun?: () => void }) {
-  const { handlers } = useDropTarget(to, onBegun);
+/** @param to sends the files privately to this target */
+export function DropZone({ to, onBegun }: { to: string | undefined; onBegun: (() => void) | undefined }) {
   const verb = to === undefined ? 'share' : 'send';
   const add = (items: readonly Dropped[]) => {
     addUploads(items, to);
@@ -17,11 +18,7 @@ export function DropZone({ to, onBegun }: { to?: string; onBegun?: () => void })
   const files = useRef<HTMLInputElement>(null);
   const directory = useRef<HTMLInputElement>(null);
   return (
-    <section
-      class={`drop-zone${isDragging.value ? ' drop-zone-over' : ''}`}
-      aria-label={`Files to ${verb}`}
-      {...handlers}
-    >
+    <div class="drop-zone">
       <Icon name={verb} size={28} />
       <p class="drop-zone-title">Drop files or folders here</p>
       <div class="drop-zone-buttons">
@@ -63,8 +60,9 @@ export function DropZone({ to, onBegun }: { to?: string; onBegun?: () => void })
         }}
       />
       <p class="soft">
-        This peer copies them to <bdi class="wrap">{peer.status.value!.uploads}</bdi>
+        Uploads cannot be corrected later, because they are copies in{' '}
+        <bdi class="wrap">{peer.status.value!.uploads}</bdi>
       </p>
-    </section>
+    </div>
   );
 }

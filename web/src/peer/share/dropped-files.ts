@@ -74,6 +74,6 @@ function folderOf(name: string, files: DroppedFolder['files']): DroppedFolder {
 
 function tooMany(name: string): TooManyFilesError {
   return new TooManyFilesError(
-    `${name} has more than ${MAX_FOLDER_FILES} files. Choose it under “Share without copying” or “Send without copying”`,
+    `${name} has more than ${MAX_FOLDER_FILES} files. Choose it from the list of your folders instead`,
   );
 }

@@ -1,10 +1,12 @@
 // Uploads what the user drops on any of these pages, or chooses on the page "Share" or for a machine.
+// A folder for other machines is uploaded first, so that the peer can list it. It is sent once the user confirms that list.
 
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import { toast, toastError } from '../../components/toasts.tsx';
 import { navigate, path } from '../../routing/router.ts';
 import { upload, uploadFolder } from '../peer-actions.ts';
+import { showPreview } from '../preview/open-previews.ts';
 import { type Dropped, type DroppedFolder, readDropped } from './dropped-files.ts';
 import { UploadQueue } from './upload-queue.ts';
 
@@ -26,7 +28,12 @@ export const uploads = new UploadQueue<Upload>(async ({ dropped, to }) => {
   const progress = (done: number) => {
     uploadedFolder.value = { folder: dropped as DroppedFolder, to, done };
   };
-  await (dropped instanceof File ? upload(dropped, to) : uploadFolder(dropped, to, progress)).catch(toastError);
+  const confirm = async (id: string) =>
+    to === undefined ||
+    (await showPreview({ title: 'Send a folder', request: { upload: id, to: [to] }, uploadName: dropped.name }));
+  await (dropped instanceof File ? upload(dropped, to) : uploadFolder(dropped, to, progress, confirm)).catch(
+    toastError,
+  );
   uploadedFolder.value = undefined;
 });
 
@@ -70,6 +77,7 @@ export function acceptDrops(): void {
     if (!event.dataTransfer || !hasFiles(event)) return;
     event.preventDefault();
     isDragging.value = false;
+    if (path.value === '/settings') return toast('Nothing was shared. To use a key file, press “Load a key”', 'danger');
     // These pages show machines or private contents. A drop that misses its machine must not make a file public.
     if (path.value === '/' || path.value.startsWith('/downloads/')) {
       toast('Nothing was sent. Drop it on a machine nearby, or on the page “Share” to make it public', 'danger');

@@ -1,0 +1,174 @@
+// A preview in words: the item, any warnings, its files or their changes, and the machines.
+
+import type { PreviewView } from '../../../../src/api/peer/preview-schemas.ts';
+import { shownName } from '../../../../src/runtime/text/visible-text.ts';
+import { Banner } from '../../components/banner.tsx';
+import { Icon, type IconName } from '../../components/icon.tsx';
+import { Name } from '../../components/text.tsx';
+import { formatBytes } from '../../formatting/bytes.ts';
+import { formatCount, formatPlural } from '../../formatting/numbers.ts';
+
+type Paths = PreviewView['files'];
+
+const NAMED_SECRETS = 5;
+
+const EXACT = 'Each copy becomes exactly yours. Edited files get another name, and replaced files are not kept.';
+const EFFECTS: Partial<Record<PreviewView['targets'][number]['mode'], string>> = {
+  'keep-edits': 'Edits on those machines stay. An edited file gets another name only if you changed it too.',
+  update: EXACT,
+  mirror: EXACT,
+  plain:
+    'Sent without --keep-edits: edited files in a folder get another name, and a single file arrives as a new copy.',
+};
+
+const MACHINES: readonly { state: PreviewView['machines'][number]['state']; icon: IconName; label: string }[] = [
+  { state: 'present', icon: 'system', label: 'Here now' },
+  { state: 'absent', icon: 'clock', label: 'Absent, will get it later' },
+  { state: 'other-key', icon: 'lock', label: 'Other key, will get nothing' },
+  { state: 'unknown', icon: 'warning', label: 'Not found' },
+];
+
+export function isUnchanged({ changes }: PreviewView): boolean {
+  return changes !== null && Object.values(changes).every(({ count }) => count === 0);
+}
+
+export function PreviewSummary({ preview, uploadName }: { preview: PreviewView; uploadName: string | undefined }) {
+  const { path, isFolder, files, size, isPublic, leftOut } = preview;
+  return (
+    <>
+      <div class="preview-item">
+        <Icon name={isFolder ? 'folder' : 'file'} size={28} />
+        <div>
+          <h3>
+            <Name value={uploadName ?? path.split(/[\\/]/).at(-1)!} />
+          </h3>
+          <p>
+            {formatPlural(files.count, 'file')} · {formatBytes(size)} · {isPublic ? 'public' : 'private'}
+          </p>
+          <p class="preview-note">
+            {uploadName ? 'An uploaded copy. It corrects nothing, and cannot be corrected.' : <Name value={path} />}
+          </p>
+        </div>
+      </div>
+      <Warnings preview={preview} />
+      <Files preview={preview} />
+      {leftOut.length > 0 && (
+        <div>
+          <h3>Left out</h3>
+          {leftOut.map((group) => (
+            <p key={group.reason}>
+              <Name value={inOneLine(group)} /> <span class="preview-note">({group.why})</span>
+            </p>
+          ))}
+        </div>
+      )}
+      <Machines preview={preview} />
+    </>
+  );
+}
+
+function Warnings({ preview: { secrets, wasSentUnlisted, dropped } }: { preview: PreviewView }) {
+  return (
+    <>
+      {secrets.count > 0 && (
+        <Banner tone="warning" title="This includes files that may be secret">
+          <bdi>{inOneLine({ ...secrets, paths: secrets.paths.slice(0, NAMED_SECRETS) })}</bdi>. To leave them out, list
+          them in a file <code>.swarmkeeperignore</code> in the folder.
+        </Banner>
+      )}
+      {wasSentUnlisted && (
+        <Banner tone="warning" title="You have sent this before">
+          This corrects those copies. That delivery is not in your list, so files that you excluded then may be included
+          now.
+        </Banner>
+      )}
+      {dropped.length > 0 && (
+        <Banner tone="warning" title="This ends an earlier delivery">
+          It went to <bdi>{dropped.join(', ')}</bdi>. Only the machines below get these changes.
+        </Banner>
+      )}
+    </>
+  );
+}
+
+function Files({ preview }: { preview: PreviewView }) {
+  const { files, changes, isFolder } = preview;
+  if (!changes && !isFolder) return null;
+  return (
+    <div>
+      {changes && (
+        <>
+          <h3>{isUnchanged(preview) ? 'Nothing has changed since you sent it' : 'Corrects what you sent before'}</h3>
+          <PathList label="added" icon="plus" list={changes.added} />
+          <PathList label="changed" icon="swap" list={changes.changed} />
+          <PathList label="removed" icon="minus" list={changes.removed} />
+        </>
+      )}
+      {isFolder && <PathList label="in the folder" icon="file" list={files} isOpen={!changes} />}
+    </div>
+  );
+}
+
+function PathList(props: { label: string; icon: IconName; list: Paths; isOpen?: boolean }) {
+  const { label, icon, list, isOpen = true } = props;
+  const { count, paths } = list;
+  if (count === 0) return null;
+  const title = `${formatCount(count)} ${label}`;
+  return (
+    <details class="preview-paths" open={isOpen}>
+      <summary>{title}</summary>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling region must be focusable */}
+      <ul aria-label={title} tabIndex={0}>
+        {paths.map((path) => (
+          <li key={path}>
+            <Icon name={icon} size={14} />
+            <Name value={path} />
+          </li>
+        ))}
+        {count > paths.length && <li class="soft">and {formatCount(count - paths.length)} more</li>}
+      </ul>
+    </details>
+  );
+}
+
+function Machines({ preview: { machines, targets, changes } }: { preview: PreviewView }) {
+  const byState = Map.groupBy(machines, ({ state }) => state);
+  const byEffect = Map.groupBy(changes ? targets : [], ({ mode }) => EFFECTS[mode]);
+  const namesOf = (some: typeof targets) => some.flatMap(({ to }) => to).join(', ');
+  return (
+    <div>
+      <h3>
+        To <bdi>{namesOf(targets)}</bdi>
+      </h3>
+      {MACHINES.map(({ state, icon, label }) => {
+        const names = byState.get(state)?.map(({ name }) => shownName(name));
+        return (
+          names && (
+            <div key={state} class="preview-machines">
+              <span class="preview-note">
+                <Icon name={icon} size={14} /> {label}: {formatCount(names.length)}
+              </span>
+              <ul aria-label={label}>
+                {names.map((name, index) => (
+                  <li key={index}>
+                    <Name value={name} />
+                  </li>
+                ))}
+              </ul>
+            </div>
+          )
+        );
+      })}
+      {Array.from(byEffect, ([effect, some]) => (
+        <p key={effect} class="preview-note">
+          {byEffect.size > 1 && <bdi>{namesOf(some)}: </bdi>}
+          {effect}
+        </p>
+      ))}
+    </div>
+  );
+}
+
+function inOneLine({ paths, count }: Paths): string {
+  return `${paths.join(', ')}${count > paths.length ? ` and ${formatCount(count - paths.length)} more` : ''}`;
+}

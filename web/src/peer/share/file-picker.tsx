@@ -1,0 +1,83 @@
+// The one way to choose what to send or share: a place, then a file or folder in it. The places are on the peer's own
+// disk, so the peer knows the path and can send a correction later. The last one, "Upload", copies from the browser.
+
+import { useState } from 'preact/hooks';
+import type { DiskView } from '../../../../src/api/peer/preview-schemas.ts';
+import { getJson } from '../../api/api-client.ts';
+import { useResource } from '../../api/use-resource.ts';
+import { Banner } from '../../components/banner.tsx';
+import { Icon, type IconName } from '../../components/icon.tsx';
+import { Name } from '../../components/text.tsx';
+import { DropZone } from './drop-zone.tsx';
+import { type ChoiceProps, FolderList } from './folder-list.tsx';
+import { isDragging, useDropTarget } from './uploads.ts';
+
+const ICONS: Record<DiskView['places'][number]['kind'], IconName> = {
+  home: 'home',
+  downloads: 'download',
+  folder: 'folder',
+  drive: 'save',
+  computer: 'system',
+};
+
+/** A browser on another device, such as a phone, probably means its own files. */
+const IS_OTHER_DEVICE = !/^(localhost|127\.[\d.]+|\[::1\])$/.test(location.hostname);
+
+interface FilePickerProps extends Pick<ChoiceProps, 'onChoose'> {
+  /** The target that gets uploads privately. Without one, they are shared with everybody. */
+  readonly to?: string;
+  /** An absolute folder. */
+  readonly startIn?: string | undefined;
+  readonly onUpload?: () => void;
+}
+
+export function FilePicker({ to, startIn, onChoose, onUpload }: FilePickerProps) {
+  const [folder, setFolder] = useState(startIn);
+  const [showsUpload, setShowsUpload] = useState(IS_OTHER_DEVICE && startIn === undefined);
+  const url = `/api/v1/disk${folder === undefined ? '' : `?path=${encodeURIComponent(folder)}`}`;
+  const { data, error, reload } = useResource(url, (signal) => getJson<DiskView>(url, signal));
+  const { handlers } = useDropTarget(to, onUpload);
+  const verb = to === undefined ? 'Share' : 'Send';
+  const open = (path: string) => {
+    setShowsUpload(false);
+    setFolder(path);
+  };
+  return (
+    <section
+      class={`picker${isDragging.value ? ' picker-over' : ''}`}
+      aria-label={`Files to ${verb.toLowerCase()}`}
+      {...handlers}
+    >
+      <nav class="picker-places" aria-label="Places">
+        {data?.places.map(({ kind, name, path }) => (
+          <Place
+            key={path}
+            icon={ICONS[kind]}
+            name={name}
+            isCurrent={!showsUpload && path === data.trail[0].path}
+            onOpen={() => open(path)}
+          />
+        ))}
+        <Place icon="up" name="Upload" isCurrent={showsUpload} onOpen={() => setShowsUpload(true)} />
+      </nav>
+      {showsUpload ? (
+        <DropZone to={to} onBegun={onUpload} />
+      ) : (
+        <div class="picker-folder">
+          {error && <Banner tone="danger" title={error.message} />}
+          {data && <FolderList listing={data} verb={verb} onOpen={open} onRefresh={reload} onChoose={onChoose} />}
+        </div>
+      )}
+    </section>
+  );
+}
+
+function Place(props: { icon: IconName; name: string; isCurrent: boolean; onOpen: () => void }) {
+  const { icon, name, isCurrent, onOpen } = props;
+  return (
+    <button type="button" class="picker-place" aria-current={isCurrent || undefined} onClick={onOpen}>
+      <Icon name={icon} />
+      <Name value={name} />
+    </button>
+  );
+}

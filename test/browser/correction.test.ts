@@ -100,14 +100,14 @@ test('the pages show what they will send', { skip: browserMissing }, async (t) =
       await click(page, 'Send to lab');
       await choosePath(page, 'quiz');
       await see(page, 'may be secret');
-      await listed(page, '5 in the folder', 'solutions');
-      await listed(page, 'Here now', 'pc-01');
+      await listed(page, '5 in total', 'solutions');
+      await listed(page, 'On now', 'pc-01');
       await click(page, 'Cancel');
       await dropFolder(page, 'wrong', 'id_rsa');
       await see(page, 'may be secret');
       await click(page, 'Cancel');
       await dropFolder(page, 'right', 'notes');
-      await listed(page, '1 in the folder', 'notes');
+      await listed(page, '1 in total', 'notes');
       await confirmPreview(page);
       await waitFor('the offer', () => pupil.service.offers[0]?.name === 'right');
     });

@@ -6,7 +6,7 @@ import type { SourceChoices } from '../disk/tree/source.ts';
 /** `sha1` is the version that was made with these choices. Those of any other version are unknown. */
 export type KeptChoices = Partial<Record<'sent' | 'shared', SourceChoices & { readonly sha1: string }>>;
 
-/** Returns undefined if they are unknown, because release 0.5.0 or a watcher has made this version. */
+/** Returns undefined if they are unknown, for example because release 0.5.0 has made this version. */
 export function choicesOf(kept: KeptChoices | undefined, content: PeerContent): SourceChoices | undefined {
   const choices = kept?.[kindOf(content)];
   return choices?.sha1 === content.sha1 ? choices : undefined;

@@ -263,10 +263,12 @@ export class Paths {
     });
   }
 
-  /** It needs no sync, because a delivery is saved durably in the same row. */
+  /** Most shares have no options, and cost no write. A delivery saves the same row durably. */
   #keepChoices(entry: Entry, content: PeerContent, options: SharePathOptions): void {
     if (this.entries.of(content) !== entry) return;
-    entry.save({ choices: withChoices(entry.saved?.choices, content, options) }, false).catch(this.#parts.records.warn);
+    const { records } = this.#parts;
+    records.set(entry, { ...entry.saved, choices: withChoices(entry.saved?.choices, content, options) });
+    if (options.exclude?.length || options.followLinks) records.write(false).catch(records.warn);
   }
 
   /** The next share must read a damaged source again. A watcher must not, or it would publish the damage unasked. */

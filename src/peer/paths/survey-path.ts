@@ -37,7 +37,7 @@ export async function surveyPath(path: string, options: PathSurveyOptions, parts
 }
 
 /** Returns a text that changes with anything that the source shares. Files that are left out do not affect it. */
-export function fingerprintOf({ files, folders, links }: Source): string {
+export function sourceDigest({ files, folders, links }: Source): string {
   const digest = createHash('sha256');
   for (const { path, mode, state } of filesIn(files)) digest.update(JSON.stringify([path, mode, state]));
   for (const { path } of folders) digest.update(JSON.stringify(path));

@@ -9,7 +9,7 @@ import type { TreeDifferences } from '../../base/manifest/compare-manifests.ts';
 import { filesIn } from '../../disk/tree/packed-files.ts';
 import type { Source } from '../../disk/tree/source.ts';
 import { mayExist } from '../../paths/may-exist.ts';
-import { fingerprintOf, type PathSurvey } from '../../paths/survey-path.ts';
+import { sourceDigest, type PathSurvey } from '../../paths/survey-path.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import { coversTarget } from '../deliveries/choose-origin.ts';
 import type { Deliveries } from '../deliveries/deliveries.ts';
@@ -154,7 +154,7 @@ export class Previews {
 
   #tokenOf({ path, isPublic, orders, earlier }: SendPlan, source: Source): string {
     const { circle } = this.#deliveries;
-    return hash('sha256', JSON.stringify([path, isPublic, orders, circle, earlier?.sha1, fingerprintOf(source)]));
+    return hash('sha256', JSON.stringify([path, isPublic, orders, circle, earlier?.sha1, sourceDigest(source)]));
   }
 
   /** All commands of the user note their deliveries, also those that had a peer of their own. */
@@ -176,7 +176,7 @@ function requireNoOptions({ source, differences }: PathSurvey): void {
   const links = source.leftOut.filter(({ reason }) => reason === 'outside-link').map(({ path }) => path);
   const doubtful = differences
     ? [...differences.added, ...(differences.removed.length > 0 ? links : [])]
-    : ['each file'];
+    : ['its files'];
   if (doubtful.length === 0) return;
   throw new PeerError(
     'UNKNOWN_OPTIONS',

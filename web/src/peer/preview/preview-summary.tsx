@@ -21,11 +21,12 @@ const EFFECTS: Partial<Record<PreviewView['targets'][number]['mode'], string>> =
     'Sent without --keep-edits: edited files in a folder get another name, and a single file arrives as a new copy.',
 };
 
+/** Exceptions come first, because the rest may need scrolling. */
 const MACHINES: readonly { state: PreviewView['machines'][number]['state']; icon: IconName; label: string }[] = [
-  { state: 'present', icon: 'system', label: 'Here now' },
-  { state: 'absent', icon: 'clock', label: 'Absent, will get it later' },
   { state: 'other-key', icon: 'lock', label: 'Other key, will get nothing' },
   { state: 'unknown', icon: 'warning', label: 'Not found' },
+  { state: 'absent', icon: 'clock', label: 'Off, will get it later' },
+  { state: 'present', icon: 'system', label: 'On now' },
 ];
 
 export function isUnchanged({ changes }: PreviewView): boolean {
@@ -104,7 +105,7 @@ function Files({ preview }: { preview: PreviewView }) {
           <PathList label="removed" icon="minus" list={changes.removed} />
         </>
       )}
-      {isFolder && <PathList label="in the folder" icon="file" list={files} isOpen={!changes} />}
+      {isFolder && <PathList label="in total" icon="file" list={files} isOpen={!changes} />}
     </div>
   );
 }
@@ -140,6 +141,12 @@ function Machines({ preview: { machines, targets, changes } }: { preview: Previe
       <h3>
         To <bdi>{namesOf(targets)}</bdi>
       </h3>
+      {Array.from(byEffect, ([effect, some]) => (
+        <p key={effect} class="preview-note">
+          {byEffect.size > 1 && <bdi>{namesOf(some)}: </bdi>}
+          {effect}
+        </p>
+      ))}
       {MACHINES.map(({ state, icon, label }) => {
         const names = byState.get(state)?.map(({ name }) => shownName(name));
         return (
@@ -159,12 +166,6 @@ function Machines({ preview: { machines, targets, changes } }: { preview: Previe
           )
         );
       })}
-      {Array.from(byEffect, ([effect, some]) => (
-        <p key={effect} class="preview-note">
-          {byEffect.size > 1 && <bdi>{namesOf(some)}: </bdi>}
-          {effect}
-        </p>
-      ))}
     </div>
   );
 }

@@ -72,7 +72,9 @@ export function MachineDialog(props: MachineProps & { content: PeerContentView |
         </div>
       )}
       <Received machine={machine} />
-      {isOff && <p class="soft">Forget it if it is gone permanently. It stays in the deliveries that include it now.</p>}
+      {isOff && (
+        <p class="soft">Forget it if it is gone permanently. It stays in the deliveries that include it now.</p>
+      )}
     </Dialog>
   );
 }

@@ -51,7 +51,7 @@ function isShutOut(): boolean {
 }
 
 function useNav(): NavItem[] {
-  const contents = peer.contents.value.length;
+  const contents = peer.items.value.length;
   // Compute the number separately, because it changes less often than the shares.
   const underWay = useComputed(
     () => peer.shares.value.filter(({ state, to }) => !to && state !== 'done' && state !== 'failed').length,

@@ -35,6 +35,8 @@ export interface VisitOptions {
   readonly headers?: Readonly<Record<string, string>>;
   /** Ignores console messages about refused requests, because the test causes them. */
   readonly refusals?: true;
+  /** Ignores console messages about invalid input, because the test enters some. */
+  readonly badInput?: true;
   /** Ignores console messages about the status 503, because the test causes it. */
   readonly unavailable?: true;
   /** Ignores console messages about scripts and requests that the browser blocked, because the test tries them. */
@@ -172,7 +174,7 @@ class PageWatch {
   readonly #refusedAtStop: string[] = [];
 
   constructor(context: BrowserContext, url: string, options: VisitOptions) {
-    const { servers = [], serversMayGo, refusals, unavailable, blocked } = options;
+    const { servers = [], serversMayGo, refusals, badInput, unavailable, blocked } = options;
     const known = new Set([url, ...servers].map((each) => new URL(each).origin));
     context.on('request', (request) => {
       const { origin, protocol } = new URL(request.url());
@@ -188,6 +190,7 @@ class PageWatch {
       if (serversMayGo && UNAVAILABLE.test(message.text()) && this.#takeRefusal(message.location().url)) return;
       if (blocked && /^Blocked |Content Security Policy|CORS policy|net::ERR_FAILED/.test(message.text())) return;
       if (unavailable && UNAVAILABLE.test(message.text())) return;
+      if (badInput && /status of (400|422)/.test(message.text())) return;
       if (refusals && /status of (401|403|404|409)/.test(message.text())) return;
       this.#faults.push(`${message.type()} on the console: ${message.text()} (${message.location().url})`);
     });

@@ -52,7 +52,7 @@ test('a room can be set up on the pages alone', { skip: browserMissing }, async 
   );
 
   await t.test('the pupil gets a name, a label and that key, and mistakes are explained', () =>
-    browser.visit(`${pupil.url}settings`, { refusals: true }, async (page) => {
+    browser.visit(`${pupil.url}settings`, { badInput: true }, async (page) => {
       await setNames(page, 'anna', 'room 7');
       await see(page, '"room 7" cannot be a label');
       await setNames(page, ' anna ', 'room-7, front,');

@@ -91,12 +91,11 @@ test('the pages tell the truth about an exam', { skip: browserMissing }, async (
       await assertAccessibleIn(page, VIEWS);
     });
 
-    await t.test('the teacher marks the finished delivery as seen, and starts counting anew', async () => {
-      await click(page, 'Mark as seen');
-      await page.getByText('Mark as seen').waitFor({ state: 'detached' });
-      await page.getByRole('checkbox', { name: 'Select first.txt' }).check();
-      await click(page, 'Remove');
-      await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
+    await t.test('the teacher ends the delivery, and starts counting anew', async () => {
+      await click(page, 'End the delivery');
+      await see(page, 'Room', 'The delivery has ended');
+      await click(page, 'Send to lab');
+      await sendPath(page, 'exam');
       await see(page, 'Room', '0 of 2 have handed in');
     });
 

@@ -46,7 +46,8 @@ export async function showMadeUpRoom(page: Page, count: number, sender?, prefix 
   if (sender) {
     const { deliveries } = sender;
     const summary = deliveries.summary.bind(deliveries);
-    deliveries.summary = (sha1) => summary(sha1) && { ...summary(sha1), ...tally(recipients) };
+    deliveries.summary = (sha1) =>
+      summary(sha1) && { ...summary(sha1), state: 'open', awaited: undefined, ...tally(recipients) };
   }
   await page.route('**/api/v1/room*', (route) => route.fulfill({ json: { machines: room } }));
   await page.reload();

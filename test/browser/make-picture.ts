@@ -24,7 +24,7 @@ for (const i of ANSWERS) {
   await room.accept([teacher]);
 }
 
-await browser.visit(await room.pagesOf(teacher), { width: 1_280, height: 760 }, async (page) => {
+await browser.visit(await room.pagesOf(teacher), { width: 1_280, height: 422 }, async (page) => {
   for (const text of ['1 off', `${PUPILS - 2} of ${PUPILS} have it`, `${ANSWERS.length} of ${PUPILS} have handed in`]) {
     await page.getByRole('region', { name: 'Room' }).getByText(text).waitFor();
   }

@@ -6,19 +6,28 @@ import { simulate } from './simulate.ts';
 
 const send = ({ teacher }, to) => teacher.call((peer) => peer.send(EXAM, [to], { keepOthers: true, keepEdits: true }));
 
-simulate('the start of an exam outlasts a restart and a correction, but not a night', async (lab) => {
-  const exam = await Exam.open(lab);
-  const handOut = async () => {
-    const { sha1 } = await send(exam, 'room');
-    return await exam.teacher.call(async (peer) => peer.deliveries.inRoom(sha1, []).handOuts[0].first);
-  };
-  const start = await handOut();
-  await exam.restart(DAY_MS / 24);
-  lab.write(exam.teacher, EXAM, 'Corrected questions');
-  assert.equal(await handOut(), start);
-  await exam.restart(DAY_MS);
-  assert.ok((await handOut()) > start + DAY_MS);
-});
+simulate(
+  'the start of an exam outlasts a restart and a correction, but not a night, its end or its removal',
+  async (lab) => {
+    const exam = await Exam.open(lab);
+    const handOut = async () => {
+      const { sha1 } = await send(exam, 'room');
+      return await exam.teacher.call(async (peer) => peer.deliveries.inRoom(sha1, []).handOuts[0].first);
+    };
+    const start = await handOut();
+    await exam.restart(DAY_MS / 24);
+    lab.write(exam.teacher, EXAM, 'Corrected questions');
+    assert.equal(await handOut(), start);
+    await exam.restart(DAY_MS);
+    assert.ok((await handOut()) > start + DAY_MS);
+    for (const end of [(peer, { sha1 }) => peer.deliveries.withdraw(sha1), (peer, { id }) => peer.remove(id)]) {
+      const before = await handOut();
+      await exam.teacher.call((peer) => end(peer, peer.contents[0]));
+      await exam.restart(DAY_MS / 24);
+      assert.ok((await handOut()) > before);
+    }
+  },
+);
 
 simulate('a guest joins a finished exam, which stays closed to strangers', async (lab) => {
   const exam = await Exam.open(lab);

@@ -33,6 +33,8 @@ export interface HandOut {
   readonly to: readonly string[];
   readonly first: number;
   readonly last: number;
+  /** True once the user has ended the delivery. The next command then begins a new task. */
+  readonly isEnded?: boolean;
 }
 
 /** A plain download has none of these fields. */

@@ -176,8 +176,15 @@ export class Deliveries {
     this.#lastCommand = { known, atMs: this.#scope.clock.now() };
   }
 
-  /** Ends a delivery. Machines that have begun to download continue. @throws {StoreError} */
+  /** Ends a delivery and its task. Machines that have begun to download continue. @throws {StoreError} */
   async withdraw(sha1: string): Promise<void> {
+    await this.#withdraw(sha1);
+    const entry = this.#peer.paths.entries.withSha1(sha1);
+    const handOuts = entry?.saved?.handOuts?.map((each) => ({ ...each, isEnded: true }));
+    if (entry && handOuts) await entry.save({ handOuts });
+  }
+
+  async #withdraw(sha1: string): Promise<void> {
     for (const id of new Set([sha1, this.#watchedAs(sha1) ?? sha1])) {
       await this.#enqueue(id, async () => {
         const loop = this.#loops.get(id);
@@ -296,7 +303,7 @@ export class Deliveries {
     for (const [other, { record, summary }] of this.#loops) {
       const mayOffer = record.end === undefined || summary.awaited !== undefined;
       if (later && mayOffer && ordersOf(record).every((each) => supersedes(ordersOf(later)[0], each)))
-        await this.withdraw(other);
+        await this.#withdraw(other);
     }
   }
 

@@ -61,8 +61,10 @@ export function outlookText({ state, until, awaited }: DeliveryView): string {
       return 'Nothing is offered now.';
     case 'expired':
       return 'The delivery has expired.';
-    default:
+    case 'withdrawn':
       return 'The delivery has ended.';
+    default:
+      return 'No machine is waiting for it.';
   }
 }
 

@@ -2,7 +2,6 @@ import { useState } from 'preact/hooks';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Button } from '../../components/button.tsx';
 import { TextField } from '../../components/field.tsx';
-import { hasEnded, needsAttention } from '../deliveries/delivery-words.ts';
 import { useNearbyMachines } from '../live/use-machines.ts';
 import { endDelivery, offerTo } from '../peer-actions.ts';
 import { groupsOf } from './machine-words.ts';
@@ -48,13 +47,12 @@ export function OfferForm({ content }: OfferProps) {
   );
 }
 
-/** A delivery that has ended by itself may still need attention. Withdrawing it ends that too. */
+/** Also for a delivery that is complete: it then needs no more attention, and the next one counts hand-ins anew. */
 export function EndDeliveryButton({ content: { sha1, delivery } }: OfferProps) {
-  const isOver = !delivery || (hasEnded(delivery) && !delivery.awaited);
-  if (isOver && !needsAttention(delivery)) return null;
+  if (!delivery || delivery.state === 'withdrawn') return null;
   return (
     <Button size="small" onClick={() => endDelivery(sha1)}>
-      {isOver ? 'Mark as seen' : 'End the delivery'}
+      End the delivery
     </Button>
   );
 }

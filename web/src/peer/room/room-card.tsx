@@ -10,7 +10,7 @@ import { Card } from '../../components/card.tsx';
 import { outlookText } from '../deliveries/delivery-words.ts';
 import { peer } from '../live/peer-live.ts';
 import { hasSendNews, SendNews } from '../share/shares-card.tsx';
-import { chosenDelivery, deliveries } from './chosen-delivery.ts';
+import { chosenDelivery, type Delivered, deliveries } from './chosen-delivery.ts';
 import { DeliveryBar, OtherDeliveries } from './delivery-bar.tsx';
 import { GroupButtons } from './group-buttons.tsx';
 import { MachineGrid } from './machine-grid.tsx';
@@ -30,6 +30,7 @@ export function RoomCard() {
   const [isUnfolded, setUnfolded] = useState(false);
   const partners = useMemo(() => partnersAmong(machines), [machines]);
   const leadsRoom = deliversToMany.value || machines.some(({ handIn }) => handIn);
+  const hasHandIns = machines.some(({ handIn }) => handIn?.state === 'done');
   const canFold = machines.length > MAX_FOLDED && hasDownloads.value && !leadsRoom;
   const isFolded = canFold && !isUnfolded;
   if (machines.length === 0 && isAlone.value && !hasDeliveries.value && !hasSendNews.value) return null;
@@ -56,7 +57,11 @@ export function RoomCard() {
           content={content}
           newest={content?.delivery.mode === 'follow' ? content.following?.version : undefined}
         />
-        {content && <p class="room-note">{outlookText(content.delivery)}</p>}
+        {content && (
+          <p class="room-note">
+            {outlookText(content.delivery)} {hasHandIns && newCountText(content)}
+          </p>
+        )}
         {machines.length > 0 && machines.every(({ refusal }) => refusal) && (
           <p class="room-note">
             To send files, both machines need <a href="/settings">the same key</a>.
@@ -74,6 +79,11 @@ function NoMachines({ isLoaded }: { isLoaded: boolean }) {
       No machines found. Run <code>swarmkeeper peer</code> on another machine to send files to it.
     </p>
   );
+}
+
+function newCountText({ delivery }: Delivered): string {
+  if (delivery.state === 'withdrawn') return 'Sending it again starts a new count of hand-ins.';
+  return 'For a new count of hand-ins, end the delivery and send it again.';
 }
 
 function partnersAmong(machines: readonly RoomMachineView[]): RoomMachineView[] {

@@ -3,7 +3,6 @@
 import type { RoomMachineView } from '../../../../src/api/peer/room-schemas.ts';
 import { withoutCodes } from '../../../../src/runtime/text/visible-text.ts';
 import type { Look } from '../../components/badge.tsx';
-import { formatPercent } from '../../formatting/numbers.ts';
 import { followerLook } from '../following/following-words.ts';
 
 type RoomRecipient = NonNullable<RoomMachineView['recipient']>;
@@ -69,8 +68,9 @@ function recipientLook({ presence, refusal }: RoomMachineView, recipient: RoomRe
       return { label: capitalized(withoutCodes(reason)), icon: 'error', tone: 'danger' };
     case 'downloading': {
       const progress = size > 0 ? Math.min(1, bytesDone / size) : 0;
-      if (stall) return { label: `Stuck at ${formatPercent(progress)}`, icon: 'warning', tone: 'warning', progress };
-      return { label: formatPercent(progress), icon: 'download', tone: 'info', progress };
+      const percent = `${Math.floor(progress * 100)}%`;
+      if (stall) return { label: `Stuck at ${percent}`, icon: 'warning', tone: 'warning', progress };
+      return { label: percent, icon: 'download', tone: 'info', progress };
     }
   }
 }

@@ -131,10 +131,14 @@ describe('a preview', { concurrency: true }, () => {
   });
 
   test('adds no file to a delivery whose options are unknown, even after a correction', async (t) => {
-    const { room, teacher, path } = await openRoom(t);
+    const { room, teacher, restart, path } = await openRoom(t);
     await rm(room.path('exam/solutions'));
-    const { id } = await teacher.control.send(path, ['pupil'], { exclude });
-    await teacher.peer.paths.entries.get(id)!.save({ choices: undefined });
+    const { id, sha1 } = await teacher.control.send(path, ['pupil'], { exclude });
+    // Keep only what release 0.5.0 stored.
+    const record = { ...teacher.control.deliveries.recordOf(sha1), signed: undefined, latecomers: undefined };
+    await teacher.control.deliveries.close();
+    await teacher.peer.paths.entries.get(id)!.save({ choices: undefined, deliveries: { [sha1]: record } });
+    await restart();
     await room.write('exam/questions', 'corrected');
     assert.equal(await send(teacher, { correct: id }), undefined);
     await room.write('exam/solutions', '42');

@@ -9,7 +9,7 @@ import type { TreeDifferences } from '../../base/manifest/compare-manifests.ts';
 import { filesIn } from '../../disk/tree/packed-files.ts';
 import type { Source } from '../../disk/tree/source.ts';
 import { mayExist } from '../../paths/may-exist.ts';
-import { sourceDigest, type PathSurvey } from '../../paths/survey-path.ts';
+import { type PathSurvey, sourceDigest } from '../../paths/survey-path.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import { coversTarget } from '../deliveries/choose-origin.ts';
 import type { Deliveries } from '../deliveries/deliveries.ts';

@@ -34,11 +34,10 @@ export function planToCorrect({ paths }: Peer, deliveries: Deliveries, id: strin
   const named = paths.entries.get(id);
   const entry = named ?? paths.entries.withSha1(id);
   if (!entry) throw unknownContent(id);
-  const { path } = entry;
   const earlier = entry.contents.findLast(({ sha1 }) => (named || sha1 === id) && deliveries.recordOf(sha1));
   const record = earlier && deliveries.recordOf(earlier.sha1);
-  if (!record?.signed || !earlier || path === undefined)
-    throw notCorrectable('you have not sent it from your own files');
+  const path = earlier?.sharedPath;
+  if (!earlier || !record || path === undefined) throw notCorrectable('you have not sent it from your own files');
   if (record.confirms) throw notCorrectable('you confirmed each code, which the pages cannot do; repeat the command');
   if (record.circle !== deliveries.circle) {
     throw notCorrectable('your peer had another key or group when you sent it; set that again, or send it anew');

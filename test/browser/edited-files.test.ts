@@ -73,7 +73,10 @@ test('a pupil finds and opens her answers, through corrections and restarts', { 
     await page.getByRole('img', { name: /^Pieces of exam/ }).waitFor();
     await assertAccessibleIn(page, VIEWS);
     await page.getByRole('button', { name: 'Send back' }).click();
-    await page.getByRole('dialog', { name: 'Send to teacher' }).waitFor();
+    await page
+      .getByRole('dialog', { name: 'Send to teacher' })
+      .getByRole('button', { name: 'Send exam', exact: true })
+      .waitFor();
   });
 });
 

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { Stage } from '../peer/stage.ts';
 import { assertAccessibleIn, browserMissing, TestBrowser } from './browser.ts';
 import { PeerDaemon } from './peer-daemon.ts';
+import { typePath } from './send-steps.ts';
 
 const PHONE = [{ colorScheme: 'light', width: 390 }] as const;
 const VISIT = { width: 390 } as const;
@@ -21,8 +22,7 @@ test('a folder is watched on one page and followed on another', { skip: browserM
 
   await browser.visit(`${teacher.url}share`, VISIT, async (publishing) => {
     await publishing.getByRole('checkbox', { name: /Publish each change/ }).check();
-    await publishing.getByRole('textbox', { name: /Path of any other/ }).fill(stage.path('lesson'));
-    await publishing.keyboard.press('Enter');
+    await typePath(publishing, stage.path('lesson'));
     await pupil.download('lesson');
     await publishing.goto(`${teacher.url}downloads/${(await teacher.contents())[0].sha1}`);
     await publishing.getByText('No machine follows it yet').waitFor();
@@ -38,7 +38,7 @@ test('a folder is watched on one page and followed on another', { skip: browserM
       await page.getByText('1 file edited by you').waitFor();
       await page.getByRole('button', { name: 'Pause lesson' }).click();
       await page.getByRole('button', { name: 'Resume lesson' }).click();
-      await page.getByRole('row').getByText('Following', { exact: true }).waitFor();
+      await page.getByRole('row').getByText('· Following').waitFor();
       assert.equal((await pupil.contents())[0].kept, undefined, 'the end of a pause has renamed the edit');
       await save();
       await page.getByText('version 2 ·').waitFor();

@@ -49,6 +49,7 @@ test('a file can be shared on one page and downloaded on another, with a pause',
 
   await browser.visit(seeder.url, {}, async (page) => {
     await page.getByRole('link', { name: 'Share files' }).click();
+    await page.getByRole('button', { name: 'Upload', exact: true }).click();
     const chooser = page.waitForEvent('filechooser');
     await page.getByRole('button', { name: 'Choose files' }).click();
     await (await chooser).setFiles(stage.path('film.mkv'));
@@ -90,7 +91,10 @@ test('a file can be shared on one page and downloaded on another, with a pause',
     await leecher.liftLimits();
     await page.getByRole('button', { name: 'Resume' }).click();
     await page.getByText('Sharing', { exact: true }).waitFor();
-    await page.getByRole('group').locator(pieces).waitFor();
+    await page
+      .getByRole('group')
+      .getByRole('img', { name: /^Pieces of film\.mkv: all / })
+      .waitFor();
     await page.getByRole('button', { name: 'Re-check' }).click();
     await page.getByText('Sharing', { exact: true }).waitFor();
 
@@ -161,7 +165,7 @@ test('dropped files are shared, whatever their names, and pages show names as te
       await page.getByRole('link', { name: `Sharing: show ${name}` }).waitFor();
     }
     assert.equal(await page.locator('main img').count(), 0);
-    assert.equal(await page.title(), 'Contents · Swarmkeeper');
+    assert.equal(await page.title(), 'Browse · Swarmkeeper');
   });
   const shared = (await daemon.contents()).map(({ name, state }) => [name, state]);
   assert.deepEqual(shared.sort(), names.map((name) => [name, 'seeding']).sort());
@@ -176,7 +180,7 @@ test('contents of the share folder can be chosen from a list, with only the keyb
   const daemon = await PeerDaemon.start(stage, 'daemon', '--share-folder', stage.path('open'));
   await browser.visit(`${daemon.url}share`, {}, async (page) => {
     const press = async (name: string) => {
-      const button = page.getByRole('button', { name, exact: true });
+      const button = page.getByRole('button', { name, exact: true }).first();
       await button.focus();
       await page.keyboard.press('Enter');
     };
@@ -186,7 +190,7 @@ test('contents of the share folder can be chosen from a list, with only the keyb
     await press('Share one');
     await page.getByRole('link', { name: 'one', exact: true }).waitFor();
     await page.getByText('Shared', { exact: true }).waitFor();
-    await press('All');
+    await press('open');
     await page.getByRole('button', { name: 'Share notes.txt' }).waitFor();
   });
   assert.deepEqual(

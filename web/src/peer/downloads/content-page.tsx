@@ -50,7 +50,8 @@ export function ContentPage({ sha1 }: { sha1: string }) {
       </Page>
     );
   }
-  return <Content key={idOf(content.peek())} content={content} />;
+  // A sent path gets another signal when it is shared too.
+  return <Content key={`${idOf(content.peek())} ${content.peek().sentBy}`} content={content} />;
 }
 
 function Content({ content }: { content: ReadonlySignal<PeerContentView> }) {
@@ -102,7 +103,8 @@ function Cards({ content }: { content: ReadonlySignal<PeerContentView> }) {
     <>
       {isUnfinished && <ProgressTiles content={content} />}
       <div class="content-columns">
-        <FilesCard content={content} />
+        {/* A download that begins shows its top folder again. */}
+        <FilesCard key={isStarted} content={content} />
         {!isStarted && <StartCard content={content} />}
       </div>
       {isStarted && (

@@ -65,7 +65,7 @@ function ShowFolderButton({ id }: { id: string }) {
   );
 }
 
-function SendBackButton({ content: { sentBy } }: { content: PeerContentView }) {
+function SendBackButton({ content: { sentBy, folder } }: { content: PeerContentView }) {
   const [busy, setBusy] = useState(false);
   const [destination, setDestination] = useState<Destination>();
   const open = async () => {
@@ -78,7 +78,9 @@ function SendBackButton({ content: { sentBy } }: { content: PeerContentView }) {
       <Button icon="send" busy={busy} onClick={open}>
         Send back
       </Button>
-      {destination && <SendDialog destination={destination} onClose={() => setDestination(undefined)} />}
+      {destination && (
+        <SendDialog destination={destination} startIn={folder} onClose={() => setDestination(undefined)} />
+      )}
     </>
   );
 }

@@ -69,7 +69,7 @@ test('a teacher needs only the pages for a whole lesson', { skip: browserMissing
       await room.write('teacher/lesson/task', 200);
       await card('Followers').getByText('3 of 3 have version 2').waitFor();
       await assertCopy('pc-03/Downloads/lesson/task', 'teacher/lesson/task');
-      assert.equal(await page.getByRole('heading', { level: 2 }).first().textContent(), 'Followers');
+      assert.equal(await page.getByRole('heading', { level: 2 }).first().textContent(), 'Files');
       assert.equal(await card('Pieces').count(), 0);
       assert.doesNotMatch(await page.locator('body').ariaSnapshot(), /\bsen(d|t)|tracker/i);
       await assertAccessibleIn(page, VIEWS);

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { mkdir } from 'node:fs/promises';
 import { test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { assertAccessible, assertAccessibleIn, browserMissing, TestBrowser } from './browser.ts';
@@ -56,6 +57,17 @@ test('the room is a grid of machines', { skip: browserMissing }, async (t) => {
       await page.getByRole('dialog').getByRole('link', { name: 'answers' }).click();
       await page.getByRole('heading', { level: 1, name: 'answers' }).waitFor();
       await page.goBack();
+    });
+
+    await t.test('a failed send stays above the grid until the user removes it', async () => {
+      const path = room.path('teacher/empty');
+      await mkdir(path);
+      const reply = await page.request.post(`${page.url()}api/v1/shares`, { data: { path, to: ['lab'] } });
+      assert.ok(reply.ok(), await reply.text());
+      const failed = page.getByRole('region', { name: 'Room' }).getByText('Failed');
+      await failed.waitFor();
+      await click('Remove empty from this list');
+      await failed.waitFor({ state: 'detached' });
     });
 
     await t.test('thirty machines fit on a laptop below waiting offers, and say their states in words', async () => {

@@ -84,7 +84,7 @@ test('a room can be set up on the pages alone', { skip: browserMissing }, async 
     await stage.assertSame('exam', 'pupil-downloads/from-teacher/exam');
   });
 
-  await t.test('all survives a restart; the key goes only after a question, or by its command', async () => {
+  await t.test('all survives a restart; the key goes only after a question', async () => {
     await restartPupil();
     await browser.visit(`${pupil.url}settings`, {}, async (page) => {
       assert.equal(await page.getByRole('textbox', { name: 'Labels' }).inputValue(), 'room-7, front');
@@ -102,8 +102,7 @@ test('a room can be set up on the pages alone', { skip: browserMissing }, async 
       await page.getByLabel('Or paste the key').fill(readFileSync(keyFile, 'utf8'));
       await press(page, 'Use this key');
       await see(page, `Fingerprint ${fingerprint}`);
-      await atPupil('key', '--forget');
-      await see(page, 'No key');
+      assert.equal((await atPupil('key')).key, fingerprint);
     });
   });
 

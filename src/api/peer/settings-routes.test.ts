@@ -87,7 +87,6 @@ test('what an option has set cannot be changed', async (t) => {
   assert.match((await setNames({ labels: [] })).error.message, /--label/);
   assert.match((await setKey(DIGITS)).error.message, /--without-key/);
   assert.equal(savedKey(data), null);
-  assert.equal((await peer.ask('POST', '/peer/key/reload')).body.error.code, 'OVERRULED');
   assert.deepEqual((await setNames({ name: 'anna' })).machine, { name: 'anna', labels: ['lab'], hasKey: false });
 });
 
@@ -96,7 +95,6 @@ test('a page of another site changes nothing, and neither does a change that can
   const foreign = { origin: 'http://other.example' };
   assert.equal((await peer.ask('PATCH', '/peer/machine', { name: 'anna' }, foreign)).status, 403);
   assert.equal((await peer.ask('PUT', '/peer/key', { file: btoa(DIGITS), replaces: null }, foreign)).status, 403);
-  assert.equal((await peer.ask('POST', '/peer/key/reload', undefined, foreign)).status, 403);
 
   mkdirSync(peer.path('data', 'names.json'));
   writeFileSync(peer.path('data', 'peer'), '');

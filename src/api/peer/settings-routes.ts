@@ -37,13 +37,6 @@ export function settingsRoutes(service: PeerService): FastifyPluginAsyncZod {
       handler: ({ body: { file, replaces } }) =>
         statusAfter(() => service.settings.setKey(file === null ? null : keyIn(file), replaces)),
     });
-
-    app.route({
-      method: 'POST',
-      url: '/api/v1/peer/key/reload',
-      schema: { operationId: 'reloadKey', summary: 'Use the key that `swarmkeeper key` has saved', response },
-      handler: () => statusAfter(() => service.settings.loadKey()),
-    });
   };
 }
 

@@ -316,11 +316,6 @@ export class ConnectedPeer implements PeerControl {
     return (await this.#json('GET', '/peer', NetworkNoticeSchema)).networkNotice ?? undefined;
   }
 
-  /** Makes the peer use the saved key. @throws {PeerError} OVERRULED, NOT_NOW; NOT_FOUND up to release 0.5.0 */
-  async reloadKey(): Promise<void> {
-    await this.#json('POST', '/peer/key/reload', z.unknown());
-  }
-
   /** Returns the offers of other machines that wait for the user. */
   async offers(): Promise<OfferView[]> {
     return (await this.#json('GET', '/offers', OffersSchema)).offers;

@@ -112,12 +112,12 @@ export class MachineSettings {
   /**
    * @param key null removes it
    * @param replaces the fingerprint of the key that the user has agreed to lose; null if the user has seen none
-   * @throws {PeerError} KEY_CHANGED; as `loadKey`; the system's error
+   * @throws {PeerError} KEY_CHANGED, OVERRULED, NOT_NOW, BAD_KEY; the system's error
    */
   setKey(key: MemberKey | null, replaces: string | null): Promise<void> {
     return this.#changes.run(async () => {
       this.#requireChangeableKey();
-      // Another machine with the same home folder may have saved a key.
+      // A command, or another machine with the same home folder, may have saved a key.
       const saved = savedKey(this.#options.userFolder);
       if (shownFingerprint(saved) !== replaces && !isSameKey(saved, key)) {
         await this.#use(saved);
@@ -125,14 +125,6 @@ export class MachineSettings {
       }
       saveKey(this.#options.userFolder, key);
       await this.#use(key);
-    });
-  }
-
-  /** Takes over the key that a command has saved. @throws {PeerError} OVERRULED, NOT_NOW, BAD_KEY */
-  loadKey(): Promise<void> {
-    return this.#changes.run(async () => {
-      this.#requireChangeableKey();
-      await this.#use(savedKey(this.#options.userFolder));
     });
   }
 

@@ -28,6 +28,7 @@ import {
 export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPluginAsyncZod {
   // A client learns of a new version only after the peer has replaced the old one, and may ask in between.
   const present = (sha1: string) => peer.present(sha1);
+  const filesOf = async (sha1: string) => (peer.has(sha1) ? peer.content(sha1) : await present(sha1)).itemFiles();
   return async (app) => {
     app.route({
       method: 'GET',
@@ -81,7 +82,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         response: { 200: FilesSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema },
       },
       handler: async ({ params: { sha1 }, query: { after, limit } }) => {
-        if (!peer.isOnlyFile(sha1)) return await (await present(sha1)).itemFiles.list(after, limit);
+        if (!peer.isOnlyFile(sha1)) return await (await filesOf(sha1)).list(after, limit);
         return { files: (await peer.files(sha1)).slice(after), total: 1, next: null };
       },
     });
@@ -97,8 +98,7 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         response: { 200: ContentFolderSchema, 400: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema },
       },
       handler: async ({ params: { sha1 }, query: { path, after, limit } }) => {
-        const version = versionWithFiles(peer, sha1);
-        const { itemFiles } = peer.has(version) ? peer.content(version) : await present(sha1);
+        const itemFiles = await filesOf(versionWithFiles(peer, sha1));
         return await itemFiles.folder(path, after, limit).catch(refuse);
       },
     });

@@ -8,7 +8,6 @@ import { ApiError } from '../api-errors.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { parseRange } from './byte-range.ts';
 import { fileHeaders } from './file-headers.ts';
-import { showInFileManager } from './file-manager.ts';
 import { isOwnUser } from './peer-access.ts';
 import { refuse } from './peer-errors.ts';
 import { readableContent, versionWithFiles } from './peer-routes.ts';
@@ -43,6 +42,7 @@ export function fileDataRoutes(peer: LocalPeer, service: PeerService): FastifyPl
         if (isShowing) throw new ApiError(429, 'TOO_MANY', 'the file manager is starting; wait a moment');
         isShowing = true;
         try {
+          const { showInFileManager } = await import('./file-manager.ts');
           await showInFileManager(path);
         } finally {
           isShowing = false;
@@ -65,7 +65,8 @@ export function fileDataRoutes(peer: LocalPeer, service: PeerService): FastifyPl
       },
       handler: async ({ params: { sha1, '*': path }, query: { save }, headers, method }, reply) => {
         const content = await readableContent(peer, service, versionWithFiles(peer, sha1));
-        const onDisk = content.layout && (await content.itemFiles.fromDisk(path).catch(refuse));
+        const itemFiles = content.layout && (await content.itemFiles());
+        const onDisk = await itemFiles?.fromDisk(path).catch(refuse);
         const file = onDisk ?? content.file(path);
         const length = file.size;
         const tag = `"${file.tag}"`;

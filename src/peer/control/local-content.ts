@@ -11,7 +11,7 @@ import type { Download } from '../swarm/download.ts';
 import { type Activity, activityOf, type ConnectedPeer, connectedPeers } from './content-status.ts';
 import { changedChoice } from './file-choice.ts';
 import { bytesOfFile, type FilesPage, fileViews } from './file-views.ts';
-import { ItemFiles } from './item-files.ts';
+import type { ItemFiles } from './item-files.ts';
 import type { ContentStatus } from './peer-control.ts';
 import { PeerError } from './peer-error.ts';
 import { mapPieces } from './piece-states.ts';
@@ -154,8 +154,9 @@ export class LocalContent {
     return fileViews(this.#download, 0, Number.POSITIVE_INFINITY);
   }
 
-  /** Its files with the user's edits. */
-  get itemFiles(): ItemFiles {
+  /** Returns its files with the user's edits. Most commands never ask for them. */
+  async itemFiles(): Promise<ItemFiles> {
+    const { ItemFiles } = await import('./item-files.ts');
     return new ItemFiles(this.#content, this.#download, this.#entry);
   }
 

@@ -186,7 +186,9 @@ export class LocalPeer implements PeerControl {
     const file = this.#webStatus(sha1);
     if (file) return [{ path: file.savedAs!, size: file.size ?? 0, bytesDone: file.bytesDone, isWanted: true }];
     const content = await this.present(sha1);
-    const { files } = await content.itemFiles.list(0, Number.POSITIVE_INFINITY);
+    if (!content.status.taken) return content.files().files;
+    const itemFiles = await content.itemFiles();
+    const { files } = await itemFiles.list(0, Number.POSITIVE_INFINITY);
     return files;
   }
 

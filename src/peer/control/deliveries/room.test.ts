@@ -78,3 +78,12 @@ test('no claimed name leads a file to other machines', () => {
   for (const name of ['ALL', 'lab', 'lab.local', 'pc-9', '10.0.0.7'])
     assert.equal(targetOf(off(1, { name })), undefined);
 });
+
+test('a file that has arrived does not hide one that is still missing', () => {
+  const machines = [pc(1), pc(2), pc(3)];
+  const drafts = [answer(1, 10), answer(2, 10), answer(3, 10, 'downloading')];
+  const contents = [answer(1, 11, 'downloading'), answer(3, 11), ...drafts];
+  const offers = [{ from: 'pc-2', isPrivate: true }];
+  const states = handedIn({ machines, delivery: deliveryTo(machines), contents, offers });
+  assert.deepEqual(states, ['incomplete', 'offered', 'incomplete']);
+});

@@ -174,9 +174,11 @@ function handInFinder(
     return handedOutAt(delivery.handOuts, { name, labels: [...labels, ...line.targets] }) ?? today;
   };
   const stateOf = (name: string, sent: readonly ContentStatus[]): HandInState => {
-    if (sent.some(hasArrived)) return namesakes.get(name)!.length > 1 ? 'ambiguous' : 'done';
     if (waiting.has(name)) return 'offered';
-    return sent.length > 0 ? 'incomplete' : 'none';
+    if (sent.length === 0) return 'none';
+    // The file that has arrived may be only a draft, or one of several.
+    if (!sent.every(hasArrived)) return 'incomplete';
+    return namesakes.get(name)!.length > 1 ? 'ambiguous' : 'done';
   };
   return (seat) => {
     const sent = bySender.get(seat.name) ?? [];

@@ -205,3 +205,23 @@ for (const verb of ['send', 'share']) {
     assert.match((await outcome(await begin(KEEP))).reason, /shares the earlier version/);
   });
 }
+
+for (const verb of ['send', 'share']) {
+  for (const path of ['exam', 'exam/sheet']) {
+    simulate(`${verb}: after ${path} was handed in, a new sheet costs none of the pupil's files`, async (lab) => {
+      const { pupil, publish, edit, read, begin, outcome, deliver } = await room(lab, verb);
+      const written = ['exam/sheet', 'exam/draft', 'exam/notes'];
+      publish('exam/sheet', 'Answer:');
+      publish('exam/draft', 'Draft:');
+      await deliver(KEEP);
+      for (const name of written) edit(name, `my ${name}`);
+      await pupil.call((peer) => peer.send(`${peer.contents[0].folder}/${path}`, ['teacher'], KEEP));
+      await lab.sleep(NOTICED_MS);
+      publish('exam/sheet', 'Result:');
+      assert.equal((await outcome(await begin(KEEP))).state, 'done');
+      await lab.sleep(NOTICED_MS);
+      assert.equal(read('exam/sheet'), 'Result:');
+      for (const name of written) assert.equal(read(`${name} (edited)`) ?? read(name), `my ${name}`);
+    });
+  }
+}

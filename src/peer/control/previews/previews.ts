@@ -111,7 +111,7 @@ export class Previews {
     }
     const plan =
       'correct' in request
-        ? planToCorrect(this.#peer, this.#deliveries, request.correct)
+        ? await planToCorrect(this.#peer, this.#deliveries, request.correct)
         : planToSend(this.#peer, await service.toShare(request.path), request.to);
     // The operator may have set a share folder since the first delivery.
     await service.toShare(plan.path);
@@ -135,6 +135,9 @@ export class Previews {
     });
     const firstFiles = Array.from(filesIn(source.files).take(MAX_LISTED), (file) => file.path.join('/'));
     const { added = [], changed = [], removed = [] } = differences ?? {};
+    const hasChanges = added.length + changed.length + removed.length > 0;
+    // The sender's name is part of a private torrent, so a new name makes a new version.
+    const isRenamed = earlier?.sent !== undefined && earlier.sent.from !== this.#peer.discovery.network.name;
     return {
       token: this.#tokenOf(plan, source),
       path,
@@ -148,7 +151,7 @@ export class Previews {
       isPublic,
       targets: orders.map(({ to, mode }) => ({ to: [...to], mode })),
       machines: addresseesOf(targetsOf(plan), await this.#deliveries.searchedTable()),
-      dropped: added.length + changed.length + removed.length > 0 ? this.#droppedBy(plan) : [],
+      dropped: hasChanges || isRenamed ? this.#droppedBy(plan) : [],
     };
   }
 

@@ -25,6 +25,7 @@ export function UploadNote({ content }: { content: PeerContentView }) {
 function canCorrect(content: PeerContentView): boolean {
   const { isShared, sentBy, delivery, following } = content;
   if (!delivery || !isShared || isUploaded(content)) return false;
+  if (delivery.state === 'withdrawn') return false;
   return sentBy !== undefined || (!following && delivery.mode !== 'plain');
 }
 

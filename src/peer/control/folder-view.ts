@@ -30,8 +30,8 @@ export function childrenOf({ info }: Download, folder: string): FolderChild[] {
   const found = { folder: new Map<string, FolderChild>(), file: new Map<string, FolderChild>() };
   for (const [index, file] of info.files.entries()) {
     const { path } = file;
-    if (file.kind !== 'file' || path.length <= names.length || names.some((name, depth) => path[depth] !== name))
-      continue;
+    const isInside = path.length > names.length && names.every((name, depth) => path[depth] === name);
+    if (file.kind !== 'file' || !isInside) continue;
     const kind = path.length === names.length + 1 ? 'file' : 'folder';
     const name = path[names.length];
     const child: FolderChild = found[kind].get(name) ?? { path: [...names, name].join('/'), name, kind, indexes: [] };

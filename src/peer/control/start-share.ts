@@ -47,14 +47,8 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
         sentBy: to && peer.discovery.network.name,
       }));
   const { infoHash, sha1, name = '', size = 0, tiers } = content;
-  if (order)
-    await deliveries.deliver(
-      content,
-      order.to,
-      order.mode,
-      { others, confirm, circle, keepOthers: options.keepOthers },
-      known,
-    );
+  const choices = { others, confirm, circle, keepOthers: options.keepOthers };
+  if (order) await deliveries.deliver(content, order.to, order.mode, choices, known);
   return {
     sha1,
     skipped,

@@ -257,8 +257,8 @@ export class Paths {
         adopt: (content) => entry.source?.saved.role !== 'follow' && entry.versions.adoptShared(content),
       };
       const shared = await sharePath(typed, { own, createdBy: 'Swarmkeeper', ...options, signal }, peer);
-      if (this.#remembers && !isWatcher && !options.areChoicesUnknown)
-        this.#keepChoices(entry, shared.content, options);
+      const keepsChoices = this.#remembers && !isWatcher && !options.areChoicesUnknown;
+      if (keepsChoices) this.#keepChoices(entry, shared.content, options);
       return shared;
     });
   }

@@ -10,7 +10,7 @@ import { followingLook, problemOf } from '../following/following-words.ts';
 import { hasEdits } from './edit-words.ts';
 import { lacksTorrent, urlLook } from './url-words.ts';
 
-export const STALLED_LOOK: Look = { label: 'Waiting', icon: 'clock', tone: 'warning' };
+const STALLED_LOOK: Look = { label: 'Waiting', icon: 'clock', tone: 'warning' };
 
 /** Returns whether the files of a content are known and wait for the user's choice. */
 export function isUndecided(content: PeerContentView): boolean {

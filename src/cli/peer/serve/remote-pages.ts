@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
-import { StoredPassword } from '../../../api/peer/remote/password.ts';
+import type { StoredPassword } from '../../../api/peer/remote/password.ts';
 import type { RemoteOptions } from '../../../api/peer/remote/remote-listener.ts';
 import { isLoopback } from '../../../net/address.ts';
 import { expandWildcards } from '../../../net/wildcard-hosts.ts';
@@ -45,7 +45,7 @@ export async function remotePagesOf(
   if (apiHost.every(isLoopback)) {
     command.error('error: --api-host needs an address that other machines can reach; this machine needs none');
   }
-  const password = readPassword(passwordFile(settingsFolder(options.data)));
+  const password = await readPassword(passwordFile(settingsFolder(options.data)));
   const [label] = hostname().split('.');
   const addresses = expandWildcards(apiHost).filter((host) => !isLoopback(host));
   const names = [...allowHost, hostname(), `${label}.local`, ...addresses];
@@ -56,7 +56,8 @@ export async function remotePagesOf(
   };
 }
 
-function readPassword(file: string): StoredPassword {
+async function readPassword(file: string): Promise<StoredPassword> {
+  const { StoredPassword } = await import('../../../api/peer/remote/password.ts');
   const password = existsSync(file) ? StoredPassword.from(readFileSync(file, 'utf8')) : undefined;
   if (password !== undefined) return password;
   throw new CommandError(

@@ -83,7 +83,7 @@ test('the key stays while an upload waits to be sent with it', async (t) => {
 
 test('what an option has set cannot be changed', async (t) => {
   const options = { machine: { name: 'pc-01', labels: ['lab'] }, keyOverruledBy: '--without-key' };
-  const { peer, data, setKey, setNames } = await start(t, options);
+  const { data, setKey, setNames } = await start(t, options);
   assert.match((await setNames({ labels: [] })).error.message, /--label/);
   assert.match((await setKey(DIGITS)).error.message, /--without-key/);
   assert.equal(savedKey(data), null);

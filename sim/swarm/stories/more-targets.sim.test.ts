@@ -116,7 +116,7 @@ simulate(
     const before = structuredClone([exam.summary, offersOf(anna)]);
     const offer = (options) =>
       exam.teacher.call((peer) => peer.offer(sha1, ['ben'], options).catch(({ code }) => code));
-    assert.equal(await offer({ update: true }), 'BAD_REQUEST');
+    assert.equal(await offer({ follow: true }), 'BAD_REQUEST');
     const save = mock.method(EntryRecords.prototype, 'write', () => Promise.reject({ code: 'DISK_FULL' }));
     assert.equal(await offer({}).finally(() => save.mock.restore()), 'DISK_FULL');
     await lab.sleep(NOTICED_MS);

@@ -5,7 +5,7 @@ import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { assertAccessibleIn, browserMissing, type Page, TestBrowser } from './browser.ts';
 import { Classroom } from './classroom.ts';
 import { openTile, tile } from './room-steps.ts';
-import { sendCorrection, sendPath, uploadFile } from './send-steps.ts';
+import { endDelivery, sendCorrection, sendPath, uploadFile } from './send-steps.ts';
 
 const VIEWS = [
   { colorScheme: 'light', width: 390 },
@@ -92,7 +92,7 @@ test('the pages tell the truth about an exam', { skip: browserMissing }, async (
     });
 
     await t.test('the teacher ends the delivery, and starts counting anew', async () => {
-      await click(page, 'End the delivery');
+      await endDelivery(page);
       await see(page, 'Room', 'The delivery has ended');
       await click(page, 'Send to lab');
       await sendPath(page, 'exam');
@@ -106,7 +106,7 @@ test('the pages tell the truth about an exam', { skip: browserMissing }, async (
       await see(page, 'Machines', 'does not correct it');
       assert.equal(await page.getByRole('button', { name: 'Send a correction' }).count(), 0);
       await waitFor('an offer that keeps edits', () => punctual.service.offers[0]?.keepsEdits);
-      await click(page, 'End the delivery');
+      await endDelivery(page);
       await see(page, 'Machines', 'The delivery has ended');
       await page.getByText('Not delivered').waitFor();
     });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { assertAccessibleIn, browserMissing, type Page, TestBrowser } from './browser.ts';
 import { Classroom } from './classroom.ts';
+import { choosePath, confirmPreview } from './send-steps.ts';
 
 const VIEWS = [
   { colorScheme: 'dark', width: 390 },
@@ -77,6 +78,24 @@ test('a pupil finds and opens her answers, through corrections and restarts', { 
       .getByRole('dialog', { name: 'Send to teacher' })
       .getByRole('button', { name: 'Send exam', exact: true })
       .waitFor();
+    await choosePath(page, 'exam/answers.txt');
+    await page.getByText('kept as answers (edited).txt, which is not included').waitFor();
+    await page.getByRole('heading', { name: 'To teacher', exact: true }).waitFor();
+    await confirmPreview(page);
+    await room.accept([room.teacher]);
+    await page.getByRole('button', { name: 'teacher Has it' }).waitFor();
+    await page.getByRole('link', { name: 'Open answers.txt' }).click();
+    await page.getByText('To teacher: 1 of 1 has it').waitFor();
+    await page.getByRole('button', { name: 'Send to all' }).click();
+    await page.getByRole('dialog', { name: 'Send to all?' }).getByRole('button', { name: 'Cancel' }).click();
+    assert.ok((await pupil.peer.list()).every(({ delivery }) => !delivery?.to.includes('all')));
+  });
+
+  await room.write('teacher/Downloads/from-pc-01/answers.txt', 20);
+  await room.handIn(pupil, ['quiz/answers.txt'], 10);
+  await room.accept([room.teacher]);
+  await browser.visit(await room.pagesOf(room.teacher), {}, async (page) => {
+    await page.getByRole('row', { name: 'saved as answers (2).txt' }).waitFor();
   });
 });
 

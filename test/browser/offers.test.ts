@@ -4,6 +4,7 @@ import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import { Stage } from '../peer/stage.ts';
 import { assertAccessibleIn, browserMissing, TestBrowser } from './browser.ts';
 import { PeerDaemon } from './peer-daemon.ts';
+import { endDelivery } from './send-steps.ts';
 
 const VIEWS = [
   { colorScheme: 'dark', width: 1_280 },
@@ -57,7 +58,7 @@ test('a file can be shared with other machines from its page, whose users accept
     await page.getByText('1 of 2 has it').waitFor();
     await assertAccessibleIn(page, VIEWS);
     await machines.getByText(/Until \d.*, it still goes to any other machine of (un)?willing/).waitFor();
-    await page.getByRole('button', { name: 'End the delivery' }).click();
+    await endDelivery(page);
     await machines.getByText('The delivery has ended').waitFor();
     await page.getByRole('button', { name: 'Share with all' }).waitFor();
   });

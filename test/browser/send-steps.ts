@@ -46,3 +46,9 @@ export async function typePath(page: Page, path: string): Promise<void> {
   await page.getByRole('textbox', { name: 'Path' }).fill(path);
   await page.keyboard.press('Enter');
 }
+
+/** On a page with one button "End the delivery". */
+export async function endDelivery(page: Page): Promise<void> {
+  await button(page, 'End the delivery').click();
+  await button(page.getByRole('dialog'), 'End').click();
+}

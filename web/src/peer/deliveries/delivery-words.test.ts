@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DeliveryView } from '../../../../src/api/peer/delivery-schemas.ts';
-import { deliveryLook, namesOf, needsAttention } from './delivery-words.ts';
+import { deliveryLook, namesOf, needsAttention, outlookText } from './delivery-words.ts';
 
 function delivery(state: DeliveryView['state'], done: number, total: number): DeliveryView {
   return { to: ['lab'], mode: 'keep-edits', state, until: 0, done, total, missing: [], remarks: [] };
@@ -24,4 +24,8 @@ test('a delivery that missed a machine needs attention until the user withdraws 
 
 test('no name poses as a code', () => {
   assert.equal(namesOf([{ name: 'pc-1' }, { name: '1111 2222' }]), 'pc-1, "1111_2222"');
+});
+
+test('a delivery on hold says where to find the reason', () => {
+  assert.match(outlookText(delivery('held', 1, 2)), /on hold\. Click a machine/);
 });

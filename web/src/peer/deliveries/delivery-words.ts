@@ -58,7 +58,7 @@ export function outlookText({ state, until, awaited }: DeliveryView): string {
       if (until === null) return 'The delivery lasts until you end it.';
       return `Machines that are off get it until ${formatMinute(until)}.`;
     case 'held':
-      return 'Nothing is offered now.';
+      return 'The delivery is on hold. Click a machine that lacks it to see why.';
     case 'expired':
       return 'The delivery has expired.';
     case 'withdrawn':

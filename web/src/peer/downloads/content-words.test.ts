@@ -171,3 +171,11 @@ test('creates a magnet link for any name', () => {
     `magnet:?xt=urn:btih:${SHA1}&dn=a%26b%3D%C3%A9%EF%BF%BD`,
   );
 });
+
+test('a sent original that the user has changed does not look like a download', () => {
+  const changed = content({ isShared: true, sentBy: 'teacher', size: 900 });
+  assert.deepEqual([stateOf(changed).label, amountOf(changed), isFinished(changed)], ['Changed', '900 B', true]);
+  assert.equal(troubleOf(changed), 'your changes are not sent yet');
+  assert.equal(isIn(changed, 'downloading', ''), false);
+  assert.equal(isIn(content({ sentBy: 'teacher' }), 'downloading', ''), true);
+});

@@ -25,9 +25,15 @@ export function isGone(content: PeerContentView): boolean {
   return state === 'paused' && taken !== undefined && bytesDone === 0 && !hasEdits(content);
 }
 
+/** Returns whether the user has changed an original after sending it. The peer reports that as a download. */
+export function isChangedOriginal({ state, isShared, sentBy }: PeerContentView): boolean {
+  return isShared === true && sentBy !== undefined && state === 'downloading';
+}
+
 /** Returns whether nothing is left to download or to check. */
-export function isFinished({ state, bytesDone, bytesLeft, size, taken, following }: PeerContentView): boolean {
-  if (state === 'seeding' || following?.role === 'watch') return true;
+export function isFinished(content: PeerContentView): boolean {
+  const { state, bytesDone, bytesLeft, size, taken, following } = content;
+  if (state === 'seeding' || following?.role === 'watch' || isChangedOriginal(content)) return true;
   return state === 'paused' && bytesLeft === 0 && (bytesDone > 0 || size === 0 || taken !== undefined);
 }
 
@@ -42,8 +48,10 @@ export function senderOf(content: PeerContentView): string {
 }
 
 /** Says how large a content is, and how much of it is here if that is known and not all. */
-export function amountOf({ size, bytesDone, bytesLeft, taken }: PeerContentView): string {
+export function amountOf(content: PeerContentView): string {
+  const { size, bytesDone, bytesLeft, taken } = content;
   if (size === null) return bytesDone > 0 ? `${formatBytes(bytesDone)}, size unknown` : 'size unknown';
+  if (isChangedOriginal(content)) return formatBytes(size);
   if (bytesLeft) return `${formatBytes(bytesDone)} of ${formatBytes(bytesDone + bytesLeft)}`;
   // With no bytes here and none to get, its files are away or none is chosen. An edit makes nothing partial.
   return taken || bytesDone === 0 || bytesDone === size
@@ -71,6 +79,7 @@ function usesWebSeed({ webSeeds = [] }: PeerContentView): boolean {
 
 export function stateOf(content: PeerContentView): Look {
   const { state, reason, downSpeed, reuseSpeed = 0, following, delivery, isPrivate } = content;
+  if (isChangedOriginal(content)) return { label: 'Changed', icon: 'info', tone: 'warning' };
   if (content.stall) return STALLED_LOOK;
   const look = following ? followingLook(following) : urlLook(content);
   if (look) return look;
@@ -111,7 +120,9 @@ export function progressOf(content: PeerContentView): number | undefined {
 }
 
 /** Returns what is wrong with an item, for its row. */
-export function troubleOf({ following, reason, stall }: PeerContentView): string | null {
+export function troubleOf(content: PeerContentView): string | null {
+  const { following, reason, stall } = content;
+  if (isChangedOriginal(content)) return 'your changes are not sent yet';
   if (stall) return stall.message;
   return following ? (problemOf(following)?.message ?? null) : reason;
 }
@@ -165,7 +176,7 @@ export function isIn(content: PeerContentView, filter: Filter, search: string): 
     (filter === 'sharing' && state === 'seeding' && !isOnlyPrivate(content)) ||
     (filter === 'private' && isOnlyPrivate(content)) ||
     (filter === 'paused' && state === 'paused') ||
-    (filter === 'downloading' && (state === 'downloading' || state === 'metadata' || state === 'checking'));
+    (filter === 'downloading' && state !== 'paused' && state !== 'seeding' && !isChangedOriginal(content));
   const has = (text: string) => fold(text).includes(fold(search));
   return fits && (search === '' || has(name ?? '') || has(senderOf(content)) || sha1.startsWith(search.toLowerCase()));
 }

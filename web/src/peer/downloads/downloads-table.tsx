@@ -86,7 +86,7 @@ function Space({ rows }: { rows: number }) {
 
 function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; index: number }) {
   const view = content.value;
-  const { sha1, name, state, downSpeed, upSpeed, peers, added, sentBy, following, web } = view;
+  const { sha1, name, savedAs, state, downSpeed, upSpeed, peers, added, sentBy, following, web } = view;
   const reason = troubleOf(view);
   const { label, icon, tone } = stateOf(view);
   const progress = progressOf(view);
@@ -122,6 +122,11 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
                 {isReceived(view) && (
                   <>
                     from <bdi>{sentBy}</bdi> ·{' '}
+                  </>
+                )}
+                {isReceived(view) && savedAs !== null && savedAs !== name && (
+                  <>
+                    saved as <bdi>{savedAs}</bdi> ·{' '}
                   </>
                 )}
                 {following && `${versionText(following)} · `}

@@ -16,7 +16,7 @@ import { idOf } from '../live/peer-state.ts';
 import { usePolled } from '../live/use-polled.ts';
 import { chooseFiles } from '../peer-actions.ts';
 import { TallBox } from '../tall-box.tsx';
-import { isFinished, isUndecided } from './content-words.ts';
+import { isChangedOriginal, isFinished, isUndecided } from './content-words.ts';
 import { lastName } from './edit-words.ts';
 import { FileActions } from './file-actions.tsx';
 import { checkedOf, type FileRow, fileColumns } from './file-columns.tsx';
@@ -32,7 +32,9 @@ export function FilesCard({ content }: { content: ReadonlySignal<PeerContentView
   const isRunning = useComputed(() => content.value.state !== 'paused').value;
   const isKnown = useComputed(() => content.value.state !== 'metadata' && content.value.bytesLeft !== null).value;
   // Once everything is there, nothing is left to choose.
-  const hasAll = useComputed(() => content.value.bytesDone === content.value.size).value;
+  const hasAll = useComputed(
+    () => content.value.bytesDone === content.value.size || isChangedOriginal(content.value),
+  ).value;
   const hasBegun = useComputed(() => !isUndecided(content.value)).value;
   const isInUse = useComputed(() => content.value.taken !== undefined && isFinished(content.value)).value;
   const inside = folder === undefined ? '' : `&path=${encodeURIComponent(folder)}`;

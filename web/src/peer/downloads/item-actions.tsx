@@ -79,7 +79,13 @@ function SendBackButton({ content: { sentBy, folder } }: { content: PeerContentV
         Send back
       </Button>
       {destination && (
-        <SendDialog destination={destination} startIn={folder} onClose={() => setDestination(undefined)} />
+        <SendDialog
+          destination={destination}
+          startIn={folder}
+          // Home shows whether it has arrived.
+          onSent={() => navigate('/')}
+          onClose={() => setDestination(undefined)}
+        />
       )}
     </>
   );

@@ -8,7 +8,7 @@ import { problemOf } from '../following/following-words.ts';
 import { FollowingProblem } from '../following/versions-card.tsx';
 import { idOf } from '../live/peer-state.ts';
 import { restore, resume } from '../peer-actions.ts';
-import { wrongPieces } from './content-words.ts';
+import { isChangedOriginal, wrongPieces } from './content-words.ts';
 import { hasEdits } from './edit-words.ts';
 import { InTheWay } from './in-the-way.tsx';
 import { NotCopied } from './not-copied.tsx';
@@ -18,6 +18,13 @@ export function TroubleBanner({ content }: { content: ReadonlySignal<PeerContent
   const isInTheWay = reasonCode === 'FILE_EXISTS' || reasonCode === 'FOLDER_EXISTS';
   // Replacing a shared file would undo the user's own changes.
   if (isInTheWay && !content.value.isShared) return <InTheWay content={content.value} />;
+  if (isChangedOriginal(content.value)) {
+    return (
+      <Banner tone="warning" title="Changed since you sent it">
+        The other machines get your changes only when you send it again.
+      </Banner>
+    );
+  }
   if (stall) {
     return (
       <Banner tone="warning" title="The download is waiting">

@@ -149,3 +149,13 @@ test('a file from a URL keeps its row when it gets a sha1, and both lead to it',
   state.changes({ removedContents: ['real'] });
   assert.deepEqual(sha1s(state), ['b']);
 });
+
+test('a folder that was sent back shows as sent, in whichever order the peer lists it', () => {
+  const received = { ...content('a'), id: 'exam', isPrivate: true, sentBy: 'teacher', added: 1 };
+  const both = [received, { ...received, sha1: 'b', sentBy: 'pupil', added: 2 }];
+  for (const contents of [both, both.toReversed()]) {
+    const state = new PeerState();
+    state.snapshot(snapshot({ contents }));
+    assert.deepEqual(sha1s(state), ['b']);
+  }
+});

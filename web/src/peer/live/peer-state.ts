@@ -36,7 +36,7 @@ export class PeerState {
   readonly machineChanges = signal(0);
   /** By `keyOf`, in the order in which they were added. */
   readonly #contents = new Map<string, Signal<PeerContentView>>();
-  /** By `keyOf` and then by sha1, the oldest first. During an update, the peer has two versions. */
+  /** By `keyOf` and then by sha1. During an update, the peer has two versions. */
   readonly #versions = new Map<string, Map<string, PeerContentView>>();
   /** `keyOf` by sha1. */
   readonly #keys = new Map<string, string>();
@@ -124,6 +124,8 @@ export class PeerState {
   /** Returns whether the list has gained or lost a content. */
   #show(key: string): boolean {
     const versions = [...(this.#versions.get(key)?.values() ?? [])];
+    // After a restart, the peer lists them in another order.
+    versions.sort((a, b) => (a.added ?? 0) - (b.added ?? 0));
     const shown =
       versions.find(({ sha1, following }) => sha1 === following?.sha1) ??
       versions.findLast(({ isPrivate }) => !isPrivate) ??

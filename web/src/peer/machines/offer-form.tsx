@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Button } from '../../components/button.tsx';
+import { ConfirmDialog } from '../../components/dialog.tsx';
 import { TextField } from '../../components/field.tsx';
 import { useNearbyMachines } from '../live/use-machines.ts';
 import { endDelivery, offerTo } from '../peer-actions.ts';
@@ -14,8 +15,11 @@ interface OfferProps {
 export function OfferForm({ content }: OfferProps) {
   const { data } = useNearbyMachines();
   const [names, setNames] = useState('');
+  const [group, setGroup] = useState<string>();
   const named = names.split(/[\s,]+/).filter((name) => name !== '');
   const offer = (to: readonly string[]) => offerTo(content, to);
+  // One stray click must not give a pupil's answers to the whole room.
+  const chooseGroup = (target: string) => (content.sentBy === undefined ? offer([target]) : setGroup(target));
   const words = (whom: string) => {
     if (content.following?.role === 'watch') return `Ask ${whom} to follow`;
     return content.sentBy === undefined ? `Share with ${whom}` : `Send to ${whom}`;
@@ -27,7 +31,7 @@ export function OfferForm({ content }: OfferProps) {
   return (
     <div class="offer-form">
       {groupsOf(data?.machines ?? []).map(({ target }) => (
-        <Button key={target} onClick={() => offer([target])}>
+        <Button key={target} onClick={() => chooseGroup(target)}>
           {words(target)}
         </Button>
       ))}
@@ -43,16 +47,43 @@ export function OfferForm({ content }: OfferProps) {
           {words('these')}
         </Button>
       </form>
+      {group !== undefined && (
+        <ConfirmDialog
+          open
+          title={`${words(group)}?`}
+          confirm="Send now"
+          onConfirm={() => offer([group])}
+          onClose={() => setGroup(undefined)}
+        >
+          <p class="wrap">
+            Each of these machines can then read <bdi>{content.name}</bdi>. You cannot take it back.
+          </p>
+        </ConfirmDialog>
+      )}
     </div>
   );
 }
 
 /** Also for a delivery that is complete: it then needs no more attention, and the next one counts hand-ins anew. */
 export function EndDeliveryButton({ content: { sha1, delivery } }: OfferProps) {
+  const [asking, setAsking] = useState(false);
   if (!delivery || delivery.state === 'withdrawn') return null;
   return (
-    <Button size="small" onClick={() => endDelivery(sha1)}>
-      End the delivery
-    </Button>
+    <>
+      <Button size="small" onClick={() => setAsking(true)}>
+        End the delivery
+      </Button>
+      <ConfirmDialog
+        open={asking}
+        title="End this delivery?"
+        confirm="End"
+        danger
+        onConfirm={() => endDelivery(sha1)}
+        onClose={() => setAsking(false)}
+      >
+        <p>Delivered files stay. Machines that are off will not get it.</p>
+        {delivery.mode === 'keep-edits' && <p>If you send it again, the count of hand-ins starts at zero.</p>}
+      </ConfirmDialog>
+    </>
   );
 }

@@ -8,7 +8,7 @@ import { CorrectionButton, UploadNote } from '../deliveries/correction.tsx';
 import { countText, hasEnded, outlookText } from '../deliveries/delivery-words.ts';
 import { isReceived } from '../downloads/content-words.ts';
 import type { Delivered } from '../room/chosen-delivery.ts';
-import { HandInCount } from '../room/delivery-bar.tsx';
+import { HandInCount, targetsText } from '../room/delivery-bar.tsx';
 import { MachineGrid } from '../room/machine-grid.tsx';
 import { useRoom } from '../room/use-room.ts';
 import { EndDeliveryButton, OfferForm } from './offer-form.tsx';
@@ -34,7 +34,7 @@ function Recipients({ content, canOffer }: { content: Delivered; canOffer: boole
   const { machines, error } = useRoom(sha1, isRecipient);
   const note = (
     <span class="wrap">
-      To {delivery.to.join(', ')}: {countText(delivery)}
+      To {targetsText(content, machines)}: {countText(delivery)}
     </span>
   );
   const actions = (

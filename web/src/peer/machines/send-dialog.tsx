@@ -19,10 +19,11 @@ interface SendDialogProps {
   readonly destination: Destination;
   /** The absolute folder to open. By default, that of the files which the destination has sent, if there are any. */
   readonly startIn?: string | undefined;
+  readonly onSent?: () => void;
   readonly onClose: () => void;
 }
 
-export function SendDialog({ destination: { to, name, about }, startIn, onClose }: SendDialogProps) {
+export function SendDialog({ destination: { to, name, about }, startIn, onSent, onClose }: SendDialogProps) {
   const [folder, setFolder] = useState(() => startIn ?? folderOfFilesFrom(name));
   const [path, setPath] = useState<string>();
   const title = `Send to ${name}`;
@@ -38,7 +39,11 @@ export function SendDialog({ destination: { to, name, about }, startIn, onClose 
     setFolder(path.replace(/[^\\/]+[\\/]*$/, ''));
     setPath(undefined);
   };
-  return <PreviewDialog title={title} request={{ path, to: [to] }} onBack={back} onClose={onClose} />;
+  const close = (isSent: boolean) => {
+    onClose();
+    if (isSent) onSent?.();
+  };
+  return <PreviewDialog title={title} request={{ path, to: [to] }} onBack={back} onClose={close} />;
 }
 
 function folderOfFilesFrom(machine: string): string | undefined {

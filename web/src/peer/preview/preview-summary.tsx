@@ -7,10 +7,13 @@ import { Icon, type IconName } from '../../components/icon.tsx';
 import { Name } from '../../components/text.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
+import { lastName } from '../downloads/edit-words.ts';
+import { peer } from '../live/peer-live.ts';
 
 type Paths = PreviewView['files'];
 
 const NAMED_SECRETS = 5;
+const ADDRESS = /^[\d.]+$|:/;
 
 const EXACT = 'Each copy becomes exactly yours. Edited files get another name, and replaced files are not kept.';
 const EFFECTS: Partial<Record<PreviewView['targets'][number]['mode'], string>> = {
@@ -41,7 +44,7 @@ export function PreviewSummary({ preview, uploadName }: { preview: PreviewView; 
         <Icon name={isFolder ? 'folder' : 'file'} size={28} />
         <div>
           <h3>
-            <Name value={uploadName ?? path.split(/[\\/]/).at(-1)!} />
+            <Name value={uploadName ?? lastName(path)} />
           </h3>
           <p>
             {formatPlural(files.count, 'file')} · {formatBytes(size)} · {isPublic ? 'public' : 'private'}
@@ -68,9 +71,17 @@ export function PreviewSummary({ preview, uploadName }: { preview: PreviewView; 
   );
 }
 
-function Warnings({ preview: { secrets, wasSentUnlisted, dropped } }: { preview: PreviewView }) {
+function Warnings({ preview: { path, secrets, wasSentUnlisted, dropped } }: { preview: PreviewView }) {
+  const kept = peer.contents.value.flatMap((each) => each.peek().kept ?? []);
+  const renamed = kept.findLast((file) => file.path === path);
   return (
     <>
+      {renamed && (
+        <Banner tone="warning" title="Your work may be in another file">
+          A new version replaced <bdi>{lastName(path)}</bdi>. Your earlier work was kept as{' '}
+          <bdi>{lastName(renamed.keptAs)}</bdi>, which is not included.
+        </Banner>
+      )}
       {secrets.count > 0 && (
         <Banner tone="warning" title="This includes files that may be secret">
           <bdi>{inOneLine({ ...secrets, paths: secrets.paths.slice(0, NAMED_SECRETS) })}</bdi>. To leave them out, list
@@ -136,10 +147,12 @@ function Machines({ preview: { machines, targets, changes } }: { preview: Previe
   const byState = Map.groupBy(machines, ({ state }) => state);
   const byEffect = Map.groupBy(changes ? targets : [], ({ mode }) => EFFECTS[mode]);
   const namesOf = (some: typeof targets) => some.flatMap(({ to }) => to).join(', ');
+  // A click on a machine sends to its address, but the user knows it by its name.
+  const isOneMachine = machines.length === 1 && machines[0].state !== 'unknown' && ADDRESS.test(namesOf(targets));
   return (
     <div>
       <h3>
-        To <bdi>{namesOf(targets)}</bdi>
+        To <bdi>{isOneMachine ? shownName(machines[0].name) : namesOf(targets)}</bdi>
       </h3>
       {Array.from(byEffect, ([effect, some]) => (
         <p key={effect} class="preview-note">

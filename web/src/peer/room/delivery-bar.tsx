@@ -82,6 +82,6 @@ export function OtherDeliveries() {
 }
 
 /** A click on a machine sends to its address, but the user knows it by its name. */
-function targetsText({ delivery }: Delivered, machines: readonly RoomMachineView[]): string {
+export function targetsText({ delivery }: Delivered, machines: readonly RoomMachineView[]): string {
   return delivery.to.map((to) => shownName(machines.find(({ target }) => target === to)?.name ?? to)).join(', ');
 }

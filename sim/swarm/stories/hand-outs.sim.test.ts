@@ -29,6 +29,22 @@ simulate(
   },
 );
 
+simulate(
+  'only the other handed-out folders are other tasks, because many tasks have the same file names',
+  async (lab) => {
+    const { teacher } = await Exam.open(lab);
+    for (const path of ['/tasks/essay/topic', '/tasks/quiz/questions', '/tasks/answers'])
+      lab.write(teacher, path, path);
+    const { otherFolders } = await teacher.call(async (peer) => {
+      await peer.send('/tasks/essay', ['room']);
+      await peer.send('/tasks/answers', ['room']);
+      const { sha1 } = await peer.send('/tasks/quiz', ['room']);
+      return peer.deliveries.inRoom(sha1, []);
+    });
+    assert.deepEqual([...otherFolders], ['essay']);
+  },
+);
+
 simulate('a guest joins a finished exam, which stays closed to strangers', async (lab) => {
   const exam = await Exam.open(lab);
   const [anna] = await exam.known('anna');

@@ -238,7 +238,11 @@ export class Deliveries {
     if (!loop) return undefined;
     const recipients = loop.summary.mode === 'follow' ? this.absentFollowers(sha1, followers) : loop.status().machines;
     const handOuts = this.#peer.paths.entries.withSha1(sha1)?.saved?.handOuts ?? [];
-    return { recipients, lines: loop.lines, handOuts };
+    const { contents } = this.#peer;
+    const folders = contents.all.filter((each) => each.download?.info.isFolder && this.#loopOf(each.sha1));
+    const ownName = contents.get(sha1)?.name;
+    const otherFolders = new Set(folders.map(({ name }) => name!).filter((name) => name !== ownName));
+    return { recipients, lines: loop.lines, handOuts, otherFolders };
   }
 
   /** Like `machines`, with the absent ones. */

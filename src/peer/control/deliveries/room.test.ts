@@ -58,6 +58,13 @@ for (const [story, commands, expected] of [
   });
 }
 
+test('the folder of another task is no answer to this one', () => {
+  const machines = [pc(1), pc(2)];
+  const contents = ['exam', 'quiz'].map((name, index) => ({ ...answer(index + 1, 10), name }));
+  const delivery = { ...deliveryTo(machines), otherFolders: new Set(['exam']) };
+  assert.deepEqual(handedIn({ machines, delivery, contents }), ['none', 'done']);
+});
+
 test('without a delivery, the whole files of today count', () => {
   const contents = [answer(1, 10), answer(2, 34), answer(3, 34, 'downloading')];
   const offers = [{ from: 'pc-4', isPrivate: true }];

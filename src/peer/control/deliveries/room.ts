@@ -41,6 +41,8 @@ export interface RoomDelivery {
   /** By the IDs of the recipients. A target that nobody answers to has no line. */
   readonly lines: ReadonlyMap<string, OwedMachine>;
   readonly handOuts: readonly HandOut[];
+  /** The names of the other folders that were handed out. One that comes back is no answer to this delivery. */
+  readonly otherFolders?: ReadonlySet<string | null>;
 }
 
 export interface RoomFacts extends Pick<HandInFacts, 'contents' | 'offers'> {
@@ -182,10 +184,11 @@ function handInFinder(
   };
   return (seat) => {
     const sent = bySender.get(seat.name) ?? [];
+    const answers = sent.filter(({ name }) => !delivery?.otherFolders?.has(name));
     const since = sinceOf(seat);
     const items = listedEntries(sent).map(({ id, contents: [{ name, added }] }) => ({ id, name, added }));
     return {
-      handIn: since === undefined ? undefined : { since, state: stateOf(seat.name, addedSince(since, sent)) },
+      handIn: since === undefined ? undefined : { since, state: stateOf(seat.name, addedSince(since, answers)) },
       received: items.sort((a, b) => (b.added ?? 0) - (a.added ?? 0)).slice(0, MAX_RECEIVED),
     };
   };

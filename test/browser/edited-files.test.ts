@@ -56,7 +56,9 @@ test('a pupil finds and opens her answers, through corrections and restarts', { 
     await assertEdited(page, '42');
     await page.getByRole('button', { name: 'Resume' }).click();
     await page.getByText('Received', { exact: true }).waitFor();
+    assert.equal(await page.getByText('· corrected').count(), 0);
     await handOut('answers.txt');
+    await page.getByText('· corrected').waitFor();
     assert.equal(await opened(page, 'answers (edited).txt'), '42');
   });
 
@@ -78,6 +80,9 @@ test('a pupil finds and opens her answers, through corrections and restarts', { 
       .getByRole('dialog', { name: 'Send to teacher' })
       .getByRole('button', { name: 'Send exam', exact: true })
       .waitFor();
+    await page.getByRole('button', { name: 'Send exam (replaced' }).first().click();
+    await page.getByText('This is an earlier version').waitFor();
+    await page.getByRole('button', { name: 'Back', exact: true }).click();
     await choosePath(page, 'exam/answers.txt');
     await page.getByText('kept as answers (edited).txt, which is not included').waitFor();
     await page.getByRole('heading', { name: 'To teacher', exact: true }).waitFor();

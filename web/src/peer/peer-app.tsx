@@ -121,9 +121,16 @@ function LiveStatus() {
 function PeerBanners() {
   if (isShutOut() || hasStopped.value) return null;
   if (connection.value.state === 'lost') return <ConnectionLost />;
-  const { tracker, clusterNotice, networkNotice } = peer.status.value ?? {};
+  const { tracker, clusterNotice, networkNotice, machine, settings } = peer.status.value ?? {};
+  // An upgrade replaces the pages of a running peer. Releases up to 0.5.0 report no settings.
+  const isOlderPeer = machine !== undefined && settings === undefined;
   return (
     <>
+      {isOlderPeer && (
+        <Banner tone="warning" title="Restart this peer to finish the upgrade">
+          Until then, these pages cannot show the room or send files.
+        </Banner>
+      )}
       {networkNotice && (
         <Banner tone="warning" title="Other machines may not be found">
           <Notice text={networkNotice} />

@@ -17,7 +17,7 @@ import { LinkCard } from '../links/link-card.tsx';
 import { peer } from '../live/peer-live.ts';
 import { idOf } from '../live/peer-state.ts';
 import { RecipientsCard } from '../machines/recipients-card.tsx';
-import { amountOf, isFinished, isReceived, isUndecided, stateOf } from './content-words.ts';
+import { amountOf, isCorrected, isFinished, isReceived, isUndecided, stateOf } from './content-words.ts';
 import { Fetcher } from './fetcher.tsx';
 import { FilesCard } from './files-card.tsx';
 import { ItemActions } from './item-actions.tsx';
@@ -143,6 +143,7 @@ function State({ content }: { content: ReadonlySignal<PeerContentView> }) {
             </>
           )}
           {amountOf(view)}
+          {isCorrected(view) && ' · corrected'}
           {view.following && ` · ${versionText(view.following)}`}
         </span>
       )}

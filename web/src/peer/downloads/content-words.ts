@@ -189,3 +189,9 @@ function fold(text: string): string {
 export function magnetLink({ sha1, name }: Pick<PeerContentView, 'sha1' | 'name'>): string {
   return `magnet:?xt=urn:btih:${sha1}${name === null ? '' : `&dn=${encodeURIComponent(name.toWellFormed())}`}`;
 }
+
+/** Returns whether its sender has replaced an earlier version since this peer started. */
+export function isCorrected(content: PeerContentView): boolean {
+  const { update, sha1 } = content;
+  return isReceived(content) && update?.state === 'updated' && update.from !== sha1;
+}

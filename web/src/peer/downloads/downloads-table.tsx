@@ -13,7 +13,17 @@ import { versionText } from '../following/following-words.ts';
 import { idOf } from '../live/peer-state.ts';
 import { WhoHasIt } from '../machines/who-has-it.tsx';
 import { pause, restore, resume } from '../peer-actions.ts';
-import { amountOf, isFinished, isGone, isReceived, progressOf, stateOf, timeLeft, troubleOf } from './content-words.ts';
+import {
+  amountOf,
+  isCorrected,
+  isFinished,
+  isGone,
+  isReceived,
+  progressOf,
+  stateOf,
+  timeLeft,
+  troubleOf,
+} from './content-words.ts';
 import { editsText } from './edit-words.ts';
 import { Fetcher } from './fetcher.tsx';
 import { useRowsInView } from './rows-in-view.ts';
@@ -118,6 +128,7 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
                     <bdi class="row-edits">{edits}</bdi> ·{' '}
                   </>
                 )}
+                {isCorrected(view) && 'corrected · '}
                 {view.publicIn !== undefined && 'public through a shared folder · '}
                 {isReceived(view) && (
                   <>

@@ -23,16 +23,18 @@ export function ItemActions({ content }: { content: ReadonlySignal<PeerContentVi
   const id = idOf(view);
   const [asking, setAsking] = useState(false);
   const isIdle = isUndecided(view) || isGone(view) || (lacksTorrent(view) && view.state === 'seeding');
+  const isPaused = (view.following?.state ?? view.state) === 'paused';
   return (
     <>
       {isReceived(view) && isFinished(view) && !isGone(view) && <SendBackButton content={view} />}
       {IS_LOCAL && view.savedAs !== null && !isUndecided(view) && <ShowFolderButton id={id} />}
-      {isIdle ? null : (view.following?.state ?? view.state) === 'paused' ? (
+      {!isIdle && isPaused && (
         // If something is wrong, the banner offers the better way.
         <Button variant={view.reason === null ? 'primary' : 'secondary'} icon="play" onClick={() => resume(id)}>
           Resume
         </Button>
-      ) : (
+      )}
+      {!isIdle && !isPaused && (
         <Button icon="pause" onClick={() => pause(id)}>
           Pause
         </Button>

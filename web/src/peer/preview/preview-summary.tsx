@@ -13,11 +13,13 @@ import { peer } from '../live/peer-live.ts';
 type Paths = PreviewView['files'];
 
 const NAMED_SECRETS = 5;
+const REPLACED_FOLDER = / \(replaced \d{4}-\d\d-\d\d/;
 const ADDRESS = /^[\d.]+$|:/;
 
 const EXACT = 'Each copy becomes exactly yours. Edited files get another name, and replaced files are not kept.';
 const EFFECTS: Partial<Record<PreviewView['targets'][number]['mode'], string>> = {
-  'keep-edits': 'Edits on those machines stay. An edited file gets another name only if you changed it too.',
+  'keep-edits':
+    'Edits on those machines stay. An edited file gets another name only if you changed it too. To start with clean copies, send it under a new name.',
   update: EXACT,
   mirror: EXACT,
   plain:
@@ -80,6 +82,11 @@ function Warnings({ preview: { path, secrets, wasSentUnlisted, dropped } }: { pr
         <Banner tone="warning" title="Your work may be in another file">
           A new version replaced <bdi>{lastName(path)}</bdi>. Your earlier work was kept as{' '}
           <bdi>{lastName(renamed.keptAs)}</bdi>, which is not included.
+        </Banner>
+      )}
+      {REPLACED_FOLDER.test(path) && (
+        <Banner tone="warning" title="This is an earlier version">
+          A correction moved the files that it replaced into this folder. The current files are beside it.
         </Banner>
       )}
       {secrets.count > 0 && (

@@ -11,9 +11,7 @@ export function SettingsPage() {
   if (!machine || !settings) {
     return (
       <Page title="Settings">
-        <EmptyState icon="settings" title="This peer has nothing to set">
-          If you have just upgraded Swarmkeeper, restart the peer.
-        </EmptyState>
+        <EmptyState icon="settings" title="This peer has nothing to set" />
       </Page>
     );
   }

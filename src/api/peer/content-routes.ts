@@ -28,7 +28,7 @@ import {
 export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPluginAsyncZod {
   // A client learns of a new version only after the peer has replaced the old one, and may ask in between.
   const present = (sha1: string) => peer.present(sha1);
-  const filesOf = async (sha1: string) => (peer.has(sha1) ? peer.content(sha1) : await present(sha1)).itemFiles();
+  const filesOf = async (sha1: string) => (await present(sha1)).itemFiles();
   return async (app) => {
     app.route({
       method: 'GET',

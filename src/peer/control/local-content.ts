@@ -156,8 +156,9 @@ export class LocalContent {
 
   /** Returns its files with the user's edits. Most commands never ask for them. */
   async itemFiles(): Promise<ItemFiles> {
+    const download = this.#download;
     const { ItemFiles } = await import('./item-files.ts');
-    return new ItemFiles(this.#content, this.#download, this.#entry);
+    return new ItemFiles(this.#content, download, this.#entry);
   }
 
   /** @throws as `changedChoice`; {@link StoreError} */

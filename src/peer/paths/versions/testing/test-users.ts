@@ -11,9 +11,6 @@ import { findWanted } from '../../../content/wanted-content.ts';
 import { Peer, type PeerOptions } from '../../../control/peer.ts';
 import { inProcessScope } from '../../../store/testing/in-process-machine.ts';
 
-/** A user with a data folder, and a folder named `lesson` to share. */
-export type TestUser = ReturnType<ReturnType<typeof testUsers>>;
-
 /** Returns a function that adds a user to one network on loopback. By default it has multicast, and no tracker. */
 export function testUsers(t: TestContext, shared: Partial<PeerOptions> = {}) {
   const cluster = { group: testNetwork().group, interfaces: ['127.0.0.1'] };

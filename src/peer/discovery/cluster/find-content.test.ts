@@ -58,9 +58,9 @@ test('lists contents with seeders first, then the newest, with their dates', () 
       assert.deepEqual(
         error.lines.slice(1).map((line) => line.replace(/^.*, (?=shared)/, '')),
         [
-          'shared 2026-12-17, 09:06, 1 seeder',
-          'shared 2026-12-17, 09:05, 1 seeder',
-          'shared 2026-12-17, 09:07, 0 seeders',
+          'shared 2026-12-17 09:06, 1 seeder',
+          'shared 2026-12-17 09:05, 1 seeder',
+          'shared 2026-12-17 09:07, 0 seeders',
         ],
       );
       return true;

@@ -1,4 +1,4 @@
-import { localMoment } from '../../../runtime/text/local-time.ts';
+import { localMinute } from '../../../runtime/text/local-time.ts';
 import { TrackerError } from '../trackers/tracker-error.ts';
 import type { ListedContent } from './cluster-api.ts';
 
@@ -71,6 +71,6 @@ function bySeedersThenDate(a: ListedContent, b: ListedContent): number {
 
 function describe({ sha1, name, size, seeders, sharedAt, origin }: ListedContent): string {
   const bytes = size === null ? 'size unknown' : `${size} bytes`;
-  const date = sharedAt === null ? 'date unknown' : `shared ${localMoment(sharedAt)}`;
+  const date = sharedAt === null ? 'date unknown' : `shared ${localMinute(sharedAt)}`;
   return `${sha1}  ${JSON.stringify(name)}, ${bytes}, ${date}, ${seeders === 1 ? '1 seeder' : `${seeders} seeders`}${origin ? `, ${origin}` : ''}`;
 }

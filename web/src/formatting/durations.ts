@@ -31,7 +31,7 @@ export function formatLatency(ms: number): string {
   return `${ms.toFixed(ms >= 9.95 ? 0 : ms >= 0.995 ? 1 : 2)} ms`;
 }
 
-/** Formats a moment in the user's time zone: `2027-01-06, 09:30`. The server's sentences use the same format. */
+/** Formats a moment in the user's time zone: `2027-01-06, 09:30`. The reasons in a delivery use the same format. */
 export function formatMinute(unixMs: number): string {
   return localMoment(unixMs);
 }

@@ -173,7 +173,6 @@ export const FolderSchema = z
       .meta({ description: `False if the folder has more than ${MAX_ENTRIES} entries; then some are missing` }),
   })
   .meta({ id: 'Folder' });
-export type FolderView = z.infer<typeof FolderSchema>;
 
 // ---- Sending to other machines ----
 

@@ -30,7 +30,7 @@ import type { SendingPeer } from './sending-peer.ts';
 const ID_BYTES = 8;
 /** Targets of one offer that include this machine. */
 const MAX_NAMES = 32;
-/** The pages ask ten times per second whether an offer is a correction, which takes signatures to tell. */
+/** How long `isCorrection` is cached. The pages ask ten times per second, and each answer verifies signatures. */
 const FRESH_MS = 500;
 /** An undecided offer that was not repeated for this long is gone. */
 export const EXPIRED_MS = 10_000;

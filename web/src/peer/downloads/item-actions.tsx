@@ -9,6 +9,7 @@ import { Button } from '../../components/button.tsx';
 import { toastError } from '../../components/toasts.tsx';
 import { navigate } from '../../routing/router.ts';
 import { idOf } from '../live/peer-state.ts';
+import { IS_LOOPBACK } from '../loopback.ts';
 import { type Destination, SendDialog } from '../machines/send-dialog.tsx';
 import { pause, resume } from '../peer-actions.ts';
 import { isFinished, isGone, isReceived, isUndecided } from './content-words.ts';
@@ -16,7 +17,7 @@ import { RemoveDialog } from './remove-dialog.tsx';
 import { lacksTorrent } from './url-words.ts';
 
 /** The peer refuses other machines anyway, because the window would open on its own screen. */
-const IS_LOCAL = location.protocol === 'http:' && /^(localhost|127(\.\d+){3}|\[::1\])$/.test(location.hostname);
+const IS_LOCAL = location.protocol === 'http:' && IS_LOOPBACK;
 
 export function ItemActions({ content }: { content: ReadonlySignal<PeerContentView> }) {
   const view = content.value;

@@ -8,6 +8,7 @@ import { useResource } from '../../api/use-resource.ts';
 import { Banner } from '../../components/banner.tsx';
 import { Icon, type IconName } from '../../components/icon.tsx';
 import { Name } from '../../components/text.tsx';
+import { IS_LOOPBACK } from '../loopback.ts';
 import { DropZone } from './drop-zone.tsx';
 import { type ChoiceProps, FolderList } from './folder-list.tsx';
 import { isDragging, useDropTarget } from './uploads.ts';
@@ -20,9 +21,6 @@ const ICONS: Record<DiskView['places'][number]['kind'], IconName> = {
   computer: 'system',
 };
 
-/** A browser on another device, such as a phone, probably means its own files. */
-const IS_OTHER_DEVICE = !/^(localhost|127\.[\d.]+|\[::1\])$/.test(location.hostname);
-
 interface FilePickerProps extends Pick<ChoiceProps, 'onChoose'> {
   /** The target that gets uploads privately. Without one, they are shared with everybody. */
   readonly to?: string;
@@ -33,7 +31,8 @@ interface FilePickerProps extends Pick<ChoiceProps, 'onChoose'> {
 
 export function FilePicker({ to, startIn, onChoose, onUpload }: FilePickerProps) {
   const [folder, setFolder] = useState(startIn);
-  const [showsUpload, setShowsUpload] = useState(IS_OTHER_DEVICE && startIn === undefined);
+  // A user on another device, such as a phone, probably wants to send that device's files.
+  const [showsUpload, setShowsUpload] = useState(!IS_LOOPBACK && startIn === undefined);
   const url = `/api/v1/disk${folder === undefined ? '' : `?path=${encodeURIComponent(folder)}`}`;
   const { data, error, reload } = useResource(url, (signal) => getJson<DiskView>(url, signal));
   const { handlers } = useDropTarget(to, onUpload);

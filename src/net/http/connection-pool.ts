@@ -43,7 +43,8 @@ export class ConnectionPool {
   }
 }
 
-async function addressesOf({ hostname }: URL): Promise<LookupAddress[]> {
+/** @throws the error of the look-up */
+export async function addressesOf({ hostname }: URL): Promise<LookupAddress[]> {
   const host = withoutBrackets(hostname);
   const family = isIP(host);
   return family === 0 ? await lookup(host, { all: true }) : [{ address: host, family }];

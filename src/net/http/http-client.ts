@@ -2,11 +2,13 @@
 
 import type { LookupAddress } from 'node:dns';
 import type { Agent, IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders, RequestOptions } from 'node:http';
-import { isIP, type TcpSocketConnectOpts } from 'node:net';
+import { isIP, type Socket, type TcpSocketConnectOpts } from 'node:net';
 import { CodedError, codeOf } from '../../runtime/coded-error.ts';
 import { withoutBrackets } from '../address.ts';
 import { clientTls } from '../client-tls.ts';
-import { HttpError } from './http-error.ts';
+import type { Cookies } from './cookies.ts';
+import { DowngradeError, HttpError } from './http-error.ts';
+import { failureOf } from './request-failure.ts';
 
 const USER_AGENT = 'Swarmkeeper';
 /** Time for connecting to one address of a route before the next is tried. */
@@ -27,6 +29,8 @@ export interface Route {
   readonly addresses: readonly LookupAddress[];
   /** Without one, the connection closes after the reply. */
   readonly agent?: Agent;
+  /** For a proxy that forwards the request: the whole URL, and its own headers. */
+  readonly forwarding?: { readonly path: string; readonly headers: OutgoingHttpHeaders };
 }
 
 export interface HttpRequest {
@@ -49,6 +53,12 @@ export interface HttpRequest {
   readonly guard?: (target: HttpTarget) => Promise<Route | undefined>;
   /** Trusted CA certificates in PEM format, instead of the system's. */
   readonly ca?: string | undefined;
+  /** Is asked for each request, and told of each reply. */
+  readonly cookies?: Cookies | undefined;
+  /** Options of Node's parser. */
+  readonly parsing?: Pick<RequestOptions, 'insecureHTTPParser' | 'maxHeaderSize'>;
+  /** Is called with the connection of each request, before the reply. It may still be connecting. */
+  readonly onSocket?: (socket: Socket) => void;
 }
 
 export interface HttpReply {
@@ -63,17 +73,20 @@ export interface HttpReply {
 
 /**
  * Sends a request over HTTP or HTTPS, and returns the reply as soon as its head has arrived, whatever its status.
- * @throws {HttpError} UNREACHABLE, NO_REPLY, BAD_REDIRECT; the refusal of the guard; the signal's reason
+ * @throws {HttpError} UNREACHABLE, UNTRUSTED, DROPPED, MALFORMED, NO_REPLY, BAD_REDIRECT; the refusal of the guard; the signal's reason
  */
 export async function httpRequest(first: HttpTarget, request: HttpRequest): Promise<HttpReply> {
-  const { maxRedirects } = request;
+  const { maxRedirects, cookies } = request;
   const redirects: IncomingHttpHeaders[] = [];
   let { credentials } = request;
   let target = first;
   for (;;) {
     if (target.url.origin !== first.url.origin) credentials = undefined;
     const headers = { ...request.headers, ...credentials };
+    const cookie = await cookies?.headerFor(target.url, headers.cookie?.toString());
+    if (cookie) headers.cookie = cookie;
     const { response, address } = await sendGuarded(target, { ...request, headers });
+    await cookies?.store(target.url, response.headers['set-cookie']);
     const status = response.statusCode ?? 0;
     const { location } = response.headers;
     if (!maxRedirects || !REDIRECTS.has(status) || location === undefined)
@@ -118,27 +131,21 @@ async function sendGuarded(target: HttpTarget, request: HttpRequest): Promise<An
   } catch (cause) {
     request.signal.throwIfAborted();
     if (cause instanceof CodedError) throw cause;
-    const message = whyUnreachable(cause as Error, hasProxy);
-    throw new HttpError('UNREACHABLE', message, { cause, redirectHost: target.redirectedBy && target.url.host });
+    const { code, message } = failureOf(cause as Error, hasProxy);
+    throw new HttpError(code, message, { cause, redirectHost: target.redirectedBy && target.url.host });
   }
 }
 
-/** The message of a proxy's error has its URL, and perhaps its password. */
-function whyUnreachable(cause: Error & { statusCode?: number }, hasProxy: boolean): string {
-  const code = codeOf(cause) ?? (hasProxy ? cause.name : cause.message);
-  if (/CERT|UNABLE_TO_VERIFY/.test(code)) return `has a certificate that this machine does not trust (${code})`;
-  if (!hasProxy) return `cannot be reached (${code})`;
-  const why = cause.statusCode ? `HTTP status ${cause.statusCode}` : code;
-  return `cannot be reached through the proxy (${why})`;
-}
-
 function send(url: URL, route: Route | undefined, request: HttpRequest): Promise<IncomingMessage> {
-  const { signal, method, headers, body, ca } = request;
+  const { signal, method, body, ca, parsing, onSocket } = request;
+  const headers = { ...request.headers, ...route?.forwarding?.headers };
   const options: RequestOptions = {
     method,
     // Node adds no length to a DELETE.
     headers: { 'user-agent': USER_AGENT, ...headers, ...(body && { 'content-length': body.length }) },
     agent: route?.agent ?? false,
+    ...parsing,
+    ...(route?.forwarding && { path: route.forwarding.path }),
     ...(route?.addresses.length && connectingTo(route)),
     ...(url.protocol === 'https:' && { secureContext: clientTls({ ca }) }),
   };
@@ -154,9 +161,10 @@ function send(url: URL, route: Route | undefined, request: HttpRequest): Promise
     // The option `signal` would stay attached to the connection when another request uses it.
     const abort = () => asked.destroy(signal.reason);
     signal.addEventListener('abort', abort);
+    if (onSocket) asked.on('socket', onSocket);
     asked.on('error', (error) => {
-      // The server may have closed an idle connection just as we used it.
-      const isStale = asked.reusedSocket && codeOf(error) === 'ECONNRESET' && !isAnswered;
+      // The server may have closed an idle connection just as we used it, or have left bytes of its last reply there.
+      const isStale = asked.reusedSocket && /^(?:ECONNRESET|HPE_)/.test(codeOf(error) ?? '') && !isAnswered;
       if (isStale) resolve(send(url, route, request));
       else reject(error);
     });
@@ -184,9 +192,10 @@ function redirected(from: URL, location: string, { mayDowngrade }: HttpRequest):
   if (to?.protocol !== 'http:' && to?.protocol !== 'https:') {
     throw new HttpError('BAD_REDIRECT', 'redirects to an address that is not HTTP or HTTPS');
   }
+  if (from.protocol !== 'https:' || to.protocol !== 'http:') return to;
   // The query may contain a passkey.
-  if (from.protocol === 'https:' && to.protocol === 'http:' && !mayDowngrade) {
-    throw new HttpError('BAD_REDIRECT', 'redirects from HTTPS to HTTP, where others could read and change the data');
-  }
+  if (!mayDowngrade) throw new DowngradeError(to);
+  to.username = '';
+  to.password = '';
   return to;
 }

@@ -3,7 +3,13 @@ import { CodedError } from '../../runtime/coded-error.ts';
 export type HttpErrorCode =
   /** The look-up, the connection or TLS failed. The cause is the system's error. */
   | 'UNREACHABLE'
-  /** The server closed the connection without a reply. */
+  /** The certificate of the server or of the proxy was refused. */
+  | 'UNTRUSTED'
+  /** The connection was open, and ended before the reply began. */
+  | 'DROPPED'
+  /** The head of the reply is not valid HTTP. */
+  | 'MALFORMED'
+  /** The server changed to another protocol. */
   | 'NO_REPLY'
   | 'TIMED_OUT'
   /** There are too many redirects, or one leads to another protocol. */
@@ -19,7 +25,7 @@ export type HttpErrorCode =
  */
 export class HttpError extends CodedError<HttpErrorCode> {
   override readonly name = 'HttpError';
-  /** With UNREACHABLE: the host that cannot be reached, if a redirect has named it. */
+  /** The host that gave no reply, if a redirect has named it. */
   readonly redirectHost: string | undefined;
 
   constructor(
@@ -29,5 +35,16 @@ export class HttpError extends CodedError<HttpErrorCode> {
   ) {
     super(code, message, options);
     this.redirectHost = options.redirectHost;
+  }
+}
+
+/** A redirect from HTTPS to HTTP was not followed. */
+export class DowngradeError extends HttpError {
+  /** It may contain secrets. */
+  readonly to: URL;
+
+  constructor(to: URL) {
+    super('BAD_REDIRECT', 'redirects from HTTPS to HTTP, where others could read and change the data');
+    this.to = to;
   }
 }

@@ -1,10 +1,9 @@
-// The usual proxy variables, read as curl reads them. Node speaks to an HTTP proxy. Its own reading of the variables
-// does not tell whether a request uses one, and knows neither `all_proxy` nor networks in `no_proxy`.
+// The usual proxy variables, read as curl reads them. Node's own reading does not tell whether a request uses a proxy,
+// and knows neither `all_proxy` nor networks in `no_proxy`.
 
-import type { AgentOptions } from 'node:http';
 import { BlockList, isIP } from 'node:net';
 import { withoutBrackets } from '../address.ts';
-import { httpModule, type Route } from './http-client.ts';
+import type { Route } from './http-client.ts';
 import { HttpError } from './http-error.ts';
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -30,18 +29,10 @@ export function isSocks(proxy: URL): boolean {
   return SOCKS_PROTOCOLS.has(proxy.protocol);
 }
 
-/** The connection closes after the reply, or with the signal. @throws {HttpError} UNREACHABLE */
+/** The connection closes after the reply, or with the signal. */
 export async function routeThrough(proxy: URL, url: URL, signal: AbortSignal): Promise<Route> {
-  if (isSocks(proxy)) {
-    const { socksAgent } = await import('./socks-agent.ts');
-    return { addresses: [], agent: socksAgent(proxy, url, signal) };
-  }
-  // Earlier versions would ignore the option, and bypass the proxy.
-  if (process.versions.node.localeCompare('24.5', 'en', { numeric: true }) < 0) {
-    throw new HttpError('UNREACHABLE', 'cannot be reached through a proxy, which needs Node.js 24.5 or newer');
-  }
-  const options: AgentOptions = { proxyEnv: { HTTP_PROXY: proxy.href, HTTPS_PROXY: proxy.href } };
-  return { addresses: [], agent: new (httpModule(url).Agent)(options) };
+  if (isSocks(proxy)) return (await import('./socks-proxy.ts')).socksRoute(proxy, url, signal);
+  return (await import('./http-proxy.ts')).httpProxyRoute(proxy, url, signal);
 }
 
 /** @param entry `*`, a domain, an address or a network; a domain or an IPv4 address may have a port */

@@ -73,6 +73,9 @@ const HEADERS = { 'accept-encoding': 'gzip', connection: 'close' };
 
 const CODES: Readonly<Record<HttpErrorCode, TrackerErrorCode>> = {
   UNREACHABLE: 'UNREACHABLE',
+  UNTRUSTED: 'UNREACHABLE',
+  DROPPED: 'UNREACHABLE',
+  MALFORMED: 'UNREACHABLE',
   INCOMPLETE: 'UNREACHABLE',
   TIMED_OUT: 'NO_ANSWER',
   NO_REPLY: 'MALFORMED_REPLY',

@@ -36,7 +36,9 @@ export function parseRangeReply(
  * `end` are NaN without a `Content-Range`.
  */
 export function statedRange(status: number, headers: IncomingHttpHeaders): ReplyRange & { total?: number } {
-  const range = /^bytes (?:(\d{1,16})-(\d{1,16})|\*)\/(?:(\d{1,16})|\*)$/i.exec(headers['content-range'] ?? '');
+  const range = /^(?:bytes[ =]+)?(?:(\d{1,16})-(\d{1,16})|\*)\/(?:(\d{1,16})|\*)$/i.exec(
+    headers['content-range'] ?? '',
+  );
   const total = status === 200 ? headers['content-length'] : range?.[3];
   return {
     start: Number(range?.[1]),

@@ -32,6 +32,9 @@ export class WebError extends CodedError<WebErrorCode> {
 
 const CODES: Readonly<Record<HttpErrorCode, WebErrorCode>> = {
   UNREACHABLE: 'UNREACHABLE',
+  UNTRUSTED: 'UNREACHABLE',
+  DROPPED: 'UNREACHABLE',
+  MALFORMED: 'UNREACHABLE',
   TIMED_OUT: 'UNREACHABLE',
   BAD_REDIRECT: 'NO_FILE',
   TOO_LARGE: 'NO_FILE',

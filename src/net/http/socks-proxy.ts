@@ -2,35 +2,20 @@
 
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
-import type { Agent } from 'node:http';
 import { connect, isIP, type Socket } from 'node:net';
 import { unescape as decodeLeniently } from 'node:querystring';
-import type { ConnectionOptions } from 'node:tls';
 import { SocksClient, type SocksProxy } from 'socks';
 import { codeOf } from '../../runtime/coded-error.ts';
 import { withoutBrackets } from '../address.ts';
-import { httpModule } from './http-client.ts';
+import type { Route } from './http-client.ts';
 import { HttpError } from './http-error.ts';
+import { tunnelAgent } from './tunnel-agent.ts';
 
 const DEFAULT_PORT = 1080;
 
-/** Returns an agent for one request to `url`. Its connection ends with the signal. */
-export function socksAgent(proxy: URL, url: URL, signal: AbortSignal): Agent {
-  const agent = new (httpModule(url).Agent)();
-  agent.createConnection = (options, created) => {
-    const secured = (socket: Socket) =>
-      url.protocol === 'https:'
-        ? process.getBuiltinModule('node:tls').connect({ ...(options as ConnectionOptions), socket })
-        : socket;
-    openTunnel(proxy, options.host!, Number(options.port), signal)
-      .then(secured)
-      .then(
-        (socket) => created?.(null, socket),
-        (error) => created?.(error, undefined as never),
-      );
-    return undefined;
-  };
-  return agent;
+/** The connection closes after the reply, or with the signal. */
+export function socksRoute(proxy: URL, url: URL, signal: AbortSignal): Route {
+  return { addresses: [], agent: tunnelAgent(url, (host, port) => openTunnel(proxy, host, port, signal)) };
 }
 
 /** @throws {HttpError} UNREACHABLE */

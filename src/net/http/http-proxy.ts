@@ -1,0 +1,71 @@
+// Requests through an HTTP or HTTPS proxy. Node's own support checks a proxy's certificate only against its built-in
+// authorities, and its errors do not tell the proxy from the server.
+
+import { once } from 'node:events';
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
+import { connect, isIP, type Socket } from 'node:net';
+import { unescape as decodeLeniently } from 'node:querystring';
+import { codeOf } from '../../runtime/coded-error.ts';
+import { authority, withoutBrackets } from '../address.ts';
+import { clientTls } from '../client-tls.ts';
+import type { Route } from './http-client.ts';
+import { HttpError } from './http-error.ts';
+import { certificateProblem } from './request-failure.ts';
+import { tunnelAgent } from './tunnel-agent.ts';
+
+/** The connection closes after the reply, or with the signal. */
+export function httpProxyRoute(proxy: URL, url: URL, signal: AbortSignal): Route {
+  if (url.protocol === 'https:') {
+    return { addresses: [], agent: tunnelAgent(url, (host, port) => openTunnel(proxy, authority(host, port), signal)) };
+  }
+  const forwarding = { path: url.origin + url.pathname + url.search, headers: loginOf(proxy) };
+  return { addresses: [], agent: tunnelAgent(url, () => connectTo(proxy, signal)), forwarding };
+}
+
+/** @throws {HttpError} UNREACHABLE, UNTRUSTED */
+async function openTunnel(proxy: URL, to: string, signal: AbortSignal): Promise<Socket> {
+  const socket = await connectTo(proxy, signal);
+  const request = { method: 'CONNECT', path: to, headers: { host: to, ...loginOf(proxy) } };
+  const asked = process.getBuiltinModule('node:http').request({ ...request, createConnection: () => socket });
+  try {
+    const [{ statusCode = 0 }] = (await once(asked.end(), 'connect')) as [IncomingMessage];
+    if (statusCode >= 200 && statusCode < 300) return socket;
+    throw unreachable(`HTTP status ${statusCode}`);
+  } catch (error) {
+    socket.destroy();
+    throw error instanceof HttpError ? error : unreachable(codeOf(error));
+  }
+}
+
+/** @throws {HttpError} UNREACHABLE, UNTRUSTED */
+async function connectTo(proxy: URL, signal: AbortSignal): Promise<Socket> {
+  const isSecure = proxy.protocol === 'https:';
+  const host = withoutBrackets(proxy.hostname);
+  const address = { host, port: Number(proxy.port || (isSecure ? 443 : 80)) };
+  const name = isIP(host) === 0 ? { servername: host } : {};
+  const socket = isSecure
+    ? process.getBuiltinModule('node:tls').connect({ ...address, ...name, secureContext: clientTls() })
+    : connect(address);
+  // The request sees its errors, unless it has ended.
+  socket.on('error', () => {});
+  signal.addEventListener('abort', () => socket.destroy());
+  try {
+    await once(socket, isSecure ? 'secureConnect' : 'connect', { signal });
+    return socket;
+  } catch (error) {
+    socket.destroy();
+    const problem = certificateProblem(codeOf(error) ?? '');
+    if (!problem) throw unreachable(codeOf(error));
+    throw new HttpError('UNTRUSTED', `is behind the proxy ${proxy.host}, which ${problem}`);
+  }
+}
+
+function loginOf({ username, password }: URL): OutgoingHttpHeaders {
+  if (username + password === '') return {};
+  const login = Buffer.from(decodeLeniently(`${username}:${password}`));
+  return { 'proxy-authorization': `Basic ${login.toString('base64')}` };
+}
+
+function unreachable(why = 'no connection'): HttpError {
+  return new HttpError('UNREACHABLE', `cannot be reached through the proxy (${why})`);
+}

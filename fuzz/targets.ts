@@ -54,6 +54,7 @@ import { urlData } from './targets/url-data.ts';
 import { utpForgeries } from './targets/utp-forgeries.ts';
 import { utpPackets } from './targets/utp-packets.ts';
 import { versions } from './targets/versions.ts';
+import { webReplies } from './targets/web-replies.ts';
 import { websocketMessages } from './targets/websocket-messages.ts';
 
 export const TARGETS: readonly Target[] = [
@@ -112,6 +113,7 @@ export const TARGETS: readonly Target[] = [
   partialPieces,
   urlClaims,
   urlData,
+  webReplies,
   utpForgeries,
   utpPackets,
   versions,

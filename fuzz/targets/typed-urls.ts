@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
-import { listedDigest, statedDigest } from '../../src/peer/urls/digests.ts';
+import { typedDigest } from '../../src/peer/base/typed-digest.ts';
+import { hasSecrets } from '../../src/peer/base/web-url.ts';
+import { DigestList } from '../../src/peer/urls/digests/digest-list.ts';
 import { fileNameOf, namesIn, parseUrl } from '../../src/peer/urls/typed-url.ts';
 import { UrlError } from '../../src/peer/urls/url-error.ts';
 import { anyText, exactBytes } from '../odd-values.ts';
@@ -7,31 +9,62 @@ import type { Target } from '../target.ts';
 
 const DIGEST = /^[0-9a-f]{64}$/;
 
-/** The URL of a file, the two headers that may state its digest, and a list of digests, one a line. */
+/** The URL of a file in the first line, and then a digest or a list of digests. */
 export const typedUrls: Target = {
   name: 'typed-urls',
-  covers: ['peer/urls/typed-url.ts', 'peer/urls/digests.ts'],
+  covers: ['peer/urls/typed-url.ts', 'peer/base/typed-digest.ts', 'peer/urls/digests/list-formats.ts'],
   refusals: [UrlError],
-  tokens: ['/', '..', '%2e', '%2f', '%5c', '%00', '%ff', '?', '#', '\n', ' *', 'sha-256=:', 'SHA256 (', ') = '],
+  tokens: [
+    '/',
+    '..',
+    '%2e',
+    '%2f',
+    '%5c',
+    '%00',
+    '%ff',
+    '?',
+    '#',
+    '\n',
+    ' *',
+    'SHA256 (',
+    ') = ',
+    ':',
+    ',',
+    '    ',
+    '{"a":',
+  ],
   sample(random) {
     const digest = Buffer.from(exactBytes(random, 32));
     const hex = digest.toString('hex');
     const name = random.pick(['model.bin', anyText(random).toWellFormed()]);
-    const lines = [
-      `https://example.org/files/${encodeURIComponent(name)}`,
-      random.pick(['', `"${hex}"`]),
-      `sha-256=:${digest.toString('base64')}:`,
-      random.pick([`${hex}  ${name}`, `SHA256 (files/${name}) = ${hex}`]),
-    ];
-    return Buffer.from(lines.join('\n'));
+    const list = random.pick([
+      `${hex}  ${name}`,
+      `SHA256 (files/${name}) = ${digest.toString('base64')}`,
+      `sha256-${digest.toString('base64')}`,
+      `${name} sha256:${hex}`,
+      `Checksums-Sha256:\n ${hex} 12 ${name}`,
+      `Algorithm : SHA256\nHash : ${hex}\nPath : ${name}`,
+      `SHA256 hash of ${name}:\n${hex}`,
+      `${name}: ${hex
+        .toUpperCase()
+        .replaceAll(/(.{16})/g, '$1\n')
+        .replaceAll(/\w{8}/g, ' $&')}`,
+      `"SHA256","${hex}","${name}"`,
+      JSON.stringify([{ name, digests: { sha256: hex } }]),
+    ]);
+    return Buffer.from(
+      `https://example.org/files/${encodeURIComponent(name)}${random.pick(['', '?download=true'])}\n${list}`,
+    );
   },
   check(input) {
-    const [text, linked, repr, ...list] = Buffer.from(input).toString().split('\n');
-    const stated = statedDigest({ headers: { 'x-linked-etag': linked, 'repr-digest': repr }, redirects: [] });
-    if (stated !== undefined) assert.match(stated, DIGEST);
+    const [text, ...lines] = Buffer.from(input).toString().split('\n');
+    const list = lines.join('\n');
+    const typed = typedDigest(list);
+    if (typed !== undefined) assert.match(typed, DIGEST);
     const url = parseUrl(text);
     if (!/^https?:$/.test(url.protocol)) return;
     assert.doesNotMatch(fileNameOf(url), /^\.{0,2}$|[/\0]/);
-    assert.match(listedDigest(list.join('\n'), namesIn(url), 'the list'), DIGEST);
+    if (!hasSecrets(url.href)) assert.match(url.search + url.password, /^[?&=a-z1]*$/i);
+    assert.match(new DigestList(list, 'the list').digestOf(namesIn(url)), DIGEST);
   },
 };

@@ -26,7 +26,13 @@ export const urlClaims: Target = {
     });
     const port = random.integer(0, 65_535);
     return STATUS_FORMAT.encode({
-      state: { port, isAlone: random.chance(0.5), own: claim(), best: anyList(random, 5, claim) },
+      state: {
+        port,
+        isAlone: random.chance(0.5),
+        own: claim(),
+        best: anyList(random, 5, claim),
+        refused: anyList(random, 2, claim),
+      },
       members: anyList(random, 6, () => ({ host: random.pick(['192.0.2.1', 'fd00::1']), port })),
     });
   },
@@ -39,7 +45,7 @@ export const urlClaims: Target = {
     if (!state) return;
     assert.ok(state.best.length <= MAX_PASSED_ON);
     const election = new Election(SIZE, 0);
-    for (const claim of [state.own, ...state.best]) {
+    for (const claim of [state.own, ...state.best, ...(state.refused ?? [])]) {
       assert.ok(claim.name.isWellFormed() && Buffer.byteLength(claim.name) <= MAX_NAME_BYTES);
       assert.ok(Number.isSafeInteger(claim.bytes) && claim.bytes >= 0);
       election.hear(claim, 0);

@@ -6,8 +6,7 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { describe, type TestContext, test } from 'node:test';
-import { TEST_CERTIFICATE } from '../../src/peer/discovery/trackers/testing/test-certificate.ts';
+import { describe, test } from 'node:test';
 import { TestSite } from '../../src/peer/urls/testing/test-site.ts';
 import { smallDisk } from '../../src/runtime/testing/storage-faults.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
@@ -15,47 +14,9 @@ import { freePorts } from '../harness/free-ports.ts';
 import { isRunning } from '../harness/processes.ts';
 import { findProgram, missingPrograms } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';
-import { type Ended, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
-import { doneOf, Stage } from './stage.ts';
-
-const SECRET = 'open-sesame';
-const WITHOUT_PROXY = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/_proxy$/i.test(name)));
-
-async function openStage(t: TestContext) {
-  const processes: SwarmkeeperProcess[] = [];
-  // This hook must run before that of `Stage`, which deletes the folder.
-  t.after(async () => {
-    const peers = processes.flatMap(({ jsonLines }) => jsonLines.filter(({ event }) => event === 'peer-started'));
-    const pids = peers.map(({ pid }) => pid as number);
-    for (const pid of pids.filter(isRunning)) process.kill(pid, 'SIGKILL');
-    await Promise.all(processes.map((each) => each[Symbol.asyncDispose]()));
-    await waitFor('the end of the peers', () => !pids.some(isRunning));
-  });
-  const stage = await Stage.open(t);
-  writeFileSync(stage.path('ca.pem'), TEST_CERTIFICATE);
-  const run = (args: string[], variables: NodeJS.ProcessEnv = {}) => {
-    const env = {
-      ...WITHOUT_PROXY,
-      SWARMKEEPER_API_PORT: '0',
-      NODE_EXTRA_CA_CERTS: stage.path('ca.pem'),
-      ...variables,
-    };
-    processes.push(new SwarmkeeperProcess([...args, '--data', stage.path('data')], { env }));
-    return processes.at(-1)!;
-  };
-  const network = stage.args.filter((arg) => arg !== '--json');
-  const get = (args: string[], variables?: NodeJS.ProcessEnv) =>
-    run(['get', '-o', stage.path('out'), ...network, ...args], variables);
-  const assertHas = (site: TestSite, name = 'file.bin') =>
-    assert.ok(readFileSync(stage.path('out', name)).equals(site.bytes), `${name} has other bytes`);
-  return { stage, run, get, assertHas };
-}
-
-function assertFails({ code, stdout, stderr }: Ended, message: RegExp): void {
-  assert.notEqual(code, 0, stdout);
-  assert.match(stderr, message);
-  assert.ok(!(stdout + stderr).includes(SECRET), stdout + stderr);
-}
+import type { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
+import { doneOf } from './stage.ts';
+import { assertFails, openStage, SECRET } from './url-stage.ts';
 
 function halfOf(site: TestSite, process: SwarmkeeperProcess) {
   return process.printed('half of the file', ({ event, bytes }) => event === 'progress' && bytes === site.half);
@@ -100,12 +61,25 @@ describe('get URL', { concurrency: 2 }, () => {
     assertHas(site, 'c');
   });
 
-  test('never continues HTTPS as HTTP', async (t) => {
-    const { get } = await openStage(t);
+  test('continues HTTPS as HTTP only with a digest, and without credentials', async (t) => {
+    const { get, assertHas } = await openStage(t);
     const [secure, plain] = [await TestSite.start(t, { isSecure: true }), await TestSite.start(t)];
-    secure.answer = (_request, response) => response.writeHead(302, { location: plain.url() }).end();
-    assertFails(await get([secure.url(`file.bin?${SECRET}`), '--sha256', plain.sha256]).ended(), /from HTTPS to HTTP/);
+    const headers = { location: plain.url().replace('//', `//ann:${SECRET}@`), 'set-cookie': `session=${SECRET}` };
+    secure.answer = (_request, response) => response.writeHead(302, headers).end();
+    const digest = ['--sha256', plain.sha256];
+    assertFails(await get([secure.url()]).ended(), /from HTTPS to HTTP.*give --sha256/);
+    assertFails(await get([secure.url(`file.bin?${SECRET}`), ...digest]).ended(), /HTTPS to HTTP.*query may be secret/);
     assert.deepEqual(plain.requests, []);
+    const url = secure.url().replace('//', `//ann:${SECRET}@`);
+    assert.equal((await get([url, ...digest, '--header', `X-Key: ${SECRET}`]).ended()).code, 0);
+    assertHas(plain);
+    assert.deepEqual(Object.keys(plain.requests[0].headers).sort(), [
+      'accept',
+      'accept-encoding',
+      'connection',
+      'host',
+      'user-agent',
+    ]);
   });
 
   test('gives up after --timeout, and on a full disk', async (t) => {

@@ -29,7 +29,34 @@ async function halfway(site: Site) {
 }
 
 export const URL_STORIES = {
-  'many machines start at the same moment': { machines: MANY, mostCopies: 1.1, mostSeconds: 20, play: together },
+  'many machines start at the same moment': {
+    machines: MANY,
+    mostCopies: 1,
+    mostSeconds: 20,
+    async play(site) {
+      await together(site);
+      if (site.server.requests > 1) throw new Violation('requests', `the server got ${site.server.requests} requests`);
+    },
+  },
+  'the server admits only one of the machines': {
+    machines: 6,
+    mostCopies: 1,
+    mostSeconds: 25,
+    play(site) {
+      for (const { machine } of site.programs.slice(1)) site.server.forbidden.add(machine);
+      return together(site);
+    },
+  },
+  'the server admits none of the machines': {
+    machines: MANY,
+    mostCopies: 0,
+    mostSeconds: 12,
+    async play(site) {
+      for (const { machine } of site.programs) site.server.forbidden.add(machine);
+      const codes = await Promise.all(site.programs.map((each) => site.get([each]).catch((error) => error.code)));
+      if (codes.some((code) => code !== 'CANNOT_FETCH')) throw new Violation('refusal', `they end with ${codes}`);
+    },
+  },
   'machines start one after another, and the last one an hour later': {
     machines: FEW,
     mostCopies: 1.1,

@@ -11,7 +11,7 @@ after(() => simulator[Symbol.asyncDispose]());
 
 for (const story of Object.keys(URL_STORIES) as UrlStoryName[]) {
   const { mostCopies, mostSeconds } = URL_STORIES[story];
-  test(`if ${story}, all get the file, and at most ${mostCopies} copies cross the uplink`, async (t) => {
+  test(`if ${story}, the story ends well, and at most ${mostCopies} copies cross the uplink`, async (t) => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       const { violation, copies, seconds } = await simulator.runUrl({ story, seed });
       const figures = `seed ${seed}: ${copies.toFixed(2)} copies in ${seconds.toFixed(1)} s`;

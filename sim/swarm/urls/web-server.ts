@@ -14,7 +14,10 @@ export class WebServer {
   sentBytes = 0;
   /** The requests that came before the time that `Retry-After` had named to their machine. */
   earlyRequests = 0;
+  requests = 0;
   statesLength = true;
+  /** These machines get status 403. */
+  readonly forbidden = new Set<Machine>();
   /** Until then, its replies break off, and it answers 503 with `Retry-After`. */
   downUntilMs = 0;
   /** Replies to these machines stand still permanently. */
@@ -33,6 +36,10 @@ export class WebServer {
 
   readonly web: Web = async (_address, { range }, signal) => {
     await pass(ROUND_TRIP_MS, signal);
+    this.requests++;
+    if (this.forbidden.has(currentProcess().machine)) {
+      return { status: 403, headers: {}, redirects: [], body: this.#body(this.#file.length, signal) };
+    }
     const downMs = this.downUntilMs - this.#world.now;
     if (downMs > 0) {
       const { machine } = currentProcess();

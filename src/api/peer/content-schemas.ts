@@ -261,7 +261,7 @@ export const AddContentSchema = z.strictObject({
     description: 'For a URL: request headers, such as Authorization. They do not follow a redirect to another origin',
   }),
   share: z.boolean().optional().meta({
-    description: 'Share a file with neighbours although its request has headers, a password or a query',
+    description: 'Share a file with neighbours although its request has headers, a password or a secret query',
   }),
   preview: z
     .boolean()

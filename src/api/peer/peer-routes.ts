@@ -6,10 +6,11 @@ import type { FastifyPluginAsyncZod, ZodTypeProvider } from 'fastify-type-provid
 import { z } from 'zod';
 import { MAX_METAINFO_BYTES } from '../../bittorrent/metainfo.ts';
 import { awaitedId, pathOf } from '../../peer/control/completion.ts';
+import { isDigestPath } from '../../peer/control/digest-text.ts';
 import type { LocalContent } from '../../peer/control/local-content.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
-import { isDigestPath, isTorrentPath, isWebUrl } from '../../peer/control/torrent-path.ts';
+import { isTorrentPath, isWebUrl } from '../../peer/control/torrent-path.ts';
 import { ApiError } from '../api-errors.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { RemoveQuerySchema } from './file-schemas.ts';

@@ -60,6 +60,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
       '--update': 'Bring an earlier download to the newest version, once',
       '--files': 'Download only these files and subfolders',
       '--sha256': 'SHA-256 of a file, or a list such as SHA256SUMS',
+      '--name': 'Name for the file from a URL',
       '--timeout': 'Fail after this long without progress, such as 5m',
       '--background': 'Let your peer get it, so you can close the terminal',
     },

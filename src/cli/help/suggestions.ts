@@ -13,6 +13,14 @@ const USUAL_WORDS: ReadonlyMap<string, CommandName | '--version'> = new Map([
   ['version', '--version'],
 ]);
 
+/** The options of curl that people try with `get`. */
+const CURL_OPTIONS = [
+  { letter: 'H', long: '--header', hint: "give a header with --header 'Name: value'" },
+  { letter: 'O', long: '--remote-name', hint: 'the file gets its name from the URL, or from --name' },
+  { letter: 'L', long: '--location', hint: 'redirects are always followed' },
+  { letter: 'C', long: '--continue-at', hint: 'downloads always resume' },
+];
+
 /**
  * Answers an unknown command or option with the nearest one. Commander's own suggestions know only the loaded commands, miss `-watch`
  * and `--ouput=folder`, and never come for `send --too`, because it reports the missing `--to` first.
@@ -39,9 +47,19 @@ function checkCommand(program: CommandUnknownOpts, [first, second]: readonly str
 }
 
 function refuseOption(command: CommandUnknownOpts, [flag, ...rest]: readonly string[]): never {
+  if (command.name() === 'get') refuseCurlOption(command, flag);
   const isEarly = command.parent === null && rest.some(isCommandName);
   const advice = isEarly ? ' (Put options after the command.)' : suggestion(nearestOption(command, flag));
   command.error(`error: unknown option '${flag}'${advice}`);
+}
+
+function refuseCurlOption(command: CommandUnknownOpts, flag: string): void {
+  // A secret may follow -H without a space.
+  const letters = /^-(?:[fsSLOJC#]*H|[fsSLOJC#]+o?$)/.exec(flag)?.[0];
+  const hints = CURL_OPTIONS.filter(({ letter, long }) => flag === long || letters?.includes(letter));
+  if (hints.length === 0) return;
+  const advice = hints.map(({ hint }) => hint).join('; ');
+  command.error(`error: unknown option '${letters ?? flag}' (Unlike in curl, ${advice}.)`);
 }
 
 function nearestOption(command: CommandUnknownOpts, flag: string): string | undefined {

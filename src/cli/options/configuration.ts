@@ -26,8 +26,9 @@ const INHERITED: Readonly<Record<string, readonly string[]>> = {
   'step-down': ['group'],
 } satisfies Partial<Record<CommandName, readonly string[]>>;
 
-/** Another command had each of these options first. A variable for that one must not replace files on other machines. */
+/** Another command had each of these options first. A variable for that one must not rename or replace files. */
 const WITHOUT_VARIABLE: ReadonlySet<string> = new Set([
+  'get --name',
   'send --update',
   'share --update',
   'share --keep-edits',

@@ -109,7 +109,8 @@ export async function hasBegun(download: ContentHandle, patienceMs: number, pare
   let isKnown = false;
   const onProgress = ({ state, bytesLeft, following, web }: ContentStatus) => {
     isKnown = bytesLeft !== null;
-    if (state === 'downloading' && bytesLeft !== 0 && web?.step !== 'asking') end();
+    const hasNoSource = web?.step === 'asking' || (web?.step === 'waiting' && !web.fetcher);
+    if (state === 'downloading' && bytesLeft !== 0 && !hasNoSource) end();
     // A later version may have files that match.
     if (state === 'seeding' && following) end();
   };

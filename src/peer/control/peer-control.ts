@@ -508,9 +508,9 @@ export interface GetOptions {
   readonly sha256?: string | undefined;
   /** For a URL: request headers, such as `Authorization`. They do not follow a redirect to another origin. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** Shares a file with neighbours although its request has headers, a password or a query. */
+  /** Shares a file with neighbours although its request has headers, a password or a secret query. */
   readonly share?: boolean | undefined;
-  /** Cancels the search for a name, or the first request for a URL. */
+  /** Cancels the search for a name, or for the first source of a URL's file. */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -47,7 +47,7 @@ export interface LocalGetOptions extends GetOptions {
   readonly isRepeated?: boolean | undefined;
   /** For a URL: true if somebody other than the peer's user asks. Files on the peer's own machine are refused then. */
   readonly isConfined?: boolean | undefined;
-  /** For a URL: the longest time without progress during the first request. */
+  /** For a URL: how long a silent or failing server is waited for. */
   readonly timeoutMs?: number | undefined;
 }
 

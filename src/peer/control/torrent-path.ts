@@ -1,15 +1,10 @@
 import { sep } from 'node:path';
-import { isWebUrl, typedDigest, withoutSecrets } from '../base/web-url.ts';
+import { hasSecrets, isWebUrl, withoutSecrets } from '../base/web-url.ts';
 
-export { isWebUrl, typedDigest, withoutSecrets };
+export { hasSecrets, isWebUrl, withoutSecrets };
 
 /** Returns whether `PeerControl.get` may treat the text as the path of a torrent file. */
 export function isTorrentPath(text: string): boolean {
   if (isWebUrl(text) || /^magnet:/i.test(text)) return false;
   return text.includes('/') || text.includes(sep) || /\.torrent$/i.test(text);
-}
-
-/** Returns whether `GetOptions.sha256` is the path of a list. */
-export function isDigestPath(text: string): boolean {
-  return !isWebUrl(text) && typedDigest(text) === undefined;
 }

@@ -3,24 +3,21 @@
 
 import { resolve } from 'node:path';
 import type { Scope } from '../../runtime/scope.ts';
-import { Watchdog } from '../../runtime/watchdog.ts';
 import { FILE_POLICIES } from '../base/file-policy.ts';
-import { withoutSecrets } from '../base/web-url.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { STALL_MS } from '../content/stall.ts';
 import { urlEntries } from '../paths/entry-jobs.ts';
 import { shownUrl } from '../swarm/web/web-error.ts';
 import { UrlMeetings } from '../urls/meetings.ts';
+import { ConnectionSlots } from '../urls/server/connection-slots.ts';
 import type { UrlDownload } from '../urls/url-download.ts';
 import { UrlDownloads } from '../urls/url-downloads.ts';
 import { realWeb, type Web } from '../urls/web.ts';
 import type { Peer } from './peer.ts';
 import type { ContentStatus, ResumeOptions, Stall, WebStatus } from './peer-control.ts';
-import { PeerError, timedOut } from './peer-error.ts';
+import { PeerError } from './peer-error.ts';
 import type { LocalGetOptions, TorrentBytes } from './start-download.ts';
-
-/** The caller of a route waits this long for a busy server. */
-const UNATTENDED_PATIENCE_MS = 20_000;
+import { untilBegun } from './until-begun.ts';
 
 type Request = LocalGetOptions & { readonly signal: AbortSignal };
 
@@ -55,7 +52,8 @@ export class WebDownloads {
     network.onMoved(() => meetings.moved());
     const web = options.web ?? realWeb();
     const entries = urlEntries(peer.paths.entries);
-    this.#urls = new UrlDownloads({ scope, manager, contents, entries, meetings, web }, options.remembers ?? false);
+    const parts = { scope, manager, contents, entries, meetings, web, slots: new ConnectionSlots() };
+    this.#urls = new UrlDownloads(parts, options.remembers ?? false);
     this.#downloads = options.downloads;
     this.#scope = scope;
     this.#urls.on(({ id, job: { file } }) => {
@@ -76,23 +74,27 @@ export class WebDownloads {
   /**
    * Starts the download of a file, or returns the torrent that the URL has instead.
    * @returns the ID
-   * @throws as `UrlDownloads.ask` and `add`
+   * @throws as `untilBegun`, `UrlDownloads.ask` and `add`
    */
   async get(url: string, request: Request): Promise<string | TorrentBytes> {
-    const asked = await this.#ask(url, request);
-    if (asked instanceof Uint8Array) return { bytes: asked, called: shownUrl(url) };
     const folder = resolve(request.folder ?? this.#downloads);
     const paused = request.paused || request.preview;
     const { onReplaced } = FILE_POLICIES[request.givesUp ? 'get URL' : 'get URL --background'];
-    const download = await this.#urls.add(asked, { ...request, folder, paused, onReplaced });
-    return download.id;
+    return await untilBegun(url, request, this.#scope, async (asking) => {
+      const options = { ...request, ...asking, folder, paused, onReplaced };
+      const asked = await this.#urls.ask(url, options);
+      if (asked instanceof Uint8Array) return { bytes: asked, called: shownUrl(url) };
+      return (await this.#urls.add(asked, options)).id;
+    });
   }
 
   /** For a request that only a torrent can satisfy. @throws {PeerError} NOT_A_TORRENT; as `UrlDownloads.ask` */
   async torrent(url: string, request: Request): Promise<TorrentBytes> {
-    const asked = await this.#ask(url, request);
+    const asked = await untilBegun(url, request, this.#scope, (asking) =>
+      this.#urls.ask(url, { ...request, ...asking }),
+    );
     if (asked instanceof Uint8Array) return { bytes: asked, called: shownUrl(url) };
-    asked.reply.close();
+    asked.reply?.close();
     const advice =
       'only a torrent can be updated, followed or chosen from. Get it without that, and let it overwrite an earlier version';
     throw new PeerError(
@@ -148,31 +150,6 @@ export class WebDownloads {
     const awaited = Array.from(this.#urls.all).filter(({ waiting }) => waiting > 0);
     for (const { job, waiting } of awaited) onWaiting(job.name, waiting);
     await Promise.all(awaited.map((download) => download.stay(signal)));
-  }
-
-  /** @throws {PeerError} TIMED_OUT; as `UrlDownloads.ask` */
-  async #ask(url: string, request: Request): ReturnType<UrlDownloads['ask']> {
-    const { timeoutMs, isUnattended, onWarning } = request;
-    const shown = withoutSecrets(url);
-    let reason = 'the server is silent';
-    const onRetry = (why: string) => {
-      reason = `the server fails: ${why}`;
-      onWarning?.(`${shown}: ${why}`);
-    };
-    const late = new AbortController();
-    const giveUp = () => late.abort(timedOut(shown, timeoutMs!, reason));
-    const watchdog = timeoutMs === undefined ? undefined : new Watchdog(this.#scope, timeoutMs, giveUp);
-    try {
-      return await this.#urls.ask(url, {
-        ...request,
-        signal: AbortSignal.any([request.signal, late.signal]),
-        patienceMs: isUnattended ? UNATTENDED_PATIENCE_MS : timeoutMs,
-        onRetry,
-        onData: () => watchdog?.refresh(),
-      });
-    } finally {
-      watchdog?.cancel();
-    }
   }
 }
 

@@ -119,6 +119,11 @@ export class PeerInfoRequester {
     return Math.max(0, EXPECTED_MS[isNamed ? 'named' : 'nearby'] - this.aloneMs);
   }
 
+  /** Whether a tracker has answered the search, and is being checked. */
+  get isPromising(): boolean {
+    return this.#link.isPromising;
+  }
+
   /**
    * Returns whether there is a cluster, for callers that can do without. Beyond `patienceMs`, it waits only for a
    * tracker that has answered already and is being checked.

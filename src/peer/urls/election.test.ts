@@ -7,6 +7,7 @@ import {
   MOST_AWAITED_COPIES,
   MOST_FAILED_COPIES,
   MOST_IDLE_MS,
+  MOST_SEARCH_MS,
   MOST_UNSTATED_BYTES,
   OWN_SPEED_MS,
   SILENCE_MS,
@@ -93,9 +94,8 @@ describe('the ranking', () => {
       new Voter().during(1_000, () => [{ phase: 'copying' }, { id: '2', bytes: SIZE + 1 }]),
       ['listen'],
     );
-    const unstated = new Voter(new Election(undefined, 0));
-    assert.equal(unstated.step(() => [{ bytes: MOST_UNSTATED_BYTES + 1 }]).action, 'listen');
-    assert.equal(unstated.step(() => [{ bytes: MOST_UNSTATED_BYTES }]).action, 'wait');
+    const unknown = new Voter(new Election(undefined, 0));
+    assert.equal(unknown.step(() => [{ bytes: 100 * MOST_UNSTATED_BYTES }]).action, 'wait');
   });
 
   it('drops a status that is only repeated with its old beat', () => {
@@ -251,6 +251,63 @@ describe('a false status', () => {
     assert.deepEqual(
       voter.during(5_000, (ms) => [{ ...COMPLETE, id: '2' }, ...fetcher(SLOWEST, SIZE / 2)(ms)]),
       ['fetch'],
+    );
+  });
+});
+
+describe('before the server is asked', () => {
+  const refused = (voter: Voter, others: Others) => {
+    voter.own = { ...voter.own, phase: 'refused' };
+    return voter.step(others).action;
+  };
+
+  it('a tracker that is about to answer delays the fetch, for a limited time', () => {
+    for (const searchMs of [2_000, HOUR_MS]) {
+      const { election, own } = new Voter();
+      let nowMs = 0;
+      while (election.decide(own, nowMs, nowMs < searchMs).action !== 'fetch') nowMs += STEP_MS;
+      assertNear(nowMs, Math.min(searchMs, MOST_SEARCH_MS) + LISTEN_MS);
+    }
+  });
+
+  it('the length that the server states later limits the wait for a liar', () => {
+    const voter = new Voter(new Election(undefined, 0));
+    assert.deepEqual(voter.during(2 * LONGEST_WAIT_MS, fetcher(2 * SLOWEST)), ['wait']);
+    voter.election.expect(SIZE);
+    assertNear(voter.until('fetch', fetcher(2 * SLOWEST)), LISTEN_MS);
+  });
+
+  it('a machine that the server refuses waits for any other one, however slow, and else gives up', () => {
+    assert.equal(refused(new Voter(), nobody), 'give up');
+    assert.equal(
+      refused(new Voter(), () => [{ phase: 'refused' }]),
+      'give up',
+    );
+    assert.equal(
+      refused(new Voter(), () => [{ id: '9' }]),
+      'wait',
+    );
+    assert.equal(
+      refused(new Voter(), () => [COMPLETE]),
+      'copy',
+    );
+    const voter = new Voter();
+    while (voter.nowMs < 3 * SILENCE_MS) assert.equal(refused(voter, fetcher(SLOWEST / 10)), 'wait');
+  });
+
+  it('after two refusals, the others no longer wait for their turn', () => {
+    const first = [{ id: '1', phase: 'refused' }, { id: '3' }];
+    assert.equal(new Voter().step(() => first).action, 'wait');
+    assert.equal(new Voter().step(() => [...first, { id: '2', phase: 'refused' }]).action, 'fetch');
+  });
+
+  it('a fetcher that is nearly done changes to a holder once its server stands still', () => {
+    const voter = new Voter(new Election(undefined, 0));
+    voter.own = { ...voter.own, phase: 'fetching', bytes: 0.9 * SIZE };
+    voter.speed = 0;
+    assertNear(
+      voter.until('copy', () => [COMPLETE]),
+      SILENCE_MS,
     );
   });
 });

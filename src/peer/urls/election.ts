@@ -10,6 +10,8 @@ import type { FetchStatus } from './fetch-status.ts';
 
 /** A machine fetches after it has been first for this time. */
 export const LISTEN_MS = 1_500;
+/** A tracker that has begun to answer delays the listening at most this long. It may know the other machines. */
+export const MOST_SEARCH_MS = 10_000;
 /** A status is dropped after this time without a beat. A leader has as long to show progress. */
 export const SILENCE_MS = 6_000;
 /** Bytes per second. A slower fetcher is replaced, unless this machine has found that it does no better. */
@@ -22,8 +24,10 @@ export const MOST_IDLE_MS = 60_000;
 export const MOST_AWAITED_COPIES = 3;
 /** After this many copies that stalled, a machine relies on the server. */
 export const MOST_FAILED_COPIES = 3;
-/** The most bytes that are believed if the server states no length. */
+/** The budgets count this size if the server states no length. */
 export const MOST_UNSTATED_BYTES = 4 * 2 ** 30;
+/** Once the server has failed this many neighbours, the others find out together, and not one after the other. */
+const MOST_REFUSALS = 2;
 /** A fetcher with this share of the file finishes, even if a neighbour turns up with all of it. */
 const NEARLY_DONE = 0.75;
 const MAX_STATUSES = 256;
@@ -32,6 +36,8 @@ export type Decision =
   | { readonly action: 'fetch' }
   /** This machine is first, but a better status may still arrive. */
   | { readonly action: 'listen' }
+  /** The server has failed this machine, and no other one can help. */
+  | { readonly action: 'give up' }
   | { readonly action: 'wait' | 'copy'; readonly leader: FetchStatus };
 
 /** A status, and what it has done in its present phase. */
@@ -48,7 +54,9 @@ interface Heard {
 
 export class Election {
   /** No status may have more bytes. */
-  readonly mostBytes: number;
+  readonly #mostBytes: number;
+  #expectedBytes: number;
+  readonly #searchUntilMs: number;
   readonly #heard = new RecentMap<string, Heard>(MAX_STATUSES);
   #own: Heard | undefined;
   /** When this machine last fetched for long enough. */
@@ -59,16 +67,28 @@ export class Election {
   #awaitedBytes = 0;
   #failedCopies = 0;
 
-  /** @param size of the file, if the server states it */
+  /** @param size of the file, if the server has stated it together with the digest */
   constructor(size: number | undefined, nowMs: number) {
-    this.mostBytes = size ?? MOST_UNSTATED_BYTES;
+    this.#mostBytes = size ?? Number.POSITIVE_INFINITY;
+    this.#expectedBytes = this.#mostBytes;
+    this.#searchUntilMs = nowMs + MOST_SEARCH_MS;
     this.#decidedMs = nowMs;
+  }
+
+  /** The size by which the budgets are measured; Infinity until the server has been asked. */
+  get expectedBytes(): number {
+    return this.#expectedBytes;
+  }
+
+  /** Takes the length that the server states now. That may be of another version, so it only limits the budgets. */
+  expect(size: number | undefined): void {
+    this.#expectedBytes = size ?? MOST_UNSTATED_BYTES;
   }
 
   /** Takes the status of another machine. */
   hear(status: FetchStatus, nowMs: number): void {
     const before = this.#heard.get(status.id);
-    if (status.bytes > this.mostBytes || status.beat <= (before?.status.beat ?? -1)) return;
+    if (status.bytes > this.#mostBytes || status.beat <= (before?.status.beat ?? -1)) return;
     this.#heard.set(status.id, updated(before, status, nowMs));
   }
 
@@ -78,18 +98,35 @@ export class Election {
     return Array.from(counting, ({ status }) => status).sort(compare);
   }
 
-  /** Call this several times a second. @param own as the others have last been told, so that all compare the same */
-  decide(own: FetchStatus, nowMs: number): Decision {
+  /** The machines that the server has refused, the latest news last. */
+  get refused(): FetchStatus[] {
+    const heard = this.#heard.values().filter(({ status }) => status.phase === 'refused');
+    return heard
+      .toArray()
+      .sort((one, other) => one.sinceMs - other.sinceMs)
+      .map(({ status }) => status);
+  }
+
+  /**
+   * Call this several times a second.
+   * @param own as the others have last been told, so that all compare the same
+   * @param isSearching true while a tracker is about to be asked for the other machines
+   */
+  decide(own: FetchStatus, nowMs: number, isSearching = false): Decision {
     const passedMs = nowMs - this.#decidedMs;
     this.#decidedMs = nowMs;
     this.#measure(own, nowMs);
-    if (this.#failedCopies >= MOST_FAILED_COPIES) return { action: 'fetch' };
+    const isRefused = own.phase === 'refused';
+    if (this.#failedCopies >= MOST_FAILED_COPIES) return { action: isRefused ? 'give up' : 'fetch' };
     const isFetching = own.phase === 'fetching';
+    const isReady = isFetching || this.refused.length >= MOST_REFUSALS;
     const leader = this.ranking(nowMs).find((status) => {
-      if (status.phase === 'complete') return !isFetching || own.bytes < NEARLY_DONE * this.mostBytes;
-      return compare(status, own) < 0 && (status.phase === 'fetching' || !isFetching);
+      if (isRefused) return true;
+      if (status.phase === 'complete') return !isFetching || !this.#isNearlyDone(status.bytes, nowMs);
+      return compare(status, own) < 0 && (status.phase === 'fetching' || !isReady);
     });
-    if (!leader) return { action: isFetching || this.#hasListened(passedMs, nowMs) ? 'fetch' : 'listen' };
+    if (!leader && isRefused) return { action: 'give up' };
+    if (!leader) return { action: isReady || this.#hasListened(passedMs, nowMs, isSearching) ? 'fetch' : 'listen' };
     this.#firstSinceMs = undefined;
     if (leader.phase === 'complete') return { action: 'copy', leader };
     // Even a short interruption costs a request, and all bytes if the server has no ranges.
@@ -110,17 +147,24 @@ export class Election {
   }
 
   /** Statuses that come and go could otherwise keep a machine listening permanently. */
-  #hasListened(passedMs: number, nowMs: number): boolean {
+  #hasListened(passedMs: number, nowMs: number, isSearching: boolean): boolean {
+    if (isSearching && nowMs < this.#searchUntilMs) this.#firstSinceMs = nowMs;
     this.#firstSinceMs ??= nowMs;
     this.#idleMs += passedMs;
     return nowMs - this.#firstSinceMs >= LISTEN_MS || this.#idleMs >= MOST_IDLE_MS;
   }
 
+  #isNearlyDone(size: number, nowMs: number): boolean {
+    const { status, meter, sinceMs } = this.#own!;
+    const isStalled = nowMs - sinceMs >= SILENCE_MS && meter.bytesPerSecond(nowMs) === 0;
+    return status.bytes >= NEARLY_DONE * size && !isStalled;
+  }
+
   #counts(heard: Heard, nowMs: number): boolean {
     const { phase } = heard.status;
-    if (nowMs - heard.heardMs >= SILENCE_MS || phase === 'copying') return false;
+    if (nowMs - heard.heardMs >= SILENCE_MS || phase === 'copying' || phase === 'refused') return false;
     if (phase === 'complete') return !heard.hasFailed && this.#failedCopies < MOST_FAILED_COPIES;
-    if (this.#advances(heard, nowMs)) return this.#awaitedBytes < MOST_AWAITED_COPIES * this.mostBytes;
+    if (this.#advances(heard, nowMs)) return this.#awaitedBytes < MOST_AWAITED_COPIES * this.#expectedBytes;
     const idleMs = phase === 'fetching' ? nowMs - heard.sinceMs : heard.awaitedMs;
     return idleMs < SILENCE_MS && this.#idleMs < MOST_IDLE_MS;
   }
@@ -130,7 +174,7 @@ export class Election {
     const speed = meter.bytesPerSecond(nowMs);
     const own = this.#measured;
     const slowest = own && nowMs - own.atMs < OWN_SPEED_MS ? Math.min(SLOWEST, own.bytesPerSecond / 2) : SLOWEST;
-    return status.phase === 'fetching' && speed > 0 && speed >= slowest;
+    return status.phase === 'fetching' && speed > 0 && (speed >= slowest || this.#own?.status.phase === 'refused');
   }
 
   #charge(leader: Heard, passedMs: number, nowMs: number): void {

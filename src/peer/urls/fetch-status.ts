@@ -22,10 +22,15 @@ import {
 const FORMAT = 1;
 /** Of `KnownStatuses.best`: the leader, and those that would follow it. */
 export const MAX_PASSED_ON = 3;
+/** Of `KnownStatuses.refused`. */
+export const MAX_REFUSALS_PASSED_ON = 8;
 
 const PHASES = ['waiting', 'fetching', 'copying', 'complete'] as const;
-/** `fetching` is from the server, and `copying` from neighbours. */
-export type Phase = (typeof PHASES)[number];
+/**
+ * `fetching` is from the server, and `copying` from neighbours. `refused` waits, because the server has failed this
+ * machine. It travels as `copying` without a torrent, so release 0.5.0 does not wait for it either.
+ */
+export type Phase = (typeof PHASES)[number] | 'refused';
 
 /** What one machine says about its download. */
 export interface FetchStatus {
@@ -46,6 +51,8 @@ export interface KnownStatuses extends LinkState {
   readonly own: FetchStatus;
   /** The best statuses of others that the sender has heard. */
   readonly best: readonly FetchStatus[];
+  /** The latest machines that the server has refused, so that nobody waits for them. Release 0.5.0 ignores them. */
+  readonly refused?: readonly FetchStatus[] | undefined;
 }
 
 export type StatusMessage = MemberMessage<KnownStatuses>;
@@ -60,6 +67,7 @@ export const STATUS_FORMAT: SwarmFormat<StatusMessage> = {
         a: state.isAlone ? 1 : undefined,
         o: encodeStatus(state.own),
         b: state.best.map(encodeStatus),
+        r: state.refused?.length ? state.refused.map(encodeStatus) : undefined,
       },
       n: encodeMembers(members),
     }),
@@ -74,7 +82,7 @@ function encodeStatus({ id, name, beat, phase, bytes, sha1 }: FetchStatus): Benc
     i: Buffer.from(id, 'hex'),
     n: shortened(name, MAX_NAME_BYTES),
     t: beat,
-    p: PHASES.indexOf(phase),
+    p: PHASES.indexOf(phase === 'refused' ? 'copying' : phase),
     b: bytes,
     h: sha1 && Buffer.from(sha1, 'hex'),
   };
@@ -85,8 +93,11 @@ function stateOf(fields: BencodeValue | undefined): KnownStatuses | undefined {
   const port = within(fields.get('p'), 0, 65_535);
   const own = statusOf(fields.get('o'));
   if (port === undefined || !own) return undefined;
-  const best = rowsOf(fields.get('b'), MAX_PASSED_ON)?.flatMap((row) => statusOf(row) ?? []) ?? [];
-  return { port, isAlone: fields.get('a') === 1, beats: true, own, best };
+  const statusesAt = (key: string, most: number) =>
+    rowsOf(fields.get(key), most)?.flatMap((row) => statusOf(row) ?? []) ?? [];
+  const best = statusesAt('b', MAX_PASSED_ON);
+  const refused = statusesAt('r', MAX_REFUSALS_PASSED_ON);
+  return { port, isAlone: fields.get('a') === 1, beats: true, own, best, refused };
 }
 
 function statusOf(fields: BencodeValue | undefined): FetchStatus | undefined {
@@ -98,5 +109,6 @@ function statusOf(fields: BencodeValue | undefined): FetchStatus | undefined {
   const bytes = within(fields.get('b'), 0, Number.MAX_SAFE_INTEGER);
   const sha1 = bytesOf(fields.get('h'), INFO_HASH_DIGITS / 2)?.toString('hex');
   if (!id || name === undefined || beat === undefined || !phase || bytes === undefined) return undefined;
+  if (phase === 'copying' && !sha1) return { id, name, beat, phase: 'refused', bytes, sha1 };
   return phase === 'complete' && !sha1 ? undefined : { id, name, beat, phase, bytes, sha1 };
 }

@@ -39,29 +39,38 @@ export class FileHashes {
     this.#bytes += bytes.length;
   }
 
-  /** Adds the first bytes of a file, which must be newly opened. @throws the system's error, or the signal's reason */
+  /** Adds the bytes of a file that it lacks, up to `count`. @throws the system's error, or the signal's reason */
   async addFile(
     file: FileHandle,
     count: number,
     signal: AbortSignal,
     onProgress: (bytes: number) => void,
   ): Promise<void> {
-    const buffer = Buffer.allocUnsafe(Math.min(count, READ_BYTES));
-    while (this.#bytes < count) {
+    for await (const chunk of chunksOf(file, this.#bytes, count)) {
       signal.throwIfAborted();
-      const { bytesRead } = await file.read(buffer.subarray(0, count - this.#bytes));
-      if (bytesRead === 0) return;
-      this.add(buffer.subarray(0, bytesRead));
+      this.add(chunk);
       onProgress(this.#bytes);
     }
   }
 
-  finish(): HashedFile {
-    const sha256 = this.#whole.digest('hex');
+  /** For the bytes so far. More may follow, unless it has the torrent's size. */
+  result(): HashedFile {
+    const sha256 = this.#whole.copy().digest('hex');
     const size = this.#bytes;
     if (!this.#pieces || size !== this.#torrentSize) return { sha256, size, metainfo: undefined };
     const layout = planContent(torrentNameOf(sha256), [{ path: [], length: size }]);
     return { sha256, size, metainfo: encodeMetainfo(encodeInfo(layout, this.#pieces.finish())) };
+  }
+}
+
+/** Reads up to the offset `end`, or to the end of the file. Each chunk overwrites the one before. */
+export async function* chunksOf(file: FileHandle, start: number, end: number): AsyncGenerator<Uint8Array> {
+  const buffer = Buffer.allocUnsafe(Math.min(end - start, READ_BYTES));
+  for (let at = start; at < end; ) {
+    const { bytesRead } = await file.read(buffer, 0, Math.min(buffer.length, end - at), at);
+    if (bytesRead === 0) return;
+    at += bytesRead;
+    yield buffer.subarray(0, bytesRead);
   }
 }
 

@@ -10,7 +10,14 @@ import { ID_BYTES } from '../discovery/members/member-messages.ts';
 import { MemberSearch, type MemberSources } from '../discovery/members/member-search.ts';
 import { Members, type SwarmHost } from '../discovery/members/members.ts';
 import type { Election } from './election.ts';
-import { type FetchStatus, MAX_PASSED_ON, type Phase, STATUS_FORMAT, type StatusMessage } from './fetch-status.ts';
+import {
+  type FetchStatus,
+  MAX_PASSED_ON,
+  MAX_REFUSALS_PASSED_ON,
+  type Phase,
+  STATUS_FORMAT,
+  type StatusMessage,
+} from './fetch-status.ts';
 
 /** News waits at most this long at each member. */
 const TICK_MS = 100;
@@ -40,6 +47,7 @@ export class UrlMeeting {
   #seeker: Seeker | undefined;
   #own: FetchStatus;
   #best: readonly FetchStatus[] = [];
+  #refused: readonly FetchStatus[] = [];
   #beatAtMs = 0;
   #searchAtMs: number;
   #timer: Timer | undefined;
@@ -78,6 +86,11 @@ export class UrlMeeting {
     return !this.#seeker || this.#best.some(({ phase }) => phase !== 'waiting');
   }
 
+  /** True while a tracker has answered, but has not been asked for the other members yet. */
+  get isSearching(): boolean {
+    return this.#host.cluster?.isPromising ?? false;
+  }
+
   /** The number of neighbours that lack the file. */
   get lacking(): number {
     return this.members.greeted.filter(({ state }) => state!.own.phase !== 'complete').length;
@@ -97,6 +110,7 @@ export class UrlMeeting {
   hold(held: Held): void {
     this.#seeker = undefined;
     this.#best = [];
+    this.#refused = [];
     this.#announce(statusOf(held));
     this.#search.setLeecher(false);
   }
@@ -122,7 +136,7 @@ export class UrlMeeting {
   #hear(member: MemberLink<StatusMessage>, { state }: StatusMessage): void {
     if (!state) return;
     if (!this.#seeker && state.own.phase === 'complete') member.close('both have the file');
-    for (const status of [state.own, ...state.best]) {
+    for (const status of [state.own, ...state.best, ...(state.refused ?? [])]) {
       if (status.id !== this.#own.id) this.#seeker?.election.hear(status, this.#scope.clock.now());
     }
   }
@@ -143,8 +157,11 @@ export class UrlMeeting {
   #seek({ election }: Seeker, nowMs: number): void {
     this.members.tick(nowMs);
     const best = election.ranking(nowMs).slice(0, MAX_PASSED_ON);
-    const isNews = best.length !== this.#best.length || best.some((status, index) => status !== this.#best[index]);
+    const refused = election.refused.slice(-MAX_REFUSALS_PASSED_ON);
+    const hasOtherBest = best.length !== this.#best.length || best.some((status, at) => status !== this.#best[at]);
+    const isNews = hasOtherBest || refused.at(-1)?.id !== this.#refused.at(-1)?.id;
     this.#best = best;
+    this.#refused = refused;
     if (isNews) this.#tellAll();
     if (nowMs < this.#searchAtMs || (!this.isPublisher && this.members.count > 0)) return;
     this.#searchAtMs = nowMs + this.#searchDelay.next();
@@ -158,7 +175,14 @@ export class UrlMeeting {
 
   #tell(member: MemberLink<StatusMessage>): void {
     const isAlone = this.#seeker !== undefined && this.members.count === 0;
-    member.tell({ port: this.#host.port, isAlone, beats: true, own: this.#own, best: this.#best });
+    member.tell({
+      port: this.#host.port,
+      isAlone,
+      beats: true,
+      own: this.#own,
+      best: this.#best,
+      refused: this.#refused,
+    });
   }
 }
 

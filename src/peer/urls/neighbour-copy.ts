@@ -31,7 +31,7 @@ const NOT_AS_CLAIMED = 'NOT_AS_CLAIMED';
 export interface CopyOptions {
   readonly sha1: string;
   readonly sha256: string;
-  /** If the server states it. */
+  /** If the server has stated it together with the digest. */
   readonly size: number | undefined;
   /** The work folder. */
   readonly folder: string;
@@ -77,7 +77,7 @@ export function hasCopy(folder: string): boolean {
   return readdirSync(folder).some((name) => name.startsWith(PREFIX));
 }
 
-function deleteCopies(folder: string, except?: string): void {
+export function deleteCopies(folder: string, except?: string): void {
   for (const name of readdirSync(folder)) {
     const isKept = except !== undefined && name.startsWith(except);
     if (name.startsWith(PREFIX) && !isKept) rmSync(join(folder, name), { force: true });
@@ -85,9 +85,9 @@ function deleteCopies(folder: string, except?: string): void {
 }
 
 /** Accepts only the torrent that this peer would make of such a file. Its pieces may still be those of another one. */
-function requireAsClaimed(metainfo: Uint8Array, { sha256, size, election }: CopyOptions): void {
+function requireAsClaimed(metainfo: Uint8Array, { sha256, size }: CopyOptions): void {
   const { info } = readMetainfo(metainfo);
-  const hasSize = size === undefined ? info.size <= election.mostBytes : info.size === size;
+  const hasSize = info.size === (size ?? info.size);
   const layout = planContent(torrentNameOf(sha256), [{ path: [], length: info.size }]);
   const hasLayout = hasSize && layout.pieceCount === info.pieceCount;
   if (hasLayout && hash('sha1', encodeInfo(layout, info.pieceHashes), 'buffer').equals(info.infoHash)) return;
@@ -102,6 +102,7 @@ async function arrives(content: PeerContent, { manager }: UrlParts, options: Cop
   for (let received = 0; ; await scope.sleep(LOOK_MS)) {
     const { download, state, reason, reasonCode } = content;
     const total = download?.connections.downMeter.total ?? 0;
+    progress.size = content.size ?? progress.size;
     progress.show('copying', download?.bytesDone ?? 0);
     progress.peers = download?.connections.sessions.size ?? 0;
     progress.receive(total - received);
@@ -110,7 +111,9 @@ async function arrives(content: PeerContent, { manager }: UrlParts, options: Cop
 
     // A neighbour may have caused any other problem, and without a stated size this one too.
     if (reasonCode === 'DISK_FULL' && options.size !== undefined) throw new CodedError(reasonCode, reason!);
-    if (state === 'paused' || received > MOST_RECEIVED_COPIES * election.mostBytes) return false;
+    if (reasonCode === 'DISK_FULL') progress.note(`the neighbours' file does not fit: ${reason}`);
+    const mostBytes = MOST_RECEIVED_COPIES * Math.min(content.size ?? 0, election.expectedBytes);
+    if (state === 'paused' || (download && received > mostBytes)) return false;
     const unmet = meeting.peersOf(sha1).filter((peer) => !met.has(formatEndpoint(peer)));
     for (const peer of unmet) met.add(formatEndpoint(peer));
     if (unmet.length > 0) content.addPeers(unmet);
@@ -134,6 +137,6 @@ async function verify(content: PeerContent, { sha256, progress }: CopyOptions, s
   } finally {
     await file.close();
   }
-  const hashed = hashes.finish();
+  const hashed = hashes.result();
   return hashed.sha256 === sha256 ? { ...hashed, metainfo: content.wanted.metainfo, path } : 'wrong';
 }

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
-import { chmodSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { chmodSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { describe, it, type TestContext } from 'node:test';
 import type { LocalGetOptions, LocalPeer } from '../control/local-peer.ts';
 import { Room } from '../control/testing/room.ts';
+import { WebError } from '../swarm/web/web-error.ts';
 import { torrentNameOf } from './file-hashes.ts';
 import { type LyingNeighbour, lyingNeighbour } from './testing/lying-neighbour.ts';
 import type { Web } from './web.ts';
@@ -17,15 +18,19 @@ const CREDENTIALS = { authorization: 'Bearer token' };
 class Site extends Room {
   file = randomBytes(SIZE);
   needsCredentials = false;
+  requests = 0;
+  isDown = false;
 
   get sha256(): string {
     return hash('sha256', this.file);
   }
 
   readonly web: Web = async ({ headers: { authorization } }) => {
+    this.requests++;
+    if (this.isDown) throw new WebError('UNREACHABLE', 'it cannot be reached');
     const status = this.needsCredentials && authorization !== CREDENTIALS.authorization ? 401 : 200;
     const digest = `sha-256=:${hash('sha256', this.file, 'base64')}:`;
-    const headers = { 'content-length': String(SIZE), 'repr-digest': digest };
+    const headers = { 'content-length': String(this.file.length), 'repr-digest': digest };
     return { status, headers, redirects: [], body: Readable.from([Buffer.from(this.file)]) };
   };
 
@@ -147,11 +152,11 @@ describe('an honest neighbour', { concurrency: true }, () => {
     assert.equal((await site.get(bob, { peers: at(ann) })).fromServer, SIZE);
   });
 
-  it('shares a private file only with machines that the server admits', async (t) => {
+  it('is asked only with a digest, from the user or from a server that admits this machine', async (t) => {
     const site = new Site(t);
     site.needsCredentials = true;
     const [ann, bob] = await Promise.all([site.machine('ann'), site.machine('bob')]);
-    const options = { sha256: site.sha256, share: true, peers: at(ann) };
+    const options = { share: true, peers: at(ann) };
     await site.get(ann, { headers: CREDENTIALS, share: true });
     await assert.rejects(bob.get(URL, options), /401/);
     assert.deepEqual(bob.contents, []);
@@ -165,5 +170,73 @@ describe('an honest neighbour', { concurrency: true }, () => {
     const { fromServer, sha1 } = await site.get(bob, { peers: at(ann) });
     assert.equal(fromServer, SIZE);
     assert.ok(!ann.has(sha1));
+  });
+});
+
+describe("with the user's digest", { concurrency: true }, () => {
+  for (const size of [100, SIZE]) {
+    it(`a neighbour supplies ${size} bytes while the server is down`, async (t) => {
+      const site = new Site(t);
+      site.file = randomBytes(size);
+      const [ann, bob] = await Promise.all([site.machine('ann'), site.machine('bob')]);
+      await site.get(ann);
+      site.isDown = true;
+      await site.get(bob, { sha256: site.sha256, peers: at(ann) });
+      assert.equal(site.requests, 1);
+    });
+  }
+
+  it('a private request asks no neighbour', async (t) => {
+    const site = new Site(t);
+    const [ann, bob] = await Promise.all([site.machine('ann'), site.machine('bob')]);
+    await site.get(ann);
+    const { fromServer, isShared } = await site.get(bob, { sha256: site.sha256, headers: CREDENTIALS, peers: at(ann) });
+    assert.deepEqual([fromServer, isShared], [SIZE, false]);
+  });
+
+  for (const keeps of ['downloads', 'everything'] as const) {
+    it(`a peer that keeps ${keeps} finds the file in another folder, or else at a neighbour`, async (t) => {
+      const site = new Site(t);
+      const ann = await site.machine('ann');
+      let bob = await site.machine('bob', keeps);
+      const again = async (options: LocalGetOptions) => {
+        await bob.close();
+        bob = await site.machine('bob', keeps);
+        return await site.get(bob, { sha256: site.sha256, ...options });
+      };
+      await site.get(ann);
+      const first = await site.get(bob);
+      site.isDown = true;
+      const second = await again({ folder: site.path('second') });
+      assert.match(`${second.notes}`, /copied from .*model\.bin/);
+      await assert.rejects(again({ saveAs: 'other.bin', sha256: '0'.repeat(64) }), { code: 'CANNOT_FETCH' });
+      for (const { path } of [first, second]) rmSync(path);
+      await again({ folder: site.path('third'), peers: at(ann) });
+    });
+  }
+
+  it('the file of another URL is used only if a neighbour has it too', async (t) => {
+    const site = new Site(t);
+    const [ann, earlier] = await Promise.all([site.machine('ann'), site.machine('bob', 'downloads')]);
+    await Promise.all([site.get(ann), site.get(earlier)]);
+    await earlier.close();
+    const bob = await site.machine('bob', 'downloads');
+    const { sha256 } = site;
+    site.file = randomBytes(SIZE);
+    const next = 'https://example.org/next.bin';
+    await assert.rejects((await bob.get(next, { sha256 })).completed(), { message: /was discarded/ });
+    site.isDown = true;
+    const { path } = await (await bob.get(next, { sha256, peers: at(ann) })).completed();
+    const own = await (await ann.get(next, { sha256 })).completed();
+    for (const each of [path, own.path]) assert.equal(hash('sha256', readFileSync(each)), sha256);
+  });
+
+  it('a private file does not become a shared one', async (t) => {
+    const site = new Site(t);
+    const ann = await site.machine('ann');
+    await site.get(ann, { headers: CREDENTIALS });
+    site.isDown = true;
+    await assert.rejects(ann.get(URL, { sha256: site.sha256, folder: site.path('public') }), { code: 'CANNOT_FETCH' });
+    assert.equal(ann.contents.length, 1);
   });
 });

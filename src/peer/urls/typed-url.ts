@@ -3,7 +3,7 @@
 import { hash } from 'node:crypto';
 import { unescape as decodeLeniently } from 'node:querystring';
 import { repairedName } from '../../bittorrent/repaired-paths.ts';
-import { withoutSecrets } from '../base/web-url.ts';
+import { hasSecrets, withoutSecrets } from '../base/web-url.ts';
 import { LOCAL_PATHS } from '../disk/local-paths.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
 import { UrlError } from './url-error.ts';
@@ -17,6 +17,10 @@ const OWN_HEADERS = new Set([
   'content-length',
   'transfer-encoding',
 ]);
+
+const SCRIPT = /\.(?:php\d?|aspx?|ashx|jsp|cgi)$/i;
+/** `1.2` in `/v1.2` is none. */
+const EXTENSION = /\.\d*[a-z][a-z\d]*$/i;
 
 /** What to ask a web server for. It may hold secrets. */
 export interface WebAddress {
@@ -55,8 +59,7 @@ export function checkedHeaders(headers: WebAddress['headers'] = {}): WebAddress[
 
 /** Returns whether the request may carry a permission that the neighbours lack. */
 export function isPrivate({ url, headers }: WebAddress): boolean {
-  const { search, username, password } = new URL(url);
-  return search + username + password !== '' || Object.keys(headers).length > 0;
+  return hasSecrets(url) || Object.keys(headers).length > 0;
 }
 
 /** Tells one request from another without its secrets. Headers and the password do not count, because they expire. */
@@ -73,7 +76,18 @@ export function namesIn({ pathname }: URL): string[] {
 
 /** Returns the name for the file. Only the typed URL decides it, never a redirect or a header. */
 export function fileNameOf(url: URL): string {
-  return repairedName(visibleName(namesIn(url).at(-1) ?? url.hostname), LOCAL_PATHS);
+  return harmlessName(namesIn(url).at(-1) ?? url.hostname);
+}
+
+/** Returns a name that is not hidden, and stays in its folder. */
+export function harmlessName(name: string): string {
+  return repairedName(visibleName(name), LOCAL_PATHS);
+}
+
+/** Returns false for an address that ends like `/content`, `/4711` or `/download.php`. */
+export function namesFile(url: URL): boolean {
+  const name = url.pathname.endsWith('/') ? '' : namesIn(url).at(-1)!;
+  return EXTENSION.test(name) && !SCRIPT.test(name);
 }
 
 function badHeader(message: string): UrlError {

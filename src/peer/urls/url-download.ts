@@ -10,11 +10,12 @@ import { fileError } from '../disk/disk-errors.ts';
 import { isSameState } from '../disk/file-layer.ts';
 import { orNothing } from '../disk/system-errors.ts';
 import type { Held, Seeker, UrlMeeting } from './meeting.ts';
-import type { Reply } from './reply.ts';
+import type { Reply } from './server/reply.ts';
+import { ServerSession } from './server/server-session.ts';
 import { mayShare, stayForWaiting, waitingFor, withdrawFile } from './shared-file.ts';
 import type { UrlJob, UrlParts, VerifiedFile } from './url-job.ts';
 import { UrlProgress } from './url-progress.ts';
-import { SMALL_FILE_BYTES, UrlRun, type UrlRunOptions } from './url-run.ts';
+import { UrlRun, type UrlRunOptions } from './url-run.ts';
 import { deleteWorkFolder, fileStateAt } from './work-folder.ts';
 
 /** A stall is no event of its own, so listeners look for one this often. */
@@ -34,6 +35,8 @@ export interface UrlDownloadOwner {
 export interface StartOptions {
   /** Replaces the present job. */
   readonly job?: UrlJob | undefined;
+  /** Of a new request. */
+  readonly session?: ServerSession | undefined;
   /** The server's reply, if it has just been asked. */
   readonly reply?: Reply | undefined;
   readonly overwrite?: boolean | undefined;
@@ -94,7 +97,7 @@ export class UrlDownload {
   }
 
   /** Starts or resumes it. Resolves once it has begun, or has found an obstacle. */
-  async start({ job, reply, overwrite = false }: StartOptions = {}): Promise<void> {
+  async start({ job, session, reply, overwrite = false }: StartOptions = {}): Promise<void> {
     const begun = Promise.withResolvers<void>();
     const command = async () => {
       const isDue = this.#state.name === 'paused' || this.#state.name === 'failed';
@@ -108,10 +111,10 @@ export class UrlDownload {
         isPaused: job?.isPaused,
       });
       if (!mayShare(this.#job)) await withdrawFile(this.#parts, this.#job);
-      if (job) this.#progress = new UrlProgress(this.#parts.scope.clock);
+      if (job) this.#progress = session?.options.progress ?? new UrlProgress(this.#parts.scope.clock);
       if (reply) this.#progress.size = reply.file.size;
       if (this.#job.isPaused) begun.resolve();
-      else this.#run(reply, overwrite, begun.resolve);
+      else this.#run({ session, reply, overwrite }, begun.resolve);
     };
     try {
       await this.#command(command);
@@ -168,7 +171,7 @@ export class UrlDownload {
     const { content } = this;
     const isWhole = content?.state === 'seeding' && content.download!.have.isFull;
     if (!isWhole || this.#membership?.sha256 !== sha256) this.#leave();
-    if (!isWhole || size <= SMALL_FILE_BYTES) return;
+    if (!isWhole || size === 0) return;
     const held = { sha1: content.sha1, size };
     if (!this.#membership) this.#join(sha256, held);
     else if (this.#membership.meeting.own.phase !== 'complete') this.#membership.meeting.hold(held);
@@ -200,7 +203,7 @@ export class UrlDownload {
     this.#parts.scope.logger.debug(`url ${this.path}: ${state.name}`);
   }
 
-  #run(reply: Reply | undefined, overwrite: boolean, begun: () => void): void {
+  #run({ session, reply, overwrite = false }: StartOptions, begun: () => void): void {
     const scope = this.#parts.scope.child();
     const request = this.#job.request!;
     this.#runScope = scope;
@@ -211,7 +214,8 @@ export class UrlDownload {
       job: this.#job,
       request,
       overwrite,
-      progress: this.#progress,
+      session: session ?? this.#resumedSession(begun),
+      isUnproven: session !== undefined && reply === undefined,
       begun,
       record: (file) => this.#save({ ...this.#job, file }),
       meet: (sha256, seeker) => {
@@ -220,6 +224,7 @@ export class UrlDownload {
         return meeting;
       },
     };
+    if (options.session.options.isUrgent) options.session.onQueued = begun;
     const run = new UrlRun(this.#parts, options, scope);
     const work = async () => {
       const file = await run.run(reply);
@@ -236,6 +241,16 @@ export class UrlDownload {
       )
       .catch((error) => scope.logger.debug(`url ${this.path}: ${error.message}`))
       .finally(begun);
+  }
+
+  /** The server may be away for hours, and `resume` must not wait for it. */
+  #resumedSession(onRetry: () => void): ServerSession {
+    const { address, sha256, isUnattended } = this.#job.request!;
+    const { web, slots } = this.#parts;
+    const options = { web, slots, progress: this.#progress, hasDigest: sha256 !== undefined, isUnattended };
+    const session = new ServerSession(address, { ...options, isUrgent: true, onRetry });
+    session.retries.begun();
+    return session;
   }
 
   async #complete(file: VerifiedFile, isFetcher: boolean): Promise<void> {

@@ -4,7 +4,10 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { Emitter } from '../../runtime/emitter.ts';
+import type { Scope } from '../../runtime/scope.ts';
+import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { OnReplaced } from '../base/file-policy.ts';
+import { typedDigest } from '../base/typed-digest.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { checkedName } from '../content/wanted-content.ts';
 import { storableName } from '../disk/disk-names.ts';
@@ -12,11 +15,12 @@ import { openFolder } from '../disk/download-folder.ts';
 import { unlikeWorkFolder } from '../disk/tree/own-names.ts';
 import { notLikePart } from '../store/part-names.ts';
 import { shownUrl } from '../swarm/web/web-error.ts';
-import { askForEither, askForFile, findDigest, type ServerAsking } from './first-reply.ts';
-import { Reply } from './reply.ts';
-import { FIRST_REQUEST, Retries } from './retries.ts';
+import { openList } from './digests/open-list.ts';
+import { askForEither, askForFile } from './server/first-reply.ts';
+import { Reply } from './server/reply.ts';
+import { ServerSession, type SessionOptions } from './server/server-session.ts';
 import { mayShare, withdrawFile } from './shared-file.ts';
-import { checkedHeaders, fileNameOf, isPrivate, parseUrl, type WebAddress } from './typed-url.ts';
+import { checkedHeaders, fileNameOf, isPrivate, namesIn, parseUrl, type WebAddress } from './typed-url.ts';
 import { UrlDownload, type UrlDownloadOwner } from './url-download.ts';
 import { UrlError } from './url-error.ts';
 import type { UrlJob, UrlParts, UrlPlace, UrlRequest } from './url-job.ts';
@@ -24,24 +28,24 @@ import { isWorkFolder } from './work-folder.ts';
 
 const ID_BYTES = 20;
 
-export interface AskOptions {
+export interface AskOptions extends Omit<SessionOptions, 'web' | 'slots' | 'hasDigest'> {
   readonly headers?: WebAddress['headers'] | undefined;
   /** A digest, or the path or URL of a list. With it, the URL is never taken for a torrent. */
   readonly sha256?: string | undefined;
   /** See `WebAddress`. */
   readonly isConfined?: boolean | undefined;
-  /** How long the caller waits for a server that sends `Retry-After`. */
-  readonly patienceMs?: number | undefined;
-  /** Is told why the server is asked again. */
-  readonly onRetry?: ((message: string) => void) | undefined;
-  /** Is called whenever the server sends bytes. */
-  readonly onData?: (() => void) | undefined;
+  readonly saveAs?: string | undefined;
+  /** A download that is added paused shows its size, so the server is asked in spite of a digest. */
+  readonly paused?: boolean | undefined;
   readonly signal: AbortSignal;
 }
 
-/** A file that a server is ready to send. Pass it to `add`, or close the reply. */
-export interface AskedFile extends Pick<UrlRequest, 'address' | 'sha256'> {
-  readonly reply: Reply;
+/** A file to download. Pass it to `add`, or close the reply. */
+export interface AskedFile {
+  readonly session: ServerSession;
+  /** The user's digest. With one, the server is usually not asked yet. */
+  readonly sha256: string | undefined;
+  readonly reply: Reply | undefined;
 }
 
 export interface UrlAddOptions {
@@ -55,6 +59,7 @@ export interface UrlAddOptions {
   readonly paused?: boolean | undefined;
   readonly isUnattended?: boolean | undefined;
   readonly onReplaced?: OnReplaced | undefined;
+  readonly signal?: AbortSignal | undefined;
 }
 
 export class UrlDownloads {
@@ -115,49 +120,62 @@ export class UrlDownloads {
   }
 
   /**
-   * Asks the server. This shows that this machine may have the file, and which version is the present one.
+   * Finds the user's digest. Without one, it asks the server what the URL is, and which version is the present one.
    * @returns the torrent file, if the URL is that of one
    * @throws {UrlError}; the signal's reason
    */
   async ask(text: string, options: AskOptions): Promise<Uint8Array | AskedFile> {
-    const { signal, isConfined = false, patienceMs = FIRST_REQUEST.askedMs, onRetry = () => {}, onData } = options;
-    const url = parseUrl(text);
-    const address = { url: url.href, headers: checkedHeaders(options.headers), isConfined };
+    const { signal, isConfined = false } = options;
+    const address = { url: parseUrl(text).href, headers: checkedHeaders(options.headers), isConfined };
     signal.throwIfAborted();
+    const { web, slots } = this.#parts;
     const scope = this.#parts.scope.child();
     const cancel = () => void scope.close(signal.reason);
     signal.addEventListener('abort', cancel);
-    const retries = new Retries({ ...FIRST_REQUEST, askedMs: patienceMs }, onRetry);
-    let asked: Uint8Array | AskedFile | undefined;
+    let reply: Reply | undefined;
     try {
-      asked = await askServer(address, options.sha256, { web: this.#parts.web, retries, scope, onData });
+      const asked = await askServer(address, { ...options, web, slots }, scope);
+      if (!(asked instanceof Uint8Array)) reply = asked.reply;
       return asked;
     } finally {
       signal.removeEventListener('abort', cancel);
-      if (asked && 'reply' in asked) asked.reply.onClose(() => void scope.close());
+      if (reply) reply.onClose(() => void scope.close());
       else void scope.close();
     }
   }
 
   /**
-   * Starts the download of a file. A new request takes the place of a stopped or finished one for the same path.
-   * @throws {UrlError} IN_USE {@link WantedError} BAD_NAME {@link FileError} {@link StoreError}
+   * Starts the download of a file. A new request takes the place of a stopped or finished one for the same path. With
+   * a digest, it waits until this disk, a neighbour or the server shows that the file can be had.
+   * @throws {UrlError} IN_USE, CANNOT_FETCH {@link WantedError} BAD_NAME {@link FileError} {@link StoreError}; the
+   * signal's reason
    */
-  async add({ address, sha256, reply }: AskedFile, options: UrlAddOptions): Promise<UrlDownload> {
+  async add({ session, sha256, reply }: AskedFile, options: UrlAddOptions): Promise<UrlDownload> {
     const { folder, saveAs, peers = [], share, overwrite, paused: isPaused, isUnattended = false } = options;
+    const { address } = session;
     const { scope } = this.#parts;
+    let added: UrlDownload | undefined;
     try {
       const name = usableName(folder, saveAs ?? fileNameOf(new URL(address.url)));
       const request = { address, sha256, isShared: share === true || !isPrivate(address), peers, isUnattended };
       const job = { folder, name, shownUrl: shownUrl(address.url), addedMs: scope.clock.unixMs(), request, isPaused };
-      const download = this.#toReplace(job, request, options.onReplaced) ?? this.#enterNew(job);
+      const former = this.#toReplace(job, request, options.onReplaced);
+      const download = former ?? this.#enterNew(job);
       // Without ranges, a new start would lose all bytes.
       const isRepeated = download.state.name === 'running' && isDeepStrictEqual(download.job.request, request);
-      if (isRepeated && !overwrite) reply.close();
-      else await download.start({ job, reply, overwrite });
+      if (isRepeated && !overwrite) reply?.close();
+      else if (reply) await download.start({ job, session, reply, overwrite });
+      else {
+        added = former ? undefined : download;
+        await untilAborted(download.start({ job, session, overwrite }), options.signal);
+        const { state } = download;
+        if (state.name === 'failed' && state.code === 'CANNOT_FETCH') throw new UrlError(state.code, state.message);
+      }
       return download;
     } catch (error) {
-      reply.close();
+      reply?.close();
+      // A mistyped address leaves nothing in the list.
+      if (added && !added.job.file) await added.remove(false).catch(() => {});
       throw error;
     }
   }
@@ -246,19 +264,24 @@ export class UrlDownloads {
 
 async function askServer(
   address: WebAddress,
-  digest: string | undefined,
-  asking: ServerAsking,
+  options: AskOptions & SessionOptions,
+  scope: Scope,
 ): Promise<Uint8Array | AskedFile> {
-  if (digest !== undefined) {
-    const sha256 = await findDigest(digest, address, asking);
-    return { address, sha256, reply: await askForFile(address, asking) };
+  const { sha256: typed, saveAs, paused } = options;
+  const url = new URL(address.url);
+  const session = new ServerSession(address, { ...options, hasDigest: typed !== undefined });
+  if (typed !== undefined) {
+    const sha256 =
+      typedDigest(typed) ?? (await openList(typed, [address], options, scope)).digestOf(namesIn(url), saveAs);
+    return { session, sha256, reply: paused ? await askForFile(session, scope) : undefined };
   }
   // Whoever may use the peer may name a torrent on its machine, because no other file can be read that way.
   const isFree = address.isConfined && Object.keys(address.headers).length === 0;
-  const found = await askForEither({ ...address, isConfined: address.isConfined && !isFree }, asking);
+  const first = isFree ? new ServerSession({ ...address, isConfined: false }, options) : session;
+  const found = await askForEither(first, saveAs ?? '', scope);
   if (!(found instanceof Reply)) return found;
   if (isFree) found.close();
-  return { address, sha256: undefined, reply: isFree ? await askForFile(address, asking) : found };
+  return { session, sha256: undefined, reply: isFree ? await askForFile(session, scope) : found };
 }
 
 function usableName(folder: string, name: string): string {
@@ -268,6 +291,6 @@ function usableName(folder: string, name: string): string {
 function inUse({ folder, name }: UrlPlace): UrlError {
   return new UrlError(
     'IN_USE',
-    `another URL is downloaded to ${join(folder, name)}; choose another folder for this one`,
+    `another URL is downloaded to ${join(folder, name)}; choose another folder for this one, or get it alone with --name`,
   );
 }

@@ -1,4 +1,6 @@
+import { DowngradeError } from '../../net/http/http-error.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
+import { hasSecretQuery } from '../base/web-url.ts';
 import { shownUrl, WebError } from '../swarm/web/web-error.ts';
 
 export type UrlErrorCode =
@@ -19,14 +21,23 @@ export class UrlError extends CodedError<UrlErrorCode> {
   override readonly name = 'UrlError';
 }
 
-/** Names the server in a `WebError`, and returns any other error unchanged. */
-export function cannotFetch(url: URL, cause: unknown): unknown {
+/**
+ * Names the server in a `WebError`, and returns any other error unchanged.
+ * @param advice for a failure that has none of its own
+ */
+export function cannotFetch(url: URL, cause: unknown, advice = ''): unknown {
   if (!(cause instanceof WebError)) return cause;
-  return new UrlError('CANNOT_FETCH', `cannot fetch ${shownUrl(url)}: ${cause.message}${adviceFor(cause)}`, { cause });
+  const message = `cannot fetch ${shownUrl(url)}: ${cause.message}${adviceFor(url, cause) ?? advice}`;
+  return new UrlError('CANNOT_FETCH', message, { cause });
 }
 
-function adviceFor({ status }: WebError): string {
+function adviceFor(url: URL, { status, cause }: WebError): string | undefined {
+  if (cause instanceof DowngradeError) {
+    if (!hasSecretQuery(url.href)) return '; give --sha256, and the redirect is followed';
+    // The path of the redirect may have a secret too.
+    return `; the query may be secret, so get the file without it, or from ${cause.to.origin} itself`;
+  }
   if (status === 401 || status === 403) return '; check the URL, and give valid credentials with --header';
   if (status === 407) return '; check the user name and the password in the proxy variable';
-  return status === 404 || status === 410 ? '; check the URL' : '';
+  return status === 404 || status === 410 ? '; check the URL' : undefined;
 }

@@ -7,7 +7,8 @@ import type { DownloadManager } from '../content/download-manager.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { FileState } from '../disk/file-layer.ts';
 import type { UrlMeetings } from './meetings.ts';
-import type { PartVersion } from './part.ts';
+import type { ConnectionSlots } from './server/connection-slots.ts';
+import type { PartVersion } from './server/part.ts';
 import type { WebAddress } from './typed-url.ts';
 import type { Web } from './web.ts';
 
@@ -19,7 +20,7 @@ export interface UrlRequest {
   /** Whether neighbours may learn of the file. */
   readonly isShared: boolean;
   readonly peers: readonly PeerEndpoint[];
-  /** See `UNATTENDED`. */
+  /** See `Patience`. */
   readonly isUnattended: boolean;
 }
 
@@ -86,4 +87,5 @@ export interface UrlParts {
   readonly entries: UrlEntries;
   readonly meetings: UrlMeetings;
   readonly web: Web;
+  readonly slots: ConnectionSlots;
 }

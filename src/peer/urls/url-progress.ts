@@ -46,7 +46,7 @@ export class UrlProgress {
   }
 
   show(step: UrlStep, bytesDone: number): void {
-    if (step === 'asking' || (step === this.step && bytesDone > this.bytesDone)) this.#advance();
+    if (step === 'asking' || (step === this.step && bytesDone > this.bytesDone)) this.advance();
     if (step !== 'waiting') this.fetcher = undefined;
     if (step !== 'copying') this.peers = 0;
     this.step = step;
@@ -55,14 +55,15 @@ export class UrlProgress {
 
   waitFor(leader: FetchStatus | undefined): void {
     const fetcher = leader?.phase === 'fetching' ? leader : undefined;
-    if (fetcher && fetcher.bytes > (this.fetcher?.bytes ?? 0)) this.#advance();
+    // Without a leader, it only listens for a moment.
+    if (!leader || (fetcher && fetcher.bytes > (this.fetcher?.bytes ?? 0))) this.advance();
     this.fetcher = fetcher && { name: fetcher.name, bytes: fetcher.bytes };
   }
 
   receive(bytes: number): void {
     if (bytes === 0) return;
     this.received.add(this.#clock.now(), bytes);
-    this.#advance();
+    this.advance();
   }
 
   readonly note = (message: string): void => {
@@ -87,7 +88,8 @@ export class UrlProgress {
     };
   }
 
-  #advance(): void {
+  /** For progress that no counter shows. */
+  advance(): void {
     this.#problem = undefined;
     this.#advanced = { atMs: this.#clock.now(), unixMs: this.#clock.unixMs() };
   }

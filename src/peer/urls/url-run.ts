@@ -7,33 +7,40 @@ import { openFolder } from '../disk/download-folder.ts';
 import { type FileState, isSameState } from '../disk/file-layer.ts';
 import { Election } from './election.ts';
 import { FileHashes, type HashedFile } from './file-hashes.ts';
-import { askForFile } from './first-reply.ts';
 import type { Seeker, UrlMeeting } from './meeting.ts';
-import { hasCopy } from './neighbour-copy.ts';
-import { fetchAlone, fetchTogether, type Obtained } from './obtain.ts';
-import { isSameVersion, Part, type PartVersion } from './part.ts';
-import type { Reply } from './reply.ts';
-import { ATTENDED, Retries, UNATTENDED } from './retries.ts';
-import { ServerFetch, versionIn } from './server-fetch.ts';
+import { deleteCopies, hasCopy } from './neighbour-copy.ts';
+import { fetchTogether, type Obtained } from './obtain.ts';
+import { askForFile } from './server/first-reply.ts';
+import { isSameVersion, type PartVersion } from './server/part.ts';
+import { Parts } from './server/parts.ts';
+import { versionIn } from './server/range-fit.ts';
+import type { Reply } from './server/reply.ts';
+import { ServerFetch } from './server/server-fetch.ts';
+import type { ServerSession } from './server/server-session.ts';
+import { nameAdvice } from './server/suggested-name.ts';
 import { ELSEWHERE, forgetContent, isAt, sha1Of, shareFile } from './shared-file.ts';
+import { type Among, copyFromThisDisk } from './this-disk.ts';
+import { fileNameOf, sourceOf } from './typed-url.ts';
 import type { UrlJob, UrlParts, UrlRequest, VerifiedFile } from './url-job.ts';
 import type { UrlProgress } from './url-progress.ts';
 import { deleteWorkFolder, fileStateAt, inTheWay, UrlWorkFolder } from './work-folder.ts';
 
 /** A file of this size has nearly arrived with the first reply, so no machine waits for another. */
-export const SMALL_FILE_BYTES = 256 * 1024;
+const SMALL_FILE_BYTES = 256 * 1024;
 
 export interface UrlRunOptions {
   readonly job: UrlJob;
   readonly request: UrlRequest;
   /** Allows replacing the file that has the name now. */
   readonly overwrite: boolean;
-  readonly progress: UrlProgress;
+  readonly session: ServerSession;
+  /** True for a new request that has not asked the server, so that its address may be mistyped. */
+  readonly isUnproven: boolean;
   /** Enters the swarm of the file, which the download may keep after the run. */
   meet(sha256: string, seeker: Seeker): UrlMeeting | undefined;
   /** Stores what is known of the file. Its content is not listed by itself from then on. */
   record(file: VerifiedFile): Promise<void>;
-  /** Is called once nothing is found to be in the way. */
+  /** Is called once nothing is found to be in the way, and something shows that the file can be had. */
   begun(): void;
 }
 
@@ -49,44 +56,53 @@ export class UrlRun {
   readonly #options: UrlRunOptions;
   readonly #scope: Scope;
   readonly #path: string;
-  readonly #retries: Retries;
+  readonly #progress: UrlProgress;
 
   constructor(parts: UrlParts, options: UrlRunOptions, scope: Scope) {
     this.#parts = parts;
     this.#options = options;
     this.#scope = scope;
     this.#path = join(options.job.folder, options.job.name);
-    this.#retries = new Retries(options.request.isUnattended ? UNATTENDED : ATTENDED, (message) => {
-      options.progress.retry(message);
-      // The server may be away for hours, and `resume` must not wait for it.
-      options.begun();
-    });
+    this.#progress = options.session.options.progress;
   }
 
   /**
-   * @param first the server's reply, if it has just been asked
+   * @param first the server's reply, if it has just been asked. It may be closed
    * @throws {UrlError} {@link FileError} {@link StoreError}; the system's error; the reason of the scope's signal
    */
   async run(first: Reply | undefined): Promise<VerifiedFile> {
-    const { request, progress, overwrite } = this.#options;
+    const { request, session, overwrite } = this.#options;
     const { address, sha256 } = request;
+    const progress = this.#progress;
     progress.show('asking', progress.bytesDone);
-    const reply =
-      first ?? (await askForFile(address, { web: this.#parts.web, retries: this.#retries, scope: this.#scope }));
+    // With the user's digest, the server is the last resort.
+    const reply = first ?? (sha256 === undefined ? await askForFile(session, this.#scope) : undefined);
     try {
-      const version = versionIn(reply, address, sha256);
-      progress.size = version.size;
+      const unknown = { source: sourceOf(address), sha256, size: undefined, validator: undefined };
+      const version = reply ? versionIn(reply, address, sha256) : unknown;
+      if (reply) this.#noteReply(reply);
+      progress.size = version.size ?? progress.size;
       progress.sha256 = version.sha256;
-      if (version.sha256 !== (reply.file.sha256 ?? version.sha256)) {
-        progress.note(`the server states another SHA-256, ${reply.file.sha256}`);
-      }
       const present = fileStateAt(this.#path);
+      // Other downloads may wait for its connection.
+      if (present && !overwrite) reply?.close();
       const found = present && (await this.#recognize(present, version));
       if (present && !found && !overwrite) throw inTheWay(this.#path, this.#whyNot(version));
-      if (found) reply.close();
+      if (found) reply?.close();
       return await this.#share(found ?? (await this.#download(reply, version, present)));
     } finally {
-      reply.close();
+      reply?.close();
+    }
+  }
+
+  #noteReply(reply: Reply): void {
+    const { job, request } = this.#options;
+    const url = new URL(request.address.url);
+    const stated = reply.file.sha256;
+    const advice = job.name === fileNameOf(url) ? nameAdvice(url, reply) : undefined;
+    if (advice) this.#progress.note(advice);
+    if (stated && stated !== (request.sha256 ?? stated) && !reply.file.encoding) {
+      this.#progress.note(`the server states another SHA-256, ${stated}`);
     }
   }
 
@@ -95,7 +111,8 @@ export class UrlRun {
     const { job, request } = this.#options;
     const former = job.file;
     const sha256 = this.#digestOf(version);
-    if (sha256 === undefined || state.bytes !== (version.size ?? state.bytes)) return undefined;
+    if (sha256 === undefined || state.bytes !== (plainSizeOf(version) ?? state.bytes)) return undefined;
+    this.#progress.size = state.bytes;
     this.#options.begun();
     const isUnchanged = former?.sha256 === sha256 && isSameState(former.state, state);
     const stored = isUnchanged && former.sha1 && (await this.#parts.manager.storage.storedVersion(former.sha1));
@@ -106,7 +123,10 @@ export class UrlRun {
     if (hashed.sha256 !== sha256 || !isSameState(state, fileStateAt(this.#path))) return undefined;
     await deleteWorkFolder(this.#path);
     const isOurs = isUnchanged && former.isOurs;
-    const file = { ...this.#verified(version, sha256, state.bytes), isOurs, state };
+    // A later run without a digest needs the validator.
+    const isAsBefore = isUnchanged && version.validator === undefined && former.source === version.source;
+    const validator = isAsBefore ? former.validator : version.validator;
+    const file = { ...this.#verified(version, sha256, state.bytes), validator, isOurs, state };
     return { file, metainfo: hashed.metainfo };
   }
 
@@ -125,62 +145,106 @@ export class UrlRun {
     return "exists, and no digest shows that it is the server's present file";
   }
 
-  async #download(reply: Reply, version: PartVersion, replaced: FileState | undefined): Promise<NamedFile> {
-    const { job, request, progress } = this.#options;
+  async #download(reply: Reply | undefined, version: PartVersion, replaced: FileState | undefined): Promise<NamedFile> {
+    const { job, request, isUnproven, begun } = this.#options;
+    const progress = this.#progress;
     openFolder(job.folder, true);
     const folder = new UrlWorkFolder(this.#path);
-    const part = new Part(folder.path, version, request.isShared, this.#scope);
+    const parts = new Parts(folder.path, request.isShared, this.#scope);
     let isWorthKeeping = true;
     try {
-      this.#options.begun();
       if (job.file?.sha1) await forgetContent(this.#parts, job.file.sha1, job);
-      await part.open((bytes) => progress.show('checking', bytes));
-      const obtained = await this.#obtain(part, reply, folder).catch((error) => {
-        progress.show('fetching', part.bytes);
-        isWorthKeeping = part.bytes > 0 || hasCopy(folder.path);
+      await parts.load(version);
+      if (!isUnproven || parts.begun.length > 0) begun();
+      progress.size = version.size ?? parts.toResume(version)?.version.size;
+      const server = this.#serverFetch(parts, reply, version, folder);
+      const obtained = await this.#obtain(server, folder).catch((error) => {
+        progress.show('fetching', parts.begun[0]?.bytes ?? 0);
+        isWorthKeeping = parts.begun.length > 0 || hasCopy(folder.path);
         throw error;
       });
       const { sha256, size, path } = obtained;
       this.isFetcher = obtained.isFromServer;
+      progress.size = size;
       progress.show('checking', size);
-      await part.close();
+      await parts.close();
       // Its pieces could not be hashed without its length.
       const { metainfo } = request.isShared && !obtained.metainfo ? await this.#hash(path, size) : obtained;
-      const file = { ...this.#verified(part.version, sha256, size), isOurs: true };
+      const file = { ...this.#verified(obtained.isFromServer ? server.version : version, sha256, size), isOurs: true };
       await this.#options.record(file);
       return { file: { ...file, state: await folder.finish(path, replaced) }, metainfo };
     } finally {
-      await part.close().finally(() => (isWorthKeeping ? folder.release() : folder.delete()));
+      await parts.close().finally(() => (isWorthKeeping ? folder.release() : folder.delete()));
     }
   }
 
-  #obtain(part: Part, reply: Reply, folder: UrlWorkFolder): Promise<Obtained> {
-    const { request, progress } = this.#options;
-    const { manager, web } = this.#parts;
+  #serverFetch(parts: Parts, first: Reply | undefined, version: PartVersion, folder: UrlWorkFolder): ServerFetch {
+    const { job, request, session, begun } = this.#options;
+    const { manager } = this.#parts;
+    const progress = this.#progress;
+    const server: ServerFetch = new ServerFetch(parts, {
+      session,
+      name: job.name,
+      sha256: request.sha256,
+      version,
+      first,
+      limiter: manager.downloadLimiter,
+      makeRoom: () => deleteCopies(folder.path),
+      onReply: (reply) => {
+        this.#noteReply(reply);
+        progress.size = reply.file.size ?? progress.size;
+        progress.show('fetching', server.bytes);
+        begun();
+      },
+      onBytes: (count) => {
+        manager.traffic.downMeter.add(this.#scope.clock.now(), count);
+        progress.fromServer += count;
+        progress.size = server.version.size;
+        progress.receive(count);
+        progress.show('fetching', server.bytes);
+      },
+    });
+    return server;
+  }
+
+  /** Looks on this disk first, then at the neighbours, and only then at the server. */
+  async #obtain(server: ServerFetch, { path: folder }: UrlWorkFolder): Promise<Obtained> {
+    const { job, request, session, begun } = this.#options;
     const scope = this.#scope;
-    const onBytes = (count: number) => {
-      manager.traffic.downMeter.add(scope.clock.now(), count);
-      progress.fromServer += count;
-      progress.size = part.version.size;
-      progress.receive(count);
-      progress.show('fetching', part.bytes);
+    const progress = this.#progress;
+    const resumed = await server.prepare(scope);
+    if (resumed) return { ...resumed, isFromServer: true };
+    const { sha256 } = server.version;
+    const fromDisk = async (among: Among) => {
+      // A server's word must not unlock a file of this disk.
+      if (request.sha256 === undefined) return undefined;
+      const search = { request, sha256: request.sha256, job, folder, progress, onFound: begun };
+      const copied = await copyFromThisDisk(this.#parts, search, among, scope);
+      return copied && { ...copied, isFromServer: false };
     };
-    const fetching = { web, retries: this.#retries, limiter: manager.downloadLimiter, onBytes, onNote: progress.note };
-    const server = new ServerFetch(part, reply, { ...request, ...fetching });
-    const { sha256, size } = part.version;
+    // A script may have got a new URL and kept the old digest. The server should show that mistake.
+    const copied = await fromDisk('same URL or name');
+    if (copied) return copied;
+
+    const size = request.sha256 ? undefined : plainSizeOf(server.version);
     const election = new Election(size, scope.clock.now());
-    const isWorthMeeting = request.isShared && sha256 !== undefined && election.mostBytes > SMALL_FILE_BYTES;
-    const meeting = isWorthMeeting ? this.#options.meet(sha256, { election, bytes: () => part.bytes }) : undefined;
-    progress.show(meeting ? 'waiting' : 'fetching', part.bytes);
-    if (!meeting || !sha256) return fetchAlone(part, server, scope);
-    const place = { folder: this.#options.job.folder, savedAs: this.#options.job.name };
-    const crowd = { sha256, size, folder: folder.path, place, peers: request.peers, meeting, election, progress };
-    return fetchTogether(part, server, this.#parts, crowd, scope);
+    if (!request.sha256) election.expect(size);
+    const isWorthMeeting = request.isShared && sha256 !== undefined && election.expectedBytes > SMALL_FILE_BYTES;
+    const meeting = isWorthMeeting ? this.#options.meet(sha256, { election, bytes: () => server.bytes }) : undefined;
+    progress.show(meeting ? 'waiting' : 'asking', server.bytes);
+    // This peer is a member already if it shares the file, and then it is its own neighbour.
+    const own = isWorthMeeting && !meeting && (await fromDisk('all'));
+    if (!meeting || !sha256) return own || { ...(await server.run(scope)), isFromServer: true };
+    const place = { folder: job.folder, savedAs: job.name };
+    const crowd = { sha256, size, folder, place, peers: request.peers, meeting, election, progress };
+    const calls = { onSource: begun, copyFromThisDisk: () => fromDisk('all') };
+    return await fetchTogether(server, this.#parts, { ...crowd, ...calls, session }, scope);
   }
 
   /** The file is complete even if it cannot be shared. */
   async #share({ file, metainfo }: NamedFile): Promise<VerifiedFile> {
-    const { job, request, progress } = this.#options;
+    const { job, request } = this.#options;
+    const progress = this.#progress;
     if (!request.isShared || !metainfo) return file;
     const shared = { ...file, sha1: sha1Of(metainfo) };
     const listed = this.#parts.contents.get(shared.sha1);
@@ -200,11 +264,12 @@ export class UrlRun {
 
   #verified(version: PartVersion, sha256: string, size: number): Omit<VerifiedFile, 'isOurs'> {
     const digestFrom = this.#options.request.sha256 ? 'user' : version.sha256 ? 'server' : 'download';
-    return { ...version, sha256, size, digestFrom };
+    return { source: version.source, validator: version.validator, sha256, size, digestFrom };
   }
 
   async #hash(path: string, size: number): Promise<HashedFile> {
-    const { request, progress } = this.#options;
+    const { request } = this.#options;
+    const progress = this.#progress;
     const hashes = new FileHashes(request.isShared ? size : undefined);
     const file = await open(path);
     try {
@@ -212,6 +277,11 @@ export class UrlRun {
     } finally {
       await file.close();
     }
-    return hashes.finish();
+    return hashes.result();
   }
+}
+
+/** A file that is sent compressed may be saved in either form. */
+function plainSizeOf({ size, encoding }: PartVersion): number | undefined {
+  return encoding ? undefined : size;
 }

@@ -75,5 +75,7 @@ test("the proxy's answer is reported if there is no direct way", async (t) => {
   const proxy = await answering(t, 403);
   assert.equal((await ask(t, site.url(), proxy)).status, 403);
   proxy.answer = site.answer;
-  await assert.rejects(ask(t, site.url(), proxy), { message: /cannot be reached through the proxy/ });
+  await assert.rejects(ask(t, site.url(), proxy), {
+    message: /dropped the connection without a reply, or the proxy did/,
+  });
 });

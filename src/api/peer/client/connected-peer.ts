@@ -8,6 +8,7 @@ import type { NameRequest } from '../../../peer/control/awaited-names.ts';
 import { contentHandle, sharedContent } from '../../../peer/control/completion.ts';
 import { ContentEvents } from '../../../peer/control/content-events.ts';
 import { delivery } from '../../../peer/control/deliveries/delivery-wait.ts';
+import { isDigestPath } from '../../../peer/control/digest-text.ts';
 import type { LocalGetOptions } from '../../../peer/control/local-peer.ts';
 import type {
   ContentHandle,
@@ -30,7 +31,7 @@ import type {
 } from '../../../peer/control/peer-control.ts';
 import { closedError, PeerError, unknownContent } from '../../../peer/control/peer-error.ts';
 import type { StallAfter } from '../../../peer/control/progress-timeout.ts';
-import { isDigestPath, isTorrentPath, isWebUrl } from '../../../peer/control/torrent-path.ts';
+import { isTorrentPath, isWebUrl } from '../../../peer/control/torrent-path.ts';
 import { Backoff } from '../../../runtime/backoff.ts';
 import { codeOf } from '../../../runtime/coded-error.ts';
 import { Emitter } from '../../../runtime/emitter.ts';

@@ -1,3 +1,4 @@
+import { printError } from '../../terminal/output.ts';
 import type { GetOptions as TypedOptions } from './get-options.ts';
 import type { UrlOptions } from './url-options.ts';
 
@@ -6,7 +7,24 @@ export type GetOptions = Omit<TypedOptions, keyof UrlOptions> & UrlOptions;
 
 /** Returns what the peer needs of them. */
 export function choicesOf({ output: folder, peer: peers, files, sequential, overwrite, ...rest }: GetOptions) {
-  const { update, previous, follow, atomic, publisher, sha256, headers, share } = rest;
+  const { update, previous, follow, atomic, publisher, sha256, headers, share, name: saveAs } = rest;
   const versions = { update, previous, follow, atomic, publisher };
-  return { folder, peers, files, sequential, overwrite, ...versions, sha256, headers, share };
+  return { folder, saveAs, peers, files, sequential, overwrite, ...versions, sha256, headers, share };
+}
+
+/**
+ * Reads a list of digests only once for several URLs.
+ * @returns a function that gives the options for one of them, or throws BAD_DIGEST
+ * @throws as `listedDigests`
+ */
+export async function optionsForEach(
+  wanted: readonly string[],
+  options: GetOptions,
+): Promise<(text: string) => GetOptions> {
+  const { sha256: list, headers, timeout: timeoutMs } = options;
+  if (list === undefined || wanted.length === 1) return () => options;
+  const { listedDigests } = await import('../../../peer/control/listed-digests.ts');
+  const onWarning = (message: string) => printError(`swarmkeeper: ${message}`);
+  const digestOf = await listedDigests(list, wanted, { headers, timeoutMs, onWarning });
+  return (url) => ({ ...options, sha256: digestOf(url) });
 }

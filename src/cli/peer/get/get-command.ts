@@ -15,6 +15,7 @@ export function getCommand() {
       const { getToPipe } = await import('./get-to-pipe.ts');
       await getToPipe(wanted[0], options, {
         ...forUrls,
+        saveAs: options.name,
         peers: options.peer,
         files: options.files,
         timeoutMs: options.timeout,

@@ -21,6 +21,7 @@ import { stillPaused } from '../running/still-paused.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { choicesOf, type GetOptions } from './get-choices.ts';
 import { tellDone, tellGuess, tellKept, tellMissing, tellPaused, tellWaiting } from './get-lines.ts';
+import { UrlNews } from './url-news.ts';
 
 /** A peer nearby sends its list of files within this time. */
 const FILE_LIST_MS = 5_000;
@@ -77,6 +78,7 @@ export async function addInBackground(peer: ConnectedPeer, text: string, options
     return tellWaiting(line, text, options.output, view, id);
   }
   const { id, sha1, state, folder } = content;
+  new UrlNews(view, text, options).tell(content);
   if (state === 'seeding') tellMissing(content, view);
   if (options.update || options.previous || options.atomic) tellKept(content, view);
   const job = options.follow ? 'keep its newest version in' : 'download it to';

@@ -46,6 +46,7 @@ export function declareGet() {
       'Download only versions from the publisher with this key, which `share --watch` prints',
       key,
     )
+    .option('--name <name>', 'For a URL: the name for the file (default: the end of the URL)')
     .option(
       '--sha256 <digest>',
       'For the URL of a file: its SHA-256, or the path or URL of a list such as SHA256SUMS. Machines that want the same file fetch it only once',
@@ -58,7 +59,7 @@ export function declareGet() {
     )
     .option(
       '--share',
-      'Share a file with the network although its URL has a query or credentials, or you give --header',
+      'Share a file with the network although its URL has a secret query or credentials, or you give --header',
     )
     .option('--no-seed', 'Exit when the download is complete instead of sharing it')
     .addOption(

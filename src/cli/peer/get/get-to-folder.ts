@@ -18,10 +18,10 @@ import { nothingIsShared } from '../nothing-is-shared.ts';
 import { peerSettings } from '../peer-settings.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
-import { choicesOf, type GetOptions } from './get-choices.ts';
+import { choicesOf, type GetOptions, optionsForEach } from './get-choices.ts';
 import { tellDone, tellGuess, tellKept, tellMissing, tellPaused, tellWaiting } from './get-lines.ts';
 import { checkTargetFolder } from './target-folder.ts';
-import { serveWaiting, tellOthersHow, UrlNews } from './url-news.ts';
+import { keepsSharing, serveWaiting, tellOthersHow, UrlNews } from './url-news.ts';
 import { waitForTurn } from './wait-for-turn.ts';
 
 type GetRequest = LocalGetOptions & { readonly text: string };
@@ -32,26 +32,33 @@ export async function getToFolder(
   options: GetOptions,
   command: CommandUnknownOpts,
 ): Promise<void> {
-  checkTargetFolder(options.output);
+  checkTargetFolder(options.output, wanted);
+  const optionsFor = await optionsForEach(wanted, options);
   if (options.background) {
     const { withBackgroundPeer } = await import('../running/background-peer.ts');
     const { addInBackground } = await import('./get-in-background.ts');
     await withBackgroundPeer(options, peerSettings(command, null, 'given'), (peer, view) =>
-      forEach(wanted, view, (text) => addInBackground(peer, text, options, view)),
+      forEach(wanted, view, async (text) => await addInBackground(peer, text, optionsFor(text), view)),
     );
     return;
   }
   const signalled = stopSignal();
   await withPeer(options, { keeps: 'downloads', downloads: options.output }, (peer, view) =>
-    getAll(peer, wanted, options, command, view, signalled),
+    getAll(peer, { wanted, options, optionsFor, command }, view, signalled),
   );
+}
+
+interface Call {
+  readonly wanted: readonly string[];
+  readonly options: GetOptions;
+  /** See `optionsForEach`. */
+  readonly optionsFor: (text: string) => GetOptions;
+  readonly command: CommandUnknownOpts;
 }
 
 async function getAll(
   peer: LocalPeer,
-  wanted: readonly string[],
-  options: GetOptions,
-  command: CommandUnknownOpts,
+  { wanted, options, optionsFor, command }: Call,
   view: TransferView,
   signalled: Promise<undefined>,
 ): Promise<void> {
@@ -63,11 +70,14 @@ async function getAll(
   // The state does not tell: a content of which --files matches nothing lacks nothing either.
   let hasCompleted = false;
   let hasTimedOut = false;
+  /** Files from URLs that are shared only while the command has other work. */
+  const passing = new Set<string | undefined>();
   const getInTurn = async (text: string) => {
     const endTurn = await waitForTurn(text, options, view, stop.signal);
     try {
-      await getOne(peer, text, options, view, stop.signal, versions);
+      const content = await getOne(peer, text, optionsFor(text), view, stop.signal, versions);
       hasCompleted = true;
+      if (content.web && !keepsSharing(text, options)) passing.add(content.web.id);
     } finally {
       // A follower keeps writing.
       if (options.follow) stop.signal.addEventListener('abort', endTurn);
@@ -79,7 +89,7 @@ async function getAll(
       .catch(async (error) => {
         if (error.code !== 'IN_BACKGROUND') throw error;
         const { getInBackground } = await import('./get-in-background.ts');
-        await getInBackground(text, options, command, view, stop.signal);
+        await getInBackground(text, optionsFor(text), command, view, stop.signal);
       })
       .catch((error) => {
         hasTimedOut ||= error.code === 'TIMED_OUT';
@@ -93,7 +103,7 @@ async function getAll(
     failure = error;
   });
   const isSeeding = peer.contents.some(({ state, following, web }) =>
-    versions ? following?.version : state === 'seeding' && web?.isShared !== false,
+    versions ? following?.version : state === 'seeding' && web?.isShared !== false && !passing.has(web?.id),
   );
   if (options.seed && hasCompleted && isSeeding && !hasTimedOut) await Promise.race([signalled, nothingIsShared(peer)]);
   else await serveWaiting(peer, view, stop.signal);
@@ -113,7 +123,7 @@ async function getOne(
   view: TransferView,
   signal: AbortSignal,
   versions: FollowingView | undefined,
-): Promise<void> {
+): Promise<CompleteContent> {
   let startedMs = performance.now();
   const onWarning = (message: string) => view.warn(message);
   const onFound = (message: string) => watchedTerminal() && view.hint(message);
@@ -126,7 +136,7 @@ async function getOne(
       })
     : <Result>(act: () => Result) => act();
   let request: GetRequest = { ...choicesOf(options), text, timeoutMs: options.timeout };
-  const news = new UrlNews(view);
+  const news = new UrlNews(view, text, options);
   let content: CompleteContent | undefined;
   while (!content) {
     const start = () =>
@@ -161,6 +171,7 @@ async function getOne(
   if (options.seed) view.watch(sha1);
   tellDone(content, performance.now() - startedMs, options, view);
   tellOthersHow(content, text, options, view);
+  return content;
 }
 
 /**
@@ -225,7 +236,9 @@ const ADVICE: Readonly<Record<string, string>> = {
 function reportPause(content: ContentStatus, view: TransferView): CommandError {
   const { sha1, name, reason, reasonCode, web } = content;
   tellPaused(content, view);
-  const again = reason?.endsWith('then resume') ? ' with the same command' : '; run the same command again to resume';
+  // The peer knows whether the server allows a resume.
+  const untold = reasonCode === 'CANNOT_FETCH' ? '' : '; run the same command again to resume';
+  const again = reason?.endsWith('then resume') ? ' with the same command' : untold;
   const advice = ADVICE[reasonCode ?? ''] ?? again;
   // These reasons name the file or its URL, and nothing of it is left to resume.
   const subject = web && Object.hasOwn(ADVICE, reasonCode ?? '') ? '' : `${name ?? sha1} is incomplete: `;

@@ -19,7 +19,7 @@ import type { UrlOptions } from './url-options.ts';
 /** After a failure, the error has this long to appear before a write that nobody reads is abandoned. */
 const LAST_WORDS_MS = 200;
 
-type Choices = Pick<GetOptions, 'peers' | 'files'> & UrlOptions & { readonly timeoutMs: number | undefined };
+type Choices = Pick<GetOptions, 'peers' | 'files' | 'saveAs'> & UrlOptions & { readonly timeoutMs: number | undefined };
 
 /**
  * Writes one file to the standard output, in order, while it is downloaded to a temporary folder. Only verified bytes
@@ -51,7 +51,7 @@ async function copy(peer: LocalPeer, text: string, choices: Choices, view: Trans
   const download = await peer.get(text, { ...choices, sequential: true, signal, givesUp: true, onWarning });
   for (const warning of download.warnings) view.warn(warning);
   if ((await peer.status(download.sha1)).web) {
-    const onProgress = new UrlNews(view).update;
+    const onProgress = new UrlNews(view, text, choices).update;
     const file = await download.completed({ signal, onProgress, timeoutMs: choices.timeoutMs });
     const output = standardOutput();
     for await (const bytes of createReadStream(file.path)) await untilAborted(write(output, bytes), signal);

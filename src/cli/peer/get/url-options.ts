@@ -1,6 +1,8 @@
+import { basename } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
+import { isDigestPath, typedDigest } from '../../../peer/control/digest-text.ts';
 import type { GetOptions as PeerGetOptions } from '../../../peer/control/peer-control.ts';
-import { isDigestPath, isWebUrl, typedDigest } from '../../../peer/control/torrent-path.ts';
+import { isWebUrl } from '../../../peer/control/torrent-path.ts';
 import { fileProblem } from '../../../runtime/files/file-problem.ts';
 import { readUserText } from '../../../runtime/files/user-text.ts';
 import { CommandError } from '../../command-error.ts';
@@ -13,7 +15,8 @@ export type UrlOptions = Pick<PeerGetOptions, 'sha256' | 'headers' | 'share'>;
 
 /** Checks the options for URLs, and reads the headers. @throws {CommanderError} {@link CommandError} BAD_HEADER */
 export function urlOptionsOf(wanted: readonly string[], options: GetOptions, command: CommandUnknownOpts): UrlOptions {
-  const { sha256, header, share } = options;
+  const { sha256, header, share, name } = options;
+  if (name !== undefined) checkName(name, wanted, command);
   if (sha256 !== undefined) checkDigest(sha256, wanted, options, command);
   // Without quotes, the words of a secret would be searched for as names in the network.
   if (header && !wanted.every(isWebUrl)) {
@@ -23,10 +26,19 @@ export function urlOptionsOf(wanted: readonly string[], options: GetOptions, com
     each.startsWith('@') ? linesIn(each.slice(1)) : { line: each, where: '--header' },
   );
   return {
-    sha256: sha256 && isDigestPath(sha256) ? expandHome(sha256) : sha256,
+    sha256: sha256 && (isDigestPath(sha256) ? expandHome(sha256) : (typedDigest(sha256) ?? sha256)),
     headers: lines && headersOf(lines),
     share,
   };
+}
+
+function checkName(name: string, wanted: readonly string[], command: CommandUnknownOpts): void {
+  if (!wanted.every(isWebUrl)) command.error('error: --name works only with a URL');
+  if (wanted.length > 1) command.error('error: one name fits only one URL; run a command for each');
+  if (name.trim() === '') command.error('error: --name is empty; give the name for the file');
+  if (basename(name) !== name || name === '.' || name === '..') {
+    command.error('error: --name takes a name without a folder; give the folder with -o');
+  }
 }
 
 function checkDigest(

@@ -9,6 +9,8 @@ export function stillPaused({ sha1, name, reason, reasonCode, isShared }: Conten
   if (isShared && reasonCode === 'CHANGED')
     return new CommandError('PAUSED', `${problem} and resume it, or share or send the new version`);
   if (reasonCode === 'WRONG_DIGEST') return new CommandError('PAUSED', `${problem}; then get it again`);
+  // The peer knows whether the server allows a resume.
+  if (reasonCode === 'CANNOT_FETCH' && !reason?.endsWith('then resume')) return new CommandError('PAUSED', problem);
   const command = `swarmkeeper resume ${sha1}`;
   const again = reason?.endsWith('then resume') ? ` with \`${command}\`` : `; then run \`${command}\``;
   const advice = reasonCode === 'FILE_EXISTS' ? `, or replace it with \`${command} --overwrite\`` : again;

@@ -6,7 +6,7 @@ import { type Members, type SwarmHost, WANTED_NEIGHBOURS } from './members.ts';
 
 /** Where members find each other. Any may be missing. */
 export interface MemberSources {
-  readonly cluster?: Pick<PeerInfoRequester, 'announce' | 'count' | 'observed'> | undefined;
+  readonly cluster?: Pick<PeerInfoRequester, 'announce' | 'count' | 'observed' | 'isPromising'> | undefined;
   readonly neighbours?: Pick<Neighbourhood, 'meet' | 'onUnknown' | 'admit'> | undefined;
 }
 

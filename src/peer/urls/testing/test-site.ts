@@ -23,12 +23,15 @@ export class TestSite {
   /** Replaces `send`. */
   answer: (request: IncomingMessage, response: ServerResponse) => unknown = (...both) => this.send(...both);
   readonly requests: Pick<IncomingMessage, 'method' | 'url' | 'headers'>[] = [];
+  /** How many it has accepted. */
+  connections = 0;
   readonly #held: { response: ServerResponse; rest: Buffer }[] = [];
   #origin = '';
 
   static async start(t: TestContext, { isSecure, ...fields }: Options = {}): Promise<TestSite> {
     const site = Object.assign(new TestSite(), fields);
     const server = isSecure ? createSecureServer({ cert: TEST_CERTIFICATE, key: TEST_KEY }) : createServer();
+    server.on('connection', () => site.connections++);
     server.on('request', (request, response) => {
       site.requests.push({ method: request.method, url: request.url, headers: request.headers });
       site.answer(request, response);

@@ -9,7 +9,7 @@ import type { CompleteContent, ContentHandle, ContentStatus } from '../../contro
 import type { PausedError } from '../../control/peer-error.ts';
 import { Room, type RoomOptions } from '../../control/testing/room.ts';
 import { HurriedClock } from '../../discovery/testing/hurried-clock.ts';
-import { SILENCE_MS } from '../reply.ts';
+import { SILENCE_MS } from '../server/server-session.ts';
 import { realWeb } from '../web.ts';
 import type { TestSite } from './test-site.ts';
 
@@ -17,7 +17,7 @@ const HURRIED = new HurriedClock(20);
 /** Shortens the waits between requests. A busy machine must not make a server look silent. */
 export const CLOCK: Clock = {
   ...HURRIED,
-  after: (ms, callback) => (ms === SILENCE_MS ? SYSTEM_CLOCK : HURRIED).after(ms, callback),
+  after: (ms, callback) => (ms >= SILENCE_MS && ms % 1_000 === 0 ? SYSTEM_CLOCK : HURRIED).after(ms, callback),
 };
 
 type Keeps = 'everything' | 'downloads';

@@ -40,7 +40,7 @@ export function UrlCard({ content }: { content: ReadonlySignal<PeerContentView> 
           <Fact label="Not shared">
             Other machines cannot get it from this one.
             {web.notes.length === 0 &&
-              ' With credentials or a query, it is shared only if you choose that when you add it.'}
+              ' With credentials or a secret query, it is shared only if you choose that when you add it.'}
           </Fact>
         )}
         {web.notes.length > 0 && (

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { TestSite } from './testing/test-site.ts';
-import { CLOCK, UrlUser } from './testing/url-user.ts';
-import { workFolderOf } from './work-folder.ts';
+import { TestSite } from '../testing/test-site.ts';
+import { CLOCK, UrlUser } from '../testing/url-user.ts';
+import { workFolderOf } from '../work-folder.ts';
 
 const LONG_AGO = 'Mon, 01 Jan 2024 00:00:00 GMT';
 const LATER = 'Tue, 02 Jan 2024 00:00:00 GMT';

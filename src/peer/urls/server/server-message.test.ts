@@ -3,8 +3,8 @@ import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { TestSite } from './testing/test-site.ts';
-import { UrlUser } from './testing/url-user.ts';
+import { TestSite } from '../testing/test-site.ts';
+import { UrlUser } from '../testing/url-user.ts';
 
 const STORED = { etag: '"1"' };
 const JSON_REFUSAL = '{\n  "status": "failure",\n  "error": "invalid token"\n}';

@@ -2,25 +2,27 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { MAX_METAINFO_BYTES } from '../../bittorrent/metainfo.ts';
-import { testScope } from '../../runtime/testing/test-scope.ts';
-import { waitFor } from '../../runtime/testing/wait-for.ts';
-import { testContent } from '../store/testing/test-content.ts';
-import { serve } from '../swarm/web/testing/test-web-seed.ts';
+import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
+import { testScope } from '../../../runtime/testing/test-scope.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
+import { testContent } from '../../store/testing/test-content.ts';
+import { serve } from '../../swarm/web/testing/test-web-seed.ts';
+import { UrlUser } from '../testing/url-user.ts';
+import { UrlProgress } from '../url-progress.ts';
+import { realWeb } from '../web.ts';
+import { ConnectionSlots } from './connection-slots.ts';
 import { askForFile } from './first-reply.ts';
-import { SILENCE_MS } from './reply.ts';
-import { FIRST_REQUEST, Retries } from './retries.ts';
-import { UrlUser } from './testing/url-user.ts';
-import { realWeb } from './web.ts';
+import { FIRST_BYTE_MS, ServerSession } from './server-session.ts';
 
 const content = testContent([{ path: [], length: 1_000 }], { pieceLength: 16_384 });
 
 /** Asks for a file, with a clock that only the test moves. */
-function ask(t: TestContext, url: string) {
+function ask(t: TestContext, url: string, patience = {}) {
   const { scope, clock } = testScope(t);
   const waits: string[] = [];
-  const retries = new Retries(FIRST_REQUEST, (message) => waits.push(message));
-  const start = () => askForFile({ url, headers: {}, isConfined: false }, { web: realWeb({}), retries, scope });
+  const parts = { web: realWeb({}), slots: new ConnectionSlots(), progress: new UrlProgress(clock) };
+  const options = { ...parts, ...patience, onRetry: (message) => waits.push(message) };
+  const start = () => askForFile(new ServerSession({ url, headers: {}, isConfined: false }, options), scope);
   return { clock, waits, start };
 }
 
@@ -65,8 +67,9 @@ test('says why a URL gives no torrent, without repeating its query', async (t) =
   await fails('huge.torrent', 'CANNOT_FETCH', /too many for a torrent file/);
   await fails('cut', 'CANNOT_FETCH', /broke off/);
   await fails('gone', 'CANNOT_FETCH', /status 404/);
+  server.closeAllConnections();
   server.removeAllListeners('connection').on('connection', (socket) => socket.destroy());
-  await fails('down', 'CANNOT_FETCH', /cannot be reached/);
+  await fails('down', 'CANNOT_FETCH', /dropped the connection/);
   await assert.rejects(peer.get('http://'), { code: 'CANNOT_FETCH', message: /not a valid URL/ });
 });
 
@@ -105,9 +108,10 @@ test('does not wait a day for a busy server, nor for ever for a silent one', asy
   });
   await assert.rejects(ask(t, `${url}busy`).start(), { message: /asks to wait 86400 s; try again then/ });
   const { clock, start } = ask(t, url);
-  const failed = assert.rejects(start(), { code: 'CANNOT_FETCH', message: /sent nothing for 30 seconds/ });
+  const failed = assert.rejects(start(), { code: 'CANNOT_FETCH', message: /sent nothing for 300 seconds/ });
   await once(server, 'request');
-  clock.tick(SILENCE_MS);
+  await clock.advance(0);
+  clock.tick(FIRST_BYTE_MS);
   await failed;
 });
 

@@ -1,0 +1,113 @@
+import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
+import { test } from 'node:test';
+import { typedDigest } from '../../base/typed-digest.ts';
+import { DigestList } from './digest-list.ts';
+import { statedDigest } from './stated-digest.ts';
+
+const A = hash('sha256', 'abc');
+const B = 'b'.repeat(64);
+const BASE64 = hash('sha256', 'abc', 'base64');
+const MD5 = hash('md5', 'abc');
+const SHA512 = hash('sha512', 'abc');
+const UPPER = A.toUpperCase();
+const GROUPS = UPPER.match(/.{8}/g);
+const find = (text, called = 'SUMS', saveAs = undefined) =>
+  new DigestList(text, called).digestOf(['v2', 'my file.iso'], saveAs);
+
+test('reads the lists of the usual programs and projects', () => {
+  for (const text of [
+    `${B}  other\n${A}  my file.iso\n`,
+    `${B} *other\r\n${UPPER} *./my file.iso\r\n`,
+    `${B}  other\r${A}  my file.iso\r`,
+    `${B}  file.iso\n${A}\tmy file.iso`,
+    `-----BEGIN PGP SIGNED MESSAGE-----\nHash: SHA512\n# my file.iso: 3 bytes\nSHA256 (my file.iso) = ${A}`,
+    `SHA2-256(my file.iso)= ${A}`,
+    `SHA256 (other) = ${B}\nSHA256 (my file.iso) = ${BASE64}`,
+    `MD5 (my file.iso) = ${MD5}\nSHA3-256 (my file.iso) = ${B}\nSHA256 (my file.iso) = ${A}`,
+    `# BLAKE2S HASH\n${B}  my file.iso\n# SHA256 HASH\n${A}  my file.iso`,
+    `Checksums-Sha256:\n ${B} 1 other\n ${A}     3000 my file.iso\nFiles:\n ${MD5} 3000 my file.iso`,
+    `Algorithm Hash Path\nSHA256    ${A}    C:\\images\\my file.iso`,
+    `\r\nAlgorithm : SHA256\r\nHash      : ${B}\r\nPath      : D:\\other\r\n\r\nAlgorithm : SHA256\r\nHash      : ${UPPER}\r\nPath      : D:\\my file.iso`,
+    `"Algorithm","Hash","Path"\n"SHA256","${B}","C:\\other"\n"SHA256","${UPPER}","C:\\my file.iso"`,
+    `SHA256 hash of other:\n${B}\nSHA256 hash of my file.iso:\n${A}\nCertUtil: -hashfile command completed successfully.`,
+    `SHA256 hash of file my file.iso:\n${A.match(/../g).join(' ')}`,
+    `other: ${B}\nmy file.iso: ${GROUPS.slice(0, 6).join(' ')}\n             ${GROUPS.slice(6).join(' ')}`,
+    `other: ${B}\nmy file.iso:\n${GROUPS.join(' ')}`,
+    `my file.iso:    MD5 = ${MD5.toUpperCase().match(/../g).join(' ')}\nmy file.iso: SHA256 = ${GROUPS.join(' ')}`,
+    `other ${B}\nmy file.iso sha256:${A}`,
+    `other: ${B}\nmy file.iso: ${A}`,
+    `other SHA256 ${B}\nmy file.iso SHA256 ${A}`,
+    `name;size;md5;sha256\nother;1;${MD5};${B}\nmy file.iso;3;${MD5};${A}`,
+    `| file | SHA-256 |\n|---|---|\n| other | ${B} |\n| \`my file.iso\` | \`${A}\` |`,
+    JSON.stringify({ 'other.iso': B, 'my file.iso': A }),
+    JSON.stringify([
+      { filename: 'other', sha256: B },
+      { filename: 'my file.iso', digests: { blake2b: B, sha256: A } },
+    ]),
+    JSON.stringify({
+      assets: [
+        { name: 'other', digest: `sha256:${B}` },
+        { name: 'my file.iso', digest: `sha256:${A}` },
+      ],
+    }),
+    `version https://git-lfs.github.com/spec/v1\noid sha256:${A}\nsize 3`,
+    `${B}  v1/my file.iso\n${A}  v2/my file.iso`,
+    `${A}  -`,
+    `SHA256: ${A}`,
+    `sha256-${BASE64}`,
+    A,
+  ]) {
+    assert.equal(find(text), A, text);
+  }
+});
+
+test('a lone line with another name counts only if the list is named after the file', () => {
+  for (const called of ['my file.iso.sha256', 'https://example.org/my file.sha256sum', 'C:\\my file.iso.sha256.txt']) {
+    assert.equal(find(`${A}  build-717.iso`, called), A);
+    assert.throws(() => find(`${A}  build-717.iso\n${B}  build-716.iso`, called), { message: /no line/ });
+  }
+  assert.throws(() => find(`${A}  build-717.iso`, 'other.iso.sha256'), { message: /no line/ });
+  assert.equal(find(`${B}  other\n${A}  train.csv`, 'SUMS', 'train.csv'), A);
+});
+
+test('guesses no line of a list', () => {
+  assert.throws(() => find(`${A}  other`), { code: 'BAD_DIGEST', message: /no line for "my file.iso"/ });
+  assert.throws(() => find(`${A}  2024 my file.iso\n${B}  not my file.iso`), { message: /no line/ });
+  assert.throws(() => find(`${A}  x/my file.iso\n${B}  y/my file.iso`), { message: /several digests/ });
+  assert.throws(() => find(`${A}\n${B}`), { message: /no line/ });
+  assert.throws(() => find(`${A.slice(1)}  my file.iso`), { message: /has no SHA-256; give a file/ });
+});
+
+test('names the algorithms of a list without SHA-256', () => {
+  assert.throws(() => find(`${MD5}  my file.iso`), { code: 'BAD_DIGEST', message: /has no SHA-256, only MD5;/ });
+  assert.throws(() => find(`${SHA512}  my file.iso\nBLAKE3 (my file.iso) = ${A}`), { message: /SHA-512 and BLAKE3/ });
+});
+
+test('takes each usual spelling of one digest', () => {
+  for (const text of [
+    ` ${UPPER}\n`,
+    `sha256:${A}`,
+    `SHA-256 = ${A}`,
+    `sha256-${BASE64}`,
+    `sha256=${hash('sha256', 'abc', 'base64url')}`,
+    `sha-256=:${BASE64}:`,
+    BASE64,
+    'sha256:1b8m03r63zqhnjf7l5wnldhh7c134ap5vpj0850ymkq1iyzicy5s',
+    UPPER.match(/../g).join(':'),
+    GROUPS.join(' '),
+    `${A}  my file.iso`,
+    `SHA256 (my file.iso) = ${A}`,
+  ]) {
+    assert.equal(typedDigest(text), A, text);
+  }
+  for (const text of [`${A}.sha256`, A.slice(1), `0${A.slice(13)}`, MD5, `${A}  a\n${B}  b`, 'x'.repeat(43)]) {
+    assert.equal(typedDigest(text), undefined, text);
+  }
+});
+
+test('takes no other header for the SHA-256 of the file', () => {
+  const repr = `sha-256=:${BASE64}:`;
+  const headers = { etag: `"${A}"`, 'content-digest': repr, 'x-linked-etag': `"${'a'.repeat(40)}"` };
+  assert.equal(statedDigest({ headers, redirects: [{ 'repr-digest': repr }] }), undefined);
+});

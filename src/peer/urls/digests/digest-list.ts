@@ -1,0 +1,117 @@
+import { decodeDigest } from '../../base/typed-digest.ts';
+import { UrlError } from '../url-error.ts';
+import { type Listed, parseList } from './list-formats.ts';
+
+/** A list of 200,000 files. */
+export const MAX_LIST_BYTES = 32 << 20;
+
+/** By the number of hexadecimal digits. */
+const ALGORITHMS: Readonly<Record<number, string>> = { 32: 'MD5', 40: 'SHA-1', 96: 'SHA-384', 128: 'SHA-512' };
+/** Their digests look like a SHA-256. */
+const LOOK_ALIKE = /^(?:sha3|sha2?-?512[-/]|blake|sm3)/i;
+const NAMELESS: ReadonlySet<string> = new Set(['-', 'stdin']);
+const NAMED_ALGORITHMS = 3;
+
+interface Line {
+  readonly digest: string;
+  /** The names in its path. */
+  readonly names: readonly string[];
+}
+
+/** A list such as `SHA256SUMS`. All digests are in lower-case hex. */
+export class DigestList {
+  readonly #called: string;
+  /** By the last name of their paths. */
+  readonly #lines = new Map<string, Line[]>();
+  readonly #digests = new Set<string>();
+
+  /**
+   * @param called its path or URL, without secrets
+   * @throws {UrlError} BAD_DIGEST if it has no SHA-256
+   */
+  constructor(text: string, called: string) {
+    this.#called = called;
+    const others = new Set<string>();
+    for (const listed of parseList(text)) {
+      const digest = LOOK_ALIKE.test(listed.algorithm ?? '') ? undefined : decodeDigest(listed.value);
+      if (digest) this.#add(digest, listed.paths);
+      else if (others.size < NAMED_ALGORITHMS) others.add(algorithmOf(listed));
+    }
+    if (this.#digests.size > 0) return;
+    others.delete('');
+    if (others.size === 0) throw this.#error('has no SHA-256; give a file as sha256sum writes it');
+    throw this.#error(`has no SHA-256, only ${[...others].join(' and ')}; look for a list such as SHA256SUMS`);
+  }
+
+  /**
+   * Finds a file. The line whose path has the longest common end with the URL's counts.
+   * @param names of the URL's path
+   * @param saveAs the user's name for the file. It counts if the URL's is not listed
+   * @throws {UrlError} BAD_DIGEST
+   */
+  digestOf(names: readonly string[], saveAs?: string): string {
+    const name = names.at(-1) ?? '';
+    const digests = this.#bestFor(names) ?? (saveAs === undefined ? undefined : this.#bestFor([saveAs]));
+    if (digests?.size === 1) return [...digests][0];
+    if (digests) throw this.#error(`has several digests for ${JSON.stringify(name)}; give the right one`);
+    // A wrong digest would bring another file from a neighbour, so a line with another name needs some evidence.
+    const isForFile = this.#lines.size === 0 || this.#isNamedAfter(name) || this.#isNamedAfter(saveAs);
+    if (this.#digests.size === 1 && isForFile) return [...this.#digests][0];
+    throw this.#error(`has no line for ${JSON.stringify(name)}; give the digest itself`);
+  }
+
+  #add(digest: string, paths: readonly string[]): void {
+    this.#digests.add(digest);
+    for (const path of paths) {
+      const names = namesOf(path);
+      if (names.length === 0 || NAMELESS.has(path)) continue;
+      const lines = this.#lines.get(names.at(-1)!) ?? [];
+      lines.push({ digest, names });
+      this.#lines.set(names.at(-1)!, lines);
+    }
+  }
+
+  #bestFor(typed: readonly string[]): Set<string> | undefined {
+    const names = typed.map((name) => name.normalize());
+    const ranked = this.#lines.get(names.at(-1) ?? '')?.map((line) => ({ ...line, rank: rankOf(line.names, names) }));
+    if (!ranked) return undefined;
+    const best = ranked.reduce((most, { rank }) => Math.max(most, rank), 0);
+    return new Set(ranked.filter(({ rank }) => rank === best).map(({ digest }) => digest));
+  }
+
+  /** Such as `latest.iso.sha256` or `latest.sha256` for `latest.iso`. */
+  #isNamedAfter(name: string | undefined): boolean {
+    const stem = namesOf(this.#called)
+      .at(-1)
+      ?.replace(/[.-](?:sha-?256(?:sums?)?|checksums?|digests?)(?:\.txt)?$/i, '');
+    return !!name && (name === stem || name.replace(/(?:\.tar)?\.\w+$/, '') === stem);
+  }
+
+  #error(problem: string): UrlError {
+    return new UrlError('BAD_DIGEST', `${this.#called} ${problem}`);
+  }
+}
+
+/** Returns the usual name of the algorithm that has this many hexadecimal digits. */
+export function algorithmWith(digits: number): string | undefined {
+  return ALGORITHMS[digits];
+}
+
+/** Empty if it is unknown. */
+function algorithmOf({ algorithm = '', value }: Listed): string {
+  if (LOOK_ALIKE.test(algorithm)) return algorithm.toUpperCase();
+  const named = /256/.test(algorithm) || !/^[\w-]{3,12}$/.test(algorithm) ? '' : algorithm.toUpperCase();
+  return algorithmWith(value.replace(/^[\w-]+:/, '').length) ?? named;
+}
+
+function namesOf(path: string): string[] {
+  const names = path.normalize().split(/[/\\]/);
+  return names.filter((name) => name !== '' && name !== '.');
+}
+
+/** A path that is all in the URL beats one with other folders. */
+function rankOf(listed: readonly string[], names: readonly string[]): number {
+  let common = 0;
+  while (common < listed.length && listed.at(-1 - common) === names.at(-1 - common)) common++;
+  return 2 * common + Number(common === listed.length);
+}

@@ -1,0 +1,316 @@
+import { codeOf } from '../../../runtime/coded-error.ts';
+import { freeBuffer } from '../../../runtime/free-buffer.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { formatBytes } from '../../../runtime/text/format-bytes.ts';
+import type { RateLimiter } from '../../swarm/exchange/rate-limiter.ts';
+import { shownUrl, WebError } from '../../swarm/web/web-error.ts';
+import { cannotFetch, UrlError } from '../url-error.ts';
+import { type CheckedPart, checkPart } from './check-part.ts';
+import { isDecodedByServer } from './encodings.ts';
+import {
+  isPage,
+  isText,
+  NotTheFileError,
+  requireFile,
+  requireNoStandIn,
+  SENDS_PAGE,
+  SENDS_TEXT,
+} from './not-the-file.ts';
+import { isSameVersion, type Part, type PartVersion } from './part.ts';
+import { canResume, LARGEST_PAGE_BYTES, type Parts } from './parts.ts';
+import { fitOf, type Span, versionIn } from './range-fit.ts';
+import { type Reply, START_BYTES } from './reply.ts';
+import { isPermanent } from './retries.ts';
+import type { ServerSession } from './server-session.ts';
+
+/** The user may raise the rate limit meanwhile. */
+const LONGEST_PAUSE_MS = 250;
+/** After this many ranges that have brought nothing, it tries whether the server works without one. */
+const MOST_FAILED_RANGES = 2;
+
+export interface ServerFetchOptions {
+  readonly session: ServerSession;
+  /** That the file gets. */
+  readonly name: string;
+  /** The user's digest. */
+  readonly sha256: string | undefined;
+  /** As far as it is known. */
+  readonly version: PartVersion;
+  /** An open reply from the first byte on. Some URLs work only once. */
+  readonly first: Reply | undefined;
+  readonly limiter: RateLimiter;
+  /** Is called with each reply, before its bytes are read. */
+  readonly onReply: (reply: Reply) => void;
+  readonly onBytes: (count: number) => void;
+  /** Deletes what else the work folder holds. */
+  readonly makeRoom: () => void;
+}
+
+/** Completes a file from its server, in one stream. It can be interrupted, and run again. */
+export class ServerFetch {
+  readonly #parts: Parts;
+  readonly #options: ServerFetchOptions;
+  #first: Reply | undefined;
+  /** What the server has, as far as it is known. */
+  #version: PartVersion;
+  #current: Part | undefined;
+  /** True after a range has gone wrong, until a reply has begun the file again. */
+  #asksForAll = false;
+  #takesGzip = false;
+  #failedRanges = 0;
+  /** Only more than this is progress. */
+  #best: { readonly version: PartVersion; readonly bytes: number } | undefined;
+  /** True if the last reply has begun the file, although a part was there. */
+  #hasBegunAgain = false;
+  /** Of the last reply that may have been cut. */
+  #lastDigest: string | undefined;
+
+  constructor(parts: Parts, options: ServerFetchOptions) {
+    this.#parts = parts;
+    this.#options = options;
+    this.#version = options.version;
+    this.#first = options.first;
+    this.#current = parts.toResume(options.version);
+    if (this.#current || this.#first?.isClosed) this.dropFirstReply();
+  }
+
+  get version(): PartVersion {
+    return this.#version;
+  }
+
+  /** Of the part that it works on. */
+  get bytes(): number {
+    return this.#current?.bytes ?? 0;
+  }
+
+  /** Call this when another machine fetches. */
+  dropFirstReply(): void {
+    this.#first?.close();
+    this.#first = undefined;
+  }
+
+  /** Hashes what earlier runs have left. @returns the file if that is all of it @throws as `run` */
+  async prepare(scope: Scope): Promise<CheckedPart | undefined> {
+    const part = this.#current;
+    if (!part) return undefined;
+    await this.#hash(part, scope);
+    return part.isWhole ? await this.#check(part, scope) : undefined;
+  }
+
+  /**
+   * Resolves with the checked file. Closing the scope interrupts it.
+   * @throws {UrlError} CANNOT_FETCH, NOT_A_TORRENT, WRONG_DIGEST {@link FileError} DISK_FULL; the system's error
+   */
+  async run(scope: Scope): Promise<CheckedPart> {
+    const { retries, address } = this.#options.session;
+    try {
+      for (;;) {
+        const file = await retries.run(scope, () => this.#attempt(scope).catch((error) => this.#failed(error)));
+        if (file) return file;
+      }
+    } catch (error) {
+      throw cannotFetch(new URL(address.url), error, this.#adviceAfter(error));
+    }
+  }
+
+  /** Makes one request. @returns undefined if it needs another one immediately */
+  async #attempt(scope: Scope): Promise<CheckedPart | undefined> {
+    scope.signal.throwIfAborted();
+    const resumed = this.#asksForAll ? undefined : this.#parts.toResume(this.#version);
+    if (resumed) await this.#hash(resumed, scope);
+    if (resumed?.isWhole) return await this.#check(resumed, scope);
+    const reply = this.#first ?? (await this.#open(resumed, scope));
+    this.#first = undefined;
+    // The first reply has another scope.
+    const close = () => reply.close();
+    scope.signal.addEventListener('abort', close);
+    const best = this.#best;
+    let part: Part | undefined;
+    try {
+      part = await this.#receive(reply, resumed, scope);
+    } finally {
+      scope.signal.removeEventListener('abort', close);
+      reply.close();
+    }
+    if (!part) return undefined;
+    const hasEnded = part.isWhole || part.version.size === undefined;
+    const mayHaveMore = !part.isWhole && (reply.hasNoEnd || reply.range !== undefined);
+    if (hasEnded) return await this.#check(part, scope, mayHaveMore);
+    if (this.#best === best) throw new WebError('FAILED', 'it sends the same bytes again');
+    return undefined;
+  }
+
+  async #open(part: Part | undefined, scope: Scope): Promise<Reply> {
+    const { session } = this.#options;
+    const headers = this.#takesGzip || part?.version.encoding === 'gzip' ? { 'accept-encoding': 'gzip' } : {};
+    if (!part) return await session.open({ headers }, scope);
+    if (this.#failedRanges >= MOST_FAILED_RANGES) {
+      (await session.open({ headers }, scope)).close();
+      // The server may just have recovered, so the range gets one more try.
+      this.#asksForAll = true;
+    }
+    const { size, validator } = part.version;
+    const condition = this.#version.sha256 === undefined ? validator : undefined;
+    return await session.open({ from: part.bytes, size, validator: condition, headers }, scope);
+  }
+
+  /** @returns the part that has its bytes */
+  async #receive(reply: Reply, resumed: Part | undefined, scope: Scope): Promise<Part | undefined> {
+    const { session, sha256, onReply } = this.#options;
+    // A range need not repeat the digest.
+    const stated = reply.range ? (reply.file.sha256 ?? this.#version.sha256) : undefined;
+    const version = versionIn(reply, session.address, sha256 ?? stated);
+    session.retries.begun();
+    onReply(reply);
+    const fit = await fitOf(reply, version, resumed);
+    if (fit.kind === 'unusable') {
+      this.#asksForAll = true;
+      const message = 'it sends another part or version of the file than was requested';
+      throw new WebError('FAILED', message, { status: reply.status });
+    }
+    if (fit.kind === 'begins') {
+      const part = await this.#begin(reply, fit.version);
+      if (part) await this.#append(reply, part, fit, scope);
+      return part;
+    }
+    const part = resumed!;
+    await part.update({ size: fit.kind === 'ends' ? part.bytes : fit.size });
+    if (fit.kind === 'ends') return part;
+    this.#parts.join(part);
+    this.#hasBegunAgain = false;
+    if (this.#best && !isSameVersion(this.#best.version, part.version)) this.#best = undefined;
+    this.#version = { ...part.version, sha256: version.sha256 };
+    await this.#append(reply, part, fit, scope);
+    return part;
+  }
+
+  /** @returns undefined if the server should be asked for another form of the file */
+  async #begin(reply: Reply, version: PartVersion): Promise<Part | undefined> {
+    const { session, name, sha256 } = this.#options;
+    const { address, options } = session;
+    if (version.sha256 === undefined) {
+      // A login may have expired since the first reply.
+      await requireFile(address, name, reply);
+      for (const part of this.#parts.begun) await requireNoStandIn(address, version, reply, part);
+      if (reply.range && reply.range.end !== version.size && !canResume(version)) {
+        throw new WebError('NO_FILE', 'it sends only parts, and nothing shows that they fit together; give --sha256');
+      }
+      if (reply.hasNoEnd && version.size === undefined) {
+        options.progress.note('the server states no length, so a cut would go unnoticed; give --sha256 to be sure');
+      }
+    } else if (sha256 && !this.#takesGzip && isDecodedByServer(name, reply.headers, await reply.peek(START_BYTES))) {
+      this.#takesGzip = true;
+      return undefined;
+    }
+    this.#hasBegunAgain = this.#parts.begun.length > 0;
+    this.#version = version;
+    return await this.#parts.begin(version);
+  }
+
+  async #append(reply: Reply, part: Part, span: Span, scope: Scope): Promise<void> {
+    const { limiter, onBytes, makeRoom } = this.#options;
+    const { clock } = scope;
+    const { end = Number.POSITIVE_INFINITY } = span;
+    this.#current = part;
+    await this.#parts.requireSpace(part, makeRoom);
+    let at = span.start;
+    for (let chunk = await reply.read(); chunk; chunk = await reply.read()) {
+      if (at + chunk.length > end) await this.#refuseExcess(part);
+      const missing = at < part.bytes ? chunk.subarray(part.bytes - at) : chunk;
+      at += chunk.length;
+      if (missing.length > 0) {
+        await part.append(missing);
+        this.#advanced(part);
+      }
+      onBytes(chunk.length);
+      limiter.take(clock.now(), chunk.length);
+      freeBuffer(chunk);
+      while (!limiter.mayTake(clock.now())) await scope.sleep(Math.min(limiter.waitMs(clock.now()), LONGEST_PAUSE_MS));
+    }
+    if (span.end !== undefined && at < end) throw new WebError('FAILED', 'its reply ended too early');
+  }
+
+  #advanced(part: Part): void {
+    this.#asksForAll = false;
+    this.#failedRanges = 0;
+    if (part.bytes <= (this.#best?.bytes ?? 0)) return;
+    this.#best = { version: part.version, bytes: part.bytes };
+    this.#options.session.retries.reset();
+  }
+
+  /** The head of the reply was wrong, so none of its bytes count. */
+  async #refuseExcess(part: Part): Promise<never> {
+    await this.#parts.undo(part);
+    this.#asksForAll = true;
+    throw new WebError('FAILED', 'it sends more bytes than it has stated');
+  }
+
+  /**
+   * @param mayHaveMore true if nothing has shown that the part has the end of the file
+   * @returns undefined if the file deserves another try
+   */
+  async #check(part: Part, scope: Scope, mayHaveMore = false): Promise<CheckedPart | undefined> {
+    const { session, name } = this.#options;
+    const { progress } = session.options;
+    const checked = await checkPart(part, name, progress, scope.signal);
+    if (typeof checked !== 'string') return checked;
+    const start = (await part.start()).toString('latin1');
+    const isStandIn = isText(start) && part.bytes <= LARGEST_PAGE_BYTES && this.#parts.begun.length > 1;
+    const isWebPage = isPage(start, 'text/html');
+    if (mayHaveMore && !isStandIn && !isWebPage && checked !== this.#lastDigest) {
+      this.#lastDigest = checked;
+      throw new WebError('FAILED', 'its reply has no stated length, and seems to be cut');
+    }
+    const expected = part.version.sha256;
+    this.#version = { ...this.#options.version, sha256: this.#version.sha256 };
+    if (!(await this.#parts.reject(part))) throw this.#wrongDigest(checked, expected, isWebPage, isStandIn);
+    this.#best = undefined;
+    progress.note('the resumed download has another SHA-256; fetching all of it again');
+    return undefined;
+  }
+
+  #wrongDigest(found: string, expected: string | undefined, isWebPage: boolean, isStandIn: boolean): Error {
+    const { session, sha256 } = this.#options;
+    const [kept] = this.#parts.begun;
+    if (isStandIn && session.retries.isPatient) return standInError(isWebPage ? SENDS_PAGE : SENDS_TEXT);
+    const why = sha256 ? `not ${sha256}` : `but the server has stated ${expected}`;
+    const advice = isWebPage ? `; ${SENDS_PAGE}` : sha256 ? '; check the URL and --sha256' : '';
+    const rest = kept ? `. The ${formatBytes(kept.bytes)} that arrived earlier are kept` : '';
+    const message = `${shownUrl(session.address.url)} was discarded: it has the SHA-256 ${found}, ${why}${advice}${rest}`;
+    return new UrlError('WRONG_DIGEST', message);
+  }
+
+  #failed(error: unknown): never {
+    const isBegun = this.#parts.begun.length > 0;
+    if (error instanceof NotTheFileError && isBegun && this.#options.session.retries.isPatient) {
+      throw standInError(error.why);
+    }
+    if (error instanceof WebError && isBegun && mayBeFaultOfRange(error)) this.#failedRanges++;
+    throw error;
+  }
+
+  /** Advises a repeat only if it can bring more than this run did. */
+  #adviceAfter(error: unknown): string {
+    if (!(error instanceof WebError) || isPermanent(error) || error.retryAfterMs !== undefined) return '';
+    if (this.#parts.begun.length === 0) return '';
+    if (this.#parts.toResume(this.#version) && !this.#hasBegunAgain)
+      return '; wait until the server works, then resume';
+    return '; this server cannot continue a download, so look for another source';
+  }
+
+  async #hash(part: Part, { signal }: Scope): Promise<void> {
+    const { progress } = this.#options.session.options;
+    this.#current = part;
+    await part.hash(signal, (bytes) => progress.show('checking', bytes));
+  }
+}
+
+/** The server has sent the file before, so the page will probably go away. */
+function standInError(why: string): WebError {
+  return new WebError('FAILED', why.replace(/^the server/, 'it'), { status: 200 });
+}
+
+function mayBeFaultOfRange({ code, status, cause }: WebError): boolean {
+  if (status !== undefined) return status === 500 || status === 502;
+  return code === 'FAILED' || codeOf(cause) === 'DROPPED' || codeOf(cause) === 'MALFORMED';
+}

@@ -61,7 +61,12 @@ export const webReplies: Target = {
     const chunks = (async function* () {
       yield Buffer.from(body.join('\r\n\r\n'), 'latin1');
     })();
-    const source = { scope: Scope.root(), from: 0, isSpare: false, awaitData: <T>(next: Promise<T>) => next };
+    const source = {
+      scope: Scope.root(),
+      from: 0,
+      slot: { isSpare: false, keep() {} },
+      awaitData: <T>(next: Promise<T>) => next,
+    };
     const reply = new Reply({ status: Number(first.split(' ')[1]), headers, redirects: [], body: chunks }, source);
     const { file, range } = reply;
     if (file.sha256 !== undefined) assert.match(file.sha256, /^[0-9a-f]{64}$/);

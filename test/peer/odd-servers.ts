@@ -7,7 +7,7 @@ import { LOGIN_PAGE, RANGE_STYLES, sendFile, sendText } from '../../src/peer/url
 export const FILE = randomBytes(300_000);
 const TAGGED = { etag: '"1"' };
 const CSV = Buffer.from('id,name\n1,a\n');
-const LONG_CSV = Buffer.from('1,<b>a</b>\n'.repeat(100));
+const LONG_CSV = Buffer.from(`error,text\n${'1,<b>a</b>\n'.repeat(100)}`);
 
 const whole = (request, response, bytes = FILE) => sendFile(request, response, bytes, { headers: TAGGED });
 
@@ -113,9 +113,28 @@ export const ODD_SERVERS = {
       inChunk(`${HEX}  \r\n`, '\r\n0\r\n\r\n'),
     ),
   },
+  'is untidy about its chunks': {
+    answer: raw(
+      'HTTP/1.1 200 OK\r\nTransfer-Encoding: Chunked\t, identity\r\n\r\n',
+      inChunk(`${HEX}\r\n`, '\r\n0\r\n\r\n'),
+    ),
+  },
+  'breaks off, and names a transfer encoding that is none': {
+    answer: breaksOnce({ headers: { ...TAGGED, 'transfer-encoding': 'binary' } }),
+    runs: 2,
+  },
+  'sends a part with status 200, and the range of the whole': {
+    answer: (request, response, count) =>
+      count > 1
+        ? whole(request, response)
+        : response
+            .writeHead(200, { 'content-length': 9, 'content-range': `bytes 0-${FILE.length - 1}/${FILE.length}` })
+            .end(FILE.subarray(0, 9)),
+    curl: false,
+  },
   'ends its chunks without CR': {
     answer: raw('HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n', inChunk(`${HEX}\n`, '\n0\n\n')),
-    refusal: { message: /reply broke off|not valid HTTP/, reference: 'malformed chunks' },
+    refusal: { message: /reply broke off|not valid HTTP/, reference: 'chunks whose lines end without CR' },
   },
   'states two lengths': {
     answer: raw(`HTTP/1.1 200 OK\r\nContent-Length: 7\r\n${LENGTH}\r\n`),
@@ -144,10 +163,10 @@ export const ODD_SERVERS = {
     refusal: { message: /sends a web page/, reference: 'a web page, such as a login form' },
   },
   'sends a few words that the user wants': {
-    answer: (_, response) => sendText(response, 'v1.2', 'text/plain'),
+    answer: (_, response) => sendText(response, 'All is well', 'text/plain'),
     path: 'latest',
-    file: Buffer.from('v1.2'),
-    refusal: { message: /the server says "v1.2"/, reference: 'a message, such as' },
+    file: Buffer.from('All is well'),
+    refusal: { message: /the server says "All is well"/, reference: 'a message, such as' },
   },
 
   'stores gzip, and the digest is of that': {

@@ -1,6 +1,7 @@
 // What people type after `get URL`, and what it tells them.
 
 import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';
@@ -11,6 +12,9 @@ import { TEST_CERTIFICATE, TEST_KEY } from '../../src/peer/discovery/trackers/te
 import { sendFile } from '../../src/peer/urls/testing/odd-replies.ts';
 import { TestSite } from '../../src/peer/urls/testing/test-site.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { RunningProcess } from '../harness/running-process.ts';
+import { SWARMKEEPER } from '../harness/start-swarmkeeper.ts';
+import { missingForLan } from '../network/lan.ts';
 import { doneOf } from './stage.ts';
 import { assertFails, openStage, SECRET } from './url-stage.ts';
 
@@ -82,7 +86,7 @@ describe('get URL', { concurrency: 2 }, () => {
     assert.equal(doneOf(await get([site.url('c?download=true'), '--json']).ended()).isShared, true);
   });
 
-  for (const allowed of [1, 3, 99]) {
+  for (const [allowed, refusal] of [[1, 403], [3, 503], [99]]) {
     test(`brings twelve files from a server that allows ${allowed} connections, and fetches their list once`, async (t) => {
       const { get, assertHas } = await openStage(t);
       const site = await TestSite.start(t);
@@ -91,7 +95,7 @@ describe('get URL', { concurrency: 2 }, () => {
       let most = 0;
       site.answer = (request, response) => {
         if (request.url === '/SUMS') return response.end(names.map((name) => `${site.sha256}  ${name}\n`).join(''));
-        if (open === allowed) return response.writeHead(503).end();
+        if (open === allowed) return response.writeHead(refusal).end();
         most = Math.max(most, ++open);
         setTimeout(() => {
           open--;
@@ -121,6 +125,28 @@ describe('get URL', { concurrency: 2 }, () => {
     }
     assert.deepEqual([site.requests.length, readdirSync(stage.path('out'))], [2, []]);
     assert.doesNotMatch((await run(['list']).ended()).stdout, /file\.bin/);
+  });
+
+  test('succeeds with a present file on a machine without any address', { skip: missingForLan() }, async (t) => {
+    const { stage } = await openStage(t);
+    writeFileSync(stage.path('file.bin'), 'present');
+    const options = [
+      '--sha256',
+      hash('sha256', 'present'),
+      '-o',
+      stage.path(),
+      '--data',
+      stage.path('data'),
+      '--no-seed',
+    ];
+    await using get = new RunningProcess('unshare', [
+      '--net',
+      SWARMKEEPER,
+      'get',
+      'https://files.invalid/file.bin',
+      ...options,
+    ]);
+    assert.equal((await get.ended()).code, 0, get.stderr);
   });
 
   test('advises a repeat only if it can help', async (t) => {

@@ -55,7 +55,8 @@ export function peerRunningCommand(name: string) {
 export type PeerCommandOptions = OptionsOf<typeof peerRunningCommand>;
 
 /** What a command decides about its peer, rather than the options that all have. */
-export type PeerPurpose = Pick<OpenPeerOptions, 'command' | 'keeps' | 'downloads' | 'key' | 'secretPaths' | 'logging'>;
+export type PeerPurpose = Pick<OpenPeerOptions, 'command' | 'keeps' | 'downloads' | 'key' | 'secretPaths' | 'logging'> &
+  Pick<OpenPeerOptions['cluster'], 'mayBeOffline'>;
 
 /** Converts the options of a command to those of `openPeer`. */
 export function peerOptionsOf(options: PeerCommandOptions, purpose: PeerPurpose): OpenPeerOptions {
@@ -65,7 +66,7 @@ export function peerOptionsOf(options: PeerCommandOptions, purpose: PeerPurpose)
     data: peerFolder(options.data),
     machineData: machineFolder(options.data),
     chosenName: savedNames(lastingFolder(options.data)).name,
-    cluster: { ...clusterChoice(options), instances: tracker && [tracker] },
+    cluster: { ...clusterChoice(options), instances: tracker && [tracker], mayBeOffline: purpose.mayBeOffline },
     host,
     port,
     transport,

@@ -41,7 +41,7 @@ export class Cookies {
       await jar.setCookie(cookie, url.href, { ignoreError: true });
     }
     const all = await jar.store.getAllCookies();
-    for (const { domain, path, key } of all.slice(0, -COOKIE_LIMITS.count)) {
+    for (const { domain, path, key } of all.slice(COOKIE_LIMITS.count)) {
       await jar.store.removeCookie(domain, path, key);
       this.#onRefused();
     }

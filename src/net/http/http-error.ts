@@ -1,13 +1,14 @@
+import type { IncomingHttpHeaders } from 'node:http';
 import { CodedError } from '../../runtime/coded-error.ts';
 
 export type HttpErrorCode =
-  /** The look-up, the connection or TLS failed. The cause is the system's error. */
+  /** The look-up or the connection failed. The cause is the system's error. */
   | 'UNREACHABLE'
   /** The certificate of the server or of the proxy was refused. */
   | 'UNTRUSTED'
   /** The connection was open, and ended before the reply began. */
   | 'DROPPED'
-  /** The head of the reply is not valid HTTP. */
+  /** The head of the reply is not valid HTTP, or TLS has failed for another reason than a certificate. */
   | 'MALFORMED'
   /** The server changed to another protocol. */
   | 'NO_REPLY'
@@ -46,5 +47,17 @@ export class DowngradeError extends HttpError {
   constructor(to: URL) {
     super('BAD_REDIRECT', 'redirects from HTTPS to HTTP, where others could read and change the data');
     this.to = to;
+  }
+}
+
+/** A proxy has refused to connect to the server. */
+export class TunnelError extends HttpError {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+
+  constructor(status: number, headers: IncomingHttpHeaders) {
+    super('UNREACHABLE', `cannot be reached through the proxy (HTTP status ${status})`);
+    this.status = status;
+    this.headers = headers;
   }
 }

@@ -9,7 +9,7 @@ import { codeOf } from '../../runtime/coded-error.ts';
 import { authority, withoutBrackets } from '../address.ts';
 import { clientTls } from '../client-tls.ts';
 import type { Route } from './http-client.ts';
-import { HttpError } from './http-error.ts';
+import { HttpError, TunnelError } from './http-error.ts';
 import { certificateProblem } from './request-failure.ts';
 import { tunnelAgent } from './tunnel-agent.ts';
 
@@ -28,9 +28,9 @@ async function openTunnel(proxy: URL, to: string, signal: AbortSignal): Promise<
   const request = { method: 'CONNECT', path: to, headers: { host: to, ...loginOf(proxy) } };
   const asked = process.getBuiltinModule('node:http').request({ ...request, createConnection: () => socket });
   try {
-    const [{ statusCode = 0 }] = (await once(asked.end(), 'connect')) as [IncomingMessage];
+    const [{ statusCode = 0, headers }] = (await once(asked.end(), 'connect')) as [IncomingMessage];
     if (statusCode >= 200 && statusCode < 300) return socket;
-    throw unreachable(`HTTP status ${statusCode}`);
+    throw new TunnelError(statusCode, headers);
   } catch (error) {
     socket.destroy();
     throw error instanceof HttpError ? error : unreachable(codeOf(error));

@@ -17,6 +17,9 @@ export function failureOf(cause: Error, hasProxy: boolean): RequestFailure {
   const certificate = certificateProblem(code);
   if (certificate) return { code: 'UNTRUSTED', message: certificate };
   if (code.startsWith('HPE_')) return { code: 'MALFORMED', message: `sends a reply that is not valid HTTP (${code})` };
+  if (code === 'EPROTO' || code.startsWith('ERR_SSL_')) {
+    return { code: 'MALFORMED', message: `does not answer with a TLS that this machine accepts (${code})` };
+  }
   if (code === 'ECONNRESET' || code === 'EPIPE') {
     const orProxy = hasProxy ? ', or the proxy did' : '';
     return { code: 'DROPPED', message: `dropped the connection without a reply${orProxy} (${code})` };

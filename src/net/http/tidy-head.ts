@@ -8,6 +8,7 @@ export const MAX_HEAD_BYTES = 256 * 1024;
 const NAME = /^[\w!#$%&'*+.^`|~-]+$/;
 const STATUS_LINE = /^HTTP\/(\d)(?:\.(\d))? +(\d{3})(?:[ \t]|$)/i;
 const INTERIM = /^HTTP\/1\.\d 1(?!01)\d\d /;
+const COMPRESSION = /^(?:x-)?(?:gzip|deflate|compress|br|zstd)$/;
 const BEGINNING = 'HTTP/';
 const LONGEST_END = '\r\n\r\n';
 
@@ -80,10 +81,15 @@ function fieldOf(line: string): Field[] {
 
 /** Lengths that differ all stay, so that the parser refuses the reply. Chunks overrule a length (RFC 9112, 6.3). */
 function withOneLength(fields: readonly Field[]): Field[] {
-  const isLength = ({ name }: Field) => name === 'content-length';
-  const isIdentity = ({ name, value }: Field) => name === 'transfer-encoding' && /^(?:identity)?\s*$/i.test(value);
-  const others = fields.filter((field) => !isLength(field) && !isIdentity(field));
-  if (others.some(({ name }) => name === 'transfer-encoding')) return others;
-  const lengths = fields.filter(isLength).flatMap(({ value }) => value.split(',').map((each) => each.trim()));
-  return [...others, ...Array.from(new Set(lengths), (value) => ({ name: 'content-length', value }))];
+  const valuesOf = (wanted: string) =>
+    fields.filter(({ name }) => name === wanted).flatMap(({ value }) => value.split(',').map((each) => each.trim()));
+  const others = fields.filter(({ name }) => name !== 'content-length' && name !== 'transfer-encoding');
+  const codings = new Set(valuesOf('transfer-encoding').map((each) => each.toLowerCase()));
+  const compressions = [...codings].filter((each) => COMPRESSION.test(each));
+  if (codings.has('chunked') || compressions.length > 0) {
+    const value = [...compressions, ...(codings.has('chunked') ? ['chunked'] : [])].join(', ');
+    return [...others, { name: 'transfer-encoding', value }];
+  }
+  const lengths = new Set(valuesOf('content-length'));
+  return [...others, ...Array.from(lengths, (value) => ({ name: 'content-length', value }))];
 }

@@ -198,6 +198,34 @@ describe('the background peer', () => {
     assert.equal(site.requests.length, 2);
   });
 
+  test('lets no mistyped URL with the same digest stop a download', async (t) => {
+    const [site, typo] = [await TestSite.start(t), await TestSite.start(t)];
+    typo.answer = (_request, response) => response.writeHead(404).end();
+    const user = await UrlUser.open(t, 'everything');
+    const download = await user.getHalf(site, { sha256: site.sha256 });
+    await assert.rejects(user.peer.get(typo.url(), { sha256: site.sha256 }), { code: 'CANNOT_FETCH' });
+    site.release();
+    await download.completed();
+    assert.equal(site.requests.length, 1);
+  });
+
+  for (const query of ['', '?once']) {
+    test(`takes many URLs of a busy server without waiting, and ${query ? 'asks for a signed one only once' : 'fetches four at a time'}`, async (t) => {
+      const site = await TestSite.start(t, { stops: Array(7).fill('hold') });
+      site.answer = (request, response) =>
+        site.requests.length === 5 ? response.writeHead(503).end() : site.send(request, response);
+      const user = await UrlUser.open(t, 'everything');
+      const downloads = [];
+      for (let at = 0; at < 7; at++) downloads.push(await user.peer.get(site.url(`${at}.bin${query}`)));
+      const halves = () => user.peer.contents.filter(({ bytesDone }) => bytesDone === site.half).length;
+      await waitFor('their halves', () => halves() === (query ? 7 : 4));
+      assert.equal(site.requests.length, 8);
+      site.release();
+      await Promise.all(downloads.map((each) => each.completed()));
+      assert.equal(site.requests.length, query ? 8 : 11);
+    });
+  }
+
   test('shares a finished file after a restart, without asking the server', async (t) => {
     const site = await TestSite.start(t);
     const user = await UrlUser.open(t, 'everything');

@@ -134,7 +134,8 @@ export class UrlDownloads {
     signal.addEventListener('abort', cancel);
     let reply: Reply | undefined;
     try {
-      const asked = await askServer(address, { ...options, web, slots }, scope);
+      const asksFirst = options.paused || this.#wouldReplace(address, options.saveAs);
+      const asked = await askServer(address, { ...options, web, slots, asksFirst }, scope);
       if (!(asked instanceof Uint8Array)) reply = asked.reply;
       return asked;
     } finally {
@@ -188,6 +189,15 @@ export class UrlDownloads {
     const place = { folder: folder ?? job.folder, name: usableName(folder ?? job.folder, saveAs ?? job.name) };
     if ((this.#at(place) ?? download) !== download) throw inUse(place);
     await download.start({ job: { ...job, ...place, isPaused: false }, overwrite });
+  }
+
+  /** A request must prove right before it takes the place of one that may still work. */
+  #wouldReplace(address: WebAddress, saveAs: string | undefined): boolean {
+    const name = saveAs ?? fileNameOf(new URL(address.url));
+    return this.#byId.values().some(({ job, state }) => {
+      const isAlive = state.name === 'running' || state.name === 'paused';
+      return isAlive && job.name === name && !isDeepStrictEqual(job.request?.address, address);
+    });
   }
 
   #at(place: UrlPlace): UrlDownload | undefined {
@@ -264,16 +274,16 @@ export class UrlDownloads {
 
 async function askServer(
   address: WebAddress,
-  options: AskOptions & SessionOptions,
+  options: AskOptions & SessionOptions & { readonly asksFirst: boolean },
   scope: Scope,
 ): Promise<Uint8Array | AskedFile> {
-  const { sha256: typed, saveAs, paused } = options;
+  const { sha256: typed, saveAs, asksFirst } = options;
   const url = new URL(address.url);
   const session = new ServerSession(address, { ...options, hasDigest: typed !== undefined });
   if (typed !== undefined) {
     const sha256 =
       typedDigest(typed) ?? (await openList(typed, [address], options, scope)).digestOf(namesIn(url), saveAs);
-    return { session, sha256, reply: paused ? await askForFile(session, scope) : undefined };
+    return { session, sha256, reply: asksFirst ? await askForFile(session, scope) : undefined };
   }
   // Whoever may use the peer may name a torrent on its machine, because no other file can be read that way.
   const isFree = address.isConfined && Object.keys(address.headers).length === 0;

@@ -38,6 +38,7 @@ function adviceFor(url: URL, { status, cause }: WebError): string | undefined {
     return `; the query may be secret, so get the file without it, or from ${cause.to.origin} itself`;
   }
   if (status === 401 || status === 403) return '; check the URL, and give valid credentials with --header';
+  if (status === 511) return '; log in to this network with a browser';
   if (status === 407) return '; check the user name and the password in the proxy variable';
   return status === 404 || status === 410 ? '; check the URL' : undefined;
 }

@@ -154,7 +154,7 @@ export class UrlRun {
     let isWorthKeeping = true;
     try {
       if (job.file?.sha1) await forgetContent(this.#parts, job.file.sha1, job);
-      await parts.load(version);
+      await parts.load();
       if (!isUnproven || parts.begun.length > 0) begun();
       progress.size = version.size ?? parts.toResume(version)?.version.size;
       const server = this.#serverFetch(parts, reply, version, folder);

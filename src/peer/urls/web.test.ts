@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { TestSite } from './testing/test-site.ts';
 import { UrlUser } from './testing/url-user.ts';
@@ -78,4 +80,25 @@ test("the proxy's answer is reported if there is no direct way", async (t) => {
   await assert.rejects(ask(t, site.url(), proxy), {
     message: /dropped the connection without a reply, or the proxy did/,
   });
+});
+
+test('a proxy that is busy for a tunnel counts as a busy server', async (t) => {
+  for (const [head, isBusy] of [
+    ['503 Busy\r\nRetry-After: 1', true],
+    ['504 Late', true],
+    ['503 Unknown host', false],
+  ]) {
+    const proxy = createServer((socket) => socket.on('error', () => {}).end(`HTTP/1.1 ${head}\r\n\r\n`));
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => proxy.close());
+    const web = realWeb({ https_proxy: `127.0.0.1:${proxy.address().port}` });
+    const asked = web({ url: 'https://files.invalid/a', headers: {}, isConfined: false }, {}, t.signal);
+    assert.equal(
+      await asked.then(
+        ({ status }) => status,
+        ({ code }) => code,
+      ),
+      isBusy ? Number.parseInt(head, 10) : 'UNREACHABLE',
+    );
+  }
 });

@@ -6,7 +6,7 @@ import { unescape as decodeLeniently } from 'node:querystring';
 import { addressKind, isIpv4LinkLocal, isOwnAddress } from '../../net/address-kind.ts';
 import type { Cookies } from '../../net/http/cookies.ts';
 import { type HttpTarget, httpRequest, literalAddressOf, type Route } from '../../net/http/http-client.ts';
-import { HttpError } from '../../net/http/http-error.ts';
+import { HttpError, TunnelError } from '../../net/http/http-error.ts';
 import { isSocks, proxyFor, routeThrough } from '../../net/http/proxy.ts';
 import { RecentConnections } from '../../net/http/recent-connections.ts';
 import { MAX_HEAD_BYTES, tidyNextReply } from '../../net/http/tidy-head.ts';
@@ -111,6 +111,9 @@ async function ask(
     }
     return { ...reply, mayBeOfProxy: hasOpenProxy && !isFromServer(reply) };
   } catch (error) {
+    if (error instanceof TunnelError && isBusyProxy(error)) {
+      return { status: error.status, headers: error.headers, redirects: [], mayBeOfProxy: true, body: nothing() };
+    }
     throw asWebError(error);
   }
 }
@@ -138,6 +141,13 @@ function withoutLogin(address: WebAddress): { url: URL; credentials: WebAddress[
 function isFromServer({ status, headers }: WebReply): boolean {
   return !PROXY_FAILURES.has(status) || headers['retry-after'] !== undefined;
 }
+
+/** Proxies also answer 502 or 503 for a mistyped address. */
+function isBusyProxy({ status, headers }: TunnelError): boolean {
+  return status === 429 || status === 504 || (status >= 500 && headers['retry-after'] !== undefined);
+}
+
+async function* nothing(): AsyncGenerator<Uint8Array> {}
 
 /** Squid, tinyproxy and RFC 9209 tell a mistyped address from a server that fails. */
 function isUnknownToProxy({ status, headers }: WebReply): boolean {

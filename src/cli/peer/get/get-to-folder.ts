@@ -43,7 +43,9 @@ export async function getToFolder(
     return;
   }
   const signalled = stopSignal();
-  await withPeer(options, { keeps: 'downloads', downloads: options.output }, (peer, view) =>
+  // With a digest, the file may be on the disk already.
+  const mayBeOffline = options.sha256 !== undefined;
+  await withPeer(options, { keeps: 'downloads', downloads: options.output, mayBeOffline }, (peer, view) =>
     getAll(peer, { wanted, options, optionsFor, command }, view, signalled),
   );
 }

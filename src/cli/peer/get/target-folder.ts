@@ -24,7 +24,7 @@ export function checkTargetFolder(path: string, wanted: readonly string[]): void
   if (there && !there.isDirectory()) {
     throw new CommandError(
       'NOT_A_FOLDER',
-      `${existing} is not a folder; give -o the folder to download to${existing === folder ? adviceFor(path, wanted) : ''}`,
+      `${existing} is not a folder; give -o the folder to download to${existing === folder && there.isFile() ? adviceFor(path, wanted) : ''}`,
     );
   }
   if (existing === folder) return;

@@ -52,11 +52,12 @@ export class UrlNews {
 export function tellOthersHow(
   { web, name }: CompleteContent,
   url: string,
-  options: UrlOptions & { readonly seed?: boolean },
+  options: UrlOptions & { readonly seed?: boolean; readonly name?: string | undefined },
   view: TransferView,
 ): void {
   if (!web) return;
   const digest = web.digestFrom === 'download' ? ['--sha256', web.sha256!] : [];
+  const named = options.name === undefined ? [] : ['--name', options.name];
   if (hasCredentials(url, options) && !options.share) {
     view.hint(`To fetch ${name} only once for this network, add on every machine: ${[...digest, '--share'].join(' ')}`);
     return;
@@ -65,7 +66,7 @@ export function tellOthersHow(
     view.hint(`To get ${name} from this network, add on the other machines: ${digest.join(' ')} --share`);
   } else if (digest.length > 0) {
     view.hint(`To check ${name}, and to fetch it only once for this network, run on the other machines:`);
-    view.hint(`  ${formatCommand(['swarmkeeper', 'get', web.url + new URL(url).search, ...digest])}`);
+    view.hint(`  ${formatCommand(['swarmkeeper', 'get', web.url + new URL(url).search, ...digest, ...named])}`);
   }
   if (web.isShared && options.seed && !keepsSharing(url, options)) {
     view.hint(`To keep sharing ${name} until Ctrl-C, add --share.`);

@@ -26,6 +26,8 @@ export interface ClusterLookup {
   readonly instances?: readonly PeerEndpoint[] | undefined;
   /** Is told when one of those names begins to fail. Without it, the start fails if none of them can be looked up. */
   readonly warn?: ((message: string) => void) | undefined;
+  /** Lets the start succeed on a machine that has no address at all, not even on loopback. */
+  readonly mayBeOffline?: boolean | undefined;
   /** Instances that answered earlier. They are asked too if the group is silent. */
   readonly memory?: TrackerMemory | undefined;
   /** Replaces `GROUP_ALONE_MS`, for a search that ends sooner. */
@@ -157,6 +159,7 @@ export class ClusterSockets {
     const [cause] = failures;
     // Each search looks the names up again.
     if (this.isByAddress && this.#failing.size > 0 && this.#lookup.warn) return;
+    if (cause === undefined && this.#lookup.mayBeOffline) return;
     if (cause instanceof TrackerError) throw cause;
     const why = cause?.message ?? 'it has no IPv4 address';
     throw new TrackerError('BAD_INTERFACE', `the cluster cannot be asked from this machine: ${why}`, { cause });

@@ -54,6 +54,12 @@ test('reads the lists of the usual programs and projects', () => {
     `version https://git-lfs.github.com/spec/v1\noid sha256:${A}\nsize 3`,
     `${B}  v1/my file.iso\n${A}  v2/my file.iso`,
     `${A}  -`,
+    `Package: a\nFilename: pool/other\nSHA256: ${B}\n\nPackage: b\nFilename: pool/my file.iso\nMD5sum: ${MD5}\nSHA256: ${A}`,
+    `${B}  other\0${A} Umy file.iso\0`,
+    GROUPS.join(' '),
+    JSON.stringify([{ oid: '1'.repeat(40), lfs: { oid: A }, xetHash: B, path: 'my file.iso' }]),
+    `BLAKE2b:\n${B}  my file.iso\nAnd now SHA-256\n${A}  my file.iso`,
+    `other.iso:\n  sha256: ${B}\nmy file.iso:\n  sha256: ${A}`,
     `SHA256: ${A}`,
     `sha256-${BASE64}`,
     A,
@@ -75,11 +81,24 @@ test('guesses no line of a list', () => {
   assert.throws(() => find(`${A}  other`), { code: 'BAD_DIGEST', message: /no line for "my file.iso"/ });
   assert.throws(() => find(`${A}  2024 my file.iso\n${B}  not my file.iso`), { message: /no line/ });
   assert.throws(() => find(`${A}  x/my file.iso\n${B}  y/my file.iso`), { message: /several digests/ });
+  for (const text of [`other.iso:\n  sha256: ${A}`, JSON.stringify({ download_url: 'https://a/other', sha256: A })]) {
+    assert.throws(() => find(text), { message: /no line/ });
+  }
   assert.throws(() => find(`${A}\n${B}`), { message: /no line/ });
   assert.throws(() => find(`${A.slice(1)}  my file.iso`), { message: /has no SHA-256; give a file/ });
 });
 
-test('names the algorithms of a list without SHA-256', () => {
+test('a name may look like a part of another format', () => {
+  for (const name of ['dump-12:30:00', 'image:22', 'a, b', 'SHA256 (x) = y', 'md5']) {
+    assert.equal(new DigestList(`${B}  other\n${A}  ${name}`, 'SUMS').digestOf([name]), A, name);
+  }
+});
+
+test('says what a list without SHA-256 is, and refuses a huge one', () => {
+  assert.throws(() => find(`${A}  my file.iso`, 'dir/B3SUMS'), { message: /only BLAKE3;/ });
+  assert.throws(() => find('<!DOCTYPE html>'), { message: /it is a web page/ });
+  assert.throws(() => find('-----BEGIN PGP SIGNATURE-----'), { message: /it is a signature/ });
+  assert.throws(() => find('a\n'.repeat(1_000_001)), { message: /more than 1000000 lines/ });
   assert.throws(() => find(`${MD5}  my file.iso`), { code: 'BAD_DIGEST', message: /has no SHA-256, only MD5;/ });
   assert.throws(() => find(`${SHA512}  my file.iso\nBLAKE3 (my file.iso) = ${A}`), { message: /SHA-512 and BLAKE3/ });
 });
@@ -96,6 +115,8 @@ test('takes each usual spelling of one digest', () => {
     'sha256:1b8m03r63zqhnjf7l5wnldhh7c134ap5vpj0850ymkq1iyzicy5s',
     UPPER.match(/../g).join(':'),
     GROUPS.join(' '),
+    `0x${A}`,
+    `a.iso: ${GROUPS.slice(0, 6).join(' ')}\n       ${GROUPS.slice(6).join(' ')}`,
     `${A}  my file.iso`,
     `SHA256 (my file.iso) = ${A}`,
   ]) {

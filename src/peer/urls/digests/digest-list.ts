@@ -1,4 +1,6 @@
 import { decodeDigest } from '../../base/typed-digest.ts';
+import { isPage } from '../server/not-the-file.ts';
+import { START_BYTES } from '../server/reply.ts';
 import { UrlError } from '../url-error.ts';
 import { type Listed, parseList } from './list-formats.ts';
 
@@ -9,20 +11,15 @@ export const MAX_LIST_BYTES = 32 << 20;
 const ALGORITHMS: Readonly<Record<number, string>> = { 32: 'MD5', 40: 'SHA-1', 96: 'SHA-384', 128: 'SHA-512' };
 /** Their digests look like a SHA-256. */
 const LOOK_ALIKE = /^(?:sha3|sha2?-?512[-/]|blake|sm3)/i;
+const OTHER_LIST = /^(sha3[-_]?256|b3|blake\w*)sums/i;
 const NAMELESS: ReadonlySet<string> = new Set(['-', 'stdin']);
 const NAMED_ALGORITHMS = 3;
-
-interface Line {
-  readonly digest: string;
-  /** The names in its path. */
-  readonly names: readonly string[];
-}
 
 /** A list such as `SHA256SUMS`. All digests are in lower-case hex. */
 export class DigestList {
   readonly #called: string;
-  /** By the last name of their paths. */
-  readonly #lines = new Map<string, Line[]>();
+  /** The digests of each path, by its last name. */
+  readonly #lines = new Map<string, Map<string, Set<string>>>();
   readonly #digests = new Set<string>();
 
   /**
@@ -32,14 +29,16 @@ export class DigestList {
   constructor(text: string, called: string) {
     this.#called = called;
     const others = new Set<string>();
-    for (const listed of parseList(text)) {
+    const [, usual] = OTHER_LIST.exec(namesOf(called).at(-1) ?? '') ?? [];
+    for (const line of parseList(text, called)) {
+      const listed = { ...line, algorithm: line.algorithm ?? usual?.replace(/^b3$/i, 'BLAKE3') };
       const digest = LOOK_ALIKE.test(listed.algorithm ?? '') ? undefined : decodeDigest(listed.value);
       if (digest) this.#add(digest, listed.paths);
       else if (others.size < NAMED_ALGORITHMS) others.add(algorithmOf(listed));
     }
     if (this.#digests.size > 0) return;
     others.delete('');
-    if (others.size === 0) throw this.#error('has no SHA-256; give a file as sha256sum writes it');
+    if (others.size === 0) throw this.#error(`has no SHA-256; ${adviceFor(text)}`);
     throw this.#error(`has no SHA-256, only ${[...others].join(' and ')}; look for a list such as SHA256SUMS`);
   }
 
@@ -63,20 +62,21 @@ export class DigestList {
   #add(digest: string, paths: readonly string[]): void {
     this.#digests.add(digest);
     for (const path of paths) {
-      const names = namesOf(path);
-      if (names.length === 0 || NAMELESS.has(path)) continue;
-      const lines = this.#lines.get(names.at(-1)!) ?? [];
-      lines.push({ digest, names });
-      this.#lines.set(names.at(-1)!, lines);
+      const name = path.slice(Math.max(path.lastIndexOf('/'), path.lastIndexOf('\\')) + 1).normalize();
+      if (path === '' || NAMELESS.has(path)) continue;
+      const lines = this.#lines.get(name) ?? new Map<string, Set<string>>();
+      lines.set(path, (lines.get(path) ?? new Set<string>()).add(digest));
+      this.#lines.set(name, lines);
     }
   }
 
   #bestFor(typed: readonly string[]): Set<string> | undefined {
     const names = typed.map((name) => name.normalize());
-    const ranked = this.#lines.get(names.at(-1) ?? '')?.map((line) => ({ ...line, rank: rankOf(line.names, names) }));
-    if (!ranked) return undefined;
+    const lines = this.#lines.get(names.at(-1) ?? '');
+    if (!lines) return undefined;
+    const ranked = Array.from(lines, ([path, digests]) => ({ digests, rank: rankOf(namesOf(path), names) }));
     const best = ranked.reduce((most, { rank }) => Math.max(most, rank), 0);
-    return new Set(ranked.filter(({ rank }) => rank === best).map(({ digest }) => digest));
+    return new Set(ranked.filter(({ rank }) => rank === best).flatMap(({ digests }) => [...digests]));
   }
 
   /** Such as `latest.iso.sha256` or `latest.sha256` for `latest.iso`. */
@@ -95,6 +95,12 @@ export class DigestList {
 /** Returns the usual name of the algorithm that has this many hexadecimal digits. */
 export function algorithmWith(digits: number): string | undefined {
   return ALGORITHMS[digits];
+}
+
+function adviceFor(text: string): string {
+  if (isPage(text.slice(0, START_BYTES), '')) return 'it is a web page, perhaps to log in';
+  if (text.startsWith('-----BEGIN PGP SIGNATURE')) return 'it is a signature, so give the list that it signs';
+  return 'give a file as sha256sum writes it';
 }
 
 /** Empty if it is unknown. */

@@ -7,31 +7,54 @@ import { chunksOf, type HashedFile } from '../file-hashes.ts';
 import type { UrlProgress } from '../url-progress.ts';
 import { writeIfRight } from '../write-if-right.ts';
 import { DECODED_LIMITS, decoding, encodingOf, isCompressedName } from './encodings.ts';
+import { isPage, isText } from './not-the-file.ts';
 import type { Part } from './part.ts';
+import { LARGEST_PAGE_BYTES } from './parts.ts';
 
 export interface CheckedPart extends HashedFile {
   readonly path: string;
 }
 
+export interface Expected {
+  /** That the file gets. */
+  readonly name: string;
+  readonly sha256: string | undefined;
+  readonly progress: UrlProgress;
+}
+
+/** What a part with a wrong digest seems to be. */
+export interface Looks {
+  readonly isWebPage: boolean;
+  /** A short text, where an earlier reply has begun something else. */
+  readonly isStandIn: boolean;
+}
+
 /**
- * @param name that the file gets
  * @returns the synced file in the form that has the expected digest; else the part's own digest
  * @throws the system's error; the signal's reason
  */
 export async function checkPart(
   part: Part,
-  name: string,
-  progress: UrlProgress,
+  { name, sha256: expected, progress }: Expected,
   signal: AbortSignal,
 ): Promise<CheckedPart | string> {
   const hashed = await part.finish();
-  const { sha256 = hashed.sha256, encoding: stated = '' } = part.version;
-  const encoding = encodingOf(name, stated, await part.start());
+  const sha256 = expected ?? hashed.sha256;
+  const encoding = encodingOf(name, part.version.encoding ?? '', await part.start());
   if (hashed.sha256 !== sha256) return (await decoded(part, encoding, sha256, progress, signal)) ?? hashed.sha256;
   if (encoding !== '' && !isCompressedName(name)) {
     progress.note(`the server sends it compressed with ${encoding}, and it is saved so`);
   }
   return { ...hashed, path: part.path };
+}
+
+/** @param begun all parts with bytes */
+export async function looksOf(part: Part, begun: readonly Part[]): Promise<Looks> {
+  const start = (await part.start()).toString('latin1');
+  const others = await Promise.all(begun.filter((each) => each !== part).map((each) => each.start()));
+  const differs = others.some((other) => !start.startsWith(other.toString('latin1')));
+  const isStandIn = differs && isText(start) && part.bytes <= LARGEST_PAGE_BYTES;
+  return { isWebPage: isPage(start, 'text/html'), isStandIn };
 }
 
 async function decoded(

@@ -10,15 +10,17 @@ export const RECOVERY_MS = 30_000;
 const NEWS_MS = 250;
 
 export interface SlotRequest {
-  /** Its caller should not wait for other downloads, so it may get one slot beyond the limit. */
+  /** Its caller should not wait for other downloads, so it may get a slot beyond the limit, one at a time. */
   readonly isUrgent: boolean;
   /** Is called if it must wait, and then whenever other downloads from this server advance. */
   readonly onWait: () => void;
 }
 
 export interface Slot {
-  /** True if it is beyond the limit. Give it back as soon as the reply has begun. */
+  /** True if it is beyond the limit. Once the reply has begun, give it back or call `keep`. */
   readonly isSpare: boolean;
+  /** Lets the next urgent request have a spare slot. */
+  keep(): void;
   /** Call this when bytes arrive. */
   advanced(): void;
   /** Lowers the limit. @returns false if the server has no other connection from this peer, and so has another reason */
@@ -33,6 +35,8 @@ interface Server {
   limit: number;
   open: number;
   readonly waiting: Set<Waiter>;
+  /** It has the spare slot. */
+  spare?: Waiter | undefined;
   limitedAtMs: number;
   toldAtMs: number;
 }
@@ -48,14 +52,19 @@ export class ConnectionSlots {
     const granted = Promise.withResolvers<boolean>();
     const waiter = { ...request, grant: granted.resolve };
     server.waiting.add(waiter);
+    const passOn = () => {
+      if (server.spare === waiter) server.spare = undefined;
+      admit(server, clock.now());
+    };
     signal.addEventListener('abort', () => {
       if (!server.waiting.delete(waiter)) server.open--;
-      admit(server, clock.now());
+      passOn();
     });
     admit(server, clock.now());
     if (server.waiting.has(waiter)) request.onWait();
     return {
       isSpare: await untilAborted(granted.promise, signal),
+      keep: passOn,
       advanced: () => tellWaiting(server, clock.now()),
       refused: () => lower(server, clock.now()),
     };
@@ -80,9 +89,9 @@ function admit(server: Server, nowMs: number): void {
   }
   for (const waiter of server.waiting) {
     const isSpare = server.open >= server.limit;
-    const hasSpare = server.open === MAX_CONNECTIONS && server.limit === MAX_CONNECTIONS;
-    if (isSpare && !hasSpare) return;
+    if (isSpare && server.spare) return;
     if (isSpare && !waiter.isUrgent) continue;
+    if (isSpare) server.spare = waiter;
     server.waiting.delete(waiter);
     server.open++;
     waiter.grant(isSpare);
@@ -92,8 +101,7 @@ function admit(server: Server, nowMs: number): void {
 function lower(server: Server, nowMs: number): boolean {
   const others = server.open - 1;
   if (others === 0) return false;
-  // Below the maximum, there is no spare slot either.
-  server.limit = Math.min(server.limit, others, MAX_CONNECTIONS - 1);
+  server.limit = Math.min(server.limit, others);
   server.limitedAtMs = nowMs;
   return true;
 }
@@ -101,5 +109,6 @@ function lower(server: Server, nowMs: number): boolean {
 function tellWaiting(server: Server, nowMs: number): void {
   if (nowMs - server.toldAtMs < NEWS_MS) return;
   server.toldAtMs = nowMs;
+  admit(server, nowMs);
   for (const { onWait } of server.waiting) onWait();
 }

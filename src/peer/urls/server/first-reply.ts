@@ -2,6 +2,7 @@
 
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import { hasSecretQuery } from '../../base/web-url.ts';
 import { WebError } from '../../swarm/web/web-error.ts';
 import { cannotFetch } from '../url-error.ts';
 import { decodedStart } from './encodings.ts';
@@ -50,7 +51,8 @@ async function ask<Result>(
       result = await use(reply);
       return result;
     } finally {
-      if (result !== reply || reply.source.isSpare) reply.close();
+      if (result !== reply || (reply.source.slot.isSpare && mayAskAgain(session, reply))) reply.close();
+      else reply.source.slot.keep();
     }
   };
   const result = await session.retries.run(scope, once).catch((error) => {
@@ -59,6 +61,11 @@ async function ask<Result>(
   session.retries.begun();
   session.retries.reset();
   return result;
+}
+
+/** A signed URL may work only once, or expire while it waits for its turn. So may one that a script answers. */
+function mayAskAgain({ address }: ServerSession, { file }: Reply): boolean {
+  return file.validator !== undefined && !hasSecretQuery(address.url);
 }
 
 async function isTorrent(url: string, reply: Reply): Promise<boolean> {

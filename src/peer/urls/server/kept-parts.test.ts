@@ -78,6 +78,75 @@ describe('the part survives', { concurrency: 4 }, () => {
   }
 });
 
+describe('beside a larger part of another file', () => {
+  for (const hasSameDigest of [false, true]) {
+    test(`that ${hasSameDigest ? 'came from a wrong URL' : 'had another digest'}, a part survives a page and resumes`, async (t) => {
+      const [stale, site] = [await TestSite.start(t, { bytes: randomBytes(600_000) }), await TestSite.start(t)];
+      const user = await UrlUser.open(t);
+      const options = { sha256: site.sha256 };
+      await user.getHalf(stale, hasSameDigest ? options : { sha256: stale.sha256 });
+      await user.restart();
+      // Its range is refused, so the held reply is the whole one.
+      site.answer = (request, response) =>
+        request.headers.range === `bytes=${stale.half}-`
+          ? sendFile(request, response, site.bytes)
+          : site.send(request, response);
+      await user.getHalf(site, options);
+      await user.restart();
+      const usual = site.answer;
+      site.answer = STAND_INS['a login page'];
+      await assert.rejects(user.get(site.url(), options));
+      site.answer = usual;
+      assert.equal((await user.get(site.url(), options)).downloaded, site.half);
+      user.assertHas(site);
+    });
+  }
+});
+
+test('a run with a wrong digest that brings nothing leaves a part to the next one', async (t) => {
+  const site = await TestSite.start(t);
+  const user = await UrlUser.open(t);
+  await user.getHalf(site);
+  await user.restart();
+  const usual = site.answer;
+  site.answer = STAND_INS['status 404'];
+  await assert.rejects(user.get(site.url(), { sha256: '0'.repeat(64) }));
+  site.answer = usual;
+  assert.equal((await user.get(site.url(), { sha256: site.sha256 })).downloaded, site.half);
+});
+
+test('a digest resumes a part that another URL has begun without one', async (t) => {
+  const site = await TestSite.start(t);
+  const user = await UrlUser.open(t);
+  await user.getHalf(site, {}, site.url('file.bin?signature=1'));
+  await user.restart();
+  assert.equal((await user.get(site.url('file.bin?signature=2'), { sha256: site.sha256 })).downloaded, site.half);
+});
+
+test('a short timeout leaves room to replace a silent connection', async (t) => {
+  const site = await TestSite.start(t);
+  const user = await UrlUser.open(t);
+  await (await user.getHalf(site, { timeoutMs: 29_000 })).completed();
+  assert.deepEqual(site.askedRanges.at(-1), `bytes=${site.half}-`);
+});
+
+test('a wrong digest for a text is reported as that, however patient the user is', async (t) => {
+  const site = await TestSite.start(t, { bytes: Buffer.from('1,a\n'.repeat(9_999)), stops: ['cut'] });
+  const user = await UrlUser.open(t, 'everything');
+  const { reasonCode } = await user.failure(site.url(), { sha256: '0'.repeat(64), isUnattended: true });
+  assert.equal(reasonCode, 'WRONG_DIGEST');
+});
+
+test('resuming ends if the file changes again and again', async (t) => {
+  const site = await TestSite.start(t);
+  const user = await UrlUser.open(t);
+  site.answer = (request, response) => {
+    const etag = `"${(site.requests.length - 1) >> 1}"`;
+    sendFile(request, response, site.bytes, { headers: { etag }, cut: 10_000 });
+  };
+  assert.equal((await user.failure(site.url())).reasonCode, 'CANNOT_FETCH');
+});
+
 test('a present file with the digest needs no server', async (t) => {
   const site = await TestSite.start(t);
   const user = await UrlUser.open(t);

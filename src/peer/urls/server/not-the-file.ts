@@ -6,7 +6,7 @@ import type { WebAddress } from '../typed-url.ts';
 import { UrlError } from '../url-error.ts';
 import type { Part, PartVersion } from './part.ts';
 import { type Reply, START_BYTES } from './reply.ts';
-import { serverMessage } from './server-message.ts';
+import { isBinaryName, serverMessage } from './server-message.ts';
 
 export const SENDS_PAGE = 'the server sends a web page, perhaps to log in';
 export const SENDS_TEXT = 'the server sends a text in place of the file';
@@ -24,9 +24,12 @@ export class NotTheFileError extends UrlError {
 /** A dictionary, its first key, and the start of a value. */
 const BENCODED = /^d[1-9]\d?:[a-z][ -~]{0,98}?(?:\d+:|[dl]\d|ll|i\d+e)/;
 const PREAMBLE = /^(?:\xef\xbb\xbf|\s|<\?xml[^>]*>|<!--.*?-->)*/s;
-const DOCUMENT = /^<(?:!doctype html|html|head)[\s>]/i;
-const FRAGMENT =
-  /^<(?:!--|(?:body|title|meta|link|script|style|form|iframe|center|div|span|table|h[1-6]|p|a|b|br)[\s/>])/i;
+const DOCUMENT = /^<(?:!doctype html|html|head|meta http-equiv)[\s>=]/i;
+const TAG =
+  /<(?:!--|\/?(?:body|title|meta|link|script|style|form|input|iframe|center|div|span|section|main|header|nav|article|table|pre|font|img|strong|ul|h[1-6]|p|a|b|br|hr)[\s/>])/i;
+/** A header of CSV may begin with such a word too. */
+const COMPLAINT =
+  /^\W*(?:(?:fatal |parse )?error|warning|access denied|forbidden|unauthori[sz]ed|invalid|please|sorry|not found)\b(?![,;\t"])/i;
 const BINARY = /[^\t-\r -~\x80-\xff]/;
 
 /**
@@ -36,9 +39,11 @@ const BINARY = /[^\t-\r -~\x80-\xff]/;
 export async function requireFile(address: WebAddress, name: string, reply: Reply): Promise<void> {
   await refuseMessage(address, reply, false);
   const { 'content-type': type = '', 'content-disposition': disposition = '' } = reply.headers;
-  const isAskedFor = [name, new URL(address.url).pathname].some((each) => /\.x?html?$/i.test(each));
-  if (isAskedFor || /^attachment/i.test(disposition) || reply.file.sha256) return;
-  if (isPage(await reply.start(), type)) throw noDownload(address.url, SENDS_PAGE, 'the page');
+  const names = [name, new URL(address.url).pathname];
+  if (names.some(isHtmlName) || /^attachment/i.test(disposition) || reply.file.sha256) return;
+  const isMisplaced = names.some(isBinaryName) && (await isCalledPage(reply));
+  if (isMisplaced || isPage(await reply.start(), type))
+    throw noDownload(address.url, SENDS_PAGE, 'the page', 'log in to your network if it asks for that, ');
 }
 
 /**
@@ -54,7 +59,7 @@ export async function requireNoStandIn(address: WebAddress, version: PartVersion
   if (!isSmaller || !isText((await reply.peek(START_BYTES)).toString('latin1', 0, START_BYTES))) return;
   const wasText = isText((await part.start()).toString('latin1'));
   if (wasText && (hasValidator || known.validator === undefined)) return;
-  const advice = `if the file has changed, delete the unfinished download ${dirname(part.path)}`;
+  const advice = `the unfinished download is kept, so try again later. If the file has changed, delete ${dirname(part.path)}`;
   throw new NotTheFileError(address.url, SENDS_TEXT, advice);
 }
 
@@ -74,8 +79,23 @@ export async function refuseMessage(address: WebAddress, reply: Reply, shouldBeT
 export function isPage(start: string, type: string): boolean {
   const markup = start.replace(PREAMBLE, '');
   if (!/^text\/html/i.test(type)) return DOCUMENT.test(markup);
-  const hasDocument = isText(start) && /<(?:!doctype html|html|head|body)[\s>]/i.test(start);
-  return hasDocument || FRAGMENT.test(markup) || (markup === '' && start.length === START_BYTES);
+  if (!isText(start)) return DOCUMENT.test(markup);
+  const [firstLine] = markup.split('\n');
+  const hasDocument = /<(?:!doctype html|html|head|body)[\s>]/i.test(start);
+  return (
+    hasDocument || TAG.test(firstLine) || COMPLAINT.test(firstLine) || (markup === '' && start.length === START_BYTES)
+  );
+}
+
+/** Returns whether it is text with the type of a page. */
+export async function isCalledPage(reply: Reply): Promise<boolean> {
+  return (
+    /^text\/html/i.test(reply.headers['content-type'] ?? '') && reply.file.size !== 0 && isText(await reply.start())
+  );
+}
+
+export function isHtmlName(name: string): boolean {
+  return /\.x?html?$/i.test(name);
 }
 
 export function isText(start: string): boolean {
@@ -86,6 +106,6 @@ export function isBencoded(start: string): boolean {
   return BENCODED.test(start);
 }
 
-function noDownload(url: string, why: string, what: string): UrlError {
-  return new NotTheFileError(url, why, `check the URL and the credentials, or give --sha256 to save ${what}`);
+function noDownload(url: string, why: string, what: string, first = ''): UrlError {
+  return new NotTheFileError(url, why, `${first}check the URL and the credentials, or give --sha256 to save ${what}`);
 }

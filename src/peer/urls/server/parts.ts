@@ -1,5 +1,5 @@
 // A reply that begins at the first byte may be an error page, or come from an outdated mirror. So it never replaces what
-// has arrived, but goes beside it: a work folder has two parts, and the larger one stays until a file is complete.
+// has arrived, but goes beside it: a work folder has several parts, and the best ones stay until a file is complete.
 
 import { dirname } from 'node:path';
 import type { Scope } from '../../../runtime/scope.ts';
@@ -8,8 +8,8 @@ import { FileError } from '../../disk/file-layer.ts';
 import { freeBytes } from '../../disk/free-space.ts';
 import { isSameVersion, Part, type PartVersion } from './part.ts';
 
-/** Release 0.5.0 knows only the first. */
-const SUFFIXES = ['', '-2'];
+/** For two versions, and a reply that has proved nothing yet. Release 0.5.0 knows only the first. */
+const SUFFIXES = ['', '-2', '-3'];
 /** A larger reply is no error page. */
 export const LARGEST_PAGE_BYTES = 1 << 20;
 
@@ -31,29 +31,27 @@ export class Parts {
     this.#all = SUFFIXES.map((suffix) => new Part(folder, suffix, wantsTorrent, scope));
   }
 
-  /** Those with bytes, the larger one first. */
+  /** Those with bytes, the largest first. */
   get begun(): Part[] {
     return this.#all.filter(({ bytes }) => bytes > 0).sort((one, other) => other.bytes - one.bytes);
   }
 
-  /** Takes over what earlier runs have left. A digest can also check a part that was begun without one. */
-  async load({ source, sha256 }: PartVersion): Promise<void> {
+  /** Takes over what earlier runs have left. */
+  async load(): Promise<void> {
     for (const part of this.#all) {
       await part.load();
-      if (part.version.source === source && part.version.sha256 === undefined) await part.update({ sha256 });
       if (part.bytes > 0) this.#joints.set(part, part.isWhole ? 0 : part.bytes);
     }
   }
 
   /** Returns the largest part that a range of this version could continue. */
   toResume(version: PartVersion): Part | undefined {
-    return this.begun.find((part) => !this.#doubted.has(part) && isSameVersion(part.version, version));
+    return this.begun.find((part) => !this.#doubted.has(part) && mayContinue(part.version, version));
   }
 
   /** Returns an empty part. */
   async begin(version: PartVersion): Promise<Part> {
-    const worth = (part: Part) => (canResume(part.version) ? part.bytes : 0);
-    const [part] = this.#all.toSorted((one, other) => worth(one) - worth(other) || other.bytes - one.bytes);
+    const [part] = this.#all.toSorted((one, other) => this.#worthOf(one, version) - this.#worthOf(other, version));
     this.#doubted.delete(part);
     this.#joints.delete(part);
     if (this.#hasDoubted) this.#secondTries.add(part);
@@ -85,7 +83,7 @@ export class Parts {
   }
 
   /**
-   * Checks that the rest of a part fits on the disk. If only the other part is in the way, that one goes.
+   * Checks that the rest of a part fits on the disk. If only the other parts are in the way, they go, the smallest first.
    * @param makeRoom deletes what else the work folder holds
    * @throws {FileError} DISK_FULL
    */
@@ -93,11 +91,11 @@ export class Parts {
     const folder = dirname(this.#folder);
     const needed = (part.version.size ?? part.bytes) - part.bytes;
     if (needed <= freeBytes(folder)) return;
-    const other = this.begun.find((each) => each !== part);
-    if (needed > LARGEST_PAGE_BYTES) {
-      makeRoom();
-      const lacking = needed - freeBytes(folder);
-      if (other && lacking > 0 && lacking <= other.bytes) await other.truncate(0);
+    const others = this.begun.filter((each) => each !== part).reverse();
+    if (needed > LARGEST_PAGE_BYTES) makeRoom();
+    const wouldFit = needed <= others.reduce((sum, { bytes }) => sum + bytes, freeBytes(folder));
+    for (const other of wouldFit && needed > LARGEST_PAGE_BYTES ? others : []) {
+      if (needed > freeBytes(folder)) await other.truncate(0);
     }
     const free = freeBytes(folder);
     if (needed <= free) return;
@@ -109,6 +107,20 @@ export class Parts {
   async close(): Promise<void> {
     await Promise.all(this.#all.map((part) => part.close()));
   }
+
+  /** A part that nothing can use only takes room, so it is worth less than an empty one. */
+  #worthOf(part: Part, wanted: PartVersion): number {
+    if (part.bytes === 0) return 0;
+    const isBeaten = !this.#doubted.has(part) && this.toResume(part.version) !== part;
+    if (isBeaten) return -1;
+    const hasOtherDigest = (part.version.sha256 ?? wanted.sha256) !== (wanted.sha256 ?? part.version.sha256);
+    return hasOtherDigest || this.#doubted.has(part) ? 1 : 1 + part.bytes;
+  }
+}
+
+/** A digest can also check a part that was begun without one, even from another URL. */
+export function mayContinue(begun: PartVersion, wanted: PartVersion): boolean {
+  return isSameVersion({ ...begun, sha256: begun.sha256 ?? wanted.sha256 }, wanted);
 }
 
 /** Returns whether anything could show that a later reply has the same version. */

@@ -1,7 +1,8 @@
 // Decides where the bytes of a reply belong. Two versions of a file must never be joined.
 
 import { sourceOf, type WebAddress } from '../typed-url.ts';
-import { isSameVersion, type Part, type PartVersion } from './part.ts';
+import type { Part, PartVersion } from './part.ts';
+import { mayContinue } from './parts.ts';
 import { type Reply, START_BYTES } from './reply.ts';
 
 /** The bytes of the file that a reply must carry: from `start` up to but not including `end`. */
@@ -40,7 +41,7 @@ export async function fitOf(reply: Reply, version: PartVersion, part: Part | und
 }
 
 function fitOfRange(reply: Reply, version: PartVersion, part: Part): Fit {
-  if (!isSameVersion(part.version, withOmitted(reply, version, part))) return UNUSABLE;
+  if (!mayContinue(part.version, withOmitted(reply, version, part))) return UNUSABLE;
   const { start, end } = reply.range!;
   const size = version.size ?? part.version.size;
   if (reply.status === 416 && size === part.bytes && version.sha256 !== undefined) return { kind: 'ends' };
@@ -53,7 +54,7 @@ async function fitOfWhole(reply: Reply, version: PartVersion, part: Part): Promi
   const known = part.version;
   const { size = known.size } = version;
   if (known.size !== undefined && size === known.size - part.bytes) return UNUSABLE;
-  if (!isSameVersion({ ...known, size: undefined }, version)) return beginning(version);
+  if (!mayContinue({ ...known, size: undefined }, version)) return beginning(version);
   const begun = await part.start();
   if (!begun.equals((await reply.peek(START_BYTES)).subarray(0, begun.length))) return UNUSABLE;
   // A digest notices a wrong length in the end.

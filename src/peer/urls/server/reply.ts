@@ -5,6 +5,7 @@ import { statedRange } from '../../swarm/web/range-reply.ts';
 import { WebError } from '../../swarm/web/web-error.ts';
 import { statedDigest } from '../digests/stated-digest.ts';
 import type { WebReply } from '../web.ts';
+import type { Slot } from './connection-slots.ts';
 import { decodedStart, parseEncoding } from './encodings.ts';
 
 /** Enough to recognize a torrent, a page or a message. */
@@ -27,8 +28,7 @@ export interface ReplySource {
   readonly scope: Scope;
   /** The first byte that was requested. */
   readonly from: number;
-  /** See `Slot`. */
-  readonly isSpare: boolean;
+  readonly slot: Pick<Slot, 'isSpare' | 'keep'>;
   /** Waits for the next bytes, but not permanently. */
   readonly awaitData: <Result>(next: Promise<Result>) => Promise<Result>;
 }
@@ -54,6 +54,9 @@ export class Reply {
     const hasRange = start < end && end <= (total ?? end) && (length ?? end - start) === end - start;
     // Some servers send a part with status 200.
     const isWhole = status !== 206 && status !== 416 && (!hasRange || end - start === (total ?? end));
+    const encoding = parseEncoding(headers);
+    // If the two disagree, the shorter length may be that of a part.
+    const wholeSize = length !== undefined && encoding === '' ? Math.max(length, total ?? 0) : length;
     this.status = status;
     this.headers = headers;
     this.url = reply.url;
@@ -63,10 +66,10 @@ export class Reply {
         ? { start, end }
         : { start: Number.NaN, end: Number.NaN };
     this.file = {
-      size: isWhole ? length : total,
+      size: isWhole ? wholeSize : total,
       validator: validatorOf(headers),
       sha256: statedDigest(reply),
-      encoding: parseEncoding(headers),
+      encoding,
     };
     this.source = source;
     this.#chunks = reply.body[Symbol.asyncIterator]();

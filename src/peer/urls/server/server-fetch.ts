@@ -5,19 +5,20 @@ import { formatBytes } from '../../../runtime/text/format-bytes.ts';
 import type { RateLimiter } from '../../swarm/exchange/rate-limiter.ts';
 import { shownUrl, WebError } from '../../swarm/web/web-error.ts';
 import { cannotFetch, UrlError } from '../url-error.ts';
-import { type CheckedPart, checkPart } from './check-part.ts';
+import { BestSoFar } from './best-so-far.ts';
+import { type CheckedPart, checkPart, type Looks, looksOf } from './check-part.ts';
 import { isDecodedByServer } from './encodings.ts';
 import {
-  isPage,
-  isText,
+  isCalledPage,
+  isHtmlName,
   NotTheFileError,
   requireFile,
   requireNoStandIn,
   SENDS_PAGE,
   SENDS_TEXT,
 } from './not-the-file.ts';
-import { isSameVersion, type Part, type PartVersion } from './part.ts';
-import { canResume, LARGEST_PAGE_BYTES, type Parts } from './parts.ts';
+import type { Part, PartVersion } from './part.ts';
+import { canResume, type Parts } from './parts.ts';
 import { fitOf, type Span, versionIn } from './range-fit.ts';
 import { type Reply, START_BYTES } from './reply.ts';
 import { isPermanent } from './retries.ts';
@@ -58,8 +59,9 @@ export class ServerFetch {
   #asksForAll = false;
   #takesGzip = false;
   #failedRanges = 0;
-  /** Only more than this is progress. */
-  #best: { readonly version: PartVersion; readonly bytes: number } | undefined;
+  readonly #best = new BestSoFar();
+  /** The parts that a request has tried to continue. */
+  readonly #tried = new Set<Part>();
   /** True if the last reply has begun the file, although a part was there. */
   #hasBegunAgain = false;
   /** Of the last reply that may have been cut. */
@@ -124,7 +126,7 @@ export class ServerFetch {
     // The first reply has another scope.
     const close = () => reply.close();
     scope.signal.addEventListener('abort', close);
-    const best = this.#best;
+    const { advances } = this.#best;
     let part: Part | undefined;
     try {
       part = await this.#receive(reply, resumed, scope);
@@ -136,7 +138,7 @@ export class ServerFetch {
     const hasEnded = part.isWhole || part.version.size === undefined;
     const mayHaveMore = !part.isWhole && (reply.hasNoEnd || reply.range !== undefined);
     if (hasEnded) return await this.#check(part, scope, mayHaveMore);
-    if (this.#best === best) throw new WebError('FAILED', 'it sends the same bytes again');
+    if (this.#best.advances === advances) throw new WebError('FAILED', 'it sends the same bytes again');
     return undefined;
   }
 
@@ -149,6 +151,7 @@ export class ServerFetch {
       // The server may just have recovered, so the range gets one more try.
       this.#asksForAll = true;
     }
+    this.#tried.add(part);
     const { size, validator } = part.version;
     const condition = this.#version.sha256 === undefined ? validator : undefined;
     return await session.open({ from: part.bytes, size, validator: condition, headers }, scope);
@@ -162,6 +165,12 @@ export class ServerFetch {
     const version = versionIn(reply, session.address, sha256 ?? stated);
     session.retries.begun();
     onReply(reply);
+    // The reply's length may show that another part is the one to continue.
+    const fitting = this.#parts.toResume(version);
+    if (resumed && fitting && !this.#tried.has(fitting) && fitting.version.size === version.size) {
+      this.#version = version;
+      return undefined;
+    }
     const fit = await fitOf(reply, version, resumed);
     if (fit.kind === 'unusable') {
       this.#asksForAll = true;
@@ -174,12 +183,15 @@ export class ServerFetch {
       return part;
     }
     const part = resumed!;
-    await part.update({ size: fit.kind === 'ends' ? part.bytes : fit.size });
+    await part.update({
+      size: fit.kind === 'ends' ? part.bytes : fit.size,
+      sha256: part.version.sha256 ?? version.sha256,
+    });
     if (fit.kind === 'ends') return part;
     this.#parts.join(part);
     this.#hasBegunAgain = false;
-    if (this.#best && !isSameVersion(this.#best.version, part.version)) this.#best = undefined;
-    this.#version = { ...part.version, sha256: version.sha256 };
+    this.#best.continues(part.version);
+    this.#version = { ...part.version, source: version.source, sha256: version.sha256 };
     await this.#append(reply, part, fit, scope);
     return part;
   }
@@ -194,6 +206,9 @@ export class ServerFetch {
       for (const part of this.#parts.begun) await requireNoStandIn(address, version, reply, part);
       if (reply.range && reply.range.end !== version.size && !canResume(version)) {
         throw new WebError('NO_FILE', 'it sends only parts, and nothing shows that they fit together; give --sha256');
+      }
+      if (!isHtmlName(name) && (await isCalledPage(reply))) {
+        options.progress.note('the server calls it a web page, so check that it is the file');
       }
       if (reply.hasNoEnd && version.size === undefined) {
         options.progress.note('the server states no length, so a cut would go unnoticed; give --sha256 to be sure');
@@ -233,9 +248,7 @@ export class ServerFetch {
   #advanced(part: Part): void {
     this.#asksForAll = false;
     this.#failedRanges = 0;
-    if (part.bytes <= (this.#best?.bytes ?? 0)) return;
-    this.#best = { version: part.version, bytes: part.bytes };
-    this.#options.session.retries.reset();
+    if (this.#best.reach(part.version, part.bytes)) this.#options.session.retries.reset();
   }
 
   /** The head of the reply was wrong, so none of its bytes count. */
@@ -252,31 +265,31 @@ export class ServerFetch {
   async #check(part: Part, scope: Scope, mayHaveMore = false): Promise<CheckedPart | undefined> {
     const { session, name } = this.#options;
     const { progress } = session.options;
-    const checked = await checkPart(part, name, progress, scope.signal);
+    const expected = part.version.sha256 ?? this.#version.sha256;
+    const checked = await checkPart(part, { name, sha256: expected, progress }, scope.signal);
     if (typeof checked !== 'string') return checked;
-    const start = (await part.start()).toString('latin1');
-    const isStandIn = isText(start) && part.bytes <= LARGEST_PAGE_BYTES && this.#parts.begun.length > 1;
-    const isWebPage = isPage(start, 'text/html');
-    if (mayHaveMore && !isStandIn && !isWebPage && checked !== this.#lastDigest) {
+    const looks = await looksOf(part, this.#parts.begun);
+    if (mayHaveMore && !looks.isStandIn && !looks.isWebPage && checked !== this.#lastDigest) {
       this.#lastDigest = checked;
       throw new WebError('FAILED', 'its reply has no stated length, and seems to be cut');
     }
-    const expected = part.version.sha256;
     this.#version = { ...this.#options.version, sha256: this.#version.sha256 };
-    if (!(await this.#parts.reject(part))) throw this.#wrongDigest(checked, expected, isWebPage, isStandIn);
-    this.#best = undefined;
+    if (!(await this.#parts.reject(part))) throw this.#wrongDigest(checked, expected, looks);
+    this.#best.forget();
     progress.note('the resumed download has another SHA-256; fetching all of it again');
     return undefined;
   }
 
-  #wrongDigest(found: string, expected: string | undefined, isWebPage: boolean, isStandIn: boolean): Error {
+  #wrongDigest(found: string, expected: string | undefined, { isWebPage, isStandIn }: Looks): Error {
     const { session, sha256 } = this.#options;
-    const [kept] = this.#parts.begun;
+    const kept = this.#parts.begun.find(({ version }) => (version.sha256 ?? expected) === expected);
     if (isStandIn && session.retries.isPatient) return standInError(isWebPage ? SENDS_PAGE : SENDS_TEXT);
-    const why = sha256 ? `not ${sha256}` : `but the server has stated ${expected}`;
-    const advice = isWebPage ? `; ${SENDS_PAGE}` : sha256 ? '; check the URL and --sha256' : '';
+    const url = shownUrl(session.address.url);
+    const why = `it has the SHA-256 ${found}, ${sha256 ? `not ${sha256}` : `but the server has stated ${expected}`}`;
     const rest = kept ? `. The ${formatBytes(kept.bytes)} that arrived earlier are kept` : '';
-    const message = `${shownUrl(session.address.url)} was discarded: it has the SHA-256 ${found}, ${why}${advice}${rest}`;
+    const message = isWebPage
+      ? `${url}: ${SENDS_PAGE}${rest}. The page was discarded: ${why}`
+      : `${url} was discarded: ${why}${sha256 ? '; check the URL and --sha256' : ''}${rest}`;
     return new UrlError('WRONG_DIGEST', message);
   }
 
@@ -295,6 +308,9 @@ export class ServerFetch {
     if (this.#parts.begun.length === 0) return '';
     if (this.#parts.toResume(this.#version) && !this.#hasBegunAgain)
       return '; wait until the server works, then resume';
+    const [one, other] = this.#parts.begun.map(({ version }) => version.validator);
+    const lacksProof = this.#version.sha256 === undefined && (one === undefined || one !== other);
+    if (lacksProof) return '; nothing shows that its replies have the same version, so give --sha256 to resume';
     return '; this server cannot continue a download, so look for another source';
   }
 

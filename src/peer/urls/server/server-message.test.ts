@@ -21,6 +21,8 @@ test('a message in place of a file is shown, and nothing is saved', async (t) =>
     ['files/v1.2', gzipSync('Try again later'), 'says "Try again later"', { 'content-encoding': 'gzip' }],
     ['files.d/', 'Forbidden', 'says "Forbidden"'],
     ['get?passkey=0123abcd', 'Unknown key 0123abcd', 'says "Unknown key ..."'],
+    ['download.php?id=7', '{"code":401}', 'says "{"code":401}"'],
+    ['model.bin', 'Token expired', 'says "Token expired"'],
     ['download?id=1', '', 'sends an empty reply'],
     ['model.bin', '', 'sends an empty reply'],
   ]) {
@@ -43,6 +45,7 @@ test('a short file is saved if anything shows that it is one', async (t) => {
     ['__init__.py', '', STORED],
     ['export?id=1', 'a,b', { 'content-disposition': 'attachment' }],
     ['install', '#!/bin/sh\necho hello'],
+    ['ip', '203.0.113.7\n'],
     ['key', '\0\x01\x02'],
     ['long', 'word '.repeat(200)],
     ['refusal?passkey=1', 'Invalid passkey', {}, { sha256: hash('sha256', 'Invalid passkey') }],
@@ -50,4 +53,22 @@ test('a short file is saved if anything shows that it is one', async (t) => {
     Object.assign(site, { bytes: Buffer.from(body), headers });
     assert.equal(readFileSync((await user.get(site.url(path), options)).path, 'utf8'), body);
   }
+});
+
+test('text with the type of a page is refused if it looks like one, and else saved with a warning', async (t) => {
+  const site = await TestSite.start(t, { headers: { 'content-type': 'text/html' } });
+  const user = await UrlUser.open(t);
+  const more = '\nwords'.repeat(200);
+  for (const [path, body] of [
+    ['data.csv', `You must <a href="/login">log in</a> first${more}`],
+    ['data.csv', `<!-- site -->\n<section class="login">${more}`],
+    ['data.csv', 'Access denied'],
+    ['export.php', `Fatal error: Uncaught PDOException${more}`],
+    ['model.bin', more],
+  ]) {
+    site.bytes = Buffer.from(body);
+    await assert.rejects(user.get(site.url(path)), { code: 'NOT_A_TORRENT' }, body);
+  }
+  site.bytes = Buffer.from(`error,text${more}`);
+  assert.match(`${(await user.get(site.url('export.php'))).web.notes}`, /calls it a web page/);
 });

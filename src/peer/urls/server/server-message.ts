@@ -10,9 +10,11 @@ const SECRET_LENGTH = 4;
 /** A server that names another type, such as `text/csv`, means data. */
 const MESSAGE_TYPE = /^(?:text\/(?:plain|html)|application\/octet-stream|[\w/.+-]*(?:json|xml)\b|$)/i;
 const STRUCTURED = /^\s*(?:[[{]|<\?xml)/;
+/** Such as an address or a version, but no status. */
+const VALUE = /^(?![45]\d\d$)(?=.*\d)[\w.:+-]+$/;
 const COMPLAINT =
-  /error|fail|invalid|denied|forbidden|unauthori|expired|not.?found|message|detail|"(?:success|ok)": ?false/i;
-/** Files with these names are never a few words. */
+  /error|fail|invalid|denied|forbidden|unauthori|expired|log.?in|sign.?in|required|"(?:code|status)": ?"?[45]\d\d\b|not.?found|message|detail|"(?:success|ok)": ?false/i;
+/** Files with these names are never text. */
 const BINARY_NAME =
   /\.(?:bin|iso|img|zip|tar|t?gz|xz|bz2|zst|7z|exe|msi|dmg|deb|rpm|whl|jar|pdf|safetensors|gguf|onnx|pth?|parquet)$/i;
 /** Text with more lines is data. */
@@ -46,14 +48,19 @@ function mayBeFile(url: URL, { headers, file, start }: ShortReply): boolean {
   // Servers state the version of a file that they have stored, such as `VERSION` or an empty `__init__.py`.
   const isStored = file.validator !== undefined;
   if (!namesFile(url)) return isStored && url.search === '';
-  if (BINARY_NAME.test(url.pathname) && COMPLAINT.test(start)) return isStored;
+  if (isBinaryName(url.pathname) && COMPLAINT.test(start)) return isStored;
   return start !== '' || isStored || headers['last-modified'] !== undefined;
+}
+
+export function isBinaryName(name: string): boolean {
+  return BINARY_NAME.test(name);
 }
 
 function isData(text: string, type: string): boolean {
   if (text === '') return false;
   if (!MESSAGE_TYPE.test(type)) return true;
-  return (STRUCTURED.test(text) || text.trim().split('\n').length > MESSAGE_LINES) && !COMPLAINT.test(text);
+  const hasForm = STRUCTURED.test(text) || VALUE.test(text.trim()) || text.trim().split('\n').length > MESSAGE_LINES;
+  return hasForm && !COMPLAINT.test(text);
 }
 
 /** A server may repeat them in its message. */

@@ -16,10 +16,14 @@ import { type Patience, Retries, TIMEOUT_MARGIN_MS } from './retries.ts';
 
 /** A connection that is silent this long is given up. The time doubles with each such failure. */
 export const SILENCE_MS = 30_000;
+const SHORTEST_SILENCE_MS = 5_000;
 /** For the first byte of a file, unless there is a timeout. A proxy may scan the whole file before it sends any. */
 export const FIRST_BYTE_MS = 5 * 60_000;
 /** Node fires a longer timer immediately. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
+/** After this many refusals, an urgent request waits for its turn like any other. */
+const URGENT_TRIES = 5;
+const URGENT_PAUSE_MS = 1_000;
 const WITH_FILE: ReadonlySet<number> = new Set([200, 203, 206]);
 const TOO_MANY: ReadonlySet<number | undefined> = new Set([421, 429, 503, 509]);
 
@@ -97,16 +101,18 @@ export class ServerSession {
       progress.advance();
       this.onQueued?.();
     };
-    for (;;) {
+    for (let refusals = 0; ; refusals++) {
       const scope = parent.child();
-      const slot = await slots.take(new URL(this.address.url).origin, { isUrgent: !!wanted.isUrgent, onWait }, scope);
+      const isUrgent = wanted.isUrgent === true && refusals < URGENT_TRIES;
+      const slot = await slots.take(new URL(this.address.url).origin, { isUrgent, onWait }, scope);
       try {
         return await this.#request(form, wanted, slot, scope);
       } catch (error) {
-        const mayWaitForSlot = isCrowded(error) && !scope.isClosed && slot.refused();
+        const mayWaitForSlot = isCrowded(error, this.options) && !scope.isClosed && slot.refused();
         void scope.close();
         if (!mayWaitForSlot || (error as WebError).retryAfterMs !== undefined) throw error;
       }
+      if (isUrgent) await parent.sleep(URGENT_PAUSE_MS);
     }
   }
 
@@ -136,13 +142,15 @@ export class ServerSession {
       progress.advance();
       return result;
     };
-    return new Reply(reply, { scope, from, isSpare: slot.isSpare, awaitData });
+    return new Reply(reply, { scope, from, slot, awaitData });
   }
 
   async #unlessSilent<Result>(work: Promise<Result>, isFirstByte: boolean, scope: Scope): Promise<Result> {
     const { timeoutMs = FIRST_BYTE_MS - TIMEOUT_MARGIN_MS } = this.options;
     const longestMs = Math.min(Math.max(SILENCE_MS, timeoutMs + TIMEOUT_MARGIN_MS), LONGEST_TIMER_MS);
-    const ms = isFirstByte ? longestMs : Math.min(longestMs, SILENCE_MS * 2 ** this.#silences);
+    // A timeout must leave room for another connection.
+    const firstMs = Math.min(SILENCE_MS, Math.max(SHORTEST_SILENCE_MS, timeoutMs / 2));
+    const ms = isFirstByte ? longestMs : Math.min(longestMs, firstMs * 2 ** this.#silences);
     const timer = scope.after(ms, () => {
       this.#silences++;
       void scope.close(new WebError('UNREACHABLE', `it sent nothing for ${Math.round(ms / 1_000)} seconds`));
@@ -166,8 +174,10 @@ function refusalIn({ status, headers, mayBeOfProxy }: WebReply, unixMs: number):
 }
 
 /** Returns whether this is how servers refuse one connection too many. */
-function isCrowded(error: unknown): boolean {
+function isCrowded(error: unknown, { isUrgent }: SessionOptions): boolean {
   if (!(error instanceof WebError)) return false;
+  // This status usually means missing credentials, which an urgent caller must learn now.
+  if (error.status === 403) return !isUrgent;
   const cause = error.cause as Error | undefined;
   return TOO_MANY.has(error.status) || codeOf(cause) === 'DROPPED' || codeOf(cause?.cause) === 'ECONNREFUSED';
 }

@@ -56,7 +56,7 @@ export const ODD_SERVERS = {
   ...Object.fromEntries(
     RANGE_STYLES.map((ranges) => [
       `breaks off, and its ranges are ${ranges}`,
-      { answer: breaksOnce({ ranges }), runs: 2, curl: ranges === 'right' || ranges === 'as 200' },
+      { answer: breaksOnce({ ranges }), runs: 2, curl: ['right', 'short', 'as 200'].includes(ranges) },
     ]),
   ),
   'breaks off, and has another ETag each time': {
@@ -121,7 +121,7 @@ export const ODD_SERVERS = {
   },
   'breaks off, and names a transfer encoding that is none': {
     answer: breaksOnce({ headers: { ...TAGGED, 'transfer-encoding': 'binary' } }),
-    runs: 2,
+    curl: false,
   },
   'sends a part with status 200, and the range of the whole': {
     answer: (request, response, count) =>

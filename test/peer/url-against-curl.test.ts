@@ -29,7 +29,7 @@ describe('a server that', { concurrency: 4, skip: missingPrograms('curl') }, () 
       const { get, stage } = await openStage(t);
       const has = (path) => existsSync(path) && readFileSync(path).equals(file);
       const curlArgs = ['-q', '-sS', '-fL', '--retry', '5', '-C', '-', '-o', stage.path('curl.bin')];
-      const args = ['--name', 'ours.bin', '--no-seed', ...(hasDigest ? ['--sha256', hash('sha256', file)] : [])];
+      const args = ['--name', 'ours', '--no-seed', ...(hasDigest ? ['--sha256', hash('sha256', file)] : [])];
       const [theirs, ours] = await Promise.all([
         tryOn(t, server, (url) => new RunningProcess(findProgram('curl')!, [...curlArgs, url], { env: WITHOUT_PROXY })),
         tryOn(t, server, (url) => get([url, ...args])),
@@ -40,13 +40,13 @@ describe('a server that', { concurrency: 4, skip: missingPrograms('curl') }, () 
         t.diagnostic(`${name}: curl ${isByCurl ? 'delivers' : 'does not deliver'} it. ${theirs.stderr}`);
       if (refusal) {
         assertFails(ours, refusal.message);
-        assert.ok(!existsSync(stage.path('out/ours.bin')));
+        assert.ok(!existsSync(stage.path('out/ours')));
         assert.ok(!isByCurl || REFERENCE.includes(refusal.reference), `the reference lacks "${refusal.reference}"`);
         return;
       }
       assert.equal(ours.code, 0, `curl ${isByCurl ? 'delivers it' : 'fails too'}; ${ours.stderr}`);
-      assert.ok(has(stage.path('out/ours.bin')), 'it has other bytes');
-      assert.deepEqual(readdirSync(stage.path('out')), ['ours.bin']);
+      assert.ok(has(stage.path('out/ours')), 'it has other bytes');
+      assert.deepEqual(readdirSync(stage.path('out')), ['ours']);
     });
   }
 });

@@ -7,8 +7,7 @@ import { CodedError, codeOf } from '../../runtime/coded-error.ts';
 import { withoutBrackets } from '../address.ts';
 import { clientTls } from '../client-tls.ts';
 import type { Cookies } from './cookies.ts';
-import { DowngradeError, HttpError } from './http-error.ts';
-import { failureOf } from './request-failure.ts';
+import { DowngradeError, failureOf, HttpError } from './http-error.ts';
 
 const USER_AGENT = 'Swarmkeeper';
 /** Time for connecting to one address of a route before the next is tried. */

@@ -9,8 +9,7 @@ import { codeOf } from '../../runtime/coded-error.ts';
 import { authority, withoutBrackets } from '../address.ts';
 import { clientTls } from '../client-tls.ts';
 import type { Route } from './http-client.ts';
-import { HttpError, TunnelError } from './http-error.ts';
-import { certificateProblem } from './request-failure.ts';
+import { certificateProblem, HttpError, TunnelError } from './http-error.ts';
 import { tunnelAgent } from './tunnel-agent.ts';
 
 /** The connection closes after the reply, or with the signal. */

@@ -17,7 +17,7 @@ import type { LocalVersion } from './local-version.ts';
 
 /**
  * The files that an update deals with: those that the next version adds, changes or removes, and those that the user
- * may have changed. It looks at no other file, and the others keep their rows. These are the *kept* files: they have
+ * may have changed. It reads no other file, and the others keep their rows. These are the *kept* files: they have
  * the same verified pieces in both versions. A kept file joins the delta once the update needs anything of it.
  */
 export class Delta {
@@ -67,7 +67,7 @@ export class Delta {
     return this.#members.has(index);
   }
 
-  /** Only `StagedFiles.include` calls it, which looks at the file. */
+  /** Once there are `StagedFiles`, use their `include`, which looks at the file. */
   add(index: number): void {
     this.#members.add(index);
   }
@@ -94,7 +94,12 @@ export class Delta {
       kept,
       (from, to) => modes[from] !== after.modes[to] || mtimesUs[from] !== after.mtimesUs[to],
     );
-    return other.flatMap(({ to, count }) => Array.from({ length: count }, (_, at) => to + at));
+    return indexesOf(other);
+  }
+
+  /** Looks at each kept file once, and returns those that the user has changed or removed. */
+  findTouched(): number[] {
+    return indexesOf(filterRuns(this.#kept(), (from) => !this.#old.isUntouched(from)));
   }
 
   /** Returns the folders that lead to kept files. */
@@ -115,6 +120,10 @@ export class Delta {
   #kept(): FileRun[] {
     return withoutFiles(this.runs, this.indexes);
   }
+}
+
+function indexesOf(runs: readonly FileRun[]): number[] {
+  return runs.flatMap(({ to, count }) => Array.from({ length: count }, (_, at) => to + at));
 }
 
 function withoutEarlier(runs: readonly FileRun[], indexes: readonly number[]): FileRun[] {

@@ -36,6 +36,8 @@ export interface Verified {
   readonly next: LocalVersion;
   /** As it was seen right before the switch. */
   readonly live: LiveFiles;
+  /** See `NewRecord`. */
+  readonly hasSeenAll: boolean;
 }
 
 /** @param verified without it, the store hashes the content again */
@@ -68,6 +70,7 @@ export function handOverOf(place: Place, switched: Switched, verified?: Verified
       madeFolder: top?.kind === 'folder' ? madeFolderOf(stored, top.identity) : undefined,
       isAtomic: folder !== place.folder,
       isProven: verified !== undefined,
+      hasSeenAll: verified?.hasSeenAll ?? false,
     },
   };
 }

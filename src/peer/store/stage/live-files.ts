@@ -1,5 +1,6 @@
 import { type BigIntStats, readSync } from 'node:fs';
 import { identityOf, stateOf } from '../../disk/file-identity.ts';
+import type { FileState } from '../../disk/file-layer.ts';
 import type { IsHole } from '../../disk/holes.ts';
 import { codeOf } from '../../disk/system-errors.ts';
 import { isCompanion, presentCompanions } from '../../disk/work-folders/database-files.ts';
@@ -64,6 +65,12 @@ export class LiveFiles {
     const seen = stats && !this.isHidden(path) ? seenOf(this.#tree.at(path), stats) : undefined;
     this.#seen.set(path, seen);
     return seen;
+  }
+
+  /** Returns the state that a regular file has now. It costs half as much as `lookAgain`, and is not remembered. */
+  stateOf(path: string): FileState | undefined {
+    const stats = this.#tree.look(path);
+    return stats?.isFile() ? stateOf(stats) : undefined;
   }
 
   /** Returns whether a database at this path would have companions. */

@@ -5,6 +5,7 @@ import { foldCase } from '../../../bittorrent/torrent-paths.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { hashChunk } from '../../base/manifest/chunker.ts';
 import { ZEROS } from '../../base/manifest/manifest.ts';
+import type { FileState } from '../../disk/file-layer.ts';
 import { hasOnlyFiles } from '../../disk/has-only-files.ts';
 import { areZeros } from '../../disk/holes.ts';
 import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
@@ -203,9 +204,17 @@ export class LiveVersion extends LocalVersion {
   }
 
   /** Returns whether a file is in the state in which it was verified. */
-  isAsVerified(index: number, seen: Seen): boolean {
+  isAsVerified(index: number, seen: FileState): boolean {
     const isSame = compareStamp(this.#stampOf(index), seen.changed) === 'same';
     return isSame && seen.bytes === this.info.files[index].length;
+  }
+
+  /** Looks at a file, and returns whether it is still as it was verified. An empty one has no recorded state. */
+  isUntouched(index: number): boolean {
+    const { path, length } = this.info.files[index];
+    const state = this.#live.stateOf(path.join('/'));
+    if (state?.bytes !== length) return false;
+    return length === 0 || this.isAsVerified(index, state);
   }
 
   /**

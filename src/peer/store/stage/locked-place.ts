@@ -76,7 +76,7 @@ export class LockedPlace {
 
   async open(old: LiveRecord | undefined, next: StagedUpdateOptions['next']): Promise<OpenedUpdate> {
     // Choosing names may create trial files.
-    const update = await this.#withRoom(() => this.#begin(old, next));
+    const update = await this.#withRoom(() => this.#begin({ old, next }));
     const doubtful = update.survey().bytes;
     const { renamed, unwanted } = update.next;
     return { renamed, fileCount: unwanted.size, unwanted: unwanted.bytes, have: update.files.have.bytes, doubtful };
@@ -170,7 +170,7 @@ export class LockedPlace {
     const previous = (await this.#work.previous())!;
     this.#requireNoSwitch();
     this.#work.dropStaged();
-    const update = this.#begin(old, recordOf(previous, this.#work.bases));
+    const update = this.#begin({ old, next: recordOf(previous, this.#work.bases), isRevert: true });
     this.#isSwitching = true;
     return await update.revert(previous);
   }
@@ -217,14 +217,13 @@ export class LockedPlace {
     }
   }
 
-  #begin(old: LiveRecord | undefined, next: StagedUpdateOptions['next']): StagedUpdate {
+  #begin(versions: Pick<StagedUpdateOptions, 'old' | 'next' | 'isRevert'>): StagedUpdate {
     this.#requireNoSwitch();
     this.#update = new StagedUpdate({
       place: this.#place,
       work: this.#work,
       calls: this.#calls,
-      old,
-      next,
+      ...versions,
     });
     return this.#update;
   }

@@ -37,7 +37,7 @@ export interface LiveRecord extends StoredRecord {
   readonly lists: FileLists;
   /** Whether the folder has got the modes, times and links of the manifest. */
   readonly isApplied: boolean;
-  /** Indexes of the files that may not be as `lists` has them. Default: all. */
+  /** Indexes of the files that may not be as `lists` has them. By default, the update looks for them. */
   readonly suspects?: readonly number[] | undefined;
 }
 
@@ -59,6 +59,8 @@ export interface NewRecord extends StoredRecord {
   readonly madeFolder: string | undefined;
   /** False if the store must hash the pieces before it trusts them. */
   readonly isProven: boolean;
+  /** True if the kept files were found to have their recorded states right before the switch. */
+  readonly hasSeenAll: boolean;
   /** True if its path is the link of `--atomic`. */
   readonly isAtomic: boolean;
 }
@@ -171,15 +173,21 @@ export function installRecord(
   return carried;
 }
 
-/** A kept file that the old version no longer vouches for was changed during the update, so its pieces are doubtful. */
-function carriedStates(info: TorrentInfo, { runs, files }: NewRecord, proven = listStates(0, () => null)) {
+/**
+ * A kept file that the old version no longer vouches for was changed during the update, so its pieces are doubtful.
+ * @param vouched undefined if the old version was not open. Opening the new one then compares the kept files with FILE
+ */
+function carriedStates(info: TorrentInfo, { runs, files, hasSeenAll }: NewRecord, vouched: StateList | undefined) {
+  const proven = vouched ?? listStates(0, () => null);
+  const needsProof = vouched !== undefined || !hasSeenAll;
   const positions = new Map(files.indexes.values().map((index, at) => [index, at]));
   const kept = filterRuns(withoutFiles(runs, files.indexes), (from) => hasEntry(proven, from));
   const doubtful = new Set<number>();
   const carried = spliceStates(proven, kept, info.files.length, (index) => {
     const at = positions.get(index);
     if (at !== undefined) return stateIn(files.states, at);
-    if (info.files[index].kind === 'file') for (const piece of piecesOf(info, index)) doubtful.add(piece);
+    const isDoubtful = needsProof && info.files[index].kind === 'file';
+    if (isDoubtful) for (const piece of piecesOf(info, index)) doubtful.add(piece);
     return null;
   });
   return { carried, doubtful };

@@ -61,6 +61,8 @@ export interface StagedUpdateOptions {
   /** Undefined for the first version of `--atomic`. */
   readonly old: LiveRecord | undefined;
   readonly next: NextRecord & UpdateStyle;
+  /** True if it is for `revert`. */
+  readonly isRevert?: boolean;
 }
 
 /** One update of one place, from the first look at the live folder to the switch. All of it waits for the disk. */
@@ -73,6 +75,8 @@ export class StagedUpdate {
   readonly #options: StagedUpdateOptions;
   readonly #live: LiveFiles;
   readonly #isAtomic: boolean;
+  /** False if the caller has named all edits. */
+  readonly #looksForEdits: boolean;
   readonly #delta: Delta;
   readonly #databases: PublishedDatabases;
   /** Indexes of the files whose edits stay, as `userModified` has found them last. */
@@ -88,8 +92,12 @@ export class StagedUpdate {
     this.#live = new LiveFiles(this.liveFolder, calls.isHole);
     ({ old: this.old, next: this.next } = bothVersions(place, options.old, next, this.#live));
     // Without the old modes and times, nothing would show which files keep theirs.
-    const mayTrust = this.#editsStay && this.old.record.isApplied && this.old.manifestBytes !== undefined;
-    this.#delta = new Delta(this.old, this.next, mayTrust ? options.old?.suspects : undefined);
+    const hasAttributes = this.old.record.isApplied && this.old.manifestBytes !== undefined;
+    const mayKeep = hasAttributes && !this.#isAtomic && !options.isRevert;
+    const suspects = this.#editsStay ? options.old?.suspects : undefined;
+    this.#looksForEdits = suspects === undefined;
+    this.#delta = new Delta(this.old, this.next, mayKeep ? (suspects ?? []) : undefined);
+    for (const index of this.#findEdits()) this.#delta.add(index);
     // A version of `--atomic` has a folder of its own, where no file of another one is.
     const companions = this.#isAtomic ? [] : this.#delta.companions;
     this.#databases = new PublishedDatabases(this.old, this.next, this.#live, companions);
@@ -177,6 +185,7 @@ export class StagedUpdate {
       if (where && (where !== 'live' || plan.needsCopy(index))) files.stage(index);
     }
     for (const index of this.#databases.replacedWithOthers(this.#locations())) files.stage(index);
+    for (const index of this.#findEdits()) files.include(index);
     const lost = new Set(files.takeLost());
     const spared = new Set(this.userModified().pieces);
     for (const piece of wantedPieces(info, unwanted)) if (!files.have.has(piece) && !spared.has(piece)) lost.add(piece);
@@ -232,6 +241,13 @@ export class StagedUpdate {
     }
     const version = previous.version === undefined ? undefined : bytesOf(previous.version);
     return { ...(await this.#switch(plan, locations, version, false)), lacking };
+  }
+
+  /** Returns the files outside the delta that have changed without the caller's knowledge. */
+  #findEdits(): number[] {
+    if (!this.#looksForEdits) return [];
+    this.#live.forget();
+    return this.#delta.findTouched();
   }
 
   /** What an unfinished download has fetched of a file counts for the next version. */
@@ -365,7 +381,8 @@ export class StagedUpdate {
         (path) => old.indexOf(path) !== undefined && !moved.has(path),
       ),
     });
-    const handOver = handOverOf(place, switched, isProven ? { next, live } : undefined);
+    const verified = { next, live, hasSeenAll: this.#looksForEdits };
+    const handOver = handOverOf(place, switched, isProven ? verified : undefined);
     const unkept = [...notKept(refused.mode, 'mode'), ...notKept(refused.time, 'time')];
     return { ...handOver, notCopied: condensed([...tree.notCopied, ...unkept, ...handOver.notCopied]) };
   }

@@ -58,11 +58,11 @@ export class OpenContents {
     content?.endGroup();
     const record = liveRecord(this.#writer.database, sha1);
     const edited = content?.parts.store.edited;
-    if (!edited || !userModified) return record;
+    if (!edited) return record;
     const { store, info } = content.parts;
     // The database doubts the last group until the content is closed.
     const chunks = Array.from(store.have, (piece) => piece * info.pieceLength);
-    return { ...record, chunks, suspects: [...edited, ...userModified] };
+    return { ...record, chunks, suspects: userModified && [...edited, ...userModified] };
   }
 
   /** Keeps what an open content knows of its files beyond its `close`, until `install`. */

@@ -4,6 +4,7 @@ import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { atOnce, type Steps } from '../../runtime/steps.ts';
 import type { Manifest, ManifestChunks } from '../base/manifest/manifest.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
+import type { FileCalls } from '../disk/disk-files.ts';
 import { applyTree, removeTree, type TreeRoot, unlockFolders } from '../disk/tree/apply-tree.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import type { ChunkStore } from './chunk-store.ts';
@@ -17,6 +18,7 @@ export interface AppliedManifestOptions {
   readonly info: TorrentInfo;
   /** The real path of the download folder. */
   readonly folder: string;
+  readonly calls?: FileCalls;
 }
 
 interface Loaded {
@@ -105,7 +107,8 @@ export class AppliedManifest {
    */
   *finish(): Steps<NotCopied[]> {
     if (this.isDone) return [];
-    const notCopied = this.#options.info.isFolder ? yield* applyTree(yield* this.#treeRoot(), this.#former) : [];
+    const { info, calls } = this.#options;
+    const notCopied = info.isFolder ? yield* applyTree(yield* this.#treeRoot(), this.#former, calls) : [];
     this.#save(true);
     this.#former = undefined;
     this.#formerOfFiles = undefined;

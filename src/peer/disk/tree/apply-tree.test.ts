@@ -149,6 +149,21 @@ test('each link costs a few looks at the disk, however long its target and its c
   syncBuiltinESMExports();
 });
 
+test('many new folders share one sync, unless the system has none for a whole disk', (t) => {
+  const parents = 40;
+  const folders = Object.fromEntries(Array.from({ length: parents }, (_, at) => [`f${at}/g`, FOLDER]));
+  const syncOne = t.mock.method(fs, 'fsyncSync');
+  syncBuiltinESMExports();
+  const syncFileSystem = t.mock.fn(() => true);
+  atOnce(steps.applyTree(downloaded({ file: 'a', ...folders }), undefined, { syncFileSystem }));
+  assert.equal(syncFileSystem.mock.callCount(), 1);
+  assert.equal(syncOne.mock.callCount(), 0);
+  atOnce(steps.applyTree(downloaded({ file: 'a', ...folders }), undefined, { syncFileSystem: () => false }));
+  assert.equal(syncOne.mock.callCount(), parents + 1);
+  t.mock.restoreAll();
+  syncBuiltinESMExports();
+});
+
 test('a chain may be longer than the call stack', () => {
   const top = makeEntries(newTop(), '20000 -> ..');
   const planned = Array.from({ length: 20_000 }, (_, at) => link(`${at}`, `${at + 1}`));

@@ -1,6 +1,6 @@
 // Gives a copy the folders and links of its source. They come from a stranger: README.md lists what must hold whatever they are.
 
-import { lstatSync, lutimesSync, mkdirSync, renameSync, symlinkSync, unlinkSync } from 'node:fs';
+import { closeSync, lstatSync, lutimesSync, mkdirSync, openSync, renameSync, symlinkSync, unlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { systemReason } from '../../../runtime/files/file-problem.ts';
 import { fileTime } from '../../../runtime/files/file-time.ts';
@@ -10,6 +10,7 @@ import type { Steps } from '../../../runtime/steps.ts';
 import { type ManifestFolder, type ManifestLink, MODE_BITS } from '../../base/manifest/manifest.ts';
 import { COARSEST_US, HAS_MODES } from '../disk-attributes.ts';
 import { fileError } from '../disk-errors.ts';
+import type { FileCalls } from '../disk-files.ts';
 import { codeOf } from '../system-errors.ts';
 import { CopyFolder, type Found, Refusal, setFolderMode, type TreeRoot, targetOf } from './copy-folder.ts';
 import { judgeLinks, judgeNames } from './judge-entries.ts';
@@ -31,6 +32,8 @@ const NO_LINKS: ReadonlySet<string> = new Set(['EPERM', 'ENOSYS', 'ENOTSUP', 'EO
 /** With these, disks refuse a name in a folder that exists. */
 const BAD_NAME: ReadonlySet<string> = new Set(['ENOENT', 'EINVAL', 'EILSEQ']);
 const FULL: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT']);
+/** From this many changed folders on, one call syncs the whole file system. Each sync of its own waits for the disk. */
+const SYNC_ALL_FROM = 16;
 const IN_THE_WAY = 'something else has its name';
 const NOT_KEPT = 'this disk does not keep it';
 
@@ -41,14 +44,18 @@ const NOT_KEPT = 'this disk does not keep it';
  * @returns what the copy lacks
  * @throws {FileError} if the disk is full or fails
  */
-export function* applyTree(root: TreeRoot, former: Tree = { folders: [], links: [] }): Steps<NotCopied[]> {
+export function* applyTree(
+  root: TreeRoot,
+  former: Tree = { folders: [], links: [] },
+  calls: FileCalls = {},
+): Steps<NotCopied[]> {
   yield* unlockFolders({ ...root, tree: former });
   yield* unlockFolders(root);
   const [all, before] = [wantedTree(root.tree, root.files), wantedTree(former, root.files)];
   const copy = new CopyFolder(root);
   const gone = { folders: yield* without(before.folders, all.folders), links: yield* without(before.links, all.links) };
   yield* remove(copy, gone);
-  const failed = yield* new Applying(copy).run(wantedTree(root.tree, root.files, root.unwanted), before);
+  const failed = yield* new Applying(copy, calls).run(wantedTree(root.tree, root.files, root.unwanted), before);
   return [...failed, ...(yield* unchosenTargets(root, failed))];
 }
 
@@ -80,9 +87,11 @@ function* remove(copy: CopyFolder, { folders, links }: Tree): Steps {
 
 class Applying {
   readonly #copy: CopyFolder;
+  readonly #calls: FileCalls;
   readonly #notCopied: NotCopied[] = [];
 
-  constructor(copy: CopyFolder) {
+  constructor(copy: CopyFolder, calls: FileCalls) {
+    this.#calls = calls;
     this.#copy = copy;
   }
 
@@ -187,9 +196,15 @@ class Applying {
   }
 
   *#sync(): Steps {
-    for (const folder of new Set([...this.#copy.changed, this.#copy.top])) {
+    const folders = new Set([...this.#copy.changed, this.#copy.top]);
+    const areMany = folders.size >= SYNC_ALL_FROM;
+    // Another disk may be mounted inside the copy.
+    const syncedDevices = new Set<bigint>();
+    for (const folder of folders) {
       try {
-        syncFolder(folder);
+        const { dev } = lstatSync(folder, { bigint: true });
+        if (areMany && !syncedDevices.has(dev) && syncDiskOf(folder, this.#calls)) syncedDevices.add(dev);
+        if (!syncedDevices.has(dev)) syncFolder(folder);
       } catch (error) {
         throw fileError(folder, error);
       }
@@ -223,6 +238,17 @@ class Applying {
       this.#notCopied.push({ path: keyOf(path), what, reason: systemReason(error as Error) });
       return false;
     }
+  }
+}
+
+/** @returns false if the system cannot sync a whole file system */
+function syncDiskOf(folder: string, { syncFileSystem }: FileCalls): boolean {
+  if (!syncFileSystem) return false;
+  const fd = openSync(folder, 'r');
+  try {
+    return syncFileSystem(fd, folder);
+  } finally {
+    closeSync(fd);
   }
 }
 

@@ -144,7 +144,9 @@ export class OpenContents {
       files.close();
     }
     const applied =
-      isOfUser || isAtomic ? undefined : new AppliedManifest({ database, store, info, folder: files.folder });
+      isOfUser || isAtomic
+        ? undefined
+        : new AppliedManifest({ database, store, info, folder: files.folder, calls: this.#calls });
     const notCopied = isOfUser ? undefined : database.notCopied(sha1);
     if (isRequested && notCopied && isWorthRetrying(notCopied)) applied?.reopen();
     const earlier = store.have.isFull

@@ -56,6 +56,8 @@ export interface OpenPeerOptions
 /** The folder of a peer's state, while the peer uses it. */
 interface StateFolder {
   readonly path: string;
+  /** True if `release` deletes it. */
+  readonly isTemporary?: boolean;
   release(): Promise<void>;
 }
 
@@ -73,12 +75,13 @@ export async function openPeer(options: OpenPeerOptions): Promise<LocalPeer> {
   }
 }
 
-async function assemble(options: OpenPeerOptions, { path: dataFolder, release }: StateFolder): Promise<LocalPeer> {
+async function assemble(options: OpenPeerOptions, state: StateFolder): Promise<LocalPeer> {
+  const { path: dataFolder, release } = state;
   const { data = dataFolder, keeps, cluster, key = null, uploadRate, downloadRate, logging = SILENT } = options;
   const { machineData = data } = options;
   const scope = Scope.root({ logger: new Logger(logging, 'peer'), ...options.environment });
   // The storage threads start while the rest of the peer loads.
-  const storage = new Storage(dataFolder, scope);
+  const storage = new Storage(dataFolder, scope, state.isTemporary);
   const [{ Peer }, { LocalPeer }, { PATH_KEYS_FILE, PathKeys }, { HASHES_FOLDER, HashMemory }, memory] =
     await Promise.all([
       import('./peer.ts'),
@@ -143,7 +146,7 @@ async function assemble(options: OpenPeerOptions, { path: dataFolder, release }:
 async function stateFolder({ data, machineData = data, keeps, downloads }: OpenPeerOptions): Promise<StateFolder> {
   if (machineData === undefined || keeps === 'nothing') {
     const path = await mkdtemp(join(tmpdir(), 'swarmkeeper-share-'));
-    return { path, release: () => rm(path, { recursive: true, force: true }) };
+    return { path, isTemporary: true, release: () => rm(path, { recursive: true, force: true }) };
   }
   if (keeps === 'downloads') return { path: downloadsFolder(machineData, downloads), release: async () => {} };
   const path = lastingFolder(machineData);

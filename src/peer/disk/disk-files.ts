@@ -39,6 +39,7 @@ import { type PunchHole, writeParts } from './holes.ts';
 import { openNew, type Preallocate, SAFE_FLAGS, setLength, writeNew } from './new-file.ts';
 import { RealFolders } from './real-folders.ts';
 import { type RenameCall, renameIfFree } from './rename-file.ts';
+import { orNothing } from './system-errors.ts';
 
 /** Files kept open at the same time. The least recently used one is closed first. */
 export const MAX_OPEN_FILES = 128;
@@ -309,8 +310,6 @@ export class DiskFiles implements FileLayer {
 
   sync(paths: Iterable<FilePath>): void {
     const all = [...paths];
-    // The user may have taken away a folder as soon as its files had their names.
-    for (const folder of this.#changedFolders) if (!existsSync(folder)) this.#changedFolders.delete(folder);
     const isMany = all.length >= SYNC_ALL_FROM || this.#changedFolders.size >= SYNC_ALL_FROM;
     if (isMany && this.#syncAll(all)) this.#changedAttributes.clear();
     else {
@@ -322,19 +321,21 @@ export class DiskFiles implements FileLayer {
           if (this.#changedAttributes.delete(file.fullPath)) unlessRefused(() => fsyncSync(fd));
         });
       }
-      for (const folder of this.#changedFolders) this.#guard(folder, () => syncFolder(folder));
+      // The user may have taken away a folder as soon as its files had their names.
+      for (const folder of this.#changedFolders) if (existsSync(folder)) this.#guard(folder, () => syncFolder(folder));
     }
     this.#changedFolders.clear();
   }
 
-  /** @returns false if this is not supported, or if some of the files are on another file system */
+  /** @returns false if this is not supported, or if a folder is gone or on another file system */
   #syncAll(paths: readonly FilePath[]): boolean {
     const { syncFileSystem } = this.#calls;
     if (!syncFileSystem) return false;
     return this.#guard(this.#folder, () => {
-      const { dev } = statSync(this.#folder);
+      const dev = deviceOf(this.#folder);
+      if (dev === undefined) return false;
       const folders = new Set([...paths.map((path) => this.#locate(path).folder), ...this.#changedFolders]);
-      for (const folder of folders) if (statSync(folder).dev !== dev) return false;
+      for (const folder of folders) if (deviceOf(folder) !== dev) return false;
       const fd = openSync(this.#folder, constants.O_RDONLY);
       try {
         return syncFileSystem(fd, this.#folder);
@@ -467,6 +468,10 @@ function areNeighbours(one: FilePath, other: FilePath): boolean {
   if (one.length !== other.length) return false;
   for (let depth = one.length - 2; depth >= 0; depth--) if (one[depth] !== other[depth]) return false;
   return true;
+}
+
+function deviceOf(folder: string): number | undefined {
+  return orNothing(() => statSync(folder).dev);
 }
 
 function readAnyway(fd: number, into: Uint8Array, offset: number): number {

@@ -18,7 +18,6 @@ import { codeOf } from './system-errors.ts';
 export type NameTest = (folder: string, names: readonly string[]) => boolean;
 
 const PASSING_FAULTS: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'ENOMEM']);
-const IGNORING_CASE: PathRules = { caseSensitive: false, windowsNames: true };
 /** Names that some disks take for the same: they differ in case, or in Unicode composition. */
 const TWINS = ['a', 'A', '\u00e9', 'e\u0301'];
 
@@ -26,9 +25,9 @@ const TWINS = ['a', 'A', '\u00e9', 'e\u0301'];
  * Returns the rules that these paths must follow in a folder. Touches the disk only if some disks could not store them.
  */
 export function rulesOfDisk(folder: string, paths: readonly FilePath[], canHold: NameTest = tryNames): PathRules {
+  if (followsRules(paths, PORTABLE_PATHS)) return POSIX_PATHS;
   const samples = new Set<string>();
   for (const path of paths) for (const name of path) if (!isStorable(name, PORTABLE_PATHS)) addSamples(name, samples);
-  if (samples.size === 0 && followsRules(paths, IGNORING_CASE)) return POSIX_PATHS;
   // A folder that takes no file at all says nothing about names. The first write reports the reason.
   if (!canHold(folder, ['a'])) return POSIX_PATHS;
   return {

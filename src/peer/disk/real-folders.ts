@@ -1,9 +1,10 @@
 import { lstatSync, mkdirSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { sep } from 'node:path';
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { requireFolder } from './disk-errors.ts';
 import type { FilePath, FollowedLinks } from './file-layer.ts';
+import { codeOf } from './system-errors.ts';
 
 /**
  * A path that was found to be a folder is not checked again for this long, which is about the time that a chunk of many
@@ -60,7 +61,7 @@ export class RealFolders {
   #look(path: FilePath): boolean {
     let folder = this.#top;
     for (let depth = 0; depth < path.length - 1; depth++) {
-      folder = join(folder, path[depth]);
+      folder = inside(folder, path[depth]);
       if (this.#seen.has(folder)) continue;
       const stats = (this.mayBeLink(depth) ? statSync : lstatSync)(folder, { throwIfNoEntry: false });
       if (!stats) return false;
@@ -82,12 +83,13 @@ export class RealFolders {
     this.#missing.clear();
     let folder = this.#top;
     for (const [depth, name] of file.path.slice(0, -1).entries()) {
-      const inside = join(folder, name);
-      if (!lstatSync(inside, { throwIfNoEntry: false })) {
-        mkdirSync(inside, modeOf?.(depth));
-        changed.add(folder);
-      }
-      folder = inside;
+      const parent = folder;
+      folder = inside(parent, name);
+      // `has` has just seen all that exist.
+      if (this.#seen.has(folder)) continue;
+      makeFolder(folder, modeOf?.(depth));
+      changed.add(parent);
+      this.#seen.add(folder);
     }
   }
 
@@ -95,5 +97,20 @@ export class RealFolders {
   forget(): void {
     this.#seen.clear();
     this.#missing.clear();
+  }
+}
+
+/** Names in torrents need no normalizing, which would cost as much as the look itself. */
+function inside(folder: string, name: string): string {
+  return folder.endsWith(sep) ? folder + name : folder + sep + name;
+}
+
+/** Another program may have been faster. */
+function makeFolder(path: string, mode: number | undefined): void {
+  try {
+    mkdirSync(path, mode);
+  } catch (error) {
+    if (codeOf(error) !== 'EEXIST') throw error;
+    requireFolder(path, lstatSync(path));
   }
 }

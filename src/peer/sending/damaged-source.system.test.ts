@@ -24,9 +24,9 @@ async function damagedSource(t: TestContext) {
   const scope = scopeWithSettledFiles();
   const memory = new HashMemory(join(data, HASHES_FOLDER), scope);
   await makeTorrent(path, { scope, memory });
-  const hashed = (await memory.recall(path, false))!;
+  const hashed = (await memory.recall(path, 'shared'))!;
   hashed.hashes[0] ^= 1;
-  await memory.remember(path, false, hashed, undefined);
+  await memory.remember(path, 'shared', hashed, undefined);
 
   const { control: receiver } = await room.machine('pc', key);
   const openSender = () => room.open('sender', 'everything', { key, environment: scope.environment });

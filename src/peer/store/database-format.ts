@@ -149,3 +149,9 @@ function joinRows(table: FileTable, entry: string): string {
     ) FROM (SELECT sha1, place & -64 AS first, max(place) AS last FROM FORMER GROUP BY sha1, first) AS joined;
     DROP TABLE FORMER;`;
 }
+
+/** For a database that is deleted when its peer ends. */
+export const TEMPORARY_FORMAT: SqliteFormat = {
+  ...PEER_FORMAT,
+  pragmas: `${PEER_FORMAT.pragmas} PRAGMA synchronous = OFF;`,
+};

@@ -9,7 +9,7 @@ import { withBytes } from '../../runtime/free-buffer.ts';
 import type { RenamedPaths } from '../disk/disk-names.ts';
 import type { FollowedLinks } from '../disk/file-layer.ts';
 import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
-import { CONTENT_TABLES, NEW_KEY, PEER_FORMAT } from './database-format.ts';
+import { CONTENT_TABLES, NEW_KEY, PEER_FORMAT, TEMPORARY_FORMAT } from './database-format.ts';
 import { EntryTable } from './entry-table.ts';
 import { Statements } from './statements.ts';
 import { type EntryKeys, FileEntries, type PackedEntries } from './versions/file-entries.ts';
@@ -125,6 +125,8 @@ export interface ContentChange {
 
 export class PeerDatabase {
   readonly path: string;
+  /** True if no later run will open it, so that nothing in it need reach the disk. */
+  readonly isTemporary: boolean;
   readonly entries: EntryTable;
   readonly #db: DatabaseSync;
   readonly #clock: Clock;
@@ -139,12 +141,14 @@ export class PeerDatabase {
    * Opens the database at `path`, and creates it if it does not exist.
    * @throws {StorageError} if the file belongs to another program or a newer version, is corrupt, or cannot be written
    */
-  static open(path: string, clock = SYSTEM_CLOCK): PeerDatabase {
-    return new PeerDatabase(path, openSqliteFile(path, PEER_FORMAT), clock);
+  static open(path: string, clock = SYSTEM_CLOCK, isTemporary = false): PeerDatabase {
+    const format = isTemporary ? TEMPORARY_FORMAT : PEER_FORMAT;
+    return new PeerDatabase(path, openSqliteFile(path, format), clock, isTemporary);
   }
 
-  private constructor(path: string, db: DatabaseSync, clock: Clock) {
+  private constructor(path: string, db: DatabaseSync, clock: Clock, isTemporary: boolean) {
     this.path = path;
+    this.isTemporary = isTemporary;
     this.#clock = clock;
     this.#db = db;
     this.#sql = new Statements(path, db, () => this.#rows?.clear());
@@ -426,6 +430,7 @@ export class PeerDatabase {
 
   /** Makes changes that survive a power cut only after the next other change, or after `close`. Their order is kept. */
   withoutSyncs<Result>(act: () => Result): Result {
+    if (this.isTemporary) return act();
     this.#sql.guard(() => this.#db.exec('PRAGMA synchronous = NORMAL'));
     try {
       return act();

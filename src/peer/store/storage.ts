@@ -47,13 +47,14 @@ export class Storage implements ContentCalls {
   /**
    * @param dataFolder contains `peer.db`; both are created if they do not exist
    * @param owner closes the store once its own tasks and children have ended
+   * @param isTemporary true if the folder is deleted when the store has closed
    */
-  constructor(dataFolder: string, owner: Scope) {
+  constructor(dataFolder: string, owner: Scope, isTemporary = false) {
     const scope = Scope.root(owner.environment);
     this.#scope = scope;
     this.#writing = new ThreadCalls(workerUrl('./threads/writing-thread', import.meta.url), {
       machine: machineOf(scope),
-      workerData: { dataFolder, logging: scope.logger.settings } satisfies WritingThreadOptions,
+      workerData: { dataFolder, isTemporary, logging: scope.logger.settings } satisfies WritingThreadOptions,
       toError: toStoreError,
     });
     this.#writing.start();

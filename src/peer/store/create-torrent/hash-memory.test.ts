@@ -59,10 +59,10 @@ function stage(t: TestContext) {
       reads = true;
     };
     const choices = { pieceLength: PIECE, onProgress, ...options, memory, scope };
-    const earlier = await memory.recall(path, options.isWatched ?? false);
+    const earlier = await memory.recall(path, options.isWatched ? 'watched' : options.sent ? 'sent' : 'shared');
     const { known, sameAs } = planTorrent(await findSource(path, { scope }), earlier, {
       ...choices,
-      keepsPieces: options.isWatched,
+      keepsPieces: options.isWatched || options.sent !== undefined,
     });
     const { metainfo, manifest } = await makeTorrent(path, choices);
     const cut = [...sameAs.keys()].filter((index) => sameAs[index] < 0);
@@ -225,7 +225,7 @@ test('a path that was forgotten is hashed again, whether or not it is watched', 
   await makeTorrent(path, { scope, memory, isWatched: true });
   assert.equal(readdirSync(records).length, 2);
   void memory.forget(path);
-  assert.equal(await memory.recall(path, true), undefined);
+  assert.equal(await memory.recall(path, 'watched'), undefined);
   assert.equal((await share()).known, '0000000');
 });
 

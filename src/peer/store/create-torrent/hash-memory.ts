@@ -21,7 +21,7 @@ import { filesOf, type Hashed, isSmall, unpack } from './torrent-plan.ts';
 export const HASHES_FOLDER = 'hashes';
 /** Another format gets another ending, so a release never reads the records of another. */
 const ENDING = '.v3';
-const RECORD_NAME = /^[0-9a-f]{40}(\.watched)?\.v[23](\.copies)?$/;
+const RECORD_NAME = /^[0-9a-f]{40}(\.watched|\.sent)?\.v[23](\.copies)?$/;
 /** A record that was not used for this long is deleted. */
 export const KEPT_MS = 180 * 24 * 60 * 60 * 1_000;
 /** The last torrent of a watched path stays in memory for this long. */
@@ -29,6 +29,17 @@ const HELD_MS = 60 * 60 * 1_000;
 /** The files that a watcher has hashed without writing its record have at most this many bytes. */
 const MAX_UNSAVED_BYTES = 16 << 20;
 const CHECKSUM_BYTES = 20;
+
+const USES = ['shared', 'sent', 'watched'] as const;
+/** What a path is hashed for. */
+export type PathUse = (typeof USES)[number];
+
+/** The last torrent of a path. */
+export interface Recalled {
+  readonly hashed: Hashed;
+  /** False if it was made for another use. */
+  readonly isOwn: boolean;
+}
 
 /** On disk, it follows its SHA-1. */
 interface HashRecord extends Omit<Hashed, 'batches' | 'entries' | 'lists'> {
@@ -40,8 +51,8 @@ interface HashRecord extends Omit<Hashed, 'batches' | 'entries' | 'lists'> {
 }
 
 /**
- * One record for each shared path, and a second one if it is watched: other shares of the path must not change the
- * order of its versions. A record that is missing, damaged or unwritable costs the time to hash again, and a watcher
+ * One record for each path and use, because other shares of a watched or sent path must not change the order of its
+ * versions. A record that is missing, damaged or unwritable costs the time to hash again, and a watcher
  * may publish the same files once more.
  */
 export class HashMemory {
@@ -60,16 +71,26 @@ export class HashMemory {
   }
 
   /** @param path absolute */
-  async recall(path: string, isWatched: boolean): Promise<Hashed | undefined> {
-    const file = this.#fileOf(path, isWatched);
+  async recall(path: string, use: PathUse): Promise<Hashed | undefined> {
+    const file = this.#fileOf(path, use);
     await this.#writes.drained();
     return this.#held.get(file)?.hashed ?? (await read(file, new Date(this.#unixMs())).catch(() => undefined));
   }
 
+  /** Returns the record for this use, or else any other one of the path. Never rejects. */
+  async recallBest(path: string, use: PathUse): Promise<Recalled | undefined> {
+    for (const each of new Set([use, ...USES])) {
+      const hashed = await this.recall(path, each);
+      if (hashed) return { hashed, isOwn: each === use };
+    }
+    return undefined;
+  }
+
   /** Replaces the record of a path. Never rejects. @param earlier what `recall` has returned */
-  async remember(path: string, isWatched: boolean, hashed: Hashed, earlier: Hashed | undefined): Promise<void> {
+  async remember(path: string, use: PathUse, hashed: Hashed, earlier: Hashed | undefined): Promise<void> {
+    const isWatched = use === 'watched';
     if (!isWatched && isSmall(hashed.entries)) return;
-    const file = this.#fileOf(path, isWatched);
+    const file = this.#fileOf(path, use);
     const held = this.#held.get(file);
     const unsavedBytes = (held?.unsavedBytes ?? 0) + changedBytes(hashed, earlier);
     const isDue = unsavedBytes > (held ? MAX_UNSAVED_BYTES : 0);
@@ -91,7 +112,7 @@ export class HashMemory {
    * @param path absolute
    */
   async forget(path: string): Promise<void> {
-    const files = [this.#fileOf(path, false), this.#fileOf(path, true)];
+    const files = USES.map((use) => this.#fileOf(path, use));
     for (const file of files) {
       this.#held.get(file)?.timer.cancel();
       this.#held.delete(file);
@@ -105,7 +126,7 @@ export class HashMemory {
 
   /** Returns the folder for copies of the busy files of a watched path. It expires like the records. */
   copiesOf(path: string): string {
-    return `${this.#fileOf(path, true)}.copies`;
+    return `${this.#fileOf(path, 'watched')}.copies`;
   }
 
   async #write(path: string, file: string, hashed: Hashed): Promise<void> {
@@ -136,8 +157,9 @@ export class HashMemory {
     return machineOf(this.#scope).clock.unixMs();
   }
 
-  #fileOf(path: string, isWatched: boolean): string {
-    return join(this.#folder, `${hash('sha1', path)}${isWatched ? '.watched' : ''}${ENDING}`);
+  #fileOf(path: string, use: PathUse): string {
+    const infix = use === 'shared' ? '' : `.${use}`;
+    return join(this.#folder, `${hash('sha1', path)}${infix}${ENDING}`);
   }
 }
 

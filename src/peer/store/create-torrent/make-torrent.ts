@@ -14,7 +14,7 @@ import { readMetainfo } from '../local-metainfo.ts';
 import { listStates, type StateList, spliceStates } from '../ownership/state-list.ts';
 import { poolOf } from '../threads/thread-pool.ts';
 import { type HashingOptions, hashContent } from './hash-content.ts';
-import type { HashMemory } from './hash-memory.ts';
+import type { HashMemory, Recalled } from './hash-memory.ts';
 import { findSource, isStillAsFound, listTooLong, type ScanOptions, type Source, SourceError } from './source-files.ts';
 import { planTorrent, type TorrentPlan } from './torrent-plan.ts';
 
@@ -35,7 +35,10 @@ export interface MakeTorrentOptions extends ScanOptions, HashingOptions, Metainf
   /** Makes it the next version of a watched path, which keeps the pieces of the last one in `memory`. */
   readonly isWatched?: boolean;
   readonly isPrivate?: boolean;
-  /** Makes it a content that is sent to chosen machines. Receives the info dictionary as it would be without that. */
+  /**
+   * Makes it a content that is sent to chosen machines, and keeps the pieces of the last such one. Receives the info
+   * dictionary as it would be without that.
+   */
   readonly sent?: ((info: Uint8Array) => Sent) | undefined;
   /** Saves hashing the files again that have not changed since the last torrent of this path. */
   readonly memory?: HashMemory | undefined;
@@ -65,14 +68,20 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
 
 async function make(path: string, options: MakeTorrentOptions, mayPad = true): Promise<MadeTorrent> {
   const { pieceLength, isWatched = false, isPrivate = false, memory, scope = Scope.root() } = options;
-  const source = options.source ?? (await findSource(path, options));
+  const use = isWatched ? 'watched' : options.sent ? 'sent' : 'shared';
+  let recalling: Promise<Recalled | undefined> | undefined;
+  const onScan = (whole: string): void => {
+    recalling = options.memory?.recallBest(whole, use);
+  };
+  const source = options.source ?? (await findSource(path, { ...options, onScan }));
   const { folder, folders, links, leftOut, follows } = source;
   options.checkSource?.(source);
   if (source.secrets.length > 0) options.onSecrets?.(source.secrets);
   const whole = join(folder, source.name);
-  const own = await memory?.recall(whole, isWatched);
-  const earlier = own ?? (await memory?.recall(whole, !isWatched));
-  const keepsPieces = mayPad && isWatched && own !== undefined;
+  const recalled = await (recalling ?? memory?.recallBest(whole, use));
+  const earlier = recalled?.hashed;
+  const own = recalled?.isOwn ? earlier : undefined;
+  const keepsPieces = mayPad && use !== 'shared' && own !== undefined;
   const plan = planTorrent(source, earlier, { pieceLength, keepsPieces });
   const { batches, entries, layout, chunkScale, hashes, known, stretches } = plan;
   const lists = earlier?.lists;
@@ -109,7 +118,7 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   const states = statesOf(plan);
   const made = { files: info.files, info: fileList, manifest: list, states };
   const hashed = { batches, entries, lists: made, pieceLength: layout.pieceLength, chunkScale, hashes, chunks };
-  await memory?.remember(whole, isWatched, hashed, own);
+  await memory?.remember(whole, use, hashed, own);
   const skipped = leftOut.filter(({ reason }) => reason === 'invalid-name').map((each) => each.path);
   return { metainfo, manifest, manifestHash: manifestHash(manifest), folder, states, skipped, leftOut, follows };
 }

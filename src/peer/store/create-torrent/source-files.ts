@@ -26,6 +26,8 @@ export interface ScanOptions extends ScanChoices {
   /** Owns the work on the threads. By default, it belongs to no peer. */
   readonly scope?: Scope | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** Gets the absolute path of a folder before another thread scans it. This thread is free meanwhile. */
+  readonly onScan?: ((path: string) => void) | undefined;
 }
 
 /**
@@ -62,6 +64,7 @@ export async function findSource(path: string, options: ScanOptions = {}, earlie
     const files = new FilePacker().add(foundFile([], stats, beganNs)).finish();
     return { ...top, files, folders: [], links: [], leftOut: [], secrets: asSecret ?? [], ignoreFiles: [] };
   }
+  options.onScan?.(whole);
   const {
     hasFollowed,
     hasHardLinks: _,

@@ -236,3 +236,16 @@ export class VerifiedFiles {
     return this.#layer.stat(this.#names.path(index));
   }
 }
+
+/** Looks at the files that have bytes, and returns the states of those that have not changed. @throws {FileError} */
+export function stillAsHashed(
+  all: readonly ContentFile[],
+  layer: Pick<FileLayer, 'stat'>,
+  hashed: StateList,
+): StateList {
+  return filterStates(hashed, (index) => {
+    const { kind, length, path } = all[index];
+    const state = kind === 'file' && length > 0 ? layer.stat(path) : undefined;
+    return state !== undefined && entryOf(state) === entryIn(hashed, index);
+  });
+}

@@ -9,8 +9,7 @@ import type { WritingThreadOptions } from '../threads/storage-messages.ts';
 
 /** What the entry file of each thread passes to `answerCalls`. */
 const THREADS: Record<string, (scope: Scope, options: WritingThreadOptions) => Promise<object>> = {
-  writing: async (scope, { dataFolder }) =>
-    (await import('../threads/writing-calls.ts')).writingCalls(scope, dataFolder),
+  writing: async (scope, options) => (await import('../threads/writing-calls.ts')).writingCalls(scope, options),
   reading: async (scope) => (await import('../threads/reading-calls.ts')).readingCalls(scope),
   pool: async (scope) => (await import('../threads/pool-calls.ts')).poolCalls(scope),
 };

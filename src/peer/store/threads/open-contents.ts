@@ -14,6 +14,7 @@ import type { PeerDatabase } from '../database.ts';
 import { earlierVersions, storedVersion } from '../earlier-version.ts';
 import { infoSavedAs, knownInfo } from '../known-info.ts';
 import type { StateList } from '../ownership/state-list.ts';
+import { stillAsHashed } from '../ownership/verified-files.ts';
 import { placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
 import { installRecord, type LiveRecord, liveRecord, type NewRecord } from '../stage/records.ts';
 import { type ContentToOpen, notOpen, type OpenedContent } from './storage-messages.ts';
@@ -136,7 +137,10 @@ export class OpenContents {
         atOnce(saveManifest(database, { sha1, info, applied: undefined }, manifest, replaces)),
       );
     const purpose = isShared ? 'share' : isRequested ? 'get' : 'resume';
-    const carried = replaced ? this.#carry(replaced.store, info, hashed!.states) : installed;
+    let carried = installed;
+    if (replaced) carried = this.#carry(replaced.store, info, hashed!.states);
+    // No later run will trust these rows, so the user's files need neither a sync nor entries in FILE.
+    else if (isShared && !former && database.isTemporary) carried = stillAsHashed(info.files, files, hashed.states);
     const store = ChunkStore.open({ database, files, info, purpose, isSequential, carried, hashed: hashed?.states });
     try {
       if (hashed) store.adopt(hashed.states, hashed.areCopies);

@@ -26,6 +26,8 @@ export interface StoreThreadOptions {
 export interface WritingThreadOptions extends StoreThreadOptions {
   /** The folder of `peer.db`. */
   readonly dataFolder: string;
+  /** See `PeerDatabase.isTemporary`. */
+  readonly isTemporary: boolean;
 }
 
 /** The writing thread. Apart from `moveDownload`, only it writes to the database. */

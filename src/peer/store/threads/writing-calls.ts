@@ -10,15 +10,16 @@ import { storedVersion } from '../earlier-version.ts';
 import { bytesIn, isUnfinished, recordAt } from '../stage/records.ts';
 import { inOrderOfContent } from './content-order.ts';
 import { OpenContents } from './open-contents.ts';
-import type { WritingCalls } from './storage-messages.ts';
+import type { WritingCalls, WritingThreadOptions } from './storage-messages.ts';
 
 /**
  * Opens the database, and returns what the writing thread offers.
  * @param scope closing it releases all files, but only the call `stop` closes the contents cleanly
  */
-export async function writingCalls(scope: Scope, dataFolder: string): Promise<Answers<WritingCalls>> {
+export async function writingCalls(scope: Scope, options: WritingThreadOptions): Promise<Answers<WritingCalls>> {
+  const { dataFolder, isTemporary } = options;
   const native = await loadNative(() => import('../../disk/linux-file-calls.ts'));
-  const database = PeerDatabase.open(join(dataFolder, PEER_FILE), scope.clock);
+  const database = PeerDatabase.open(join(dataFolder, PEER_FILE), scope.clock, isTemporary);
   scope.defer(() => database.close());
   if (readdirSync(dataFolder).some((name) => /^(contents\.json|following\.json|updates|followed)$/.test(name))) {
     (await import('../compat/json-jobs.ts')).importJobs(database, dataFolder);

@@ -7,6 +7,6 @@ import { writingCalls } from './writing-calls.ts';
 
 // The thread that writes chunks and owns the database. Only this thread waits for writes to reach a disk.
 
-const { dataFolder, logging } = workerData as WritingThreadOptions;
-const scope = Scope.root({ logger: new Logger(logging, 'writing') });
-answerCalls(await writingCalls(scope, dataFolder));
+const options = workerData as WritingThreadOptions;
+const scope = Scope.root({ logger: new Logger(options.logging, 'writing') });
+answerCalls(await writingCalls(scope, options));

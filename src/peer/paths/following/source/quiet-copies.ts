@@ -33,13 +33,13 @@ export class QuietCopies {
 
   /** Returns whether the last torrent of the source has a file; undefined if that torrent is not remembered. */
   async has(path: string): Promise<boolean | undefined> {
-    const last = await this.#memory.recall(this.#top, true);
+    const last = await this.#memory.recall(this.#top, 'watched');
     return last?.entries.some((entry) => entry.state && entry.path.join('/') === path);
   }
 
   /** @returns `new` if the last torrent of the source lacks the file, and `lost` if its bytes cannot be had */
   async of(path: string): Promise<QuietCopy | 'new' | 'lost'> {
-    const last = await this.#memory.recall(this.#top, true);
+    const last = await this.#memory.recall(this.#top, 'watched');
     const index = last?.entries.findIndex((entry) => entry.state && entry.path.join('/') === path) ?? -1;
     if (!last || index < 0) return 'new';
     const file = last.entries[index] as FoundFile;

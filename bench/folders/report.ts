@@ -32,7 +32,7 @@ const MOST: Figures = {
   crowd: 1.1,
 };
 const MOST_TIMES: Readonly<Record<string, Figures>> = {
-  rsync: { firstSeconds: 2, oneChanged: 1 },
+  rsync: { firstSeconds: 1.6, oneChanged: 1 },
   syncthing: { saved: 1.2 },
 };
 const MOST_TIMES_EARLIER = 1.5;

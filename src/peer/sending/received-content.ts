@@ -1,9 +1,6 @@
 // What a machine knows and does about a content that is offered to it, and that it already has in its list.
 
-import { stat } from 'node:fs/promises';
-import { basename, join } from 'node:path';
-import { codeOf } from '../../runtime/coded-error.ts';
-import { forEachAtOnce } from '../../runtime/for-each-at-once.ts';
+import { basename } from 'node:path';
 import { Queue } from '../../runtime/queue.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { Entry } from '../paths/entry.ts';
@@ -18,7 +15,6 @@ export type ReportedProgress = Pick<
 >;
 
 export const NOTHING = { bytesDone: 0, bytesPerSecond: 0 } as const;
-const FILES_AT_ONCE = 64;
 
 export function progressOf(content: PeerContent, mode: DeliveryMode = 'plain'): ReportedProgress {
   const { download, reason } = content;
@@ -147,24 +143,20 @@ async function check(
   const isStopped = content.state === 'paused';
   if (!mayDownload) return isStopped || (missing.length > 0 && content.state === 'seeding') ? 'needs consent' : {};
   if (isStopped) await content.resume();
-  await content.restore();
+  // Restoring would look at every file once more.
+  if (isStopped || content.download?.userModified.length) await content.restore();
   content.retryManifest();
   return {};
 }
 
 /** Returns the wanted files that are missing, and those that are too long. */
-async function survey({ download, folder }: PeerContent) {
-  const found: { missing: string[]; longer: string[] } = { missing: [], longer: [] };
-  const files = download?.info.files.filter(({ kind }, index) => kind === 'file' && !download.unwanted.has(index));
-  await forEachAtOnce(files ?? [], FILES_AT_ONCE, async ({ path, length }) => {
-    const there = await stat(join(folder, ...path)).catch((cause) => {
-      const code = codeOf(cause);
-      if (code === 'ENOENT' || code === 'ENOTDIR') return undefined;
-      // The system's message has the whole path, which the sender need not know.
-      throw new Error(`${path.join('/')} cannot be read there (${code})`, { cause });
-    });
-    if (there === undefined) found.missing.push(path.join('/'));
-    else if (there.size > length) found.longer.push(path.join('/'));
-  });
-  return found;
+async function survey({ download, folder }: PeerContent): Promise<{ missing: string[]; longer: string[] }> {
+  if (!download) return { missing: [], longer: [] };
+  const files = download.info.files.filter(({ kind }, index) => kind === 'file' && !download.unwanted.has(index));
+  const paths = files.map(({ path }) => path.join('/'));
+  const lengths = await download.files.lengthsAt(folder, paths);
+  return {
+    missing: paths.filter((_, at) => lengths[at] === undefined),
+    longer: paths.filter((_, at) => (lengths[at] ?? 0) > files[at].length),
+  };
 }

@@ -153,6 +153,11 @@ export class Storage implements ContentCalls {
     return this.staged(sha1) ? new Map() : await this.#writing.call('fileConditions', sha1, indexes, isShared);
   }
 
+  /** See `lengthsAt`. An asynchronous `stat` for each file would cost six times as much. */
+  async lengthsAt(folder: string, paths: readonly string[]): Promise<(number | undefined)[]> {
+    return await this.#writing.call('lengthsAt', folder, paths);
+  }
+
   /** See `readUntouched`. @param into shared memory */
   async readUntouched(sha1: string, offset: number, into: Uint8Array): Promise<boolean> {
     return await this.#writing.call('readUntouched', sha1, offset, into);

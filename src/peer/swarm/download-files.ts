@@ -185,6 +185,11 @@ export class DownloadFiles {
     return changed;
   }
 
+  /** See `Storage.lengthsAt`. */
+  lengthsAt(folder: string, paths: readonly string[]): Promise<(number | undefined)[]> {
+    return this.#storage.lengthsAt(folder, paths);
+  }
+
   #setUserModified(userModified: UserModified | undefined): void {
     const isSame = isDeepStrictEqual(userModified ?? UNMODIFIED, this.#userModified ?? UNMODIFIED);
     this.#userModified = userModified;

@@ -31,6 +31,7 @@ export interface OfferOptions {
   /** Keeps `share` running when all have the file. */
   readonly stays?: boolean;
   readonly keepsEdits?: boolean;
+  readonly updates?: boolean;
 }
 
 /** Running peers in a room, without a tracker. They have the sender's key, so they accept all its files. */
@@ -76,12 +77,13 @@ export class Crowd {
   }
 
   /** Starts `share --to` or `send` on the sender's machine. */
-  offer(verb: Verb, file: RoomFile, options: OfferOptions = {}): RunningProcess {
-    const { to = [...this.#peers.keys()], program = this.#program, stays, keepsEdits } = options;
+  offer(verb: Verb, file: Pick<RoomFile, 'path'>, options: OfferOptions = {}): RunningProcess {
+    const { to = [...this.#peers.keys()], program = this.#program, stays, keepsEdits, updates } = options;
     const names = to === 'all' ? [to] : to.map(({ name }) => name);
     const args = [verb, file.path, ...names.flatMap((name) => ['--to', name])];
     if (verb === 'share' && !stays) args.push('--wait');
     if (keepsEdits) args.push('--keep-edits');
+    if (updates) args.push('--update');
     // Commands log nothing by default, and those of earlier releases lack the option.
     if (program === SWARMKEEPER) args.push('--log-level', 'warn');
     return this.#run(this.#room.sender, program, args);

@@ -22,6 +22,8 @@ type Part = 'torrent' | 'manifest';
  */
 export class Bases {
   readonly #folder: string;
+  /** The bases whose hashes this update has checked. It saves two versions, which mostly have the same base. */
+  readonly #whole = new Set<string>();
 
   constructor(folder: string) {
     this.#folder = folder;
@@ -33,7 +35,7 @@ export class Bases {
     for (const name of this.#names().filter((each) => each.endsWith(`.${part}`))) {
       const base = name.slice(0, name.indexOf('.'));
       // The patch is made for what the file holds. If that is damaged, the record could never be read.
-      const patchIfWhole = (stored: Uint8Array) => hash('sha256', stored) === base && patchOf(stored, bytes);
+      const patchIfWhole = (stored: Uint8Array) => this.#isWhole(base, stored) && patchOf(stored, bytes);
       const patch = withBytes(readFileSync(join(this.#folder, name)), patchIfWhole);
       if (patch) return { base, patch: textOf(patch) };
     }
@@ -66,6 +68,11 @@ export class Bases {
     const unused = names.filter((name) => !texts.some((text) => text.includes(`"${name.replace(/\.\w+$/, '')}"`)));
     for (const name of unused) removeFile(join(this.#folder, name));
     if (unused.length === names.length) rmdirSync(this.#folder);
+  }
+
+  #isWhole(base: string, stored: Uint8Array): boolean {
+    if (!this.#whole.has(base) && hash('sha256', stored) === base) this.#whole.add(base);
+    return this.#whole.has(base);
   }
 
   #names(): string[] {

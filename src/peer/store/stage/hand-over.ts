@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { piecesOf } from '../../../bittorrent/content-layout.ts';
 import { Bitfield } from '../../base/bitfield.ts';
-import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import { type Bases, bytesOf, textOf } from '../../disk/switch/bases.ts';
 import { changedPaths, retiredBy } from '../../disk/switch/change.ts';
 import type { Journal, JournalVersion } from '../../disk/switch/journal.ts';
@@ -62,7 +61,7 @@ export function handOverOf(place: Place, switched: Switched, verified?: Verified
       renamed,
       manifest,
       unwanted: next.unwanted.bytes,
-      manifestHash: manifest && manifestHash(manifest),
+      manifestHash: next.manifestHash,
       version: stored.version === undefined ? undefined : bytesOf(stored.version),
       chunks: [...have].map((piece) => piece * next.info.pieceLength),
       runs: stored.runs ?? [],

@@ -1,6 +1,7 @@
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import type { Manifest, ManifestFolder, ManifestLink } from '../../base/manifest/manifest.ts';
+import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import { parseManifest } from '../../base/manifest/parse-manifest.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
 import { wantedTree } from '../../disk/tree/wanted-tree.ts';
@@ -9,6 +10,9 @@ import { knownInfo } from '../known-info.ts';
 import { PartNames } from '../part-names.ts';
 import { FileFinder } from '../versions/file-runs.ts';
 import type { VersionRecord } from './records.ts';
+
+/** The manifest that arrived last. The next update usually replaces its version. */
+let last: { readonly hash: string; readonly manifest: Manifest } | undefined;
 
 /** A version of a content with the paths that its files have in one place. */
 export class LocalVersion {
@@ -25,6 +29,7 @@ export class LocalVersion {
   readonly #parts: PartNames;
   #manifestBytes: Uint8Array | undefined;
   #manifest: Manifest | undefined;
+  #manifestHash: string | undefined;
 
   /** @param info its torrent with these paths, if that is parsed already */
   constructor({ savedAs }: Place, record: VersionRecord, info?: TorrentInfo) {
@@ -39,6 +44,13 @@ export class LocalVersion {
     this.unwanted = unwanted ? Bitfield.fromWire(unwanted, files.length) : new Bitfield(files.length);
     this.#parts = new PartNames(files, sha1);
     this.#manifestBytes = record.manifest;
+    this.#manifestHash = record.manifestHash;
+    if (last && last.hash === record.manifestHash) this.#manifest = { ...last.manifest, info: this.info };
+  }
+
+  get manifestHash(): string | undefined {
+    this.#manifestHash ??= this.#manifestBytes && manifestHash(this.#manifestBytes);
+    return this.#manifestHash;
   }
 
   get manifestBytes(): Uint8Array | undefined {
@@ -54,6 +66,8 @@ export class LocalVersion {
   setManifest(bytes: Uint8Array): void {
     this.#manifest = parseManifest(bytes, this.info);
     this.#manifestBytes = bytes;
+    this.#manifestHash = manifestHash(bytes);
+    last = { hash: this.#manifestHash, manifest: this.#manifest };
   }
 
   /** Indexes of all files that are stored on the disk. Most work needs only those of the `Delta`. */

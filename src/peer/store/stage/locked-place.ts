@@ -1,7 +1,6 @@
 import { freeBuffer } from '../../../runtime/free-buffer.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { Bitfield } from '../../base/bitfield.ts';
-import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import type { PieceSpan } from '../../base/needed-bytes.ts';
 import { receivedBytes, type SentBytes } from '../../base/zeros.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
@@ -134,7 +133,7 @@ export class LockedPlace {
 
   saveManifest(bytes: Uint8Array): string {
     this.#staged.setManifest(bytes);
-    return manifestHash(bytes);
+    return this.#staged.next.manifestHash!;
   }
 
   userModified(): UserModified {

@@ -18,6 +18,8 @@ export interface VersionRecord {
   readonly sha1: string;
   readonly metainfo: Uint8Array;
   readonly manifest: Uint8Array | undefined;
+  /** If it is at hand. */
+  readonly manifestHash?: string | undefined;
   readonly renamed: RenamedPaths;
   /** Files that the user does not want, as a bit field of their indexes. */
   readonly unwanted: Uint8Array | undefined;

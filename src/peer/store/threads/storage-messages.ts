@@ -36,6 +36,7 @@ export interface WritingCalls extends EntryCalls {
   open(wanted: ContentToOpen): OpenedContent;
   version(sha1: string): Uint8Array | undefined;
   saveVersion(sha1: string, stored: Uint8Array | undefined): void;
+  lengthsAt(folder: string, paths: readonly string[]): (number | undefined)[];
   keepAsOriginals(sha1: string): void;
   manifestBytes(sha1: string): Uint8Array | undefined;
   earlierBlob(query: EarlierQuery, part: 'torrent' | 'manifest'): Uint8Array | undefined;

@@ -53,6 +53,7 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
     userModified: (sha1) => contents.get(sha1).parts.store.userModified(),
     fileConditions: (sha1, indexes, isShared) => contents.get(sha1).parts.store.fileConditions(indexes, isShared),
     readUntouched: (sha1, offset, into) => contents.get(sha1).parts.store.readUntouched(offset, into),
+    lengthsAt: async (folder, paths) => (await import('../../disk/file-lengths.ts')).lengthsAt(folder, paths),
     news: (sha1) => contents.get(sha1).parts.store.takeNews(),
     verified: (sha1, states) => contents.get(sha1).change((store) => store.verified(states)),
     doubtAll: (sha1) => contents.get(sha1).doubtAll(),

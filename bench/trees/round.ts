@@ -2,6 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { orNothing } from '../../src/peer/disk/system-errors.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { RunningProcess } from '../../test/harness/running-process.ts';
 import { Crowd, downloadsOf } from '../../test/network/crowd/crowd.ts';
@@ -93,7 +94,8 @@ async function timed(start: () => RunningProcess): Promise<{ seconds: number; cp
   const command = start();
   let peakMib = 0;
   using _polling = setInterval(() => {
-    peakMib = memoryMib(command.pid, 'peak') || peakMib;
+    // It may have ended a moment ago.
+    peakMib = orNothing(() => memoryMib(command.pid, 'peak')) ?? peakMib;
   }, MEMORY_POLL_MS);
   const { code, stdout, stderr } = await command.ended(DEADLINE_MS);
   if (code !== 0) throw new Error(`a command ended with ${code}: ${stderr || stdout.trimEnd().split('\n').at(-1)}`);

@@ -44,6 +44,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
         areCopies,
         checkSource,
         areChoicesUnknown,
+        isUpdate: order !== undefined && order.mode !== 'plain',
         sentBy: to && peer.discovery.network.name,
       }));
   const { infoHash, sha1, name = '', size = 0, tiers } = content;

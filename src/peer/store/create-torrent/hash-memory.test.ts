@@ -17,6 +17,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { deserialize, serialize } from 'node:v8';
 import fc from 'fast-check';
 import { LEAST_KNOWN_FILES } from '../../../bittorrent/file-list.ts';
+import { SENT_SECRET_BYTES } from '../../../bittorrent/metainfo.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TestClock } from '../../../runtime/testing/test-clock.ts';
 import { parseManifest } from '../../base/manifest/parse-manifest.ts';
@@ -62,7 +63,7 @@ function stage(t: TestContext) {
     const earlier = await memory.recall(path, options.isWatched ? 'watched' : options.sent ? 'sent' : 'shared');
     const { known, sameAs } = planTorrent(await findSource(path, { scope }), earlier, {
       ...choices,
-      keepsPieces: options.isWatched || options.sent !== undefined,
+      keepsPieces: options.isWatched || options.isUpdate,
     });
     const { metainfo, manifest } = await makeTorrent(path, choices);
     const cut = [...sameAs.keys()].filter((index) => sameAs[index] < 0);
@@ -142,6 +143,21 @@ test('later versions of a watched folder read only the pieces of what has change
     const again = await share(watched);
     assert.deepEqual([again.metainfo, again.manifest, again.reads], [metainfo, manifest, false], entries);
   }
+});
+
+test('a sent update keeps its pieces, the same files keep their sha1, and a plain send of a change is sorted', async (t) => {
+  const { write, share, fresh } = stage(t);
+  const plain = { sent: () => ({ from: 'me', secret: new Uint8Array(SENT_SECRET_BYTES) }), pieceLength: PIECE / 8 };
+  const update = { ...plain, isUpdate: true };
+  write('a-note', 100);
+  await share(plain);
+  write('a-note', 150);
+  const { metainfo, known } = await share(update);
+  assert.equal(known.replaceAll('1', '').length, 2);
+  assert.deepEqual((await share()).metainfo, (await fresh()).metainfo);
+  for (const options of [update, plain]) assert.deepEqual((await share(options)).metainfo, metainfo);
+  write('a-note', 200);
+  assert.deepEqual((await share(plain)).metainfo, (await fresh(plain)).metainfo);
 });
 
 test('pad files have distinct names, which survive a restart; a record without them gets them in order', async (t) => {

@@ -35,11 +35,13 @@ export interface MakeTorrentOptions extends ScanOptions, HashingOptions, Metainf
   /** Makes it the next version of a watched path, which keeps the pieces of the last one in `memory`. */
   readonly isWatched?: boolean;
   readonly isPrivate?: boolean;
-  /**
-   * Makes it a content that is sent to chosen machines, and keeps the pieces of the last such one. Receives the info
-   * dictionary as it would be without that.
-   */
+  /** Makes it a content that is sent to chosen machines. Receives the info dictionary as it would be without that. */
   readonly sent?: ((info: Uint8Array) => Sent) | undefined;
+  /**
+   * With `sent`: keeps the pieces of the version that was sent last. Going back to earlier files then gives another
+   * sha1. So a plain `send` must not do this: its receivers would rename their edits for files that they have already.
+   */
+  readonly isUpdate?: boolean | undefined;
   /** Saves hashing the files again that have not changed since the last torrent of this path. */
   readonly memory?: HashMemory | undefined;
 }
@@ -81,8 +83,9 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   const recalled = await (recalling ?? memory?.recallBest(whole, use));
   const earlier = recalled?.hashed;
   const own = recalled?.isOwn ? earlier : undefined;
-  const keepsPieces = mayPad && use !== 'shared' && own !== undefined;
-  const plan = planTorrent(source, earlier, { pieceLength, keepsPieces });
+  const keepsSameLayout = mayPad && use !== 'shared' && own !== undefined;
+  const keepsPieces = keepsSameLayout && (isWatched || options.isUpdate);
+  const plan = planTorrent(source, earlier, { pieceLength, keepsPieces, keepsSameLayout });
   const { batches, entries, layout, chunkScale, hashes, known, stretches } = plan;
   const lists = earlier?.lists;
   const fileList = encodeFileList(layout.files, lists && { list: lists.info, stretches });
@@ -92,7 +95,7 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   };
   // The hashes do not change the length, so it is known before the long work.
   if (byteCount(encode()) + encodeMetainfo([], options).length > MAX_METAINFO_BYTES) {
-    if (keepsPieces) return await make(path, { ...options, source, onSecrets: undefined }, false);
+    if (keepsSameLayout) return await make(path, { ...options, source, onSecrets: undefined }, false);
     throw listTooLong(path);
   }
 

@@ -64,6 +64,8 @@ export interface PlanChoices {
   readonly pieceLength?: number | undefined;
   /** Keeps the pieces of the earlier torrent where that is possible. Otherwise the result depends only on the files. */
   readonly keepsPieces?: boolean | undefined;
+  /** Keeps them only if no file was added, removed, renamed or resized. So the same files keep their sha1. */
+  readonly keepsSameLayout?: boolean | undefined;
 }
 
 /** @throws as `planContent` */
@@ -71,10 +73,11 @@ export function planTorrent(source: Source, earlier: Hashed | undefined, choices
   const batches = unpack(source.files.batches, earlier?.batches);
   const files = filesOf(batches);
   const size = batches.values().reduce((sum, { bytes }) => sum + bytes, 0);
-  const isWorthIt = choices.keepsPieces && source.folders.length > 0 && !isSmall(files);
+  const { keepsPieces, keepsSameLayout } = choices;
+  const isWorthIt = (keepsPieces || keepsSameLayout) && source.folders.length > 0 && !isSmall(files);
   const mayKeep = isWorthIt && earlier && isPieceLengthFit(earlier.pieceLength, size);
   const next = mayKeep && nextEntries(earlier.entries, files, earlier.pieceLength);
-  const isKept = next && next.length <= MAX_FILES;
+  const isKept = next && next.length <= MAX_FILES && (keepsPieces || isSameLayout(earlier.entries, next));
   const entries = isKept ? next : files;
   const pieceLength = isKept ? earlier.pieceLength : choices.pieceLength;
   const chunkScale = chunkScaleFor(size);
@@ -111,6 +114,12 @@ export function filesOf(batches: Hashed['batches']): FoundFile[] {
 /** Returns whether hashing all files again costs next to nothing. */
 export function isSmall(files: readonly SourceFile[]): boolean {
   return files.length < LEAST_FILES && sizeOf(files) < LEAST_BYTES;
+}
+
+function isSameLayout(earlier: readonly SourceFile[], next: readonly SourceFile[]): boolean {
+  const isSame = (file: SourceFile, other: SourceFile): boolean =>
+    file === other || (file.length === other.length && file.path.join('/') === other.path.join('/'));
+  return earlier.length === next.length && next.every((file, index) => isSame(file, earlier[index]));
 }
 
 function sizeOf(files: readonly SourceFile[]): number {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
 import fc from 'fast-check';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { TEST_MTIME_US, testManifest } from '../../base/manifest/testing/test-manifest.ts';
@@ -126,6 +127,63 @@ describe('An update that trusts its records', () => {
     });
     await fc.assert(property, { numRuns: 25 });
   });
+});
+
+describe('An update that looks for edits itself', () => {
+  const EDITS: Record<string, (path: string) => void> = {
+    'same length and time'(path) {
+      const { size, atime, mtime } = fs.statSync(path);
+      fs.writeFileSync(path, 'x'.repeat(size));
+      fs.utimesSync(path, atime, mtime);
+    },
+    longer: (path) => fs.appendFileSync(path, 'mine'),
+    deleted: (path) => fs.rmSync(path),
+    'now a folder'(path) {
+      fs.rmSync(path);
+      fs.mkdirSync(path);
+    },
+    'now behind a link'(path) {
+      fs.renameSync(dirname(path), `${dirname(path)}-moved`);
+      fs.symlinkSync(`${basename(dirname(path))}-moved`, dirname(path));
+    },
+  };
+
+  it('plans only the piece that changed', async () => {
+    const { place, publish } = await following(many(400));
+    place.style = {};
+    place.suspects = undefined;
+    const { record } = await publish({ ...many(400), [nameOf(201)]: text('new') });
+    assert.deepEqual([...record.files.indexes], [200, 201, 202, 203]);
+  });
+
+  for (const [name, edit] of Object.entries(EDITS)) {
+    it(`ends like one that plans every file, if an unchanged file is edited: ${name}`, async () => {
+      const first = { ...many(8), 'part-0/empty': '', z: 'one' };
+      const outcome = async (onEdit, path, isLate, plansAll) => {
+        const { place, publish, files } = await following(first);
+        // The clock of the file system must move before the edit.
+        await pause(11);
+        place.style = { onEdit };
+        place.suspects = undefined;
+        place.record = { ...place.record, isApplied: !plansAll };
+        place.beforeSwitch = () => {
+          place.beforeSwitch = () => {};
+          edit(join(place.top, path));
+        };
+        if (!isLate) place.beforeSwitch();
+        await publish({ ...first, z: 'two' });
+        if (onEdit === 'rename') assert.equal(files()[path], first[path]);
+        return files();
+      };
+      for (const onEdit of ['rename', 'keep']) {
+        for (const path of [nameOf(1), 'part-0/empty']) {
+          for (const isLate of [false, true]) {
+            assert.deepEqual(await outcome(onEdit, path, isLate, false), await outcome(onEdit, path, isLate, true));
+          }
+        }
+      }
+    });
+  }
 });
 
 describe('A folder that was restored from a copy', () => {

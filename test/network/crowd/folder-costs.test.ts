@@ -1,0 +1,88 @@
+// Counts the system calls that each file of a sent folder costs. `npm run bench:trees` has the times.
+
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { appendFileSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { missingPrograms } from '../../harness/programs.ts';
+import { SWARMKEEPER } from '../../harness/start-swarmkeeper.ts';
+import { LAST_RELEASE, programOf } from '../../upgrades/releases.ts';
+import { missingForLan } from '../lan.ts';
+import { Crowd, downloadsOf } from './crowd.ts';
+import { Room } from './room.ts';
+
+const skip = missingForLan() || missingPrograms('strace');
+const FILES = 600;
+
+function makeTree(room) {
+  const path = join(room.sender.home, 'tree');
+  const files = Array.from({ length: FILES }, (_, at) => join(path, `${Math.floor(at / 100)}`, `${at}.small`));
+  for (const file of files) {
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, randomBytes(1024));
+  }
+  return { path, files };
+}
+
+async function deliver(room, crowd, tree, options) {
+  const { code, stdout, stderr } = await crowd.offer('send', tree, options).ended();
+  assert.equal(code, 0, stdout + stderr);
+  execFileSync('diff', ['-r', tree.path, join(downloadsOf(room.receivers[0]), 'from-sender/tree')]);
+}
+
+/** Returns a launcher, and a function that counts its calls since the last time. */
+function traced(room, name) {
+  const program = join(room.folder, name);
+  const log = `${program}.log`;
+  const strace = `strace -D -f -y -A --seccomp-bpf -e trace=%file,fsync,fdatasync,syncfs -o '${log}'`;
+  writeFileSync(program, `#!/bin/sh\nexec ${strace} '${SWARMKEEPER}' "$@"\n`, { mode: 0o755 });
+  const take = () => {
+    const calls = readFileSync(log, 'utf8');
+    truncateSync(log);
+    const perFile = (pattern) => Math.round((calls.match(pattern)?.length ?? 0) / FILES);
+    return {
+      perFile: { opens: perFile(/openat\([^"\n]*"[^"]*\.small/g), looks: perFile(/statx\([^"\n]*"[^"]*\.small/g) },
+      syncs: calls.match(/\b(?:fsync|fdatasync|syncfs)\(.*/g) ?? [],
+    };
+  };
+  return { program, take };
+}
+
+test('a sent folder costs few calls per file, and its update opens no unchanged file', { skip }, async () => {
+  await using room = new Room({ receivers: 1, mbits: 1_000 });
+  const tree = makeTree(room);
+  const sender = traced(room, 'traced-sender');
+  const receiver = traced(room, 'traced-receiver');
+  const crowd = new Crowd(room);
+  await crowd.start(room.receivers, receiver.program);
+  const costs = async () => {
+    await deliver(room, crowd, tree, { program: sender.program, updates: true });
+    const sent = sender.take();
+    const needless = sent.syncs.filter((call) => /syncfs|swarmkeeper-share-|\.small/.test(call));
+    assert.deepEqual(needless, [], "the sender syncs neither its temporary database nor the user's files");
+    return { sender: sent.perFile, receiver: receiver.take().perFile };
+  };
+
+  assert.deepEqual(await costs(), { sender: { opens: 2, looks: 2 }, receiver: { opens: 1, looks: 3 } });
+  appendFileSync(tree.files[0], 'longer');
+  assert.deepEqual(await costs(), { sender: { opens: 0, looks: 2 }, receiver: { opens: 0, looks: 2 } });
+  assert.deepEqual(await costs(), { sender: { opens: 0, looks: 2 }, receiver: { opens: 0, looks: 4 } });
+  await crowd.stop();
+});
+
+test(`a peer of ${LAST_RELEASE.version} takes updates that keep their pieces`, { skip }, async () => {
+  const old = await programOf(LAST_RELEASE);
+  await using room = new Room({ receivers: 1, mbits: 1_000 });
+  const tree = makeTree(room);
+  const crowd = new Crowd(room);
+  await crowd.start(room.receivers, old);
+  await deliver(room, crowd, tree, { updates: true });
+  appendFileSync(tree.files[0], 'longer');
+  await deliver(room, crowd, tree, { updates: true });
+  rmSync(tree.files[300]);
+  await deliver(room, crowd, tree, { keepsEdits: true });
+  await deliver(room, crowd, tree, {});
+  await crowd.stop();
+});

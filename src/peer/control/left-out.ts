@@ -26,7 +26,7 @@ const WHY: Readonly<Record<LeftOutReason, string>> = {
   'broken-link': 'these links lead to nothing',
   'link-loop': 'these links lead in a circle',
   'special-file': 'pipes, sockets and devices cannot be copied',
-  temporary: 'these are unfinished downloads or work folders of Swarmkeeper',
+  temporary: 'these are unfinished downloads or work folders of Swarmkeeper, or files of SQLite that hold no data',
   excluded: 'they match --exclude',
   ignored: 'they match .swarmkeeperignore',
 };

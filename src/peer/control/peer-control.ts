@@ -383,7 +383,7 @@ export type LeftOutReason =
   | 'link-loop'
   /** A pipe, a socket or a device. */
   | 'special-file'
-  /** An unfinished download, or a work folder of a peer. */
+  /** An unfinished download, a work folder of a peer, or the `-shm` file or empty log of a SQLite database. */
   | 'temporary'
   /** A key, a token or a data folder of Swarmkeeper. */
   | 'own-data'

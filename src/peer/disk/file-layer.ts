@@ -81,6 +81,8 @@ export type FileErrorCode =
   | 'UNWRITABLE'
   /** The disk that had its files is away. */
   | 'UNMOUNTED'
+  /** An update must wait until a program closes a database. */
+  | 'DATABASE_OPEN'
   | 'DISK_FULL'
   | 'FILE_FAILED';
 

@@ -1,8 +1,9 @@
-import { mkdirSync, renameSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
+import { renamePatientlySync } from '../../../runtime/files/rename-patiently.ts';
 import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { codeOf } from '../system-errors.ts';
@@ -103,7 +104,7 @@ export class WorkFolder {
     const mustStay = isAtomic ? this.hasJournal : previous?.at !== undefined;
     if (mustStay || marks.length === 0) return;
     const record = this.#previousRecord;
-    if (look(record)) renameSync(record, join(dirname(record), GIVEN_UP));
+    if (look(record)) renamePatientlySync(record, join(dirname(record), GIVEN_UP));
     if (isAtomic) this.versions.dropOthers(this.#kept, () => false);
     else for (const work of this.disks.all) this.#dissolveFiles(join(work, 'previous'), marks);
   }
@@ -205,7 +206,7 @@ export class WorkFolder {
       const parents = [...new Set(changedPaths(change).map(parentOf))];
       const folders = parents.filter((path) => tree.contains(path) && tree.isFolder(path)).map((path) => tree.at(path));
       syncEntries(folders, this.#calls);
-      renameSync(this.#journal(phase), this.#journal(next));
+      renamePatientlySync(this.#journal(phase), this.#journal(next));
       syncFolder(this.path);
       phase = next;
     };
@@ -226,7 +227,7 @@ export class WorkFolder {
     for (const work of this.disks.all.filter((each) => look(join(each, 'retired')))) {
       if (keptIn !== undefined) this.#reveal(join(work, 'retired', 'files', this.#place.savedAs), keptIn);
       this.#dissolve(join(work, isRepair ? 'retired' : 'previous'), marks);
-      if (!isRepair) renameSync(join(work, 'retired'), join(work, 'previous'));
+      if (!isRepair) renamePatientlySync(join(work, 'retired'), join(work, 'previous'));
     }
     if (shown !== undefined) {
       // Losing a name changes the state of a file, so this must come before the store sees them.

@@ -1,17 +1,9 @@
-import {
-  linkSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  readlinkSync,
-  renameSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { linkSync, mkdirSync, readdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
+import { renamePatientlySync } from '../../../runtime/files/rename-patiently.ts';
 import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
 import { FileError } from '../file-layer.ts';
@@ -140,7 +132,7 @@ export class VersionFolders {
     symlinkSync(this.targetOf(number), next);
     if (look(link) && this.shown === undefined)
       kept.keep(new RealTree(this.#place.folder), { path: this.#place.savedAs, why: 'added' });
-    renameSync(next, link);
+    renamePatientlySync(next, link);
     syncFolder(this.#place.folder);
   }
 

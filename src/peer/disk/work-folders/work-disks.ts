@@ -5,13 +5,13 @@ import {
   readdirSync,
   readFileSync,
   realpathSync,
-  renameSync,
   rmdirSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
+import { renamePatientlySync } from '../../../runtime/files/rename-patiently.ts';
 import { replaceFileSync } from '../../../runtime/files/replace-file.ts';
 import { leadsElsewhere } from '../disk-errors.ts';
 import { FileError } from '../file-layer.ts';
@@ -128,7 +128,7 @@ export class WorkDisks {
     whileUnlocked(live, folder, () => {
       try {
         make(born);
-        renameSync(born, staged);
+        renamePatientlySync(born, staged);
       } catch (error) {
         removeFile(born);
         throw error;

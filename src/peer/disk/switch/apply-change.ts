@@ -19,6 +19,7 @@ import { copyEntry } from '../work-folders/move-entry.ts';
 import { parentOf } from '../work-folders/paths.ts';
 import type { WorkDisks } from '../work-folders/work-disks.ts';
 import type { ArrivingFile, Change, Displaced, TouchedFile } from './change.ts';
+import { mayBeDatabase, requireMovable } from './open-databases.ts';
 
 // Changes a tree entry by entry. Nothing in the tree is deleted or overwritten. The user's work is renamed where it is. An entry of the
 // old version moves to the work folder, and is judged there again, so that an edit in the last moment returns too.
@@ -82,15 +83,19 @@ export class TreeChange {
   #leave(leaving: Displaced): void {
     const { tree } = this.#options;
     this.#judgeRetired(leaving);
+    const there = tree.look(leaving.path);
+    this.#requireMovable(leaving.path, there);
     this.#keepIfInUse(leaving);
-    if (tree.look(leaving.path)?.isDirectory() !== false || !this.#keepUnlessOld(leaving)) return;
+    if (there?.isDirectory() !== false || !this.#keepUnlessOld(leaving)) return;
     rename(tree.at(leaving.path), this.#slot(leaving));
     this.#judgeRetired(leaving);
   }
 
   /** All files of a database with published companions leave before any new one arrives, so none meets a stranger. */
   #removeDatabase(path: string, members: readonly Displaced[]): void {
-    const { tree, kept } = this.#options;
+    const { tree, disks, kept } = this.#options;
+    const arrival = members.find((each): each is ArrivingFile => each.path === path && 'staged' in each);
+    this.#requireMovable(path, tree.look(path), arrival && disks.stagedPath(path, arrival.staged));
     const companions = presentCompanions(tree, path);
     const isOld = (each: string) => {
       const there = tree.look(each);
@@ -103,6 +108,12 @@ export class TreeChange {
     }
     // The database comes last, as it must have no companion then.
     for (const member of members.toReversed()) this.#leave(member);
+  }
+
+  /** A program may have connected since the plan, above all if the switch was interrupted. */
+  #requireMovable(path: string, there: BigIntStats | undefined, successor?: string): void {
+    const { tree, calls } = this.#options;
+    if (there?.isFile() && mayBeDatabase(Number(there.size))) requireMovable(tree.at(path), successor, calls);
   }
 
   /** A database is the user's while it has a companion of theirs, even if its own bytes are still the published ones. */
@@ -127,11 +138,13 @@ export class TreeChange {
     const fresh = look(staged);
     if (fresh) {
       kept.makeFolder(tree, parentOf(path), undefined, this.#reserved);
-      if (!isSameEntry(fresh, tree.look(path))) {
+      const there = tree.look(path);
+      if (!isSameEntry(fresh, there)) {
         // An interrupted run may have left a second name of the new file, or of the old one.
         const left = this.#retired(arrival).look(slotOf(arrival));
-        if (isSameEntry(left, fresh) || isSameEntry(left, tree.look(path))) unlinkSync(this.#slot(arrival));
+        if (isSameEntry(left, fresh) || isSameEntry(left, there)) unlinkSync(this.#slot(arrival));
         this.#judgeRetired(arrival);
+        this.#requireMovable(path, there, staged);
         this.#replace(staged, arrival);
       }
       if (look(staged)) unlinkSync(staged);

@@ -22,6 +22,7 @@ import { isStorable, MAX_PATH_BYTES, MAX_PATH_NAMES, utf8Bytes } from '../../../
 import { atOnce } from '../../../runtime/steps.ts';
 import { MAX_LINK_TARGET_BYTES, MAX_TREE_ENTRIES, type ManifestLink } from '../../base/manifest/manifest.ts';
 import { LOCAL_PATHS } from '../local-paths.ts';
+import { isScratchFile } from '../work-folders/database-files.ts';
 import { foundFile, foundFolder, mtimeUsOf, stampOf } from './found-entries.ts';
 import { readIgnoreFile } from './ignore-file.ts';
 import { IGNORE_FILE, IgnoreRules } from './ignore-rules.ts';
@@ -267,6 +268,10 @@ class Scan {
     const stats = lstatSync(fullPath, BIG);
     if (!stats.isFile()) {
       this.#leaveOut(path, 'special-file');
+      return;
+    }
+    if (isScratchFile(fullPath, Number(stats.size))) {
+      this.#leaveOut(path, 'temporary');
       return;
     }
     if (!this.#isOwnAndReadable(stats)) closeSync(openSync(fullPath, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)));

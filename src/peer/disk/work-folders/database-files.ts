@@ -3,16 +3,20 @@
 
 import { readSync } from 'node:fs';
 import { orNothing } from '../system-errors.ts';
-import { type RealTree, withOpen } from './entries.ts';
+import { look, type RealTree, withOpen } from './entries.ts';
+import { parentOf } from './paths.ts';
 
 const DATABASE_HEAD = Buffer.from('SQLite format 3\0');
 const JOURNAL_HEAD = Buffer.from('d9d505f920a163d7', 'hex');
+/** This byte of a database's header tells its journal mode. */
+const READ_VERSION_AT = 19;
+const WAL_VERSION = 2;
 
 const COMPANION_ENDINGS = ['-wal', '-shm', '-journal'] as const;
 
 /** Returns the path of the database that a file would belong to; undefined if its name is not that of a companion. */
 export function databaseOf(path: string): string | undefined {
-  // An update asks this for each of its files.
+  // Scans and updates ask this for each file.
   if (path[path.length - 4] !== '-' && path[path.length - 8] !== '-') return undefined;
   for (const ending of COMPANION_ENDINGS) {
     if (!path.endsWith(ending)) continue;
@@ -38,8 +42,32 @@ export function isCompanion(tree: RealTree, path: string): boolean {
   return hasHead(tree, databaseOf(path)!, DATABASE_HEAD) || hasHead(tree, path, JOURNAL_HEAD);
 }
 
+/**
+ * Returns whether a file is the `-shm` or an empty log of a real database. Even a reader creates these, and they hold
+ * no data. Other names cost no system call.
+ */
+export function isScratchFile(fullPath: string, bytes: number): boolean {
+  const database = databaseOf(fullPath);
+  if (database === undefined) return false;
+  return (bytes === 0 || fullPath.endsWith('-shm')) && beginsWith(headerOf(database), DATABASE_HEAD);
+}
+
+export function isInWalMode(fullPath: string): boolean {
+  const header = headerOf(fullPath);
+  return beginsWith(header, DATABASE_HEAD) && header[READ_VERSION_AT] === WAL_VERSION;
+}
+
 function hasHead(tree: RealTree, path: string, head: Buffer): boolean {
-  const there = Buffer.alloc(head.length);
-  if (tree.look(path)?.isFile()) orNothing(() => withOpen(tree.at(path), (fd) => readSync(fd, there)));
-  return there.equals(head);
+  return tree.isFolder(parentOf(path)) && beginsWith(headerOf(tree.at(path)), head);
+}
+
+function beginsWith(header: Buffer, head: Buffer): boolean {
+  return header.subarray(0, head.length).equals(head);
+}
+
+/** Returns zeros for anything but a readable file. */
+function headerOf(fullPath: string): Buffer {
+  const header = Buffer.alloc(READ_VERSION_AT + 1);
+  orNothing(() => look(fullPath)?.isFile() && withOpen(fullPath, (fd) => readSync(fd, header)));
+  return header;
 }

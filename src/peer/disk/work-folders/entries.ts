@@ -25,6 +25,11 @@ export interface SwitchCalls {
   /** Swaps two entries in one step. Returns false if the file system cannot. */
   readonly exchange?: ((one: string, other: string) => boolean) | undefined;
   readonly syncFileSystem?: ((fd: number, folder: string) => boolean) | undefined;
+  /**
+   * Returns whether any program of any user has a file open for writing; undefined if the system cannot tell.
+   * @param fd open only for reading. Close it immediately, because writers wait for that
+   */
+  readonly hasWriters?: ((fd: number, path: string) => boolean | undefined) | undefined;
 }
 
 /** What is left out stays as it is. */

@@ -117,6 +117,38 @@ for (const staysOpen of [false, true]) {
       }
     });
 
+    for (const onEdit of ['keep', 'rename']) {
+      it(`holds back every change under a connection without a statement, with ${onEdit}`, async () => {
+        const place = await begin(onEdit);
+        const names = fs.readdirSync(place.top);
+        using database = new DatabaseSync(join(place.top, 'shop.db'));
+        for (const next of [second, { 'new-shop.db': first['shop.db'] }, {}]) {
+          await assert.rejects(place.update(lesson({ a: 'new', ...next })), { code: 'DATABASE_OPEN' });
+        }
+        assert.deepEqual(fs.readdirSync(place.top), names);
+        database.exec(rows('answers', 50));
+        await place.update(lesson(second));
+        assert.deepEqual(databasesIn(place.top), BOTH);
+        using _ = new DatabaseSync(join(place.top, 'shop.db'));
+        await assert.rejects(place.revert(), { code: 'DATABASE_OPEN' });
+      });
+    }
+
+    it('is not replaced under a connection that is made after a kill at any step', async (t) => {
+      const disk = new DiskSteps(t);
+      for (let [step, isHit] = [0, true]; isHit; step++) {
+        const place = new TestPlace(() => disk.calls);
+        await place.update(lesson(first));
+        isHit = await disk.withMishap(step, 'kill', () => place.update(lesson(second)));
+        const path = join(place.top, 'shop.db');
+        using _ = new DatabaseSync(path);
+        const { ino } = fs.statSync(path);
+        await place.recover().catch(({ code }) => assert.equal(code, 'DATABASE_OPEN'));
+        assert.equal(fs.statSync(path).ino, ino, `at step ${step}`);
+        fs.rmSync(place.place.folder, { recursive: true });
+      }
+    });
+
     it('stays together after a kill at any step', async (t) => {
       const disk = new DiskSteps(t);
       for (let [step, isHit] = [0, true]; isHit; step++) {
@@ -153,3 +185,34 @@ it('a journal of the user is no part of a text with the same name', async () => 
   const texts = fs.readdirSync(place.top).map((name) => fs.readFileSync(join(place.top, name), 'utf8'));
   assert.deepEqual([texts, place.kept], [['two', 'my notes', 'two', 'my notes'], []]);
 });
+
+it('a connection holds back no version of --atomic, and keeps reading its own', async () => {
+  const [first, second] = published(false);
+  const place = new TestPlace(() => ({}));
+  place.style = { isAtomic: true };
+  await place.update(lesson(first));
+  using database = new DatabaseSync(join(place.top, 'shop.db'));
+  await place.update(lesson(second));
+  assert.equal(database.location(), join(place.place.folder, '.swarmkeeper-versions-lesson/1/lesson/shop.db'));
+  assert.deepEqual(fs.readFileSync(join(place.top, 'shop.db')), second['shop.db']);
+});
+
+for (const isOpen of [true, false]) {
+  it(`a viewer beside a publisher of 0.5.0 renames no ${isOpen ? 'open' : 'closed'} database`, async () => {
+    const [first, second] = published(false);
+    const viewed = (mark: number) => ({ ...first, 'shop.db-shm': Buffer.alloc(32_768, mark), 'shop.db-wal': '' });
+    for (const start of [first, viewed(1)]) {
+      const place = new TestPlace(() => ({}));
+      place.style = { onEdit: 'keep' };
+      await place.update(lesson(start));
+      using database = student(place);
+      if (!isOpen) database.close();
+      for (const next of [viewed(2), viewed(3), first, viewed(4)]) {
+        await place.update(lesson(next));
+        assert.deepEqual([databasesIn(place.top), place.kept], [{ 'shop.db': 'ok 10 50' }, []]);
+      }
+      await place.update(lesson(second));
+      assert.deepEqual(databasesIn(place.top), BOTH);
+    }
+  });
+}

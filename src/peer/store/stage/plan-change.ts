@@ -56,11 +56,11 @@ export class ChangePlan {
     ({ folders: this.#oldFolders, links: this.#oldLinks } = options.old.tree);
   }
 
-  /** @param left indexes of the files whose edits stay */
+  /** @param stays returns whether a file of the old version stays as the user has made it */
   change(
     locations: Locations,
     { folders: wanted, links, keptFolders, isFolder }: StagedTree,
-    left: ReadonlySet<number>,
+    stays: (path: string) => boolean,
   ): Change {
     const { old, next } = this.#options;
     this.#moving = this.#moves(locations);
@@ -78,7 +78,7 @@ export class ChangePlan {
     }
     for (const [path, staged] of links) if (staged !== undefined) arriving.push({ ...this.#displaced(path), staged });
     const needed = withParents([...wanted.keys(), ...keptFolders, ...new Set(occupied.values().map(parentOf))]);
-    const leaving = [...this.#moving.values(), ...this.#leaving(occupied, left)];
+    const leaving = [...this.#moving.values(), ...this.#leaving(occupied, stays)];
     // Without a manifest, nothing says that a folder or link is gone, unless it loses its files.
     const emptied = withParents(next.manifest ? this.#oldFolders.keys() : []);
     for (const path of withParents(leaving.map((each) => parentOf(each.path)))) emptied.add(path);
@@ -168,12 +168,11 @@ export class ChangePlan {
     return { path, ...mark, why: owner === 'user' ? 'added' : 'edited' };
   }
 
-  #leaving(occupied: ReadonlySet<string>, left: ReadonlySet<number>): Displaced[] {
+  #leaving(occupied: ReadonlySet<string>, stays: (path: string) => boolean): Displaced[] {
     const { live, old, next, delta } = this.#options;
     const leaving: Displaced[] = [];
     const consider = (path: string) => {
-      if (occupied.has(path) || left.has(next.indexOf(path) ?? -1) || (live.seen(path)?.kind ?? 'folder') === 'folder')
-        return;
+      if (occupied.has(path) || stays(path) || (live.seen(path)?.kind ?? 'folder') === 'folder') return;
       const displaced = this.#displaced(path);
       // What the user brought stays as it is. So does an edit of a file that the next version has, but does not bring.
       const isGone = displaced.why === 'edited' && next.indexOf(path) === undefined;

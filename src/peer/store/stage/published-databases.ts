@@ -1,4 +1,4 @@
-import { companionsOf, databaseOf } from '../../disk/work-folders/database-files.ts';
+import { companionsOf, databaseOf, isScratchFile } from '../../disk/work-folders/database-files.ts';
 import type { LiveFiles } from './live-files.ts';
 import type { LiveVersion } from './live-version.ts';
 import type { LocalVersion } from './local-version.ts';
@@ -32,27 +32,42 @@ export class PublishedDatabases {
    * changed its database and the publisher has not. Returns undefined if the file is part of none.
    */
   hasOnlyOwnEdit(index: number): boolean | undefined {
-    const old = this.#old;
     const path = this.#next.pathOf(index);
     if (!this.has(path)) return undefined;
-    const isRepublished = (member: string) => {
-      const own = old.indexOf(member);
-      const theirs = this.#next.indexOf(member);
-      return own === undefined || theirs === undefined ? own === theirs : old.isRepublished(own, this.#next, theirs);
-    };
+    return this.isOnlyEdited(path) && (this.#isModified(path) || this.#isScratch(path));
+  }
+
+  /** Returns whether a file is part of a database that the user has changed, and the publisher has at most read. */
+  isOnlyEdited(path: string): boolean {
+    if (!this.has(path)) return false;
+    const isAsBefore = (member: string) => this.#isRepublished(member) || this.#isScratch(member);
     const isEdited = (member: string) => this.#live.seen(member) !== undefined && this.#isModified(member);
-    return membersOf(path).every(isRepublished) && membersOf(path).some(isEdited) && this.#isModified(path);
+    return membersOf(path).every(isAsBefore) && membersOf(path).some(isEdited);
   }
 
   /** Returns the files that could stay, but must be replaced because another file of their database is. */
-  replacedWithOthers(locations: Locations): number[] {
+  replacedWithOthers(locations: Locations, editsStay: boolean): number[] {
     const changes = (path: string) => {
       const index = this.#next.indexOf(path);
-      return index === undefined ? this.#old.indexOf(path) !== undefined : locations.get(index) === 'staged';
+      if (index !== undefined) return locations.get(index) === 'staged';
+      return this.#old.indexOf(path) !== undefined && !(editsStay && this.isOnlyEdited(path));
     };
     const changing = [...this.#databases].map(membersOf).filter((members) => members.some(changes));
     const indexes = changing.flat().flatMap((path) => this.#next.indexOf(path) ?? []);
     return indexes.filter((index) => locations.get(index) === 'live');
+  }
+
+  #isRepublished(path: string): boolean {
+    const own = this.#old.indexOf(path);
+    const theirs = this.#next.indexOf(path);
+    if (own === undefined || theirs === undefined) return own === theirs;
+    return this.#old.isRepublished(own, this.#next, theirs);
+  }
+
+  /** Returns whether a companion holds no data in either version. Releases up to 0.5.0 publish such files. */
+  #isScratch(path: string): boolean {
+    const bytes = Math.max(bytesIn(this.#old, path), bytesIn(this.#next, path));
+    return isScratchFile(this.#live.at(path), bytes);
   }
 
   /** Returns whether a file is not the old version's: the user has added, edited or deleted it. */
@@ -67,4 +82,9 @@ export class PublishedDatabases {
 function membersOf(path: string): string[] {
   const database = databaseOf(path) ?? path;
   return [database, ...companionsOf(database)];
+}
+
+function bytesIn(version: LocalVersion, path: string): number {
+  const index = version.indexOf(path);
+  return index === undefined ? 0 : version.info.files[index].length;
 }

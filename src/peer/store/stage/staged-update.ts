@@ -8,8 +8,9 @@ import { applyAttributes } from '../../disk/disk-attributes.ts';
 import { type AttributeName, FileError } from '../../disk/file-layer.ts';
 import type { IsHole, PunchHole } from '../../disk/holes.ts';
 import { bytesOf, textOf } from '../../disk/switch/bases.ts';
-import { changedPaths, NO_CHANGE, retiredBy } from '../../disk/switch/change.ts';
+import { type Change, changedPaths, NO_CHANGE, retiredBy } from '../../disk/switch/change.ts';
 import type { PreviousVersion } from '../../disk/switch/journal.ts';
+import { mayBeDatabase, requireMovable } from '../../disk/switch/open-databases.ts';
 import { UpdateError } from '../../disk/switch/update-error.ts';
 import type { WorkFolder } from '../../disk/switch/work-folder.ts';
 import { condensed } from '../../disk/tree/not-copied.ts';
@@ -144,13 +145,11 @@ export class StagedUpdate {
    */
   userModified(): UserModified {
     const { next, files } = this;
-    const canTell = next.manifestBytes !== undefined || next.sha1 === this.old.sha1;
-    const left =
-      this.#editsStay && canTell
-        ? this.#delta.indexes.filter(
-            (index) => this.#databases.hasOnlyOwnEdit(index) ?? this.old.hasOnlyOwnEdit(next, index),
-          )
-        : [];
+    const left = this.#mayLeaveEdits
+      ? this.#delta.indexes.filter(
+          (index) => this.#databases.hasOnlyOwnEdit(index) ?? this.old.hasOnlyOwnEdit(next, index),
+        )
+      : [];
     this.#left = new Set(left);
     const isIgnored = (index: number) =>
       this.#left.has(index) || next.unwanted.has(index) || next.info.files[index].kind !== 'file';
@@ -176,7 +175,7 @@ export class StagedUpdate {
     for (const [index, where] of this.#locations()) {
       if (where && (where !== 'live' || plan.needsCopy(index))) files.stage(index);
     }
-    for (const index of this.#databases.replacedWithOthers(this.#locations())) files.stage(index);
+    for (const index of this.#databases.replacedWithOthers(this.#locations(), this.#mayLeaveEdits)) files.stage(index);
     const lost = new Set(files.takeLost());
     const spared = new Set(this.userModified().pieces);
     for (const piece of wantedPieces(info, unwanted)) if (!files.have.has(piece) && !spared.has(piece)) lost.add(piece);
@@ -217,7 +216,7 @@ export class StagedUpdate {
       return 'staged';
     };
     const locations = new Map(this.#delta.indexes.map((index) => [index, locationOf(index)]));
-    for (const index of this.#databases.replacedWithOthers(locations)) {
+    for (const index of this.#databases.replacedWithOthers(locations, false)) {
       const from = this.#live.at(this.files.originOf(index));
       this.files.adopt(index, (to) => copyEntry(from, look(from)!, to));
       locations.set(index, 'staged');
@@ -274,6 +273,29 @@ export class StagedUpdate {
     return this.#options.next.onEdit === 'keep' && !this.#isAtomic;
   }
 
+  /** Only the manifest tells which files the publisher has left as they were. */
+  get #mayLeaveEdits(): boolean {
+    return this.#editsStay && (this.next.manifestBytes !== undefined || this.next.sha1 === this.old.sha1);
+  }
+
+  /** Returns whether a file of the old version stays as the user has made it. */
+  #stays(path: string): boolean {
+    const index = this.next.indexOf(path);
+    return index === undefined ? this.#mayLeaveEdits && this.#databases.isOnlyEdited(path) : this.#left.has(index);
+  }
+
+  /** Refuses a switch that an open database would stop halfway. @throws {FileError} DATABASE_OPEN */
+  #requireMovable({ leaving, arriving }: Change): void {
+    const { work, calls } = this.#options;
+    const check = (path: string, staged?: string): void => {
+      const seen = this.#live.seen(path);
+      if (seen?.kind !== 'file' || !mayBeDatabase(seen.bytes)) return;
+      requireMovable(this.#live.at(path), staged && work.disks.stagedPath(path, staged), calls);
+    };
+    for (const { path } of leaving) check(path);
+    for (const { path, staged } of arriving) check(path, staged);
+  }
+
   #plan(): ChangePlan {
     const { next, files } = this;
     return new ChangePlan({
@@ -300,7 +322,9 @@ export class StagedUpdate {
     const { folderOwner } = old;
     const top = join(realpathSync.native(place.folder), relative(place.folder, live.at(place.savedAs)));
     const tree = stageTree(old, next, this.#delta, live, disks, top);
-    const planned = plan.change(locations, tree, this.#left);
+    const stays = (path: string): boolean => this.#stays(path);
+    const planned = plan.change(locations, tree, stays);
+    if (!this.#isAtomic) this.#requireMovable(planned);
     const indexesThat = (test: (where: FileLocation) => boolean) =>
       [...locations.keys()].filter((at) => test(locations.get(at)));
     const staged = indexesThat((where) => where === 'staged' || where === 'partial');

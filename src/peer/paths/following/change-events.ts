@@ -1,10 +1,12 @@
 // Tells which paths of a watched or followed tree may have changed. The changes themselves are read from the disk.
 
-import { type FSWatcher, type WatchEventType, watch } from 'node:fs';
+import { type FSWatcher, realpathSync, type WatchEventType, watch } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, sep } from 'node:path';
 import type { Clock } from '../../../runtime/clock.ts';
 import { parentOf } from '../../disk/work-folders/paths.ts';
+import { EventQueue } from './event-queue.ts';
+import type { SourceProblem } from './version-source.ts';
 
 /**
  * These systems watch a whole tree with one call. Elsewhere, Node's `recursive` takes a watch for each file, excluded
@@ -16,8 +18,16 @@ const BATCH = 128;
 /** A folder that is gone or closed by now needs no watch: its parent reports that. */
 const HARMLESS = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM']);
 
-/** Linux drops events without notice once 16,384 are waiting, and those that have waited all arrive in one burst. */
-const OVERFLOW_EVENTS = 10_000;
+/** The limit that each error stands for. All programs of a user share it. */
+const LIMITS: Readonly<Record<string, string | undefined>> = {
+  ENOSPC: 'fs.inotify.max_user_watches',
+  EMFILE: 'fs.inotify.max_user_instances',
+};
+/** An attempt that runs out of watches takes them from other programs for a moment. The more it took, the later the next. */
+const RETRY_MS_PER_WATCH = 500;
+const LONGEST_RETRY_MS = 600_000;
+/** As in `C:\Users\RUNNER~1`. */
+const SHORT_NAME = /~\d/;
 
 /** Stands for the top of the tree, in place of a path inside it. */
 export const EVERYTHING = '';
@@ -38,6 +48,8 @@ export interface WatchedTree {
   /** Paths inside it, with slashes, and EVERYTHING for the top. Empty if it is a file. */
   readonly folders: ReadonlySet<string>;
   readonly isIgnored?: (path: readonly string[], isFolder: boolean) => boolean;
+  /** Returns whether a path is known to be as it was, so that its event means nothing. */
+  readonly isUnchanged?: (path: string) => boolean;
 }
 
 /** A folder to watch. */
@@ -71,12 +83,28 @@ export class ChangeEvents {
    */
   #doubted = new Set<string>();
   #tree: WatchedTree = { top: '', folders: new Set() };
-  #eventsInBurst = 0;
+  readonly #queue: EventQueue;
+  readonly #onOverflow = (): void => this.#onChange(undefined);
+  /** The failure of the `cover` or `mend` under way. */
+  #refusal: string | undefined;
+  /** No watch is taken before this time, on the monotonic clock. */
+  #retryAtMs = 0;
 
   constructor(onChange: ChangeListener, clock: Clock, watchFolder: WatchFolder = watch) {
     this.#clock = clock;
     this.#onChange = onChange;
     this.#watchFolder = watchFolder;
+    this.#queue = EventQueue.of(clock);
+  }
+
+  /** Explains `failure` to the user. */
+  get problem(): SourceProblem | undefined {
+    const { failure } = this;
+    if (failure === undefined) return undefined;
+    const limit = LIMITS[failure];
+    const advice = limit === undefined ? '' : `. To have them found immediately, raise ${limit} with sysctl`;
+    const message = `the system cannot watch all of ${this.#tree.top} (${failure}), so changes are found later, by scanning${advice}`;
+    return { code: 'NO_EVENTS', message };
   }
 
   /**
@@ -84,6 +112,7 @@ export class ChangeEvents {
    * @returns whether all of them were watched already, so that no earlier change went unheard
    */
   async cover(tree: WatchedTree): Promise<boolean> {
+    if (this.#clock.now() < this.#retryAtMs) return false;
     const { around, doubted } = await this.#begin(tree);
     const targets = [...around, ...this.#targetsOf(tree.folders)];
     const added = await this.#renew(targets, doubted);
@@ -95,6 +124,7 @@ export class ChangeEvents {
    * @returns the folders that are new, replaced or gone. Changes of their files may have gone unheard
    */
   async mend(tree: WatchedTree): Promise<string[]> {
+    if (this.#clock.now() < this.#retryAtMs) return [];
     const { around, doubted } = await this.#begin(tree);
     const isDue = (path: string) => path === EVERYTHING || doubted.has(path) || !this.#watches.has(path);
     const due = new Set(tree.folders.values().filter(isDue));
@@ -109,6 +139,8 @@ export class ChangeEvents {
 
   /** Ends all watches, until the next `cover` or `mend`. */
   close(): void {
+    this.#retryAtMs = 0;
+    this.#queue.listeners.delete(this.#onOverflow);
     for (const key of this.#watches.keys()) this.#drop(key);
   }
 
@@ -119,7 +151,8 @@ export class ChangeEvents {
     const doubted = this.#doubted;
     this.#doubted = new Set();
     this.#tree = tree;
-    this.failure = undefined;
+    this.#refusal = undefined;
+    this.#queue.listeners.add(this.#onOverflow);
     return { around, doubted };
   }
 
@@ -130,7 +163,7 @@ export class ChangeEvents {
   /** @returns the keys of the targets that had no watch, or that of another folder */
   async #renew(targets: readonly Target[], doubted: ReadonlySet<string>): Promise<Set<string>> {
     const added = new Set<string>();
-    for (let at = 0; at < targets.length && this.failure === undefined; at += BATCH) {
+    for (let at = 0; at < targets.length && this.#refusal === undefined; at += BATCH) {
       const batch = targets.slice(at, at + BATCH);
       const identities = await Promise.all(batch.map(identityOf));
       for (const [index, target] of batch.entries()) {
@@ -139,7 +172,16 @@ export class ChangeEvents {
         if (!isSame || doubted.has(target.key)) this.#add(target, identities[index]);
       }
     }
+    this.failure = this.#refusal;
+    if (this.failure === 'ENOSPC' && this.#watches.size > 0) this.#giveBack();
     return added;
+  }
+
+  /** Watches for a part of the tree save no scan, and the user's other programs would get none. */
+  #giveBack(): void {
+    const pauseMs = Math.min(LONGEST_RETRY_MS, this.#watches.size * RETRY_MS_PER_WATCH);
+    this.close();
+    this.#retryAtMs = this.#clock.now() + pauseMs;
   }
 
   #add(target: Target, identity: string): void {
@@ -149,7 +191,7 @@ export class ChangeEvents {
       this.#watches.set(target.key, { identity, watcher: this.#watch(target) });
     } catch (error) {
       const { code = 'UNKNOWN' } = error as NodeJS.ErrnoException;
-      if (!HARMLESS.has(code)) this.failure = code;
+      if (!HARMLESS.has(code)) this.#refusal = code;
     }
     // Only now, so that no event is lost in between.
     former?.watcher?.close();
@@ -159,7 +201,9 @@ export class ChangeEvents {
     const { key, folder, names } = target;
     const recursive = WATCHES_TREES && !names;
     if (recursive && key !== EVERYTHING) return undefined;
-    const watcher = this.#watchFolder(folder, { recursive }, (type, name) => this.#hear(target, type, name));
+    const watcher = this.#watchFolder(longPathOf(folder), { recursive }, (type, name) =>
+      this.#hear(target, type, name),
+    );
     return watcher.on('error', () => {
       this.#drop(key);
       this.#onChange(EVERYTHING);
@@ -167,13 +211,14 @@ export class ChangeEvents {
   }
 
   #hear(target: Target, type: WatchEventType, name: string | null): void {
-    if (this.#eventsInBurst++ === 0) this.#clock.soon(() => (this.#eventsInBurst = 0));
-    if (this.#eventsInBurst === OVERFLOW_EVENTS || name === null) this.#onChange(undefined);
+    this.#queue.countEvent();
+    if (name === null) this.#onChange(undefined);
     // A folder that is deleted or unmounted reports its own name.
     if (type === 'rename' && name === basename(target.folder)) this.#doubted.add(target.key);
     const path = name === null ? EVERYTHING : this.#pathOf(target, type, name);
     if (path === undefined) return;
     if (type === 'rename' && this.#tree.folders.has(path)) this.#doubted.add(path);
+    else if (name !== null && this.#tree.isUnchanged?.(path)) return;
     this.#onChange(path);
   }
 
@@ -188,9 +233,17 @@ export class ChangeEvents {
   }
 
   #drop(key: string): void {
-    this.#watches.get(key)?.watcher?.close();
+    const watcher = this.#watches.get(key)?.watcher;
     this.#watches.delete(key);
+    watcher?.close();
+    // The end of a watch takes a place in the queue too, although nobody hears it.
+    if (watcher) this.#queue.countEvent();
   }
+}
+
+/** With a short name of Windows in the watched path, libuv reports wrong names, or ends the process at an event. */
+function longPathOf(folder: string): string {
+  return process.platform === 'win32' && SHORT_NAME.test(folder) ? realpathSync.native(folder) : folder;
 }
 
 /** The folder around a tree shows when its top is replaced, as editors do with a file. */

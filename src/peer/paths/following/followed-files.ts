@@ -8,6 +8,7 @@ import type { Download } from '../../swarm/download.ts';
 import { ChangeEvents, type WatchFolder } from './change-events.ts';
 import { FileIndex } from './file-index.ts';
 import { mayBeRemote } from './network-disks.ts';
+import type { SourceProblem } from './version-source.ts';
 
 /** The events of one save, or of one switch, arrive within this time. */
 export const SETTLE_MS = 500;
@@ -62,6 +63,11 @@ export class FollowedFiles {
   /** Whether events have told of every change since the last full scan, as far as anybody can know. */
   get isHearing(): boolean {
     return !this.#hasGap && !this.#isDeaf && !this.#isRemote && this.#events.failure === undefined;
+  }
+
+  /** Set while the system refuses to watch the files. */
+  get problem(): SourceProblem | undefined {
+    return this.#events.problem;
   }
 
   /** Returns whether a content knows of all changes of its files. */

@@ -112,7 +112,7 @@ export class Follower implements VersionSource {
       sha1: this.#next?.sha1 ?? this.#present,
       ...numbersOf(this.isReplaced ? undefined : version, newest),
       state,
-      problem: problem ?? this.lastingProblem ?? this.#awaited ?? null,
+      problem: problem ?? this.lastingProblem ?? this.#awaited ?? this.#files.problem ?? null,
       kept,
       leftOut: [],
     };

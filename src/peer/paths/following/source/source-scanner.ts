@@ -6,9 +6,11 @@ import type { Scope } from '../../../../runtime/scope.ts';
 import { IGNORE_FILE, ignoreRules } from '../../../disk/tree/ignore-rules.ts';
 import { differentFiles } from '../../../disk/tree/packed-files.ts';
 import type { ScanChoices, Source } from '../../../disk/tree/source.ts';
+import { databaseOf } from '../../../disk/work-folders/database-files.ts';
 import { findAgain, findSource } from '../../../store/create-torrent/source-files.ts';
 import { ChangeEvents, type ChangeListener, EVERYTHING, type WatchedTree, type WatchFolder } from '../change-events.ts';
 import type { SourceProblem } from '../version-source.ts';
+import { ScannedStates } from './scanned-states.ts';
 import type { WatchPace } from './watch-pace.ts';
 
 /** With more names than this, a full scan costs little more. */
@@ -24,7 +26,10 @@ export class SourceScanner {
   readonly #pace: WatchPace;
   readonly #scope: Scope;
   readonly #events: ChangeEvents;
+  /** Undefined during a scan. */
   #last: Source | undefined;
+  /** Those of the last scan that has ended. */
+  #states: ScannedStates | undefined;
   /** The paths that events have named since the last scan began. */
   #named = new Set<string>();
   /** The last full scan. `isCovered`: all its folders had a watch before it began. */
@@ -67,12 +72,7 @@ export class SourceScanner {
   }
 
   get problem(): SourceProblem | undefined {
-    const { failure } = this.#events;
-    if (failure === undefined) return undefined;
-    const limit = { ENOSPC: 'fs.inotify.max_user_watches', EMFILE: 'fs.inotify.max_user_instances' }[failure];
-    const advice = limit === undefined ? '' : `. To have them published immediately, raise ${limit} with sysctl`;
-    const message = `the system cannot watch all of ${this.#path} (${failure}), so changes are found later, by scanning${advice}`;
-    return { code: 'NO_EVENTS', message };
+    return this.#events.problem;
   }
 
   /** @returns also the paths that have changed without an event. They may still be changing. @throws {SourceError} */
@@ -90,9 +90,10 @@ export class SourceScanner {
     const source = found && !isDue ? found : await findSource(this.#path, options, last?.files);
     this.scanMs = this.#scope.clock.now() - beganMs;
     this.#last = source;
+    this.#states = new ScannedStates(source);
     if (source === found) return { source, unheard: [] };
 
-    const isCovered = await this.#events.cover(watchedTreeOf(source));
+    const isCovered = await this.#events.cover({ ...watchedTreeOf(source), isUnchanged: this.#isUnchanged });
     let unheard = last ? differences(last, source) : [EVERYTHING];
     // An event for anything but a plain file may stand for any change.
     if (last && isCovered) unheard = found ? unheard.filter((path) => !named.has(path) && !this.#named.has(path)) : [];
@@ -116,6 +117,7 @@ export class SourceScanner {
 
   /** Makes everything in the next scan count as changed. A disk that returns may do so in the middle of it. */
   forget(): void {
+    this.#states = undefined;
     this.#last = undefined;
   }
 
@@ -125,6 +127,17 @@ export class SourceScanner {
     this.doubt();
     this.#full.isCovered = false;
   }
+
+  readonly #isUnchanged = (path: string): boolean => {
+    const isCompanion = databaseOf(path) !== undefined;
+    // The events of a long copy cost no look at the disk. But a reader of a database may never stop.
+    const isKnownChange = this.#named.has(path) || this.#named.size >= MAX_NAMED;
+    if (isKnownChange && !isCompanion) return false;
+    if (!this.#states?.isCurrent(path)) return false;
+    // The scan under way may have seen a log while it had data.
+    if (isCompanion && !this.#last) this.doubtFile(path);
+    return true;
+  };
 }
 
 function watchedTreeOf(source: Source): WatchedTree {

@@ -8,6 +8,7 @@ import { Random } from '../../../src/runtime/testing/random.ts';
 import { freePorts } from '../../harness/free-ports.ts';
 import { missingPrograms } from '../../harness/programs.ts';
 import type { RunningProcess } from '../../harness/running-process.ts';
+import { createDatabases, DatabasePrograms, isDatabase, isExpected } from './database-programs.ts';
 import { PASSING, writeVersion } from './random-versions.ts';
 import { isFolder, isWorkFolder, readTree, type Tree, touch } from './trees.ts';
 import { isUsers, UserPrograms } from './user-programs.ts';
@@ -22,7 +23,8 @@ const SLOWED = `strace -D -f --seccomp-bpf -o /dev/null -e trace=${CALLS} -e inj
 /** About every second kill interrupts a switch. A short run in which none has done so continues up to this version. */
 const VERSIONS_TO_HIT_A_SWITCH = 20;
 
-const isNotPublished = (name: string) => isUsers(name) || isWorkFolder(name);
+/** Programs change these all the time, and have checks of their own. */
+const isNotCompared = (name: string) => isUsers(name) || isDatabase(name) || isWorkFolder(name);
 
 /** When the follower is killed: after a time, or at a change of the publisher's entries in the followed folder. */
 type Moment = { readonly afterMs: number } | { readonly atChange: number };
@@ -31,6 +33,7 @@ type Moment = { readonly afterMs: number } | { readonly atChange: number };
 export async function followWhileProgramsWork(t: TestContext, seed: number, versions: number): Promise<void> {
   const stage = await UserStage.open(t);
   const random = new Random(seed);
+  createDatabases(stage.source);
   await stage.publish(() => writeVersion(stage.source, 1, random));
   // One update with an orderly exit saves the compiled code, which makes each restart faster.
   const first = stage.get(['--follow']);
@@ -38,7 +41,8 @@ export async function followWhileProgramsWork(t: TestContext, seed: number, vers
   await printed(first, 'updated', { version: await stage.publish(() => touch(join(stage.source, 'changing'))) });
   await interrupt(first);
   const programs = await UserPrograms.start(stage);
-  const follower = new Follower(stage, programs);
+  await using databases = new DatabasePrograms(stage);
+  const follower = new Follower(stage, programs, databases);
   await follower.catchesUp();
 
   const needsMore = (number: number) => follower.killsInSwitch === 0 && number <= VERSIONS_TO_HIT_A_SWITCH;
@@ -46,14 +50,20 @@ export async function followWhileProgramsWork(t: TestContext, seed: number, vers
     const moments = randomMoments(random);
     // The next version then meets whatever the last kill has left.
     const staysDown = random.chance(0.25) && moments.length > 0 && number < versions;
+    const correct = await databases.prepare(number);
+    const write = (): void => {
+      correct();
+      writeVersion(stage.source, number, random);
+    };
     let published: Promise<number> | undefined;
-    const publish = () => (published ??= stage.publish(() => writeVersion(stage.source, number, random)));
+    const publish = () => (published ??= stage.publish(write));
     for (const moment of moments) await follower.killAt(moment, publish);
     await publish();
     if (!staysDown) await follower.catchesUp();
   }
 
   const steps = await programs.assertResults();
+  await databases.assertResults();
   follower.assertEqualsSource();
   const { kills, killsInSwitch } = follower;
   t.diagnostic(`${kills} kills, ${killsInSwitch} of them in the middle of a switch; ${steps} steps of programs`);
@@ -69,7 +79,7 @@ function randomMoments(random: Random): Moment[] {
 
 /** Leaves out the folders that stay for the user's files when the publisher deletes them. */
 function publishedIn(top: string): Tree {
-  const { [PASSING]: _, [`${PASSING}/inner`]: __, ...tree } = readTree(top, isNotPublished);
+  const { [PASSING]: _, [`${PASSING}/inner`]: __, ...tree } = readTree(top, isNotCompared);
   return tree;
 }
 
@@ -79,19 +89,22 @@ class Follower {
   killsInSwitch = 0;
   readonly #stage: UserStage;
   readonly #programs: UserPrograms;
+  readonly #databases: DatabasePrograms;
   /** Whole versions, and what earlier kills have left. A kill that leaves anything else has interrupted a switch. */
   readonly #knownTrees = new Set<string>();
   /** The publisher answers only 20 ports of one address in five minutes, so each start uses the same one. */
   readonly #port = String(freePorts(1)[0]);
   #process: RunningProcess | undefined;
 
-  constructor(stage: UserStage, programs: UserPrograms) {
+  constructor(stage: UserStage, programs: UserPrograms, databases: DatabasePrograms) {
     this.#stage = stage;
     this.#programs = programs;
+    this.#databases = databases;
   }
 
   async catchesUp(): Promise<void> {
     await this.#until(() => this.#hasNewest);
+    this.#databases.assertWaitedFor();
     this.assertEqualsSource();
   }
 
@@ -111,10 +124,9 @@ class Follower {
     this.#knownTrees.add(JSON.stringify(publishedIn(copy)));
     using triggers = new DisposableStack();
     if ('atChange' in moment) {
-      const tree = readTree(copy, isNotPublished);
+      const tree = readTree(copy, isNotCompared);
       let changes = 0;
-      const hear = (_: string, name: string | null) =>
-        !isNotPublished(name!) && ++changes === moment.atChange && kill();
+      const hear = (_: string, name: string | null) => !isNotCompared(name!) && ++changes === moment.atChange && kill();
       for (const folder of ['', ...Object.keys(tree).filter((path) => isFolder(tree[path]))]) {
         triggers.adopt(watch(join(copy, folder), hear), (watcher) => watcher.close());
       }
@@ -149,7 +161,9 @@ class Follower {
     try {
       await process.until(`version ${this.#stage.newestVersion}`, () => {
         this.#programs.assertNoErrors();
-        assert.deepEqual(eventsOf(process, 'kept', 'problem'), []);
+        this.#databases.heed(process);
+        const surprises = eventsOf(process, 'kept', 'problem').filter((line) => !isExpected(line));
+        assert.deepEqual(surprises, []);
         return condition();
       });
     } catch (error) {

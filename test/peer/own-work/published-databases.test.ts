@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { missingPrograms } from '../../harness/programs.ts';
-import type { RunningProcess } from '../../harness/running-process.ts';
+import { RunningProcess } from '../../harness/running-process.ts';
 import { change } from './trees.ts';
 import { eventsOf, printed, UserStage, userStageMissing } from './user-stage.ts';
 
@@ -53,4 +53,28 @@ test('a student writes to a published database in WAL mode all the time, and no 
     'shop (edited 3).db': 'ok\n200|20\n',
   });
   assert.equal(eventsOf(follower, 'kept').length, 9);
+});
+
+test('an update fails whole while a program that its user cannot see has connected', { skip }, async (t) => {
+  const stage = await UserStage.open(t);
+  const publish = (task: string, statements: string): Promise<number> =>
+    stage.publish(() => {
+      change(stage.source, { assignment: task });
+      sqlite(join(stage.source, 'shop.db'), statements);
+    });
+  const update = () => stage.get(['--update', '--no-seed']).ended();
+  await publish('one', 'pragma journal_mode = wal; create table tasks (x); create table answers (x);');
+  assert.equal((await update()).code, 0);
+  await using ofRoot = new RunningProcess('sqlite3', ['-bail', join(stage.copy, 'shop.db')], { stdin: 'pipe' });
+  ofRoot.tell('.print connected');
+  await ofRoot.until('it has connected', () => ofRoot.stdout !== '');
+  await publish('two', rows('tasks', 100));
+  const refused = await update();
+  assert.match(refused.stdout + refused.stderr, /another program has the database \S+shop.db open/);
+  assert.deepEqual([refused.code, readFileSync(join(stage.copy, 'assignment'), 'utf8')], [1, 'one']);
+  ofRoot.tell(`${rows('answers', 20)}\n.quit`);
+  await ofRoot.ended();
+  assert.equal((await update()).code, 0);
+  assert.equal(sqlite(join(stage.copy, 'shop.db'), 'select count(*) from tasks'), '100\n');
+  assert.equal(sqlite(join(stage.copy, 'shop (edited).db'), 'select count(*) from answers'), '20\n');
 });

@@ -1,6 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Random } from '../../../src/runtime/testing/random.ts';
+import { isDatabase } from './database-programs.ts';
 import { change, isFolder, readTree, touch } from './trees.ts';
 
 /** Some versions delete this folder, and later ones bring it back. */
@@ -31,7 +32,7 @@ export function writeVersion(source: string, number: number, random: Random): vo
 }
 
 function changeOne(source: string, random: Random, text: () => string): void {
-  const tree = readTree(source);
+  const tree = readTree(source, isDatabase);
   const paths = Object.keys(tree);
   const folders = ['', ...paths.filter((path) => isFolder(tree[path]) && path.split('/').length < LONGEST_PATH)];
   const fresh = join(random.pick(folders), random.pick(NAMES));

@@ -5,7 +5,6 @@ import { realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, sep } from 'node:path';
 import type { Clock } from '../../../runtime/clock.ts';
 import { parentOf } from '../../disk/work-folders/paths.ts';
-import { EventQueue } from './event-queue.ts';
 import type { SourceProblem } from './version-source.ts';
 
 /**
@@ -18,6 +17,8 @@ const BATCH = 128;
 /** A folder that is gone or closed by now needs no watch: its parent reports that. */
 const HARMLESS = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM']);
 
+/** Linux drops events without notice once 16,384 are waiting, and those that have waited all arrive in one burst. */
+const OVERFLOW_EVENTS = 10_000;
 /** The limit that each error stands for. All programs of a user share it. */
 const LIMITS: Readonly<Record<string, string | undefined>> = {
   ENOSPC: 'fs.inotify.max_user_watches',
@@ -238,6 +239,33 @@ export class ChangeEvents {
     watcher?.close();
     // The end of a watch takes a place in the queue too, although nobody hears it.
     if (watcher) this.#queue.countEvent();
+  }
+}
+
+/** A thread has one clock. A simulated machine has its own. */
+const queues = new WeakMap<Clock, EventQueue>();
+
+/** Notices an overflow of the queue that all watches of a thread share. */
+class EventQueue {
+  /** One for each watched tree. All are called after an overflow, because any of them may have lost events. */
+  readonly listeners = new Set<() => void>();
+  readonly #clock: Clock;
+  #eventsInBurst = 0;
+
+  static of(clock: Clock): EventQueue {
+    if (!queues.has(clock)) queues.set(clock, new EventQueue(clock));
+    return queues.get(clock)!;
+  }
+
+  private constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  countEvent(): void {
+    if (this.listeners.size === 0) return;
+    if (this.#eventsInBurst === 0) this.#clock.soon(() => (this.#eventsInBurst = 0));
+    this.#eventsInBurst++;
+    if (this.#eventsInBurst === OVERFLOW_EVENTS) for (const listener of this.listeners) listener();
   }
 }
 

@@ -1,9 +1,10 @@
 // Gives a copy the folders and links of its source. They come from a stranger: README.md lists what must hold whatever they are.
 
-import { closeSync, lstatSync, lutimesSync, mkdirSync, openSync, renameSync, symlinkSync, unlinkSync } from 'node:fs';
+import { closeSync, lstatSync, lutimesSync, mkdirSync, openSync, symlinkSync, unlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { systemReason } from '../../../runtime/files/file-problem.ts';
 import { fileTime } from '../../../runtime/files/file-time.ts';
+import { renamePatientlySync } from '../../../runtime/files/rename-patiently.ts';
 import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
 import { currentUmask } from '../../../runtime/files/umask.ts';
 import type { Steps } from '../../../runtime/steps.ts';
@@ -268,7 +269,7 @@ function replaceLink(target: string, fullPath: string): void {
   if (lstatSync(next, { throwIfNoEntry: false })?.isSymbolicLink()) unlinkSync(next);
   createLink(target, next);
   try {
-    renameSync(next, fullPath);
+    renamePatientlySync(next, fullPath);
   } catch (error) {
     unlinkSync(next);
     throw error;

@@ -1,9 +1,10 @@
 import { hash } from 'node:crypto';
-import { chmodSync, closeSync, ftruncateSync, openSync, readdirSync, renameSync, truncateSync } from 'node:fs';
+import { chmodSync, closeSync, ftruncateSync, openSync, readdirSync, truncateSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { fileSpans, pieceBytes, piecesOf } from '../../../bittorrent/content-layout.ts';
 import { PRIVATE_FILE } from '../../../runtime/files/private-files.ts';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
+import { renamePatientlySync } from '../../../runtime/files/rename-patiently.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import type { PieceSpan } from '../../base/needed-bytes.ts';
 import { areKnownZeros } from '../../base/zeros.ts';
@@ -277,7 +278,7 @@ export class StagedFiles {
       // An attempt that was undone has given it its final mode.
       if (!(Number(stats.mode) & 0o200)) chmodSync(path!, PRIVATE_FILE);
       truncateSync(path!, version.info.files[index].length);
-      renameSync(path!, this.pathOf(index));
+      renamePatientlySync(path!, this.pathOf(index));
       this.#sources.set(index, 'staged');
       this.#inherited.add(index);
     };

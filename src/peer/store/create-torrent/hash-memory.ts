@@ -15,6 +15,8 @@ import { replaceFile } from '../../../runtime/files/replace-file.ts';
 import { Queue } from '../../../runtime/queue.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { machineOf } from '../../../runtime/threads/machine.ts';
+import { filesIn } from '../../disk/tree/packed-files.ts';
+import type { Source } from '../../disk/tree/source.ts';
 import { filesOf, type Hashed, isSmall, unpack } from './torrent-plan.ts';
 
 /** The folder in the folder of the user's peers. All of them use it. */
@@ -161,6 +163,11 @@ export class HashMemory {
     const infix = use === 'shared' ? '' : `.${use}`;
     return join(this.#folder, `${hash('sha1', path)}${infix}${ENDING}`);
   }
+}
+
+/** Returns whether a source is one file that is too small to get a record, so that looking for one is of no use. */
+export function isSmallFile({ files }: Source): boolean {
+  return files.count === 1 && isSmall([...filesIn(files)]);
 }
 
 /**

@@ -14,7 +14,7 @@ import { readMetainfo } from '../local-metainfo.ts';
 import { listStates, type StateList, spliceStates } from '../ownership/state-list.ts';
 import { poolOf } from '../threads/thread-pool.ts';
 import { type HashingOptions, hashContent } from './hash-content.ts';
-import type { HashMemory, Recalled } from './hash-memory.ts';
+import { type HashMemory, isSmallFile, type Recalled } from './hash-memory.ts';
 import { findSource, isStillAsFound, listTooLong, type ScanOptions, type Source, SourceError } from './source-files.ts';
 import { planTorrent, type TorrentPlan } from './torrent-plan.ts';
 
@@ -69,7 +69,7 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
 }
 
 async function make(path: string, options: MakeTorrentOptions, mayPad = true): Promise<MadeTorrent> {
-  const { pieceLength, isWatched = false, isPrivate = false, memory, scope = Scope.root() } = options;
+  const { pieceLength, isWatched = false, isPrivate = false, scope = Scope.root() } = options;
   const use = isWatched ? 'watched' : options.sent ? 'sent' : 'shared';
   let recalling: Promise<Recalled | undefined> | undefined;
   const onScan = (whole: string): void => {
@@ -80,6 +80,7 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   options.checkSource?.(source);
   if (source.secrets.length > 0) options.onSecrets?.(source.secrets);
   const whole = join(folder, source.name);
+  const memory = isWatched || !isSmallFile(source) ? options.memory : undefined;
   const recalled = await (recalling ?? memory?.recallBest(whole, use));
   const earlier = recalled?.hashed;
   const own = recalled?.isOwn ? earlier : undefined;

@@ -13,7 +13,15 @@ import { inProcessScope } from '../testing/in-process-machine.ts';
 import { testContent } from '../testing/test-content.ts';
 import { PieceHashing } from './piece-hashing.ts';
 import type { WorkKind } from './pool-calls.ts';
-import { IDLE_AFTER_TORRENT_MS, IDLE_MS, keepTorrentThread, lease, poolOf, withLease } from './thread-pool.ts';
+import {
+  IDLE_AFTER_TORRENT_MS,
+  IDLE_IN_SERIES_MS,
+  IDLE_MS,
+  keepTorrentThread,
+  lease,
+  poolOf,
+  withLease,
+} from './thread-pool.ts';
 
 const threadFor = (scope: Scope, kind: WorkKind) => withLease(scope, kind, async ({ thread }) => thread);
 
@@ -55,6 +63,19 @@ test('idle threads end, soon after a torrent unless more are expected, and lease
   letGo();
   held.release();
   assert.equal(await outlasts('stage', IDLE_MS), false);
+});
+
+test('a series of torrents with pauses starts two threads, and keeps none after its end', async () => {
+  const clock = new TestClock();
+  const scope = inProcessScope({ clock });
+  const threads = new Set<unknown>();
+  for (let count = 0; count < 20; count++) {
+    threads.add(await threadFor(scope, 'torrents'));
+    clock.tick(2 * IDLE_AFTER_TORRENT_MS);
+  }
+  assert.equal(threads.size, 2);
+  clock.tick(IDLE_IN_SERIES_MS);
+  assert.equal(threads.has(await threadFor(scope, 'torrents')), false);
 });
 
 test('only a thread with work keeps the process alive', () => {

@@ -17,6 +17,8 @@ const MOST_THREADS = 4;
 export const IDLE_MS = 60_000;
 /** Most commands make one torrent, or several in a row. */
 export const IDLE_AFTER_TORRENT_MS = 500;
+/** Once a thread was needed again this soon after its end, torrents come in a series, and threads wait this long. */
+export const IDLE_IN_SERIES_MS = 5_000;
 
 /** The right to call a thread. The thread keeps its state at least until `release`. */
 export interface Lease<Kind extends WorkKind> {
@@ -47,6 +49,8 @@ export interface Thread {
   /** Its present work, or else its last. */
   kind: WorkKind;
   leases: number;
+  /** How long it waits for more work after a torrent. */
+  readonly afterTorrentMs: number;
   timer?: Timer;
 }
 
@@ -128,6 +132,8 @@ class ThreadPool {
   readonly #threads = new Set<Thread>();
   readonly #endings = new Set<Promise<void>>();
   #lastNumber = 0;
+  /** When a thread last ended for lack of work. */
+  #timedOutAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(machine: Machine) {
     this.#machine = machine;
@@ -162,7 +168,8 @@ class ThreadPool {
   #start(kind: WorkKind): Thread {
     const options = { machine: this.#machine, toError: toStoreError, isBusy: kind === 'stage' };
     const calls = new ThreadCalls<PoolCalls>(workerUrl('./pool-thread', import.meta.url), options);
-    const thread = { calls, kind, leases: 0 };
+    const isInSeries = this.#machine.clock.now() - this.#timedOutAtMs < IDLE_IN_SERIES_MS;
+    const thread = { calls, kind, leases: 0, afterTorrentMs: isInSeries ? IDLE_IN_SERIES_MS : IDLE_AFTER_TORRENT_MS };
     this.#threads.add(thread);
     void calls.failed.then(() => this.#end(thread));
     return thread;
@@ -180,9 +187,14 @@ class ThreadPool {
 
   #rest(thread: Thread): void {
     const isKept = this.keepers > 0 && thread === this.#threads.values().find(({ kind }) => kind === 'torrents');
-    const ms = thread.kind === 'torrents' && !isKept ? IDLE_AFTER_TORRENT_MS : IDLE_MS;
+    const ms = thread.kind === 'torrents' && !isKept ? thread.afterTorrentMs : IDLE_MS;
     thread.calls.keepAlive(false);
-    thread.timer = this.#machine.clock.after(ms, () => void this.#end(thread)).unref();
+    thread.timer = this.#machine.clock.after(ms, () => this.#timeOut(thread)).unref();
+  }
+
+  #timeOut(thread: Thread): void {
+    this.#timedOutAtMs = this.#machine.clock.now();
+    void this.#end(thread);
   }
 
   #end(thread: Thread): Promise<void> {

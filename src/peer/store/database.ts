@@ -420,6 +420,11 @@ export class PeerDatabase {
     this.#sql.transaction(act);
   }
 
+  /** Like `together`, for work that uses files too. Their errors keep their codes. */
+  atomically<Result>(act: () => Result): Result {
+    return this.#sql.atomically(act);
+  }
+
   /**
    * Records files that are about to be created. The record survives a crash of the process immediately, but a power cut
    * only after the next `change`: a sync for each small file would take longer than its download.
@@ -428,9 +433,12 @@ export class PeerDatabase {
     this.withoutSyncs(() => this.change(sha1, { made: Iterator.from(indexes).map((index) => [index, '']) }));
   }
 
-  /** Makes changes that survive a power cut only after the next other change, or after `close`. Their order is kept. */
+  /**
+   * Makes changes that survive a power cut only after the next other change, or after `close`. Their order is kept.
+   * Within a transaction, they are as durable as that one.
+   */
   withoutSyncs<Result>(act: () => Result): Result {
-    if (this.isTemporary) return act();
+    if (this.isTemporary || this.#sql.isInTransaction) return act();
     this.#sql.guard(() => this.#db.exec('PRAGMA synchronous = NORMAL'));
     try {
       return act();

@@ -20,17 +20,25 @@ export class Statements {
 
   /** Within another transaction, it becomes a part of that one. */
   transaction(act: () => void): void {
-    this.guard(() => {
-      if (this.#db.isTransaction) return act();
-      this.#db.exec('BEGIN IMMEDIATE');
-      try {
-        act();
-        this.#db.exec('COMMIT');
-      } catch (error) {
-        if (this.#db.isTransaction) this.#db.exec('ROLLBACK');
-        throw error;
-      }
-    });
+    this.guard(() => this.atomically(act));
+  }
+
+  /** Like `transaction`, but passes on the errors of `act` as they are. */
+  atomically<Result>(act: () => Result): Result {
+    if (this.isInTransaction) return act();
+    this.#exec('BEGIN IMMEDIATE');
+    try {
+      const result = act();
+      this.#exec('COMMIT');
+      return result;
+    } catch (error) {
+      if (this.isInTransaction) this.#exec('ROLLBACK');
+      throw error;
+    }
+  }
+
+  get isInTransaction(): boolean {
+    return this.guard(() => this.#db.isTransaction);
   }
 
   all<Row = Record<string, unknown>>(sql: string, ...values: SqlValue[]): Row[] {
@@ -57,6 +65,10 @@ export class Statements {
     } catch (error) {
       throw storageError(this.#path, PEER_FORMAT.what, error);
     }
+  }
+
+  #exec(sql: string): void {
+    this.guard(() => this.#db.exec(sql));
   }
 
   #prepare(sql: string): StatementSync {

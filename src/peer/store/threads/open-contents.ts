@@ -18,7 +18,19 @@ import { stillAsHashed } from '../ownership/verified-files.ts';
 import { placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
 import { installRecord, type LiveRecord, liveRecord, type NewRecord } from '../stage/records.ts';
 import { type ContentToOpen, notOpen, type OpenedContent } from './storage-messages.ts';
-import { saveManifest, WritableContent, type Writer } from './writable-content.ts';
+import { type ContentParts, saveManifest, WritableContent, type Writer } from './writable-content.ts';
+
+/** Other processes cannot write to the database while a share of at most this size is synced. */
+const SMALL_SHARE_BYTES = 1 << 20;
+/** Unused shares become dormant when there are this many, so that they need only one transaction. */
+export const DORMANT_TOGETHER = 128;
+
+/** A complete share without its `ChunkStore`, which takes most of its memory. Its rows are as after a clean stop. */
+interface DormantShare {
+  readonly parts: Omit<ContentParts, 'store'>;
+  /** In which its files were verified. */
+  readonly states: StateList;
+}
 
 /** The contents that are open on the writing thread. */
 export class OpenContents {
@@ -26,6 +38,10 @@ export class OpenContents {
   readonly #calls: FileCalls;
   /** By sha1. */
   readonly #open = new Map<string, WritableContent>();
+  /** The sha1s of the complete shares in `#open` that no call has needed since they were opened. */
+  readonly #unused = new Set<string>();
+  /** By sha1. For callers they are still open, and `find` brings them back. */
+  readonly #dormant = new Map<string, DormantShare>();
   /** The number of open contents in each place. */
   readonly #places = new Map<string, number>();
   /** See `expectInstall`. */
@@ -43,12 +59,20 @@ export class OpenContents {
   }
 
   find(sha1: string): WritableContent | undefined {
-    return this.#open.get(sha1);
+    this.#unused.delete(sha1);
+    return this.#open.get(sha1) ?? this.#wake(sha1);
+  }
+
+  /** Closes the files of a content that has become idle, and frees its manifest. */
+  forgetFiles(sha1: string): void {
+    const content = this.#open.get(sha1);
+    content?.endGroup();
+    content?.parts.applied?.rest();
   }
 
   /** @throws {StoreError} NOT_OPEN */
   get(sha1: string): WritableContent {
-    const content = this.#open.get(sha1);
+    const content = this.find(sha1);
     if (!content) throw notOpen(sha1);
     return content;
   }
@@ -81,6 +105,22 @@ export class OpenContents {
 
   /** @param installed what `install` has just returned for it */
   open(wanted: ContentToOpen, installed?: StateList): OpenedContent {
+    const { database } = this.#writer;
+    if (this.#unused.size >= DORMANT_TOGETHER) this.#makeDormant();
+    const open = () => this.#openParts(wanted, installed);
+    // Each step has its own transaction otherwise, and these are most of what a small file costs.
+    const { parts, opened } = isSmallNewShare(database, wanted) ? database.atomically(open) : open();
+    const { sha1, fullPath, info } = parts;
+    this.#places.set(fullPath, (this.#places.get(fullPath) ?? 0) + 1);
+    this.#dormant.delete(sha1);
+    this.#open.set(sha1, new WritableContent(this.#writer, parts));
+    const isOriginal = opened.isShared && !wanted.isRequested && database.sharedAs(sha1) === 'originals';
+    if (isOriginal && opened.isSettled && !info.isFolder) this.#unused.add(sha1);
+    else this.#unused.delete(sha1);
+    return opened;
+  }
+
+  #openParts(wanted: ContentToOpen, installed: StateList | undefined): { parts: ContentParts; opened: OpenedContent } {
     const { database, scope } = this.#writer;
     const { sha1, folder, metainfo, saveAs, hashed, isRequested = false, isSequential, manifest, version } = wanted;
     const isShared = hashed !== undefined && !hashed.isDownload;
@@ -94,9 +134,11 @@ export class OpenContents {
     const away = mounts && awayDisk(mounts, folder, () => knownInfo(storedVersion(database, sha1)!).files);
     if (away) throw unmountedError(away, join(folder, saved!.name));
     const disk = { folder, calls: this.#calls, now: scope.clock.now };
-    const plain = new DiskFiles({ ...disk, createsFolder: !isSource, beforeCreating: () => requireDisks() });
+    // A share has no disks to guard, and the closure would keep the variables of this method in memory.
+    const beforeCreating = isSource && !isOfFirstRelease ? ignoreDisks : () => requireDisks();
+    const plain = new DiskFiles({ ...disk, createsFolder: !isSource, beforeCreating });
     const former = isOfFirstRelease ? noteFormerFiles({ database, files: plain, info: torrent }) : saved;
-    const isOpen = (other: string) => this.#open.has(other);
+    const isOpen = (other: string) => this.#open.has(other) || this.#dormant.has(other);
     const mayBeOpen = (name: string) => this.#places.has(fullPathOf(folder, name));
     // Choosing names may create trial files.
     const hashedName = hashed && (isShared ? torrent.name : saveAs);
@@ -131,7 +173,7 @@ export class OpenContents {
       mounts = mountsOf(folder, info.files);
       database.withoutSyncs(() => database.saveMounts(sha1, mounts!));
     }
-    const requireDisks = diskGuard(mounts ?? [], join(folder, name));
+    const requireDisks = mounts ? diskGuard(mounts, join(folder, name)) : ignoreDisks;
     if (manifest)
       database.withoutSyncs(() =>
         atOnce(saveManifest(database, { sha1, info, applied: undefined }, manifest, replaces)),
@@ -156,16 +198,14 @@ export class OpenContents {
     const earlier = store.have.isFull
       ? []
       : earlierVersions({ info: torrent, sha1, savedAs: name, wanted: firstChoice, folder, database });
-    this.#places.set(fullPath, (this.#places.get(fullPath) ?? 0) + 1);
     const parts = { sha1, store, info, files, applied, isAtomic, mounts, requireDisks, fullPath };
-    this.#open.set(sha1, new WritableContent(this.#writer, parts));
     if (renamed.size > 0) scope.logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
     const { have, doubtful } = store;
     scope.logger.info(
       { sha1 },
       `opened ${name} in ${folder}: ${have.count} of ${torrent.pieceCount} pieces are there, ${doubtful.count} must be checked`,
     );
-    return {
+    const opened: OpenedContent = {
       savedAs: name,
       renamed,
       follows,
@@ -183,10 +223,43 @@ export class OpenContents {
       doubtful: doubtful.bytes.slice(),
       isSettled: store.isSettled && applied?.isDone !== false,
     };
+    return { parts, opened };
+  }
+
+  #makeDormant(): void {
+    const { database, scope } = this.#writer;
+    const unused = Array.from(this.#unused, (sha1) => this.#open.get(sha1)!.parts);
+    this.#unused.clear();
+    const close = () => {
+      for (const { store } of unused) store.close();
+    };
+    try {
+      database.withoutSyncs(() => database.together(close));
+    } catch (error) {
+      // The stores still work. Without the record of a clean stop, the next start hashes their files again.
+      scope.logger.warn({ err: error }, 'cannot save the state of idle shares');
+      return;
+    }
+    for (const { store, ...parts } of unused) {
+      this.#open.delete(parts.sha1);
+      this.#dormant.set(parts.sha1, { parts, states: store.provenStates() });
+    }
+  }
+
+  /** Looks at no file, so the caller finds an edit just as it would have with the former store. */
+  #wake(sha1: string): WritableContent | undefined {
+    const dormant = this.#dormant.get(sha1);
+    if (!dormant) return undefined;
+    const { files, info } = dormant.parts;
+    const store = ChunkStore.open({ database: this.#writer.database, files, info, carried: dormant.states });
+    const content = new WritableContent(this.#writer, { ...dormant.parts, store });
+    this.#dormant.delete(sha1);
+    this.#open.set(sha1, content);
+    return content;
   }
 
   /**
-   * The closures of `open` share their variables, and some last as long as the content. If one of them named the
+   * The closures of `#openParts` share their variables, and some last as long as the content. If one of them named the
    * earlier store, each version would keep all earlier ones in memory.
    */
   #carry(earlier: ChunkStore, ...next: Parameters<ChunkStore['carry']>): StateList | undefined {
@@ -236,6 +309,15 @@ export class OpenContents {
     content.release();
   }
 }
+
+/** A later version does not count: it takes over from the earlier one in memory too, which no rollback would undo. */
+function isSmallNewShare(database: PeerDatabase, { sha1, metainfo, hashed, replaces }: ContentToOpen): boolean {
+  if (!hashed || hashed.isDownload || replaces !== undefined || database.hasContent(sha1)) return false;
+  const { files, size } = knownInfo({ sha1, metainfo });
+  return files.length === 1 && size <= SMALL_SHARE_BYTES;
+}
+
+function ignoreDisks(): void {}
 
 /** Returns the same text for all names that some file system takes for the same. */
 function fullPathOf(folder: string, name: string): string {

@@ -57,11 +57,7 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
     news: (sha1) => contents.get(sha1).parts.store.takeNews(),
     verified: (sha1, states) => contents.get(sha1).change((store) => store.verified(states)),
     doubtAll: (sha1) => contents.get(sha1).doubtAll(),
-    forgetFiles(sha1) {
-      const content = contents.find(sha1);
-      content?.endGroup();
-      content?.parts.applied?.rest();
-    },
+    forgetFiles: (sha1) => contents.forgetFiles(sha1),
     saveNotCopied: (sha1, notCopied) => database.saveNotCopied(sha1, notCopied),
     close: (sha1) => contents.close(sha1),
     deletable: (sha1) => contents.get(sha1).parts.store.deletable(),

@@ -21,7 +21,8 @@ import { VERSIONS_FOLDER, VersionCounter } from './version-counter.ts';
 /** The file in the folder of the user's peers. All of them use it. */
 export const PATH_KEYS_FILE = 'places.key';
 const SECRET_BYTES = 32;
-const RECENT_KEYS = 16;
+/** Enough for the shares that are under way together, and for those that wait for their first announce. */
+const RECENT_KEYS = 256;
 /** In `VERSIONS_FOLDER`. */
 const DELIVERED_FOLDER = 'delivered';
 

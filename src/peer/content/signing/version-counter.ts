@@ -99,12 +99,16 @@ export class VersionCounter {
     const { key, number } = version;
     const file = this.#fileOf(key, number);
     const folder = dirname(file);
-    for (const each of [this.#folder, folder]) await mkdir(each, PRIVATE_FOLDER).catch(unlessItExists);
     // Most paths never get a second version, and should not wait for the disk. A lost number is repaired like a lost
     // counter.
     const isSynced = number > 1;
     const options = { flag: 'wx', mode: PRIVATE_FILE, flush: isSynced };
-    const isNew = await writeFile(file, encodeVersion(version), options).then(() => true, unlessItExists);
+    const create = () => writeFile(file, encodeVersion(version), options).then(() => true, unlessItExists);
+    const isNew = await create().catch(async (error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT') throw error;
+      for (const each of [this.#folder, folder]) await mkdir(each, PRIVATE_FOLDER).catch(unlessItExists);
+      return await create();
+    });
     if (!isNew) return false;
     if (isSynced) await syncFolderAsync(folder);
     const numbers = await this.#numbersOf(key);

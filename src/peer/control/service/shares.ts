@@ -1,17 +1,15 @@
 import type { Readable } from 'node:stream';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { ConcurrencyLimit } from '../../discovery/trackers/concurrency-limit.ts';
 import type { SharePathOptions } from '../../paths/share-path.ts';
 import type { PrivateSenderOptions } from '../../sending/private/private-sender.ts';
 import type { DeliveryOrder } from '../deliveries/delivery-record.ts';
 import { groupLeftOut, type LeftOutGroup } from '../left-out.ts';
 import type { LeftOut, SendOptions, SharedContent, ShareOptions } from '../peer-control.ts';
 import { PeerError } from '../peer-error.ts';
+import type { ShareQueue } from './share-queue.ts';
 import type { UploadFolder } from './upload-folder.ts';
 
-/** Maximum number of shares that are hashed at the same time. Each uses all processors. */
-const MAX_HASHING = 2;
 /** Maximum number of uploads that are received at the same time. */
 const MAX_RECEIVING = 4;
 /** Maximum number of unfinished shares. */
@@ -72,13 +70,16 @@ export class Shares {
   readonly #hashFiles: Hash;
   readonly #uploads: UploadFolder;
   readonly #jobs = new Map<number, Job>();
+  /** The IDs in `#jobs` of those that are done or have failed, in the order of their ends. */
+  readonly #over = new Set<number>();
   /**
    * The last MAX_UNDER_WAY shares that have ended, so that their clients learn the result even if the list has dropped
    * them.
    */
   readonly #ended = new RecentMap<number, Job>(MAX_UNDER_WAY);
   readonly #scope: Scope;
-  readonly #hashing = new ConcurrencyLimit(MAX_HASHING);
+  /** Loaded for the first share, because many peers only receive. */
+  #queue: Promise<ShareQueue> | undefined;
   #receiving = 0;
   #nextId = 1;
 
@@ -133,7 +134,7 @@ export class Shares {
       });
     } catch (error) {
       fail(view, error);
-      void scope.close();
+      void this.#end(job);
       throw error;
     } finally {
       this.#receiving--;
@@ -172,7 +173,7 @@ export class Shares {
   remove(id: number): void {
     const job = this.#jobs.get(id);
     if (!job) throw noShare(id);
-    this.#jobs.delete(id);
+    this.#unlist(id);
     void job.scope.close();
   }
 
@@ -183,7 +184,7 @@ export class Shares {
 
   #open(path: string, size: number | null, choices: TorrentChoices): Job {
     this.#scope.signal.throwIfAborted();
-    const underWay = this.all.filter((view) => !isOver(view)).length;
+    const underWay = this.#jobs.size - this.#over.size;
     if (underWay >= MAX_UNDER_WAY) {
       throw new PeerError('TOO_MANY', `${MAX_UNDER_WAY} shares are already in progress; wait until some are finished`);
     }
@@ -204,17 +205,30 @@ export class Shares {
     };
     const job = { view, scope: this.#scope.child(), choices };
     this.#jobs.set(view.id, job);
-    for (const { id } of this.all.filter(isOver).slice(0, -MAX_KEPT)) this.#jobs.delete(id);
+    const surplus = Math.max(0, this.#over.size - MAX_KEPT);
+    for (const id of this.#over.values().take(surplus)) this.#unlist(id);
     return job;
   }
 
+  #end({ view, scope }: Job): Promise<void> {
+    if (this.#jobs.has(view.id)) this.#over.add(view.id);
+    return scope.close();
+  }
+
+  #unlist(id: number): void {
+    this.#jobs.delete(id);
+    this.#over.delete(id);
+  }
+
   #run(job: Job): void {
+    this.#queue ??= import('./share-queue.ts').then(({ ShareQueue }) => new ShareQueue(this.#scope.signal));
+    const queue = this.#queue;
     void job.scope
-      .run((signal) => this.#hashing.run(signal, () => this.#hash(job)))
+      .run(async (signal) => (await queue).run(job.view.path, signal, () => this.#hash(job)))
       .catch((error) => fail(job.view, error))
       .finally(() => {
         this.#ended.set(job.view.id, job);
-        return job.scope.close();
+        return this.#end(job);
       });
   }
 

@@ -11,11 +11,11 @@ import { format } from './table.ts';
 
 /** Upper bounds, by the name of the figure. */
 const TARGETS: Readonly<Record<string, number>> = {
-  'share 1,000 files, s': 6,
+  "share all 10,000, s / libtorrent's": 3,
   'start with 1,000, until it takes commands, s': 2,
   'start with 10,000, until it takes commands, s': 10,
   'idle with 10,000, % of a core': 0.5,
-  'idle with 10,000, MiB': 400,
+  'idle with 10,000, MiB': 200,
   'idle with 10,000, descriptors': 200,
   'get 1,000 / get 100': 12,
   'get NAME among 2,000,000, s more than among 10': 0.2,
@@ -53,6 +53,8 @@ function figuresOf(holdings: readonly Holding[], gettings: readonly Getting[]): 
     figures[`idle with ${many}, MiB`] = idle.mib;
     figures[`idle with ${many}, descriptors`] = idle.descriptors;
   }
+  if (holdings.length > 0)
+    figures[totalName(holdings.at(-1)!.contents)] = holdings.reduce((sum, { shareS }) => sum + shareS, 0);
   for (const { contents, getS, seedS, wallS } of gettings) {
     const many = format(contents, 0);
     figures[`get ${many}, s`] = getS;
@@ -64,6 +66,10 @@ function figuresOf(holdings: readonly Holding[], gettings: readonly Getting[]): 
     figures[`get ${format(many.contents, 0)} / get ${format(few.contents, 0)}`] = many.getS / few.getS;
   }
   return figures;
+}
+
+function totalName(contents: number): string {
+  return `share all ${format(contents, 0)}, s`;
 }
 
 async function run(options: Values<typeof OPTIONS>, report: Report, launcher: string): Promise<void> {
@@ -82,6 +88,9 @@ async function run(options: Values<typeof OPTIONS>, report: Report, launcher: st
     // Otherwise the system would write the large files during the next trial.
     rmSync(folder, { recursive: true });
   }
+  const total = totalName(Math.max(...options.contents));
+  const { swarmkeeper: ours, libtorrent: theirs } = results;
+  if (ours?.[total] && theirs?.[total]) ours[`${total} / libtorrent's`] = ours[total] / theirs[total];
   const columns = Object.values(results);
   const rows = [...new Set(columns.flatMap(Object.keys))].map((text) => [
     text,

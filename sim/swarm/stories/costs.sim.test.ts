@@ -12,6 +12,7 @@ const MINUTE_MS = 60_000;
 const MORE_VERSIONS = 12;
 /** With a tenth to spare. A higher number needs a reason. */
 const MOST_IDLE_EVENTS = { alone: 550, waiting: 1_300 };
+const MOST_OBJECTS_PER_SHARE = 51;
 
 /** It must not wait, because simulated time would pass meanwhile. */
 function heapSnapshot() {
@@ -61,6 +62,30 @@ simulate('a publisher and its follower keep nothing of earlier versions in memor
   assert.equal(late.get('PeerContent'), 2);
   const growing = [...late].filter(([name, count]) => count - early.get(name) >= MORE_VERSIONS / 2);
   assert.deepEqual(growing, []);
+});
+
+simulate('shares that nobody asks for have no parts for transfers, and most have no store', async (lab) => {
+  // The simulation must load the peer's modules first.
+  const { DORMANT_TOGETHER } = await import('../../../src/peer/store/threads/open-contents.ts');
+  const shares = DORMANT_TOGETHER + 2;
+  const seeder = await lab.add('seeder');
+  const before = liveObjects();
+  for (let number = 1; number <= shares; number++) {
+    lab.write(seeder, `/home/file-${number}`, 100);
+    await seeder.call((peer) => peer.share(`/home/file-${number}`));
+  }
+  await lab.sleep(MINUTE_MS);
+  assert.equal(seeder.contents.length, shares);
+  const after = liveObjects();
+  const added = (name) => after.get(name) - before.get(name);
+  assert.ok(added('Connections') <= 0, `${added('Connections')} contents have connections`);
+  assert.ok(added('ChunkStore') <= 2, `${added('ChunkStore')} contents have a store`);
+  const perShare = after.keys().reduce((sum, name) => sum + added(name), 0) / shares;
+  assert.ok(perShare <= MOST_OBJECTS_PER_SHARE, `${perShare} objects per share`);
+
+  const getter = await lab.add('getter');
+  await getter.call((peer) => peer.get('file-1'));
+  await lab.until('the first file has arrived', () => getter.contents[0]?.state === 'seeding');
 });
 
 simulate('an idle peer wakes no more often with a hundred contents than with one', async (lab) => {

@@ -107,7 +107,7 @@ export class ContentAnnounces {
   }
 
   tick(nowMs: number): void {
-    const bytes = this.#content.download?.connections.downMeter.total ?? 0;
+    const bytes = this.#content.download?.transfer?.connections.downMeter.total ?? 0;
     this.#isReceiving = bytes !== this.#receivedBytes;
     this.#receivedBytes = bytes;
     this.#presence.tick(nowMs, this.#isHungry && !this.#neighbours?.areEnough);

@@ -56,7 +56,7 @@ async function open(content: SteppedContent, desired: DesiredState): Promise<Tra
   await content.openFiles();
   const { download } = content;
   // A paused download makes no claim, so its edits would look like missing data.
-  if (desired.mode === 'paused' && download?.doubtful.pieces.count === 0 && !download.picker.isDone) {
+  if (desired.mode === 'paused' && download?.doubtful.pieces.count === 0 && !download.hasWantedPieces) {
     await download.files.recallUserModified();
   }
   if (!download?.wasSettled || download.version.awaitedKey !== undefined) return undefined;

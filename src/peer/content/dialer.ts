@@ -37,6 +37,7 @@ export class Dialer {
 
   /** Opens connections for a content if it needs more peers. */
   connect(content: PeerContent): void {
+    if (content.candidates.size === 0) return;
     const { handshakes, isHere } = this.#options;
     const { candidates, scope, wake, linkOwner } = content;
     while (candidates.size > 0 && linkOwner?.seeksPeers) {

@@ -25,6 +25,7 @@ import { Handshakes } from '../swarm/connecting/handshakes.ts';
 import { IncomingHandshakes } from '../swarm/connecting/incoming-handshakes.ts';
 import type { Traffic } from '../swarm/connections.ts';
 import type { Download } from '../swarm/download.ts';
+import type { DownloadOptions } from '../swarm/download-options.ts';
 import { RateLimiter } from '../swarm/exchange/rate-limiter.ts';
 import { SpeedMeter } from '../swarm/exchange/speed-meter.ts';
 import { MetadataFetch } from '../swarm/metadata-fetch.ts';
@@ -189,7 +190,7 @@ export class DownloadManager implements ContentHost {
     const now = this.scope.clock.now();
     if (upload !== undefined) this.#uploadLimiter.setRate(upload, now);
     if (download !== undefined) this.downloadLimiter.setRate(download, now);
-    for (const { download } of this.contents.active) download?.connections.ratesChanged();
+    for (const { download } of this.contents.active) download?.transfer?.connections.ratesChanged();
   }
 
   download(sha1: string): Download | undefined {
@@ -247,50 +248,57 @@ export class DownloadManager implements ContentHost {
   }
 
   async openDownload(content: PeerContent, options: AddOptions): Promise<Download | undefined> {
-    const { info, webSeeds, createdBy } = readMetainfo(options.metainfo);
-    const { sha1, candidates, versions } = content;
-    const { choices } = options;
-    const { storage } = this;
     const isNamed = content.search?.isManifestNamed;
     // A tenth of the peer's code, which it does not need while it has no content.
     const { Download } = await import('../swarm/download.ts');
     await options.beforeOpening?.(options.metainfo);
-    const opened = await this.#filesQueue.run(sha1, () => this.#openFiles(content, options));
+    const opened = await this.#filesQueue.run(content.sha1, () => this.#openFiles(content, options));
     if (!opened || content.scope.isClosed) return undefined;
+    content.versions.opened(opened.version, opened.have.isFull);
+    return new Download(this.#downloadOptions(content, options, opened, isNamed));
+  }
+
+  /** The download keeps these closures. If any of them named `options`, all would keep its manifest in memory. */
+  #downloadOptions(content: PeerContent, options: AddOptions, opened: OpenContent, isNamed = false): DownloadOptions {
+    const { info, webSeeds, createdBy } = readMetainfo(options.metainfo);
+    const { candidates, versions } = content;
+    const { choices } = options;
+    const { storage } = this;
     const { uploadSlots } = this.#options;
-    versions.opened(opened.version, opened.have.isFull);
-    return new Download({
+    return {
       info: infoSavedAs(info, opened.savedAs, opened.renamed),
       storage,
       ...opened,
       choices,
       isOrigin: opened.isShared || options.isOrigin === true,
       sessionVersion: versions,
-      earlier:
-        opened.have.isFull && !opened.isStaged
-          ? undefined
-          : this.#earlierVersions(content, options.replaces, opened.earlier),
       manifestSetting: {
         server: this.#blobServer,
         evidence: isNamed ? 'named' : createdBy?.startsWith('Swarmkeeper') ? 'likely' : 'none',
         earlier: () => this.#earlier(content, 'manifest'),
         addPeers: (peers) => content.addPeers(peers.map((peer) => ({ ...peer, isHearsay: true, isWaiting: true }))),
       },
-      webSeeds,
       onEdit: choices?.onEdit ?? this.#defaultOnEdit(choices !== undefined),
-      candidates,
-      meet: (peers) => this.#meet(content, peers),
-      interfaces: this.#options.localInterfaces,
-      traffic: this.traffic,
-      transport: this.transport,
-      peerId: this.peerId,
-      port: () => this.#listener?.port,
       content,
-      random: this.scope.random.next,
-      uploadLimiter: this.#uploadLimiter,
-      downloadLimiter: this.downloadLimiter,
-      uploadSlots,
-    });
+      transfer: {
+        earlier:
+          opened.have.isFull && !opened.isStaged
+            ? undefined
+            : this.#earlierVersions(content, options.replaces, opened.earlier),
+        webSeeds,
+        candidates,
+        meet: (peers) => this.#meet(content, peers),
+        interfaces: this.#options.localInterfaces,
+        traffic: this.traffic,
+        transport: this.transport,
+        peerId: this.peerId,
+        port: () => this.#listener?.port,
+        random: this.scope.random.next,
+        uploadLimiter: this.#uploadLimiter,
+        downloadLimiter: this.downloadLimiter,
+        uploadSlots,
+      },
+    };
   }
 
   /** Shows and stores what the disk could not take of a content's manifest. */

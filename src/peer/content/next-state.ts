@@ -94,8 +94,8 @@ function awaiting(key: string | undefined): Transition | undefined {
   return { to: { name: 'unproven', key }, because: 'no version of the named publisher is known' };
 }
 
-function afterFinishing(appliedManifest: string | undefined, { picker, manifest }: Download): Transition {
-  if (!picker.isDone) return { to: { name: 'claiming' }, because: 'more pieces are wanted' };
+function afterFinishing(appliedManifest: string | undefined, { hasWantedPieces, manifest }: Download): Transition {
+  if (!hasWantedPieces) return { to: { name: 'claiming' }, because: 'more pieces are wanted' };
   if (manifest.hash !== appliedManifest || manifest.holdsDone()) {
     return { to: { name: 'downloading' }, because: 'it has another manifest, or awaits one' };
   }

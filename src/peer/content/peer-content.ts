@@ -260,7 +260,7 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
 
   /** The number of peers that may have it, from any source, and of its web seeds. */
   get knownPeers(): number {
-    return this.candidates.size + (this.#download?.connections.webSeeds?.allowed ?? 0);
+    return this.candidates.size + (this.#download?.transfer?.connections.webSeeds?.allowed ?? 0);
   }
 
   /** The options to download it again to another place. */
@@ -480,6 +480,9 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     this.#announces.tick(nowMs);
     const download = this.#download;
     if (!download) return this.state === 'metadata';
+    if (!download.transfer && download.state === 'paused') return false;
+    if (!download.transfer && download.state === 'seeding')
+      return this.#announces.meetLeechers(0) || this.candidates.size > 0;
     const { connections, state } = download;
     connections.tick();
     if (state === 'checking' || state === 'downloading') return true;
@@ -520,7 +523,8 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     this.#publication = undefined;
     if (this.#download?.manifest.expect(version.manifest)) this.#seekManifest();
     this.wake();
-    for (const { extensions } of this.#download?.connections.sessions.values() ?? []) extensions.tellVersion();
+    for (const { extensions } of this.#download?.transfer?.connections.sessions.values() ?? [])
+      extensions.tellVersion();
     // Other contents of the path may have come in between, and the cluster reads a publication only from a peer that is
     // new to it.
     if (this.sharedPath && version.number !== (before?.number ?? 0) + 1) this.#announces.enterAnew();
@@ -605,8 +609,9 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   }
 
   #handOverLinks(): void {
+    if (!this.search) return;
     const connections = this.#download?.connections;
-    if (!this.search || !connections?.acceptsPeers) return;
+    if (!connections?.acceptsPeers) return;
     this.search.handOver((link) => connections.open(link));
     this.search = undefined;
     this.wake();

@@ -68,7 +68,7 @@ export class StallWatch {
     const { state, download, scope } = this.#content;
     if (state === 'paused' || state === 'seeding') return undefined;
     const mark = markOf(this.#content);
-    if ((download && this.#isReceiving(download)) || mark !== this.#progress?.mark) {
+    if ((download?.transfer && this.#isReceiving(download)) || mark !== this.#progress?.mark) {
       this.#progress = { mark, atMs: scope.clock.now(), unixMs: scope.clock.unixMs() };
     }
     return this.#progress;

@@ -46,9 +46,9 @@ export function contentStatus(
   const { version, sharedPath } = content;
   const { sha1, name, size, folder, savedAs, state, reason, reasonCode, isPrivate, download, announcing } = content;
   const now = download?.now() ?? 0;
-  const judge = download?.judge;
-  const filled = download?.filler.meter;
-  const webSeeds = download?.connections.webSeeds?.statuses();
+  const { judge, filler, picker, connections } = download?.transfer ?? {};
+  const filled = filler?.meter;
+  const webSeeds = connections?.webSeeds?.statuses();
   return {
     id,
     sha1,
@@ -65,18 +65,18 @@ export function contentStatus(
     ...(content.sent && { sentBy: content.sent.from }),
     added: content.addedMs ?? null,
     bytesDone: download?.bytesDone ?? 0,
-    bytesLeft: download?.picker.fileBytesLeft ?? null,
-    downloaded: download?.connections.downMeter.total ?? 0,
+    bytesLeft: download ? (picker?.fileBytesLeft ?? 0) : null,
+    downloaded: connections?.downMeter.total ?? 0,
     ...(download?.notCopied ? { notCopied: [...download.notCopied] } : {}),
     ...(download?.userModified.length ? { taken: takenStatus(content) } : {}),
     ...(content.isManifestMissing ? { isManifestMissing: true } : {}),
     ...(filled?.total
       ? { reused: filled.total, reuseSpeed: state === 'downloading' ? Math.round(filled.bytesPerSecond(now)) : 0 }
       : {}),
-    uploaded: download?.connections.upMeter.total ?? 0,
-    downSpeed: Math.round(download?.connections.downMeter.bytesPerSecond(now) ?? 0),
-    upSpeed: Math.round(download?.connections.upMeter.bytesPerSecond(now) ?? 0),
-    peers: download?.connections.sessions.size ?? 0,
+    uploaded: connections?.upMeter.total ?? 0,
+    downSpeed: Math.round(connections?.downMeter.bytesPerSecond(now) ?? 0),
+    upSpeed: Math.round(connections?.upMeter.bytesPerSecond(now) ?? 0),
+    peers: connections?.sessions.size ?? 0,
     seeders: announcing?.seeders ?? null,
     leechers: announcing?.leechers ?? null,
     trackerError: announcing?.failure?.message ?? null,

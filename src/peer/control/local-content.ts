@@ -127,7 +127,7 @@ export class LocalContent {
     });
     tellRenamed();
     tellRestored();
-    for (const problem of content.download?.connections.webSeeds?.problems ?? [])
+    for (const problem of content.download?.transfer?.connections.webSeeds?.problems ?? [])
       listener({ type: 'web seed', ...problem });
   }
 

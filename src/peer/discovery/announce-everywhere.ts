@@ -52,7 +52,8 @@ export class AnnouncingEverywhere implements Announcing {
     }
     this.#atTrackers = this.#askTrackers?.() ?? [];
     const ways = content.isPrivate ? [] : [cluster, neighbours];
-    this.#elsewhere = ways.flatMap((way) => way?.announce(content, events) ?? []);
+    // Unlike `flatMap`, `map` leaves no spare room in the array, which each content keeps.
+    this.#elsewhere = ways.filter((way) => way !== undefined).map((way) => way.announce(content, events));
   }
 
   /** The status of the trackers that are doing best, with the warning of any. */

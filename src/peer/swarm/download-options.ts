@@ -26,8 +26,13 @@ export interface DownloadChoices {
   readonly onEdit?: OnEdit | undefined;
 }
 
+export interface TransferOptions extends ConnectionsOptions {
+  /** Versions on this disk that may have some of the missing bytes. */
+  readonly earlier?: EarlierVersions | undefined;
+}
+
 /** What a `Download` starts with. The Download Manager gathers it, mostly from the storage. */
-export interface DownloadOptions extends ConnectionsOptions, Omit<OpenContent, 'earlier'> {
+export interface DownloadOptions extends Omit<OpenContent, 'earlier'> {
   readonly content: DownloadOwner;
   readonly info: TorrentInfo;
   /** See `DownloadStatus`. */
@@ -35,8 +40,7 @@ export interface DownloadOptions extends ConnectionsOptions, Omit<OpenContent, '
   readonly storage: Storage;
   readonly choices?: DownloadChoices | undefined;
   readonly onEdit: OnEdit;
-  /** Versions on this disk that may have some of the missing bytes. */
-  readonly earlier?: EarlierVersions | undefined;
+  readonly transfer: TransferOptions;
   readonly manifestSetting: ManifestSetting;
   readonly sessionVersion: SessionVersion;
 }

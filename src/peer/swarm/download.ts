@@ -12,7 +12,7 @@ import { ManifestExchange } from './blobs/manifest-exchange.ts';
 import { Connections } from './connections.ts';
 import { DoubtfulPieces } from './doubtful-pieces.ts';
 import { DownloadFiles } from './download-files.ts';
-import type { DownloadChoices, DownloadOptions } from './download-options.ts';
+import type { DownloadChoices, DownloadOptions, TransferOptions } from './download-options.ts';
 import type { DownloadOwner, DownloadState, DownloadStatus } from './download-status.ts';
 import { Judge } from './judge.ts';
 import { PartialOffer } from './partial/partial-offer.ts';
@@ -55,6 +55,16 @@ export type DownloadEvent =
   /** The last event: the content was removed, or the peer stops. */
   | { readonly type: 'closed' };
 
+/** The parts of a download that only the exchange of pieces needs. */
+export interface Transfer {
+  readonly picker: PiecePicker;
+  readonly judge: Judge;
+  readonly filler: PieceFiller;
+  readonly intake: PieceIntake;
+  readonly partialOffer: PartialOffer;
+  readonly connections: Connections;
+}
+
 /**
  * The open files of one content: which pieces are there, and how more arrive. `connections` exchanges the pieces with
  * peers. A download decides nothing about its state. It follows that of its content, and reports to it.
@@ -75,11 +85,7 @@ export class Download implements DownloadStatus {
   readonly wasSettled: boolean;
   readonly have: Bitfield;
   readonly files: DownloadFiles;
-  readonly picker: PiecePicker;
-  readonly judge: Judge;
-  readonly filler: PieceFiller;
   readonly doubtful: DoubtfulPieces;
-  readonly connections: Connections;
   readonly manifest: ManifestExchange;
   /** What its manifest has and its disk lacks; undefined if nothing. */
   notCopied: readonly NotCopiedGroup[] | undefined;
@@ -87,8 +93,8 @@ export class Download implements DownloadStatus {
   readonly publisher: PublisherCheck;
   readonly now: () => number;
   readonly #storage: Storage;
-  readonly #intake: PieceIntake;
-  readonly #partialOffer: PartialOffer;
+  readonly #transferOptions: TransferOptions;
+  #transfer: Transfer | undefined;
   readonly #events = new Emitter<DownloadEvent>();
   readonly #isSequential: boolean;
   /** The pieces that peers have completed in this turn of the event loop. They are stored together. */
@@ -98,10 +104,10 @@ export class Download implements DownloadStatus {
   readonly #writesEnded = new Emitter();
 
   constructor(options: DownloadOptions) {
-    const { content, info, storage, have, random, choices = {} } = options;
+    const { content, info, storage, have, choices = {} } = options;
     const { now } = content.scope.clock;
-    const { pieceLength } = info;
     const sha1 = formatInfoHash(info.infoHash);
+    this.#transferOptions = options.transfer;
     this.content = content;
     this.scope = content.scope;
     this.info = info;
@@ -118,40 +124,7 @@ export class Download implements DownloadStatus {
     this.doubtful = new DoubtfulPieces(options.doubtful, { info, sha1, storage, now });
     this.added = options.added;
     this.publisher = new PublisherCheck(content, options.savedAs);
-    const maxActive = Math.max(pieceLength > HUGE_PIECE_BYTES ? 1 : 2, Math.floor(PIECE_MEMORY_BYTES / pieceLength));
-    this.picker = new PiecePicker({ layout: info, have, random, maxActive, sequential: choices.sequential });
     this.files = new DownloadFiles(this, options);
-    this.judge = new Judge(now);
-    this.filler = new PieceFiller({
-      download: this,
-      earlier: options.earlier,
-      hasManifest: () => this.manifest.hash !== undefined,
-      loadManifest: () => storage.manifestBytes(sha1),
-      read: (offset, into) => this.read(offset, into),
-      take: (piece) => this.#completed(piece),
-      prepared: () => this.connections.planner.fillAll(),
-      failed: (error) => content.fail(error),
-    });
-    const { picker, judge, filler } = this;
-    const isReadSoon = () =>
-      this.isUrgent || this.connections.sessions.values().some((each) => each.isLeecher && !each.hidesPieces);
-    this.#intake = new PieceIntake({ info, picker, storage, filler, judge, sha1, maxActive, isReadSoon });
-    this.#partialOffer = new PartialOffer(this, {
-      cachedRange: ({ piece, begin, length }) => storage.cachedRange(sha1, piece * pieceLength + begin, length),
-      readCached: ({ piece, begin }, into) => storage.readCached(sha1, piece * pieceLength + begin, into),
-      read: ({ piece, begin }, into) => storage.read(sha1, piece * pieceLength + begin, into),
-      readUntouched: (offset, into) => storage.readUntouched(sha1, offset, into),
-      failed: (error) => this.filesFailed(error as StoreError),
-    });
-    this.connections = new Connections(this, options, {
-      isUpdate: options.earlier !== undefined,
-      judge: this.judge,
-      intake: this.#intake,
-      uploaded: this.#partialOffer,
-      partial: { offer: this.#partialOffer, filler },
-      webSeedFailed: (problem) => this.#events.emit({ type: 'web seed', ...problem }),
-      pieceArrived: (piece) => filler.arrived(piece),
-    });
     this.version = options.sessionVersion;
     this.manifest = new ManifestExchange(this, options.manifestHash, options.manifestSetting, {
       load: () => storage.manifestBytes(sha1),
@@ -159,6 +132,35 @@ export class Download implements DownloadStatus {
       use: (hash) => this.#useManifest(hash),
       released: () => this.manifestReleased(),
     });
+    if (!options.isSettled || options.transfer.webSeeds?.length) this.#needTransfer();
+  }
+
+  /**
+   * Undefined while it has all pieces, and nothing has needed these parts. That holds for most contents of a long list.
+   * The getters below create them, so code that runs for idle contents must read this instead.
+   */
+  get transfer(): Transfer | undefined {
+    return this.#transfer;
+  }
+
+  get picker(): PiecePicker {
+    return this.#needTransfer().picker;
+  }
+
+  get judge(): Judge {
+    return this.#needTransfer().judge;
+  }
+
+  get filler(): PieceFiller {
+    return this.#needTransfer().filler;
+  }
+
+  get connections(): Connections {
+    return this.#needTransfer().connections;
+  }
+
+  get hasWantedPieces(): boolean {
+    return this.#transfer?.picker.isDone ?? true;
   }
 
   get state(): DownloadState {
@@ -200,10 +202,10 @@ export class Download implements DownloadStatus {
 
   /** The progress to report to trackers, in bytes. */
   progress(): { uploaded: number; downloaded: number; left: number } {
-    const { upMeter, downMeter } = this.connections;
+    const connections = this.#transfer?.connections;
     // Trackers name no seeders to a peer that lacks nothing, but we may still need their manifest.
     const left = Math.max(contentBytes(this.info) - this.bytesDone, Number(this.state === 'downloading'));
-    return { uploaded: upMeter.total, downloaded: downMeter.total, left };
+    return { uploaded: connections?.upMeter.total ?? 0, downloaded: connections?.downMeter.total ?? 0, left };
   }
 
   on(listener: (event: DownloadEvent) => void): () => void {
@@ -249,27 +251,28 @@ export class Download implements DownloadStatus {
 
   /** Frees the memory that only transfers need. */
   shrink(): void {
-    this.#intake.shrink();
-    this.connections.exchange.shrink();
+    this.#transfer?.intake.shrink();
+    this.#transfer?.connections.exchange.shrink();
   }
 
   // ---- For the loop of its content ----
 
   /** Makes the connections and the listeners follow a new state. */
   followState(wasPaused: boolean): void {
-    const { state, reason, connections } = this;
+    const { state, reason } = this;
     this.publisher.end();
-    this.#partialOffer.reset();
-    if (state === 'paused') connections.disconnectAll('the download is paused');
-    else if (wasPaused) connections.webSeeds?.retryAll();
+    this.#transfer?.partialOffer.reset();
+    if (state === 'paused') this.#transfer?.connections.disconnectAll('the download is paused');
+    else if (wasPaused) this.#transfer?.connections.webSeeds?.retryAll();
     if (state === 'seeding') {
       this.files.leaveToUser();
       this.manifest.end();
-      this.filler.release();
+      this.#transfer?.filler.release();
     }
     this.#events.emit({ type: 'state', state, reason });
     if (state === 'seeding') this.#events.emit({ type: 'done' });
-    if (connections.acceptsPeers) this.wantedChanged();
+    if (state === 'downloading') this.#needTransfer();
+    if (this.#transfer?.connections.acceptsPeers) this.wantedChanged();
   }
 
   /** Call this when other pieces are wanted than before. */
@@ -312,31 +315,78 @@ export class Download implements DownloadStatus {
   /** Call this once, when the scope has closed. */
   close(): void {
     this.manifest.end();
-    this.filler.release();
-    this.connections.close();
+    this.#transfer?.filler.release();
+    this.#transfer?.connections.close();
     this.#events.emit({ type: 'closed' });
   }
 
   // ---- For `files` ----
 
   lost(pieces: readonly number[]): void {
+    // A new picker copies `have`, so it must exist before that changes.
+    const { picker } = this;
     for (const piece of pieces) {
       const wasThere = this.have.remove(piece);
-      this.picker.failed(piece);
+      picker.failed(piece);
       if (wasThere) this.connections.pieceRemoved(piece);
     }
     this.connections.needsChanged();
   }
 
   userModifiedChanged(): void {
-    this.#partialOffer.reset();
+    this.#transfer?.partialOffer.reset();
     this.connections.needsChanged();
     this.#events.emit({ type: 'user-modified' });
   }
 
+  #needTransfer(): Transfer {
+    this.#transfer ??= this.#newTransfer(this.#transferOptions);
+    return this.#transfer;
+  }
+
+  #newTransfer(options: TransferOptions): Transfer {
+    const { content, info, sha1, have, now } = this;
+    const { pieceLength } = info;
+    const { random } = options;
+    const storage = this.#storage;
+    const maxActive = Math.max(pieceLength > HUGE_PIECE_BYTES ? 1 : 2, Math.floor(PIECE_MEMORY_BYTES / pieceLength));
+    const picker = new PiecePicker({ layout: info, have, random, maxActive, sequential: this.#isSequential });
+    const judge = new Judge(now);
+    const filler = new PieceFiller({
+      download: this,
+      earlier: options.earlier,
+      hasManifest: () => this.manifest.hash !== undefined,
+      loadManifest: () => storage.manifestBytes(sha1),
+      read: (offset, into) => this.read(offset, into),
+      take: (piece) => this.#completed(piece),
+      prepared: () => this.connections.planner.fillAll(),
+      failed: (error) => content.fail(error),
+    });
+    const isReadSoon = () =>
+      this.isUrgent || this.connections.sessions.values().some((each) => each.isLeecher && !each.hidesPieces);
+    const intake = new PieceIntake({ info, picker, storage, filler, judge, sha1, maxActive, isReadSoon });
+    const partialOffer = new PartialOffer(this, {
+      cachedRange: ({ piece, begin, length }) => storage.cachedRange(sha1, piece * pieceLength + begin, length),
+      readCached: ({ piece, begin }, into) => storage.readCached(sha1, piece * pieceLength + begin, into),
+      read: ({ piece, begin }, into) => storage.read(sha1, piece * pieceLength + begin, into),
+      readUntouched: (offset, into) => storage.readUntouched(sha1, offset, into),
+      failed: (error) => this.filesFailed(error as StoreError),
+    });
+    const connections = new Connections(this, options, {
+      isUpdate: options.earlier !== undefined,
+      judge,
+      intake,
+      uploaded: partialOffer,
+      partial: { offer: partialOffer, filler },
+      webSeedFailed: (problem) => this.#events.emit({ type: 'web seed', ...problem }),
+      pieceArrived: (piece) => filler.arrived(piece),
+    });
+    return { picker, judge, filler, intake, partialOffer, connections };
+  }
+
   #completed(piece: number): void {
     if (this.isClosed) return;
-    const complete = this.#intake.complete(piece);
+    const complete = this.#needTransfer().intake.complete(piece);
     // The pieces that hold the memory will cause new requests when they are done.
     if (!complete) this.picker.failed(piece);
     // Other pieces should not wait while its local bytes are read.
@@ -356,7 +406,7 @@ export class Download implements DownloadStatus {
       this.#batch = undefined;
     }
     try {
-      for (const taken of await this.#intake.take(batch)) this.#taken(taken);
+      for (const taken of await this.#needTransfer().intake.take(batch)) this.#taken(taken);
     } catch (error) {
       this.lost([...batch.map(({ piece }) => piece), ...((error as StoreError).pieces ?? [])]);
       this.filesFailed(error as StoreError);

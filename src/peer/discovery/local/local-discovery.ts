@@ -8,6 +8,7 @@ import {
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import { familyOf } from '../../../net/address.ts';
 import type { MulticastSocket } from '../../../net/discovery/multicast-socket.ts';
+import { LazySet } from '../../../runtime/lazy-collections.ts';
 import { Quota } from '../../../runtime/quota.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { AnnouncedContent, AnnounceEvents } from '../announcement.ts';
@@ -44,7 +45,7 @@ const CROWD_MARK = 'c0ffee5c';
 interface Local {
   readonly content: AnnouncedContent;
   readonly events: AnnounceEvents;
-  readonly peers: Set<string>;
+  readonly peers: LazySet<string>;
   /** Is asked once, before the first announce. */
   hasSeeder: (() => boolean) | undefined;
   sent: number;
@@ -102,7 +103,7 @@ export class LocalDiscovery {
    */
   add(content: AnnouncedContent, events: AnnounceEvents, hasSeeder?: () => boolean): void {
     const sha1 = formatInfoHash(content.infoHash);
-    const local: Local = { content, events, peers: new Set(), hasSeeder, sent: 0, dueAtMs: 0 };
+    const local: Local = { content, events, peers: new LazySet(), hasSeeder, sent: 0, dueAtMs: 0 };
     this.#contents.set(sha1, local);
     if (events.isServed?.()) this.#postpone(local, SECOND_MS);
     else this.hurry(sha1, hasSeeder);

@@ -9,7 +9,7 @@ export interface VersionOwner {
   readonly isSwitching: boolean;
   /** Undefined until the metadata is known. */
   readonly download:
-    | { readonly isShared: boolean; readonly state: string; readonly picker: { readonly isDone: boolean } }
+    | { readonly isShared: boolean; readonly state: string; readonly hasWantedPieces: boolean }
     | undefined;
   /** Stores `stored`, and tells whoever needs to know. */
   versionChanged(before: Version | undefined, stored: Uint8Array | undefined): void;
@@ -67,7 +67,7 @@ export class VersionKeeper implements SessionVersion {
   learn({ version, publisher, claimed = [] }: VersionOptions): void {
     this.#change(() => {
       // A mistyped key must not cost a complete download its version.
-      const isComplete = this.#owner.download?.picker.isDone && this.awaitedKey === undefined;
+      const isComplete = this.#owner.download?.hasWantedPieces && this.awaitedKey === undefined;
       const isOpen = !(isComplete || this.#owner.download?.isShared) || this.has(publisher);
       if (publisher !== undefined && isOpen) {
         this.#namedKey = publisher;

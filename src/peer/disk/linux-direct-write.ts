@@ -3,13 +3,11 @@ import koffi from 'koffi';
 import { nativeCall } from '../../net/linux/native-calls.ts';
 import { SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { mayHaveHoles, writeAll } from './holes.ts';
+import { fcntl } from './linux-file-calls.ts';
 
 // Writes that bypass the page cache (O_DIRECT). They take a fraction of the CPU time, and do not push the user's
 // other files out of memory. They still need a sync. Load this with `loadNative`.
 
-const fcntl: (fd: number, command: number, value: number) => number = nativeCall(
-  'int fcntl(int fd, int command, intptr_t value)',
-);
 const fstatfs: (fd: number, found: Uint32Array) => number = nativeCall('int fstatfs(int fd, void *found)');
 
 const F_GETFL = 3;

@@ -18,7 +18,7 @@ const lseek: (fd: number, offset: number, whence: number) => number = nativeCall
 const renameat2: (fromFolder: number, from: string, toFolder: number, to: string, flags: number) => number = nativeCall(
   'int renameat2(int olddirfd, const char *oldpath, int newdirfd, const char *newpath, unsigned int flags)',
 );
-const fcntl: (fd: number, command: number, value: number) => number = nativeCall(
+export const fcntl: (fd: number, command: number, value: number) => number = nativeCall(
   'int fcntl(int fd, int command, intptr_t value)',
 );
 

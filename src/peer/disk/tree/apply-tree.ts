@@ -11,7 +11,7 @@ import type { Steps } from '../../../runtime/steps.ts';
 import { type ManifestFolder, type ManifestLink, MODE_BITS } from '../../base/manifest/manifest.ts';
 import { COARSEST_US, HAS_MODES } from '../disk-attributes.ts';
 import { fileError } from '../disk-errors.ts';
-import type { FileCalls } from '../disk-files.ts';
+import { type FileCalls, SYNC_ALL_FROM } from '../disk-files.ts';
 import { codeOf } from '../system-errors.ts';
 import { CopyFolder, type Found, Refusal, setFolderMode, type TreeRoot, targetOf } from './copy-folder.ts';
 import { judgeLinks, judgeNames } from './judge-entries.ts';
@@ -33,8 +33,6 @@ const NO_LINKS: ReadonlySet<string> = new Set(['EPERM', 'ENOSYS', 'ENOTSUP', 'EO
 /** With these, disks refuse a name in a folder that exists. */
 const BAD_NAME: ReadonlySet<string> = new Set(['ENOENT', 'EINVAL', 'EILSEQ']);
 const FULL: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT']);
-/** From this many changed folders on, one call syncs the whole file system. Each sync of its own waits for the disk. */
-const SYNC_ALL_FROM = 16;
 const IN_THE_WAY = 'something else has its name';
 const NOT_KEPT = 'this disk does not keep it';
 

@@ -45,8 +45,12 @@ async function useFiles(folder: string): Promise<void> {
   files.write(paths[1], 0, [BYTES]);
   files.write(paths[1], 0, [new Uint8Array(BYTES.length)]);
   assert.ok(readFileSync(join(folder, '1')).equals(Buffer.alloc(BYTES.length)));
-  const { endOfHole } = await import('../../disk/linux-file-calls.ts');
+  const { endOfHole, hasWriters } = await import('../../disk/linux-file-calls.ts');
   assert.equal(endOfHole(fd, 0), 0);
+  // Without the call, it must not claim that nobody writes.
+  const reader = openSync(join(folder, '0'), 'r');
+  assert.notEqual(hasWriters(reader, join(folder, '0')), false);
+  closeSync(reader);
   files.sync(paths);
   assert.deepEqual([files.rename(paths[2], paths[0], false), files.rename(paths[2], ['new'], false)], [false, true]);
   assert.deepEqual([files.length(paths[2]), files.length(['new'])], [undefined, 1]);

@@ -53,10 +53,12 @@ export class UserPrograms {
     this.assertNoErrors();
     for (const { process } of this.#working) process.tell('stop');
     const untouched = this.#stage.path('untouched/site');
-    const counts = this.#working.map(async ({ program, place, process }) => {
-      const result = await process.ended();
+    // The repeats take all processors, so none begins while git still checks its thousands of commits.
+    const results = await Promise.all(this.#working.map(({ process }) => process.ended()));
+    const counts = this.#working.map(async ({ program, place }, index) => {
+      const result = results[index];
       const what = `${program} in ./${place}`;
-      assert.ok(result.code === 0 && result.stderr === '', `${what}: ${result.stderr}`);
+      assert.ok(result.code === 0 && result.stderr === '', `${what} ended with ${JSON.stringify(result)}`);
       const steps = result.stdout.split('\n')[1];
       const expected = await this.#start(program, join(untouched, place), steps).ended(REPEAT_DEADLINE_MS);
       assert.deepEqual({ what, ...result }, { what, ...expected });

@@ -1,5 +1,4 @@
 import { execFileSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { Room } from '../test/network/crowd/room.ts';
 import { LAST_RELEASE } from '../test/upgrades/releases.ts';
@@ -57,9 +56,10 @@ await runBenchmark({
   },
 });
 
+/** A recursive `readdirSync` follows links, and would count their files twice. */
 function filesIn(folder: string): string[] {
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  return files.map(({ parentPath, name }) => join(parentPath, name)).sort();
+  const found = execFileSync('find', [folder, '-type', 'f', '-print0'], { encoding: 'utf8', maxBuffer: Infinity });
+  return found.split('\0').filter(Boolean).sort();
 }
 
 function reportTree(report: Report, name: string, rounds: readonly Round[]): void {

@@ -92,6 +92,8 @@ export const SYNC_ALL_FROM = 16;
  * anyone who can place a link there could make this peer read or overwrite other files.
  */
 export class DiskFiles implements FileLayer {
+  /** Throws if `rename` must not replace a file now. It gets full paths. */
+  beforeReplacing: ((path: string, successor: string) => void) | undefined;
   readonly #folder: string;
   /** The prefix of all paths in the folder. */
   readonly #inside: string;
@@ -235,8 +237,10 @@ export class DiskFiles implements FileLayer {
       this.#forget(from.fullPath);
       this.#forget(to.fullPath);
       this.#changedFolders.add(to.folder);
-      if (replaces) renamePatientlySync(from.fullPath, to.fullPath);
-      return replaces || renameIfFree(from.fullPath, to.fullPath, this.#calls.renameNoReplace);
+      if (!replaces) return renameIfFree(from.fullPath, to.fullPath, this.#calls.renameNoReplace);
+      this.beforeReplacing?.(to.fullPath, from.fullPath);
+      renamePatientlySync(from.fullPath, to.fullPath);
+      return true;
     });
   }
 

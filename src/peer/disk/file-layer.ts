@@ -81,7 +81,7 @@ export type FileErrorCode =
   | 'UNWRITABLE'
   /** The disk that had its files is away. */
   | 'UNMOUNTED'
-  /** An update must wait until a program closes a database. */
+  /** A database cannot be replaced: a program has it open, or has left its log behind. */
   | 'DATABASE_OPEN'
   | 'DISK_FULL'
   | 'FILE_FAILED';

@@ -9,6 +9,7 @@ import { stateOf } from '../disk/file-identity.ts';
 import { FileError, type FileState, isSameState } from '../disk/file-layer.ts';
 import { FolderInUseError, lockFolder } from '../disk/folder-lock.ts';
 import { renameIfFree } from '../disk/rename-file.ts';
+import { databaseGuard } from '../disk/switch/overwritten-databases.ts';
 import { partName } from '../store/part-names.ts';
 import { UrlError } from './url-error.ts';
 
@@ -46,13 +47,17 @@ export class UrlWorkFolder {
   /**
    * Gives a verified and synced file its name, and deletes the rest.
    * @param replaced the state in which the user has given up the file that has that name
-   * @throws {FileError} FILE_EXISTS
+   * @throws {FileError} FILE_EXISTS or DATABASE_OPEN
    */
   async finish(file: string, replaced: FileState | undefined): Promise<FileState> {
     const target = this.#target;
-    if (replaced && isSameState(replaced, fileStateAt(target))) renamePatientlySync(file, target);
-    else if (!renameIfFree(file, target, undefined))
+    const requireReplaceable = replaced && (await databaseGuard(() => false));
+    if (requireReplaceable && isSameState(replaced, fileStateAt(target))) {
+      requireReplaceable(target, file);
+      renamePatientlySync(file, target);
+    } else if (!renameIfFree(file, target, undefined)) {
       throw inTheWay(target, 'has appeared or changed during the download');
+    }
     const state = fileStateAt(target)!;
     await syncFolderAsync(dirname(target));
     await this.delete();

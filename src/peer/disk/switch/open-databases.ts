@@ -51,7 +51,7 @@ function obstacleOf(path: string, calls: SwitchCalls): string | undefined {
   return `this system cannot tell whether the database ${path} is open; close its programs and move it away, so that it can be updated`;
 }
 
-function openIn(program: string, path: string): string {
+export function openIn(program: string, path: string): string {
   return `${program} has the database ${path} open; close it there, so that it can be updated`;
 }
 

@@ -8,6 +8,7 @@ import { parentOf } from './paths.ts';
 
 const DATABASE_HEAD = Buffer.from('SQLite format 3\0');
 const JOURNAL_HEAD = Buffer.from('d9d505f920a163d7', 'hex');
+const WAL_HEAD = Buffer.from('377f06', 'hex');
 /** This byte of a database's header tells its journal mode. */
 const READ_VERSION_AT = 19;
 const WAL_VERSION = 2;
@@ -28,6 +29,17 @@ export function databaseOf(path: string): string | undefined {
 
 export function companionsOf(database: string): string[] {
   return COMPANION_ENDINGS.map((ending) => database + ending);
+}
+
+/** Returns the companions that can hold data. */
+export function logsOf(database: string): string[] {
+  return [`${database}-wal`, `${database}-journal`];
+}
+
+/** Returns whether a file is a log that SQLite would apply to the database beside it. */
+export function hasChanges(fullPath: string): boolean {
+  const header = headerOf(fullPath);
+  return beginsWith(header, WAL_HEAD) || beginsWith(header, JOURNAL_HEAD);
 }
 
 /** Returns the companions that a path has on the disk, whether or not a file is there itself. */

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { loadNative } from '../../../net/platform.ts';
 import type { Timer } from '../../../runtime/clock.ts';
@@ -87,8 +88,9 @@ export class WritableContent {
     });
   }
 
-  claim(choices: ClaimChoices): Promise<ReturnType<WritingCalls['claim']>> {
-    return this.#changeInTurns(this.#claim(choices));
+  async claim(choices: ClaimChoices): Promise<ReturnType<WritingCalls['claim']>> {
+    if (choices.overwrite) await this.#guardDatabases();
+    return await this.#changeInTurns(this.#claim(choices));
   }
 
   async put(chunks: readonly ChunkToWrite[]): Promise<ReturnType<WritingCalls['put']>> {
@@ -161,6 +163,14 @@ export class WritableContent {
   release(): void {
     this.#cancelTimer();
     this.parts.files.close();
+  }
+
+  async #guardDatabases(): Promise<void> {
+    const { info, store, files } = this.parts;
+    const isDownloaded = (fullPath: string): boolean =>
+      info.files.some(({ path }, index) => !store.unwanted.has(index) && join(files.folder, ...path) === fullPath);
+    const { databaseGuard } = await import('../../disk/switch/overwritten-databases.ts');
+    files.beforeReplacing = await databaseGuard(isDownloaded);
   }
 
   *#claim({ overwrite, onEdit, isAsked = true }: ClaimChoices): Steps<ReturnType<WritingCalls['claim']>> {

@@ -1,11 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { accessSync, constants, createWriteStream, existsSync } from 'node:fs';
-import { link, rename, rm } from 'node:fs/promises';
+import { link, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Readable } from 'node:stream';
 import { finished, pipeline } from 'node:stream/promises';
 import { newFileProblem } from '../../runtime/files/file-problem.ts';
 import { PRIVATE_FILE } from '../../runtime/files/private-files.ts';
+import { renamePatiently } from '../../runtime/files/rename-patiently.ts';
 import { CommandError } from '../command-error.ts';
 
 /** Errors of file systems without hard links. On Windows, it is EISDIR. */
@@ -50,7 +51,7 @@ export async function writeNewFile(
       if (error.code === 'EEXIST') throw existing(path);
       if (!NO_LINKS.has(error.code ?? '')) throw error;
       if (existsSync(path)) throw existing(path);
-      await rename(part, path);
+      await renamePatiently(part, path);
     });
   } catch (error) {
     const { syscall = '', path: place } = error as NodeJS.ErrnoException;

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { open, readFile, rename, rm } from 'node:fs/promises';
+import { open, readFile, rm } from 'node:fs/promises';
 import { join, parse, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ConnectedPeer } from '../../../api/peer/client/connected-peer.ts';
@@ -9,6 +9,7 @@ import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
 import { lastingFolder, peerFolder, reserveMachineFolder } from '../../../peer/control/peer-folder.ts';
 import { makeFolder } from '../../../runtime/files/make-folder.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
+import { renamePatiently } from '../../../runtime/files/rename-patiently.ts';
 import { CommandError } from '../../command-error.ts';
 import { howItEnded } from '../../instance/child-command.ts';
 import { ownCommand } from '../../own-program.ts';
@@ -201,7 +202,7 @@ async function launch({ args, cwd, data, view, signal }: Launching): Promise<Lau
     for (let waitedMs = 0; waitedMs < LONGEST_START_MS; waitedMs += LOOK_MS) {
       await sleep(LOOK_MS);
       if (signal?.aborted) {
-        await rename(attempt, log);
+        await renamePatiently(attempt, log);
         throw new CommandError('INTERRUPTED', `interrupted while your peer (process ${child.pid}) was starting`);
       }
       const { exitCode: code, signalCode, pid } = child;
@@ -216,13 +217,13 @@ async function launch({ args, cwd, data, view, signal }: Launching): Promise<Lau
         child.kill();
         return running;
       }
-      await rename(attempt, log);
+      await renamePatiently(attempt, log);
       const { url } = describePeer(running.note);
       view.say([`Started a peer in the background (process ${pid}): ${url}`], { event: 'peer-started', pid, url, log });
       view.hint(`\`${stopCall(data)}\` ends it.`);
       return { ...running, isNew: true };
     }
-    await rename(attempt, log);
+    await renamePatiently(attempt, log);
     const problem = `the peer (process ${child.pid}) has not started within ${LONGEST_START_MS / 60_000} minutes`;
     throw new CommandError('NOT_STARTED', `${problem}; its log is ${log}`);
   } finally {

@@ -1,5 +1,6 @@
-import { renameSync, unlinkSync } from 'node:fs';
+import { unlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { renamePatientlySync } from '../../../../runtime/files/rename-patiently.ts';
 import { attributesOf, isSameEntry, look, markOf, RealTree } from '../entries.ts';
 import { deleteTree, dissolveTree } from '../hidden-tree.ts';
 import type { KeptFiles } from '../kept-files.ts';
@@ -35,7 +36,7 @@ export function dissolveStandIn(work: string, standIn: StandIn, live: RealTree, 
     if (stats.nlink > 1 && isSameEntry(stats, look(to))) return unlinkSync(from);
     kept.makeFolder(live, parentOf(path));
     const there = look(to);
-    if (!there || (!there.isDirectory() && markOf(to, there) === known.get(inside))) renameSync(from, to);
+    if (!there || (!there.isDirectory() && markOf(to, there) === known.get(inside))) renamePatientlySync(from, to);
     else kept.keep(live, { from, path, why });
   });
 }

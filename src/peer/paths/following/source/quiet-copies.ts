@@ -3,10 +3,11 @@
 // folder, and shared from there.
 
 import { hash } from 'node:crypto';
-import { constants, type FileHandle, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
+import { constants, type FileHandle, mkdir, open, readdir, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { codeOf } from '../../../../runtime/coded-error.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../../runtime/files/private-files.ts';
+import { renamePatiently } from '../../../../runtime/files/rename-patiently.ts';
 import { hashChunk } from '../../../base/manifest/chunker.ts';
 import { ZEROS } from '../../../base/manifest/manifest.ts';
 import { stateOf } from '../../../disk/file-identity.ts';
@@ -86,7 +87,7 @@ async function copyChunks(file: string, copy: string, lengths: Float64Array, has
     }
     // Its name vouches for its bytes.
     await to.sync();
-    await rename(part, copy);
+    await renamePatiently(part, copy);
     return true;
   } finally {
     await Promise.all([from.close(), to?.close()]);

@@ -6,8 +6,8 @@ import { PLACES } from './random-versions.ts';
 import { checkout, run, type UserStage } from './user-stage.ts';
 
 const PROGRAMS = ['sqlite', 'git', 'editor', 'shell', 'reader'];
-/** The work at the end grows with the run: git checks each commit, and all steps are repeated. */
-const RESULT_DEADLINE_MS = 900_000;
+/** After a long run, the same steps take minutes even without pauses. */
+const REPEAT_DEADLINE_MS = 900_000;
 
 export const isUsers = (name: string): boolean => name.startsWith('mine');
 
@@ -54,13 +54,13 @@ export class UserPrograms {
     for (const { process } of this.#working) process.tell('stop');
     const untouched = this.#stage.path('untouched/site');
     // The repeats take all processors, so none begins while git still checks its thousands of commits.
-    const results = await Promise.all(this.#working.map(({ process }) => process.ended(RESULT_DEADLINE_MS)));
+    const results = await Promise.all(this.#working.map(({ process }) => process.ended()));
     const counts = this.#working.map(async ({ program, place }, index) => {
       const result = results[index];
       const what = `${program} in ./${place}`;
       assert.ok(result.code === 0 && result.stderr === '', `${what} ended with ${JSON.stringify(result)}`);
       const steps = result.stdout.split('\n')[1];
-      const expected = await this.#start(program, join(untouched, place), steps).ended(RESULT_DEADLINE_MS);
+      const expected = await this.#start(program, join(untouched, place), steps).ended(REPEAT_DEADLINE_MS);
       assert.deepEqual({ what, ...result }, { what, ...expected });
       return Number(steps);
     });

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { databaseGuard } from '../disk/switch/overwritten-databases.ts';
 import { TestSite } from '../urls/testing/test-site.ts';
 import { UrlUser } from '../urls/testing/url-user.ts';
 
@@ -89,7 +91,19 @@ test('a log that is overwritten too is no obstacle, and neither is a file that o
   create(path, 'answers');
   crash(path, rows('answers', 2));
   for (const name of ['travel', 'travel-journal']) writeFileSync(join(dirname(path), name), 'mine');
+  await using _editor = await open(join(dirname(path), 'travel-journal'), 'r+');
   await user.get(address, { overwrite: true });
   assert.equal(count(path, 'tasks'), 4);
   assert.equal(readFileSync(join(dirname(path), 'travel'), 'utf8'), 'new');
+});
+
+test('a downloaded log is no obstacle while this peer reads it for others', async () => {
+  const path = join(temporaryFolder(), 'shop.db');
+  create(path, 'tasks');
+  crash(path, rows('tasks', 1));
+  const requireReplaceable = await databaseGuard(() => true);
+  await using _upload = await open(`${path}-wal`, 'r');
+  assert.doesNotThrow(() => requireReplaceable(path, path));
+  await using _writer = await open(`${path}-wal`, 'r+');
+  assert.throws(() => requireReplaceable(path, path), { code: 'DATABASE_OPEN' });
 });

@@ -18,7 +18,8 @@ export async function databaseGuard(
   return (path, successor) => {
     requireMovable(path, successor, calls);
     for (const log of logsOf(path)) {
-      const holder = holdersOf(log)?.[0];
+      // This peer may be uploading a log that it has downloaded.
+      const holder = holdersOf(log)?.find(({ pid, mayWrite }) => mayWrite || pid !== String(process.pid));
       if (holder) throw new FileError('DATABASE_OPEN', path, openIn(`process ${holder.pid}`, path));
       if (!hasChanges(log) || isDownloaded(log)) continue;
       const advice = 'move it away with the old database';

@@ -31,9 +31,11 @@ export function companionsOf(database: string): string[] {
   return COMPANION_ENDINGS.map((ending) => database + ending);
 }
 
-/** Returns the companions that can hold data. */
+/** Returns the companions that can hold data, by the rule of `isCompanion`. @param database a full path */
 export function logsOf(database: string): string[] {
-  return [`${database}-wal`, `${database}-journal`];
+  const journal = `${database}-journal`;
+  const isOfSqlite = beginsWith(headerOf(database), DATABASE_HEAD) || hasChanges(journal);
+  return isOfSqlite ? [`${database}-wal`, journal] : [`${database}-wal`];
 }
 
 /** Returns whether a file is a log that SQLite would apply to the database beside it. */

@@ -8,6 +8,10 @@ const machine = { id: z.string(), name: z.string() };
 export const DeliverySchema = z
   .object({
     to: z.array(z.string()),
+    toNames: z
+      .array(z.string())
+      .optional()
+      .meta({ description: 'If `to` has addresses: the same list, with the names of the machines that they mean' }),
     mode: z.enum(['plain', 'update', 'mirror', 'keep-edits', 'follow']),
     state: z.enum(['open', 'held', 'complete', 'declined', 'expired', 'withdrawn']).meta({
       description:

@@ -36,7 +36,10 @@ const RoomMachineSchema = z
     }),
     version: z.string().optional().meta({ description: 'Of its program' }),
     refusal: z.string().optional().meta({ description: "Why it ignores this peer's offers: the keys differ" }),
-    target: z.string().optional().meta({ description: 'The address or name for sending to it, if there is one' }),
+    target: z
+      .string()
+      .optional()
+      .meta({ description: 'For `to`, if it can be sent to. It means this machine at any address, and no other' }),
     recipient: RecipientSchema.optional(),
     follower: FollowersSchema.shape.followers.element.optional(),
     handIn: HandInSchema.optional().meta({ description: 'Missing if nothing is expected from it' }),

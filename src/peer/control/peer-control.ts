@@ -193,6 +193,8 @@ export interface WebStatus {
 
 export interface DeliverySummary {
   readonly to: string[];
+  /** If `to` has addresses: the same list, with the names of the machines that they mean. */
+  readonly toNames?: string[] | undefined;
   /** `mirror` stands for the option `update` of a private delivery. */
   readonly mode: 'plain' | 'update' | 'mirror' | 'keep-edits' | 'follow';
   /**

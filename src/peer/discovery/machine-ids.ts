@@ -21,6 +21,8 @@ export interface Likeness {
   readonly machine: string;
   readonly name: string;
   readonly host: string;
+  /** Stands for the network card that had that address, and so differs among clones. Releases up to 0.6.0 name none. */
+  readonly card?: string | undefined;
   /** Its other addresses, if it is present and has named them. */
   readonly addresses?: readonly string[] | undefined;
 }

@@ -50,10 +50,10 @@ export interface OfferedContent {
   /** For these two, see `Offer`. */
   readonly files?: number | undefined;
   readonly isResumed?: boolean | undefined;
-  /** Adds the fields that change with the version or the targets. */
-  readonly complete?: ((offer: Offer) => Offer) | undefined;
+  /** Adds the fields that change with the version or the targets. The machine is undefined for the group. */
+  readonly complete?: ((offer: Offer, machine: KnownMachine | undefined) => Offer) | undefined;
   /** Returns a report as it counts for the sender. */
-  readonly judge?: (report: Report) => Report;
+  readonly judge?: (report: Report, machine: KnownMachine | undefined) => Report;
   /** True if it continues an earlier run, whose served machines must not hear it in the group. */
   readonly isContinued?: boolean | undefined;
   /** True if the offer differs from target to target, so that it cannot go to the group. */
@@ -280,25 +280,26 @@ export class ContentOffers {
     if (carrier && isLate && !recipients.rows.some(({ state }) => state === 'downloading')) {
       carrier.dismiss((report) => !recipients.needsOffers(this.table.idOf(report) ?? ''));
     }
-    carrier?.ask((calledAs, host) => this.#offerOf(offered, this.#targetsBeside(offered, calledAs, host)));
+    carrier?.ask((calledAs, peer) => this.#offerOf(offered, this.#targetsBeside(offered, calledAs, peer)));
   }
 
   #sendTo(machine: KnownMachine, offered: Offered, isFirst: boolean): void {
     if (!machine.contact || !offered.recipients.needsOffers(machine.id)) return;
-    const own = offered.to.filter((target) => this.table.includes(machine, target));
+    const own = [...new Set(offered.recipients.targetsOf(machine).map(sentAs))];
     const { hello, mailbox } = machine.contact;
     const { port } = hello;
     // A machine follows an invitation without waiting for a reply to its report.
     if (isFirst && port && own.length > 0) this.#admit({ host: mailbox.host, port });
-    for (const targets of inDatagrams(own)) this.#search.send(this.#datagramOf(offered, targets), mailbox);
+    const addressee = own.some(isAddress) && { instance: hello.instance };
+    for (const targets of inDatagrams(own)) {
+      this.#search.send({ ...this.#datagramOf(offered, targets, machine), ...addressee }, mailbox);
+    }
   }
 
   /** Returns the target by which a machine answered an invitation, and the others that include the same machine. */
-  #targetsBeside({ to }: Offered, calledAs: string, host: string): readonly string[] {
-    const meant = this.table.present.filter((each) => each.contact && this.table.includes(each, calledAs));
-    // If several peers share the address, each picks its own names.
-    const there = meant.length === 1 ? meant : meant.filter((each) => this.table.includes(each, host));
-    const others = to.filter((target) => there.some((each) => this.table.includes(each, target)));
+  #targetsBeside({ recipients }: Offered, calledAs: string, peer: PeerEndpoint): readonly string[] {
+    const machine = this.table.withPeerAt(peer);
+    const others = machine ? recipients.targetsOf(machine).map(sentAs) : [];
     return inDatagrams([...new Set([calledAs, ...others])])[0];
   }
 
@@ -318,19 +319,27 @@ export class ContentOffers {
     this.#options.discovery.neighbours?.admit(peer);
   }
 
-  #heard(offered: Offered, report: Report, host: string, code: string | undefined, reply: (offer: Offer) => void) {
-    if (Buffer.compare(report.run, offered.run) !== 0) return;
+  /** @returns false if the machine must not get the content */
+  #heard(
+    offered: Offered,
+    report: Report,
+    host: string,
+    code: string | undefined,
+    reply: (offer: Offer) => void,
+  ): boolean {
+    if (Buffer.compare(report.run, offered.run) !== 0) return false;
     // With a key, no user is asked. The machine only waits for the answer to its challenge.
     const isChallenge = report.state === 'asked' && this.#options.key !== null;
     const state = isChallenge ? 'downloading' : report.state;
     const now = this.#scope.clock.now();
     const unfinishedBefore = offered.recipients.unfinished;
     const { judge = (same) => same } = offered.content;
-    const id = offered.recipients.heard(judge({ ...report, state }), host, code);
-    if (id === undefined) return;
+    const machine = this.table.get(this.table.idOf(report) ?? '');
+    const id = offered.recipients.heard(judge({ ...report, state }, machine), host, code);
+    if (id === undefined) return false;
     const { unfinished } = offered.recipients;
     if (unfinished > unfinishedBefore) offered.content.expect?.(unfinished);
-    if (isChallenge) reply({ ...this.#offerOf(offered, [report.calledAs]), echo: report.challenge });
+    if (isChallenge) reply({ ...this.#offerOf(offered, [report.calledAs], machine), echo: report.challenge });
     const { stalledAtMs, content, carrier } = offered;
     if (report.state !== 'downloading' || report.bytesPerSecond > 0 || carrier) stalledAtMs.delete(id);
     else if (!stalledAtMs.has(id)) stalledAtMs.set(id, now);
@@ -338,21 +347,22 @@ export class ContentOffers {
       stalledAtMs.delete(id);
       this.#options.onStalled?.(formatInfoHash(content.infoHash), { host, port: report.port });
     }
+    return true;
   }
 
-  #datagramOf(offered: Offered, to: readonly string[]): Offer {
-    const offer = this.#offerOf(offered, to);
+  #datagramOf(offered: Offered, to: readonly string[], machine?: KnownMachine): Offer {
+    const offer = this.#offerOf(offered, to, machine);
     const { carrier } = offered;
     return carrier
       ? { ...offer, infoHash: carrier.id, name: '', size: 0, files: undefined, isInvitation: true }
       : offer;
   }
 
-  #offerOf({ content, run }: Offered, to: readonly string[]): Offer {
+  #offerOf({ content, run }: Offered, to: readonly string[], machine?: KnownMachine): Offer {
     const { infoHash, name, size, files, isResumed, complete = (same) => same } = content;
     const from = this.#options.discovery.network.name;
     const { port } = this.#options;
-    return complete({
+    const offer: Offer = {
       kind: 'offer',
       infoHash,
       name,
@@ -363,7 +373,8 @@ export class ContentOffers {
       from,
       run,
       ...(isResumed && { isResumed }),
-    });
+    };
+    return complete(offer, machine);
   }
 }
 

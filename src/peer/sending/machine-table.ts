@@ -8,10 +8,10 @@ import { isDeepStrictEqual } from 'node:util';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { Emitter } from '../../runtime/emitter.ts';
-import { absentIdOf, absentOf, MachineIds, pairUp } from '../discovery/machine-ids.ts';
-import type { Hello, Report } from './offer-messages.ts';
+import { absentIdOf, absentOf, isAt, MachineIds, pairUp } from '../discovery/machine-ids.ts';
+import { CARD_BYTES, type Hello, type Report } from './offer-messages.ts';
 import type { SeenMachine, SeenMachines } from './seen-machines.ts';
-import { answersTo, isAddress, isSameAddress, sentAs } from './targets.ts';
+import { answersTo, isAddress, isSameAddress, type Pin, pinOf, sentAs } from './targets.ts';
 
 /** A machine is present for this long after a hello. */
 const PRESENT_MS = 12_000;
@@ -112,6 +112,13 @@ export class MachineTable {
     return this.#accepting.rows.get(id)?.machine;
   }
 
+  /** Returns the present machine that accepts other peers there. Releases up to 0.4.0 do not say at which port. */
+  withPeerAt({ host, port }: PeerEndpoint): KnownMachine | undefined {
+    const alike = this.present.filter(({ contact }) => contact && (contact.hello.port ?? port) === port);
+    const hasAddress = (each: KnownMachine) => isAt({ ...each, addresses: each.contact!.hello.addresses }, host);
+    return alike.find((each) => each.host === host) ?? alike.find(hasAddress);
+  }
+
   /** Returns the id of a process that has spoken before. */
   idOf({ machine, instance }: Pick<Report, 'machine' | 'instance'>): string | undefined {
     return instance && this.#accepting.ids.find(machine, instance);
@@ -124,6 +131,8 @@ export class MachineTable {
 
   /** Returns whether a target includes a machine. The former address of an absent one may be another's by now. */
   includes(machine: KnownMachine, target: string): boolean {
+    const pin = pinOf(target);
+    if (pin) return this.#isPinned(machine, pin);
     if (!isAddress(target)) return answersTo(machine, sentAs(target));
     if (!machine.contact) return false;
     if (isSameAddress(machine.host, target)) return true;
@@ -221,6 +230,16 @@ export class MachineTable {
     if (seen?.add([...machines].map(asSeen)) ?? true) this.#unsaved.clear();
   }
 
+  /** Without a card, only the address tells clones apart. */
+  #isPinned(known: KnownMachine, { machine, host, card }: Pin): boolean {
+    if (known.machine !== machine) return false;
+    if (card !== undefined) return known.card === card || cardsOf(known.contact?.hello).includes(card);
+    const addresses = [known.host, ...(known.contact?.hello.addresses ?? [])];
+    if (addresses.some((each) => isSameAddress(each, host))) return true;
+    const lists = [this.present, this.#remembered];
+    return lists.every((list) => list.filter((each) => each.machine === machine).length <= 1);
+  }
+
   #read(): SeenMachine[] {
     this.save();
     const unsaved = [...this.#unsaved.values()].map(asSeen);
@@ -253,7 +272,8 @@ export class MachineTable {
     const { clock, network } = this.#options;
     const machine = Buffer.from(claim.machine).toString('hex');
     const tracker = network.isOnLink(host) ? undefined : this.#options.tracker?.();
-    return { id, machine, name: claim.name, host, labels, tracker, seenAt: clock.unixMs(), isPresent: true };
+    const card = claim.kind === 'hello' ? cardAt(claim, host) : undefined;
+    return { id, machine, name: claim.name, host, card, labels, tracker, seenAt: clock.unixMs(), isPresent: true };
   }
 
   /** A machine that has changed its address within seconds was present twice, and would be missed for days. */
@@ -277,8 +297,19 @@ export class MachineTable {
   }
 }
 
-function asSeen({ machine, name, host, labels, tracker, seenAt }: KnownMachine): SeenMachine {
-  return { machine, name, host, labels, tracker, seenAt };
+function asSeen({ machine, name, host, card, labels, tracker, seenAt }: KnownMachine): SeenMachine {
+  return { machine, name, host, card, labels, tracker, seenAt };
+}
+
+function cardsOf(hello: Hello | undefined): (string | undefined)[] {
+  const hexOf = (card: Uint8Array) => (card.length === CARD_BYTES ? Buffer.from(card).toString('hex') : undefined);
+  return hello?.cards?.map(hexOf) ?? [];
+}
+
+/** The address of a NAT or a tunnel has no card, so the machine's first card stands in. */
+function cardAt(hello: Hello, host: string): string | undefined {
+  const cards = cardsOf(hello);
+  return cards[hello.addresses.findIndex((each) => isSameAddress(each, host))] ?? cards.find(Boolean);
 }
 
 function refusalOf(hello: Hello, hasKey: boolean): string {

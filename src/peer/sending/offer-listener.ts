@@ -4,6 +4,7 @@
 import { createHash } from 'node:crypto';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
+import { withoutZone } from '../../net/address.ts';
 import { addressKind } from '../../net/address-kind.ts';
 import { programVersion } from '../../runtime/program-version.ts';
 import { Quota } from '../../runtime/quota.ts';
@@ -14,7 +15,7 @@ import type { Knock } from '../discovery/machines/meeting.ts';
 import type { Network } from '../discovery/network/network.ts';
 import type { RequestSocket } from '../discovery/network/request-socket.ts';
 import { keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
-import { type Call, type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
+import { CARD_BYTES, type Call, type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { ReportedProgress } from './received-content.ts';
 import type { Named } from './targets.ts';
 
@@ -32,6 +33,8 @@ const REPLY_GAP_MS = 50;
 const GREETED_MS = 900;
 /** Only the route of a public offer puts a real one in its place. */
 const NO_CHALLENGE = new Uint8Array(TOKEN_BYTES);
+/** That of a tunnel or of the loopback interface. */
+const NO_MAC = '00:00:00:00:00:00';
 const NO_REPLY = { kind: 'none', atMs: Number.NEGATIVE_INFINITY } as const;
 
 /** The machine that receives offers. Its name and its folder make its identity. */
@@ -136,7 +139,8 @@ export class OfferListener {
     if (message?.kind !== 'offer' && message?.kind !== 'call') return;
     if (this.#isFromHere(message.port, from.host)) return;
     if (message.kind === 'offer') {
-      if (opened) this.#options.onOffer(message, from, isDirect);
+      const isForOther = message.instance && Buffer.compare(message.instance, this.#identity.instance) !== 0;
+      if (opened && !isForOther) this.#options.onOffer(message, from, isDirect);
     } else if (isDirect) this.#answer(message, from);
     else if (this.#since(this.#greetedAtMs.get(runOf(message))) >= GREETED_MS) this.#knock(from);
   }
@@ -162,9 +166,19 @@ export class OfferListener {
     const { key, scope } = this.#options;
     this.#replies.set(formatEndpoint(seeker), { kind: 'hello', atMs: scope.clock.now() });
     this.#greetedAtMs.set(runOf(call), scope.clock.now());
-    const { addresses } = this.#network.interfaces;
+    const { addresses, macs } = this.#network.interfaces;
+    const cards = addresses.map((address) => cardOf(macs.get(withoutZone(address))));
     const { name, labels } = this.named;
-    const hello: Hello = { kind: 'hello', run: call.run, name, labels, addresses, ...this.#identity, ...this.#about };
+    const hello: Hello = {
+      kind: 'hello',
+      run: call.run,
+      name,
+      labels,
+      addresses,
+      cards,
+      ...this.#identity,
+      ...this.#about,
+    };
     // The sealed one shows a seeker with the same key that it is the same.
     if (key !== null) this.#mailbox?.send(this.#seal.seal(hello), seeker);
     this.#mailbox?.send(this.#plain.seal(hello), seeker);
@@ -189,4 +203,9 @@ export class OfferListener {
 
 function runOf({ run }: Call): string {
   return Buffer.from(run).toString('hex');
+}
+
+function cardOf(mac = NO_MAC): Uint8Array {
+  if (mac === NO_MAC) return new Uint8Array(0);
+  return createHash('sha256').update(mac).digest().subarray(0, CARD_BYTES);
 }

@@ -16,6 +16,8 @@ const MAX_VERSION_BYTES = 32;
 const SIGNATURE_BYTES = 64;
 const MAX_CODE_BYTES = 32;
 const MAX_ADDRESSES_BYTES = 250;
+export const CARD_BYTES = 4;
+const MAX_CARDS = 16;
 
 /**
  * `asked`: the user of that machine has not decided yet, and may be looking at the list of files.
@@ -79,6 +81,9 @@ const MESSAGES = {
     correction: field.optional(field.bytes(VERSION_BYTES, 'x')),
     /** The number of files in a folder. It is only shown. Releases up to 0.5.0 neither send nor read it. */
     files: field.optional(field.integer('d')),
+    // Releases up to 0.6.0 neither send nor read the rest.
+    /** The process that the addresses in `to` stand for. Another one may have taken over the address since its hello. */
+    instance: field.optional(instance),
   },
   /**
    * A machine tells the sender of an offer how far it is. Release 0.2.0 sends none of the optional fields but `reason`.
@@ -126,7 +131,7 @@ const MESSAGES = {
   call: { run, port },
   /** Asks for a call, and opens the sender's firewall for it. */
   knock: {},
-  /** The answer to a call. Releases up to 0.4.0 send none of the last three fields. */
+  /** The answer to a call. Releases up to 0.4.0 send nothing after `hasKey`. */
   hello: {
     run,
     machine,
@@ -142,6 +147,9 @@ const MESSAGES = {
     /** Its ID in the roster of its network. */
     member: field.optional(field.bytes(SENDER_BYTES, 'o')),
     port: field.optional(port),
+    // Releases up to 0.6.0 do not send the rest.
+    /** For each of `addresses`, CARD_BYTES of a hash of its MAC address; no bytes if it has none. */
+    cards: field.optional(field.list(field.bytes(undefined, 'c'), (cards) => cards.slice(0, MAX_CARDS))),
   },
 };
 

@@ -18,6 +18,7 @@ import {
   MAX_MACHINES,
   pairUp,
 } from '../discovery/machine-ids.ts';
+import { AddressPins, type StoredPins } from './address-pins.ts';
 import type { MachineSearch } from './machine-search.ts';
 import type { KnownMachine, MachineTable } from './machine-table.ts';
 import type { Report } from './offer-messages.ts';
@@ -40,7 +41,7 @@ import {
   silenceOf,
   whyNoFollower,
 } from './silent-targets.ts';
-import { isAddress, isAll, sentAs } from './targets.ts';
+import { isAddress, isAll, pinOf, sentAs, shownTarget } from './targets.ts';
 
 /** A machine that is owed a delivery, as it is stored. */
 export interface OwedMachine extends Likeness {
@@ -52,6 +53,7 @@ export interface OwedMachine extends Likeness {
 export interface RecipientsOptions {
   /** The lines of earlier runs. */
   readonly machines?: readonly OwedMachine[];
+  readonly pins?: StoredPins | undefined;
   /** A stored delivery may wait for days, so it leaves served machines alone. */
   readonly isStored?: boolean;
   /** No machine gets an offer from this Unix time on, even if the sender has slept through it. */
@@ -97,6 +99,7 @@ export class Recipients {
   readonly #bySent: ReadonlyMap<string, string[]>;
   /** By the id of the machine in the table. */
   readonly #lines = new Map<string, Line>();
+  readonly #pins: AddressPins;
   #run: Run | undefined;
   /** True if the table has changed since `#reviewAbsent`. That looks at all lines, so it waits for a reader. */
   #needsReview = false;
@@ -108,6 +111,7 @@ export class Recipients {
     this.#options = options;
     this.#isDoneFinal = this.isStored && !options.isFollowed;
     this.#bySent = Map.groupBy(this.to, sentAs);
+    this.#pins = new AddressPins(this.to, options.pins);
     for (const machine of options.machines ?? []) this.#addAbsent(machine);
   }
 
@@ -127,7 +131,7 @@ export class Recipients {
     });
     const targets = this.#unanswered(searchedMs).map((target) => {
       const silence = this.#run && explainTarget(target, this.#run.search, searchedMs);
-      return this.#unheardRow(target, target, silence, nowMs);
+      return this.#unheardRow(target, shownTarget(target), silence, nowMs);
     });
     return [...machines, ...targets].sort((a, b) => compareNames(a.name, b.name));
   }
@@ -152,6 +156,11 @@ export class Recipients {
   get owed(): OwedMachine[] {
     const lines = [...this.lines.values()];
     return lines.map(({ machine, name, host, targets, outcome }) => ({ machine, name, host, targets, outcome }));
+  }
+
+  /** For the stored record. */
+  get pins(): StoredPins | undefined {
+    return this.#pins.stored;
   }
 
   /** True if no further machine is expected to answer. */
@@ -190,6 +199,12 @@ export class Recipients {
     return this.#environment.clock.unixMs() >= (this.#options.until ?? Number.POSITIVE_INFINITY);
   }
 
+  /** Returns the targets that include a machine; none between runs. */
+  targetsOf(machine: KnownMachine): string[] {
+    const table = this.#run?.search.table;
+    return table ? this.to.filter((target) => this.#pins.includes(table, machine, target)) : [];
+  }
+
   needsOffers(id: string): boolean {
     const line = this.#lines.get(id);
     if (!line || this.hasExpired) return false;
@@ -203,6 +218,8 @@ export class Recipients {
     const { clock } = this.#environment;
     const stopListening = table.changes.on((machine) => {
       if (machine) this.#meet(table, [machine]);
+      // A machine without a card looks like a clone of its former self, until that has left the table.
+      else if (this.to.some(isAddress)) this.#meet(table, table.present);
       this.#needsReview = true;
       this.changes.emit(machine === undefined && search.isComplete);
     });
@@ -225,7 +242,9 @@ export class Recipients {
     const table = this.#run?.search.table;
     const machine = table?.reported(report, host);
     if (!table || !machine) return undefined;
-    const targets = [report.calledAs, ...(report.alsoCalled ?? [])].flatMap((each) => this.#bySent.get(each) ?? []);
+    const claimed = [report.calledAs, ...(report.alsoCalled ?? [])].flatMap((each) => this.#bySent.get(each) ?? []);
+    // A machine answers to any address that is sent to it.
+    const targets = claimed.filter((target) => !isAddress(target) || this.#pins.includes(table, machine, target));
     const line = this.#admits(machine, targets) ? this.#lineFor(table, machine, targets) : undefined;
     if (!line) return undefined;
     const { clock, logger } = this.#environment;
@@ -249,24 +268,26 @@ export class Recipients {
   }
 
   #meet(table: MachineTable, machines: readonly KnownMachine[]): void {
-    const met = machines.map((machine) => ({ machine, targets: this.#targetsOf(table, machine) }));
+    for (const machine of machines) this.#pins.pinPresent(table, machine);
+    const met = machines.map((machine) => ({ machine, targets: this.targetsOf(machine) }));
+    for (const { machine, targets } of met) this.#separateClone(machine, targets);
     const admitted = met.filter(({ machine, targets }) => this.#admits(machine, targets));
     for (const { machine, targets } of admitted) this.#lineFor(table, machine, targets);
   }
 
-  #targetsOf(table: MachineTable, machine: KnownMachine): string[] {
-    return this.to.filter((target) => table.includes(machine, target));
+  /** A clone at the address of a chosen machine gets its id in the table, but must not get its line. */
+  #separateClone({ id, contact }: KnownMachine, targets: readonly string[]): void {
+    const line = this.#lines.get(id);
+    if (!line || !contact || fitsAddresses(line, targets)) return;
+    this.#lines.delete(id);
+    this.#addAbsent(line);
   }
 
   #admits(machine: KnownMachine, targets: readonly string[]): boolean {
     if (targets.length === 0) return false;
     if (!this.#isDoneFinal || this.#lines.has(machine.id)) return true;
+    if (targets.some(pinOf)) return true;
     const lines = [...this.#lines.values()];
-    if (targets.every(isAddress)) {
-      // An address means the machine that had it first. Within days, DHCP may give it to another.
-      const owners = lines.filter((line) => line.targets.some((target) => targets.includes(target)));
-      if (owners.length > 0 && owners.every(({ name }) => name !== machine.name)) return false;
-    }
     return (this.#options.isWelcome?.(machine, targets) ?? true) || isAmong(machine, lines);
   }
 
@@ -283,7 +304,7 @@ export class Recipients {
       return own;
     }
     const likeness = { machine, name, host, addresses: present.contact?.hello.addresses };
-    const former = this.#formerSelf(table, likeness);
+    const former = this.#formerSelf(table, likeness, targets);
     if (former) this.#lines.delete(former.id);
     else if (this.#lines.size >= MAX_MACHINES) return undefined;
     // At a new address it may be a clone, so it must report again.
@@ -294,11 +315,13 @@ export class Recipients {
     return line;
   }
 
-  #formerSelf(table: MachineTable, present: Likeness): Line | undefined {
+  #formerSelf(table: MachineTable, present: Likeness, targets: readonly string[]): Line | undefined {
     // A namesake inherits no outcome, and no line of a machine that has answered this process.
     const isAlike = ({ id, machine, name, outcome }: Line) =>
       machine === present.machine || (name === present.name && isAbsentId(id) && !outcome);
-    const free = [...this.#lines.values()].filter((line) => isAlike(line) && !table.get(line.id));
+    const free = [...this.#lines.values()].filter(
+      (line) => isAlike(line) && fitsAddresses(line, targets) && !table.get(line.id),
+    );
     // Among clones, a served one that has moved must not take the line of one that still lacks the content.
     const servedFirst = free.sort((a, b) => Number(!a.outcome) - Number(!b.outcome));
     return pairUp(servedFirst, [present]).keys().next().value;
@@ -307,19 +330,25 @@ export class Recipients {
   /** Gives lines to the absent machines, and removes the lines that stand for nobody. */
   #reviewAbsent(): void {
     const table = this.#run?.search.table;
-    if (!table || !this.#needsReview) return;
+    if (!table) return;
+    const hasSearched = this.#environment.clock.now() - this.#searchedSinceMs >= GROUP_ANSWERED_MS;
+    if (hasSearched && this.#pins.pinAbsent(table)) this.#needsReview = true;
+    if (!this.#needsReview) return;
     this.#needsReview = false;
-    for (const id of this.#lines.keys()) {
+    for (const [id, line] of this.#lines) {
       // A machine that changes its address within seconds has two lines, until its former process is gone.
       const next = this.#lines.get(table.movedTo(id) ?? '');
-      if (!next?.isUnexpected) continue;
+      if (!next?.isUnexpected || !fitsAddresses(line, next.targets)) continue;
       next.isUnexpected = false;
       this.#lines.delete(id);
     }
     const away = [...this.#lines.values()].filter(({ id }) => !table.get(id));
-    const absent = table.absent.map((each) => ({ ...each, targets: this.#targetsOf(table, each) }));
+    const absent = table.absent.map((each) => ({ ...each, targets: this.targetsOf(each) }));
     const meant = absent.filter((each) => this.#admits(each, each.targets));
     for (const each of absentOf(meant, away)) this.#addAbsent(each);
+    for (const [{ targets }, line] of pairUp(meant, away)) {
+      if (fitsAddresses(line, targets)) line.targets = [...new Set([...line.targets, ...targets.filter(isAddress)])];
+    }
     // A machine that was only remembered with a label, and returns without it, is owed nothing.
     const unheard = away.filter(({ id, outcome, targets }) => isAbsentId(id) && !outcome && !targets.some(isAddress));
     const others = table.present.filter(({ id, contact }) => contact && !this.#lines.has(id));
@@ -354,4 +383,9 @@ export class Recipients {
     if (!run || nowMs - run.begunAtMs < STALL_MS) return row;
     return { ...row, stall: { ...silentStall(false, row.reason), since: Math.round(run.epochMs + run.begunAtMs) } };
   }
+}
+
+/** Returns whether a machine with these targets is the one that the addresses of a line are pinned to. */
+function fitsAddresses(line: Line, targets: readonly string[]): boolean {
+  return line.targets.every((target) => !isAddress(target) || targets.includes(target));
 }

@@ -138,9 +138,9 @@ export function circleOf(group: PeerEndpoint, key: MemberKey | null): string {
 }
 
 function isLine(value: unknown): value is Line {
-  const { machine, name, host, circle, labels, seenAt } = (value ?? {}) as Partial<Line>;
+  const { machine, name, host, card = '', circle, labels, seenAt } = (value ?? {}) as Partial<Line>;
   if (!Array.isArray(labels) || typeof seenAt !== 'number') return false;
-  return [machine, name, host, circle, ...labels].every(
+  return [machine, name, host, card, circle, ...labels].every(
     (text) => typeof text === 'string' && text.length <= MAX_TEXT_BYTES,
   );
 }

@@ -6,7 +6,7 @@ import { nearestName } from '../../runtime/text/nearest-name.ts';
 import type { MachineSearch } from './machine-search.ts';
 import type { KnownMachine } from './machine-table.ts';
 import { ALL_MACHINES } from './offer-messages.ts';
-import { answersTo, isAddress, isAll, isSameAddress, sentAs } from './targets.ts';
+import { answersTo, isAddress, isAll, isSameAddress, pinOf, sentAs } from './targets.ts';
 
 /** By then, the machines that run have answered. */
 export const ANSWERED_MS = 1_000;
@@ -31,7 +31,7 @@ export function explainTarget(
   if (meant.length > 0) return silenceOf(target, meant, searchedMs);
   const isLate = searchedMs >= ANSWERED_MS;
   // A clone has the same name, so the search must have had its time.
-  if (search.isOwn(target) && (isLate || search.isComplete)) return OWN_MACHINE;
+  if (!pinOf(target) && search.isOwn(target) && (isLate || search.isComplete)) return OWN_MACHINE;
   return isLate ? unknownTarget(target, known, present.length + refusing.length > 0) : undefined;
 }
 
@@ -53,6 +53,8 @@ export function whyNoFollower(machine: KnownMachine | undefined): string | undef
 }
 
 function includes(target: string, machine: KnownMachine): boolean {
+  const pin = pinOf(target);
+  if (pin) return machine.machine === pin.machine && machine.card === pin.card;
   return isAddress(target) ? isSameAddress(machine.host, target) : answersTo(machine, sentAs(target));
 }
 

@@ -29,6 +29,7 @@ import type { DeliveryStatus } from './delivery-wait.ts';
 import { withHandOut } from './hand-outs.ts';
 import { latecomersOf } from './latecomers.ts';
 import { withEarlierTargets } from './more-targets.ts';
+import { pinnedRecord } from './pinned-record.ts';
 import { seenFileIn } from './remembered-machines.ts';
 import type { RoomDelivery } from './room.ts';
 
@@ -211,6 +212,12 @@ export class Deliveries {
     const loop = this.#loopOf(sha1);
     if (!loop || loop.summary.state === 'withdrawn') return { to: [], machines: [] };
     return { to: loop.summary.to, ...loop.status() };
+  }
+
+  /** Like `to` of `status`, with each address pinned to its machine. */
+  targetsOf(sha1: string): readonly string[] {
+    const record = this.#loopOf(sha1)?.record;
+    return !record || record.end === 'withdrawn' ? [] : pinnedRecord(record).to;
   }
 
   /** Also for a delivery that has ended. */

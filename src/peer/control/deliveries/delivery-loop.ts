@@ -19,10 +19,11 @@ import { CHANGES } from '../../store/storage.ts';
 import type { DeliverySummary, MachineStatus } from '../peer-control.ts';
 import type { DeliveryEnd, DeliveryRecord } from './delivery-record.ts';
 import { type RunOptions, sourceOf, startRun } from './delivery-run.ts';
-import { statusOfRow, tally, withoutRun, withoutSource } from './delivery-summary.ts';
+import { shownTargets, statusOfRow, tally, withoutRun, withoutSource } from './delivery-summary.ts';
 import { type DeliveryStatus, DeliveryWait } from './delivery-wait.ts';
 import { type Latecomers, latecomersAmong, NO_LATECOMERS, stillAwaited, withoutForgotten } from './latecomers.ts';
 import type { OpenDelivery } from './more-targets.ts';
+import { pinnedRecord, pinsOf } from './pinned-record.ts';
 
 /** The pause before it tries again to open the sockets. */
 const RETRY_MS = 1_000;
@@ -100,6 +101,7 @@ export class DeliveryLoop {
     this.#wakeup = new Wakeup(this.#scope, () => this.#due.resolve());
     this.#recipients = new Recipients(record.to, this.#scope, {
       machines: record.machines,
+      pins: pinsOf(record),
       isStored: parts.jobs !== undefined,
       isFollowed: record.mode === 'follow',
       until: record.until,
@@ -113,7 +115,7 @@ export class DeliveryLoop {
 
   get record(): DeliveryRecord {
     const end = 'end' in this.#state ? this.#state.end : undefined;
-    return { ...this.#wanted, machines: this.#recipients.owed, end };
+    return { ...this.#wanted, machines: this.#recipients.owed, pins: this.#recipients.pins, end };
   }
 
   get source(): PeerContent | undefined {
@@ -141,7 +143,7 @@ export class DeliveryLoop {
 
   /** Undefined if another command cannot continue it. */
   get remainder(): OpenDelivery | undefined {
-    const { record } = this;
+    const record = pinnedRecord(this.record);
     const hasEnded = this.#state.name === 'ended';
     // Corrections and hand-ins concern the whole class, also after one more pupil was served.
     const keepsMachines = record.mode === 'keep-edits' && record.end !== 'withdrawn';
@@ -386,7 +388,7 @@ export class DeliveryLoop {
   #summarize(machines: readonly MachineStatus[]): DeliverySummary {
     const { to, mode, until } = this.#wanted;
     const state = 'end' in this.#state ? this.#state.end : this.#state.name;
-    const summary = { to: [...to], mode, state, until, ...tally(machines) };
+    const summary = { ...shownTargets(to, this.lines), mode, state, until, ...tally(machines) };
     if (this.#state.name !== 'resting') return summary;
     const { open, known } = this.#awaited;
     return { ...summary, awaited: { labels: [...open], names: known.map(({ name }) => name).sort(compareNames) } };

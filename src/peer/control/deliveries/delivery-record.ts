@@ -1,5 +1,6 @@
 // What `peer.db` keeps of a delivery, as a job. Releases up to 0.4.0 neither read nor change these jobs.
 
+import type { StoredPins } from '../../sending/address-pins.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import type { OwedMachine } from '../../sending/recipients.ts';
 import type { DeliverySummary } from '../peer-control.ts';
@@ -29,6 +30,8 @@ export interface DeliveryRecord {
   /** When it expires, Unix time in milliseconds; null if it lasts as long as its process or its watch. */
   readonly until: number | null;
   readonly machines: readonly OwedMachine[];
+  /** Missing for releases up to 0.6.0. See `pinned-record.ts`. */
+  readonly pins?: StoredPins | undefined;
   /** Release 0.5.0 takes each of these as final. */
   readonly end?: DeliveryEnd | undefined;
   /** Missing if it is not stored, if it is for `follow`, or if release 0.5.0 has begun it. */

@@ -1,10 +1,12 @@
 // One run of a delivery: its offers from the command, or from a restart, until it ends or the process does.
 
 import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import type { ContentOffers, OfferedContent } from '../../sending/content-offers.ts';
 import { judged } from '../../sending/judged-report.ts';
+import type { KnownMachine } from '../../sending/machine-table.ts';
 import type { Offer, Report } from '../../sending/offer-messages.ts';
 import { PrivateSender, type PrivateSenderOptions } from '../../sending/private/private-sender.ts';
 import type { Recipients } from '../../sending/recipients.ts';
@@ -35,16 +37,22 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
     return;
   }
   const terms = orders.map((order) => termsOf(order, options));
-  const termsFor = (target: string) => terms.find(({ targets }) => targets.has(target)) ?? terms[0];
+  const termsFor = (calledAs: string, machine: KnownMachine | undefined) => {
+    const isCalled = (target: string) => sentAs(target) === calledAs;
+    // Two machines may have had the same address.
+    const target = (machine && recipients.targetsOf(machine).find(isCalled)) ?? record.to.find(isCalled);
+    return terms.find(({ targets }) => targets.has(target!)) ?? terms[0];
+  };
+  const termsAt = (calledAs: string, at: PeerEndpoint) => termsFor(calledAs, offers.table.withPeerAt(at));
   const offered: OfferedContent = {
     ...common,
     files: isFolder ? files.filter(({ kind }) => kind === 'file').length : undefined,
     isIndividual: orders.length > 1 && orders.some(({ mode }) => mode !== 'plain'),
-    complete: (offer) => termsFor(offer.to[0]).complete(offer),
-    judge: (report) => termsFor(report.calledAs).judge(report),
+    complete: (offer, machine) => termsFor(offer.to[0], machine).complete(offer),
+    judge: (report, machine) => termsFor(report.calledAs, machine).judge(report),
     expect: (receivers) => content.download?.connections.expect(receivers),
   };
-  const carrier = content.sent && new PrivateSender({ peer, key, content, to: record.to, confirm, termsFor });
+  const carrier = content.sent && new PrivateSender({ peer, key, content, to: record.to, confirm, termsFor: termsAt });
   offers.offer(offered, recipients, carrier);
 }
 
@@ -63,7 +71,7 @@ function termsOf(order: DeliveryOrder, { peer, content }: RunOptions) {
   const isSigned = signer && !content.isPrivate && mode !== 'plain';
   const note = outcomeNoter(peer, order);
   return {
-    targets: new Set(order.to.map(sentAs)),
+    targets: new Set(order.to),
     mode,
     signer,
     version: version(),

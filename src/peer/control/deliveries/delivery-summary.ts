@@ -2,11 +2,24 @@
 
 import { shownName, withoutCodes } from '../../../runtime/text/visible-text.ts';
 import type { Recipient } from '../../sending/recipient-row.ts';
+import type { OwedMachine } from '../../sending/recipients.ts';
+import { isAddress, shownTarget } from '../../sending/targets.ts';
 import type { DeliverySummary, MachineStatus } from '../peer-control.ts';
 import { isRemembered } from './delivery-wait.ts';
 
 export function statusOfRow({ host, reason, ...machine }: Recipient): MachineStatus {
   return { ...machine, host: host ?? null, reason: reason ?? null };
+}
+
+export function shownTargets(
+  targets: readonly string[],
+  lines: ReadonlyMap<string, OwedMachine>,
+): Pick<DeliverySummary, 'to' | 'toNames'> {
+  const to = [...new Set(targets.map(shownTarget))];
+  if (!targets.some(isAddress)) return { to };
+  const nameAt = (address: string) => lines.values().find((line) => line.targets.includes(address))?.name;
+  const names = targets.map((target) => (isAddress(target) && nameAt(target)) || shownTarget(target));
+  return { to, toNames: [...new Set(names)] };
 }
 
 export function tally(

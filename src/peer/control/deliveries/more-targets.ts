@@ -4,7 +4,7 @@
 import { absentOf, pairUp } from '../../discovery/machine-ids.ts';
 import type { OwedMachine } from '../../sending/recipients.ts';
 import type { SeenMachine } from '../../sending/seen-machines.ts';
-import { answersTo, isSameAddress, sentAs } from '../../sending/targets.ts';
+import { answersTo, isAddress, isSameAddress, pinOf, sentAs, spellingOf } from '../../sending/targets.ts';
 import { type DeliveryRecord, ordersOf } from './delivery-record.ts';
 import { NO_LATECOMERS } from './latecomers.ts';
 
@@ -23,9 +23,8 @@ export function withEarlierTargets(
   earlier: OpenDelivery,
   seen: readonly SeenMachine[],
 ): DeliveryRecord {
-  const spelling = (target: string) => sentAs(target).toLowerCase();
-  const named = new Set(next.to.map(spelling));
-  const kept = earlier.to.filter((target) => !named.has(spelling(target)));
+  const named = new Set(next.to.map(spellingOf));
+  const kept = earlier.to.filter((target) => !named.has(spellingOf(target)));
   if (kept.length === 0) return next;
   const { record, forStrangers } = earlier;
   const seenAs = pairUp(record.machines, seen);
@@ -33,8 +32,9 @@ export function withEarlierTargets(
     const targets = owed.targets.filter((target) => kept.includes(target));
     if (targets.length === 0) return [];
     const machine = { name: owed.name, labels: [...owed.targets, ...(seenAs.get(owed)?.labels ?? [])] };
-    const again = next.to.filter((target) => answersTo(machine, sentAs(target)));
-    const isNamed = again.length > 0 || next.to.some((target) => isSameAddress(owed.host, target));
+    const again = next.to.filter((target) => !isAddress(target) && answersTo(machine, sentAs(target)));
+    const mayMean = (target: string) => pinOf(target)?.machine === owed.machine || isSameAddress(owed.host, target);
+    const isNamed = again.length > 0 || next.to.some(mayMean);
     return [{ ...owed, targets: [...again, ...targets], outcome: isNamed ? undefined : owed.outcome }];
   });
   const { open, known } = record.latecomers ?? NO_LATECOMERS;
@@ -52,6 +52,7 @@ export function withEarlierTargets(
     ...next,
     to: [...next.to, ...kept],
     machines,
+    pins: {},
     latecomers,
     earlier: orders.filter(({ to }) => to.length > 0),
     closed,

@@ -80,10 +80,11 @@ test('a pupil expects nothing from the teacher', () => {
 
 test('no claimed name leads a file to other machines', () => {
   const targetOf = (machine) => room({ machines: [machine, pc(9)] }).find(({ id }) => id.startsWith('m1')).target;
-  assert.equal(targetOf(pc(1)), '10.0.0.1');
-  assert.equal(targetOf(off(1)), 'pc-1');
-  for (const name of ['ALL', 'lab', 'lab.local', 'pc-9', '10.0.0.7'])
-    assert.equal(targetOf(off(1, { name })), undefined);
+  for (const name of ['ALL', 'lab', 'lab.local', 'pc-9', '10.0.0.7']) {
+    assert.equal(targetOf(pc(1, { name })), '10.0.0.1@m1');
+    assert.equal(targetOf(off(1, { name })), '10.0.0.1@m1');
+    assert.equal(targetOf(pc(1, { name, contact: undefined })), undefined);
+  }
 });
 
 test('a file that has arrived does not hide one that is still missing', () => {

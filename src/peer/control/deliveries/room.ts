@@ -8,7 +8,7 @@ import { absentIdOf, type Likeness, pairUp } from '../../discovery/machine-ids.t
 import type { HandOut } from '../../paths/entry-record.ts';
 import type { KnownMachine } from '../../sending/machine-table.ts';
 import type { OwedMachine } from '../../sending/recipients.ts';
-import { isAddress, isAll, type Named, sentAs, targetsOf } from '../../sending/targets.ts';
+import { answersTo, isAddress, isAll, type Named, pinnedTarget, sentAs } from '../../sending/targets.ts';
 import { listedEntries } from '../listed-entries.ts';
 import type { ContentStatus, FollowerStatus, MachineStatus } from '../peer-control.ts';
 import { remarksOn, stateInWords } from './delivery-summary.ts';
@@ -67,7 +67,6 @@ export function roomOf(facts: RoomFacts): RoomMachine[] {
   if (facts.delivery) seatRecipients(seats, facts.delivery);
   seatFollowers(seats, facts.followers);
   seats.sort((a, b) => compareNames(a.name, b.name) || compareNames(absentIdOf(a), absentIdOf(b)));
-  const targetOf = targetFinder(seats);
   const handInOf = handInFinder(seats, facts);
   const clones = Map.groupBy(seats, absentIdOf);
   return seats.map((seat) => {
@@ -82,7 +81,7 @@ export function roomOf(facts: RoomFacts): RoomMachine[] {
       presence: !known ? 'unknown' : known.isPresent ? 'present' : 'absent',
       version: known?.contact?.hello.version,
       refusal: known?.refusal,
-      target: targetOf(seat),
+      target: known && !known.refusal ? targetOf(known, facts.machines) : undefined,
       recipient: recipient && { ...recipient, text: stateInWords(recipient), remarks: remarksOn(recipient) },
       follower,
       ...handInOf(seat),
@@ -105,8 +104,8 @@ function seatRecipients(seats: Seat[], { recipients, lines }: RoomDelivery): voi
     seat.recipient = statuses.get(id);
   }
   for (const recipient of recipients.filter(({ id }) => !lines.has(id))) {
-    const { name } = recipient;
-    const named = seats.find((seat) => !seat.recipient && (seat.name === name || seat.host === name));
+    const { id, name } = recipient;
+    const named = seats.find((seat) => !seat.recipient && (seat.name === id || seat.host === id));
     const seat = named ?? addSeat(seats, { machine: name, name, host: '' });
     seat.recipient = recipient;
   }
@@ -135,19 +134,12 @@ function addSeat(seats: Seat[], { machine, name, host }: Likeness): Seat {
   return seat;
 }
 
-/** Anybody can claim a name, so an address is the safer target. But that of an absent machine may be another's by now. */
-function targetFinder(seats: readonly Seat[]): (seat: Seat) => string | undefined {
-  const known = seats.flatMap((seat) => seat.known ?? []);
-  const meanings = known.flatMap((each) => [...targetsOf(each), ...(each.isPresent ? [each.host] : [])]);
-  const uses = Map.groupBy(meanings, (target) => target.toLowerCase());
-  const isUnique = (target: string) => uses.get(target.toLowerCase())?.length === 1;
-  return ({ known, name, host }) => {
-    if (!known || known.refusal) return undefined;
-    const address = known.contact && host;
-    if (address && isUnique(address)) return address;
-    const target = sentAs(name);
-    return isUnique(target) && !isAll(target) && !isAddress(target) ? target : address;
-  };
+/** Release 0.2.0 answers no calls, so only its name reaches it. That name must mean nobody else. */
+function targetOf(machine: KnownMachine, all: readonly KnownMachine[]): string | undefined {
+  if (machine.contact || !machine.isPresent) return pinnedTarget(machine);
+  const name = sentAs(machine.name);
+  const isUnique = all.filter((each) => answersTo(each, name)).length === 1;
+  return isUnique && !isAll(name) && !isAddress(name) ? name : undefined;
 }
 
 function handInFinder(

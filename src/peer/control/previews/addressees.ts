@@ -2,6 +2,7 @@
 
 import { compareNames } from '../../../runtime/text/name-order.ts';
 import type { KnownMachine, MachineTable } from '../../sending/machine-table.ts';
+import { shownTarget } from '../../sending/targets.ts';
 
 export interface Addressee {
   readonly name: string;
@@ -14,7 +15,7 @@ export function addresseesOf(to: readonly string[], table: MachineTable): Addres
   const unknown = to.filter((target) => !meant.some((machine) => table.includes(machine, target)));
   return [
     ...meant.map((machine) => ({ name: machine.name, state: stateOf(machine) })),
-    ...unknown.map((name) => ({ name, state: 'unknown' as const })),
+    ...unknown.map((target) => ({ name: shownTarget(target), state: 'unknown' as const })),
   ].sort((a, b) => compareNames(a.name, b.name));
 }
 

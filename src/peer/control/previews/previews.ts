@@ -11,7 +11,7 @@ import type { Source } from '../../disk/tree/source.ts';
 import { mayExist } from '../../paths/may-exist.ts';
 import { type PathSurvey, sourceDigest } from '../../paths/survey-path.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
-import { coversTarget } from '../deliveries/choose-origin.ts';
+import { coversTarget, shownTarget } from '../../sending/targets.ts';
 import type { Deliveries } from '../deliveries/deliveries.ts';
 import { firstPaths, groupLeftOut, type LeftOutGroup } from '../left-out.ts';
 import type { Peer } from '../peer.ts';
@@ -111,7 +111,7 @@ export class Previews {
     }
     const plan =
       'correct' in request
-        ? await planToCorrect(this.#peer, this.#deliveries, request.correct)
+        ? planToCorrect(this.#peer, this.#deliveries, request.correct)
         : planToSend(this.#peer, await service.toShare(request.path), request.to);
     // The operator may have set a share folder since the first delivery.
     await service.toShare(plan.path);
@@ -149,7 +149,7 @@ export class Previews {
       changes: differences ? { added: listed(added), changed: listed(changed), removed: listed(removed) } : null,
       wasSentUnlisted: !earlier && (await this.#wasSent(path)),
       isPublic,
-      targets: orders.map(({ to, mode }) => ({ to: [...to], mode })),
+      targets: orders.map(({ to, mode }) => ({ to: to.map(shownTarget), mode })),
       machines: addresseesOf(targetsOf(plan), await this.#deliveries.searchedTable()),
       dropped: hasChanges || isRenamed ? this.#droppedBy(plan) : [],
     };
@@ -169,8 +169,9 @@ export class Previews {
   /** A new version ends all deliveries of its path. Returns those of their targets that the plan does not name. */
   #droppedBy(plan: SendPlan): string[] {
     const to = targetsOf(plan);
-    const before = this.#peer.paths.entries.atPath(plan.path).sha1s.flatMap((sha1) => this.#deliveries.status(sha1).to);
-    return [...new Set(before)].filter((other) => !to.some((target) => coversTarget(target, other)));
+    const before = this.#peer.paths.entries.atPath(plan.path).sha1s.flatMap((sha1) => this.#deliveries.targetsOf(sha1));
+    const dropped = before.filter((other) => !to.some((target) => coversTarget(target, other)));
+    return [...new Set(dropped.map(shownTarget))];
   }
 }
 

@@ -4,10 +4,9 @@
 import type { PeerContent } from '../../content/peer-content.ts';
 import type { SourceChoices } from '../../disk/tree/source.ts';
 import { choicesOf } from '../../paths/kept-choices.ts';
-import type { MachineTable } from '../../sending/machine-table.ts';
-import { isAddress } from '../../sending/targets.ts';
 import type { Deliveries } from '../deliveries/deliveries.ts';
-import { type DeliveryOrder, type DeliveryRecord, ordersOf } from '../deliveries/delivery-record.ts';
+import { type DeliveryOrder, ordersOf } from '../deliveries/delivery-record.ts';
+import { pinnedRecord } from '../deliveries/pinned-record.ts';
 import type { Peer } from '../peer.ts';
 import { PeerError, unknownContent } from '../peer-error.ts';
 
@@ -34,7 +33,7 @@ export function planToSend({ paths }: Peer, path: string, to: readonly string[])
 }
 
 /** @param id a sha1, or the ID of an entry @throws {PeerError} NOT_FOUND, NOT_CORRECTABLE */
-export async function planToCorrect({ paths }: Peer, deliveries: Deliveries, id: string): Promise<SendPlan> {
+export function planToCorrect({ paths }: Peer, deliveries: Deliveries, id: string): SendPlan {
   const named = paths.entries.get(id);
   const entry = named ?? paths.entries.withSha1(id);
   if (!entry) throw unknownContent(id);
@@ -49,24 +48,11 @@ export async function planToCorrect({ paths }: Peer, deliveries: Deliveries, id:
   }
   const isPublic = !earlier.sent;
   if (isPublic && paths.isWatched(path)) throw notCorrectable('each change of it is published already');
-  const orders = ordersOf(record).map(({ to, mode }) => ({ to, mode }));
+  const orders = ordersOf(pinnedRecord(record)).map(({ to, mode }) => ({ to, mode }));
   if (isPublic && orders.every(({ mode }) => mode === 'plain')) {
     throw notCorrectable('it was shared without --update or --keep-edits; share it again with one of them');
   }
-  if (record.to.some(isAddress)) requireSameMachines(record, await deliveries.searchedTable());
   return { path, isPublic, orders, choices: choicesOf(entry.saved?.choices, earlier), earlier };
-}
-
-/** A click on a tile sends to an address, which may belong to another machine on the next day. */
-function requireSameMachines({ to, machines }: DeliveryRecord, table: MachineTable): void {
-  for (const address of to.filter(isAddress)) {
-    const wasAnswered = machines.some(({ targets }) => targets.includes(address));
-    const holders = table.present.filter((each) => table.includes(each, address));
-    const hasStranger = holders.some((holder) => !machines.some(({ machine }) => machine === holder.machine));
-    if (wasAnswered && hasStranger) {
-      throw notCorrectable(`it went to ${address}, and another machine has that address now; send it anew`);
-    }
-  }
 }
 
 function notCorrectable(why: string): PeerError {

@@ -3,6 +3,7 @@ import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { SharePathOptions } from '../../paths/share-path.ts';
 import type { PrivateSenderOptions } from '../../sending/private/private-sender.ts';
+import { shownTarget } from '../../sending/targets.ts';
 import type { DeliveryOrder } from '../deliveries/delivery-record.ts';
 import { groupLeftOut, type LeftOutGroup } from '../left-out.ts';
 import type { LeftOut, SendOptions, SharedContent, ShareOptions } from '../peer-control.ts';
@@ -192,7 +193,7 @@ export class Shares {
     const view: ShareView = {
       id: this.#nextId++,
       path,
-      ...(choices.to && { to: [...choices.to] }),
+      ...(choices.to && { to: choices.to.map(shownTarget) }),
       state: isArriving ? 'receiving' : 'waiting',
       bytesReceived: isArriving ? 0 : null,
       bytesHashed: 0,

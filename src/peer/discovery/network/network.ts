@@ -37,6 +37,8 @@ export interface Interfaces {
   readonly listening: readonly LocalInterface[];
   /** Where other machines can reach this one. */
   readonly addresses: readonly string[];
+  /** The MAC address for each of its own IP addresses. */
+  readonly macs: ReadonlyMap<string, string>;
 }
 
 /** This machine cannot use multicast DNS as it should. */
@@ -267,6 +269,7 @@ export class Network {
       chosen: localInterfaces({ interfaces }, all),
       listening: localInterfaces(this.settings, all),
       addresses: interfaces ?? reachableAddresses(all),
+      macs: new Map(Object.values(all).flatMap((each = []) => each.map(({ address, mac }) => [address, mac]))),
     };
   }
 

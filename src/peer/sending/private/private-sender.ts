@@ -2,6 +2,7 @@
 // back. Those that are admitted get the run's pass and each other's addresses.
 
 import { INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
+import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { boundByDescriptors } from '../../../net/descriptor-limit.ts';
 import { SilentConnections } from '../../../net/tcp/silent-connections.ts';
@@ -46,7 +47,7 @@ export interface PrivateSenderOptions {
   /** The machines and labels that the user named. */
   readonly to: readonly string[];
   /** The targets may come from several commands. */
-  readonly termsFor: (calledAs: string) => Terms;
+  readonly termsFor: (calledAs: string, peer: PeerEndpoint) => Terms;
   /** Without a key: a machine is admitted only if this resolves to true. By default it is admitted when it accepts. */
   readonly confirm?: ((question: CodeQuestion) => Promise<boolean>) | undefined;
 }
@@ -69,7 +70,9 @@ interface Guest extends Joined, Terms {
   /** What the sender's user has said about its code. */
   verdict: 'unasked' | 'asking' | 'yes' | 'no';
   hasAccepted: boolean;
-  /** True once it has accepted and is confirmed. Before that, it gets no byte and learns of no other recipient. */
+  /** True once a report has shown that the delivery is for this machine, and not for an earlier one at its address. */
+  isMeant: boolean;
+  /** True once all of that holds. Before that, it gets no byte and learns of no other recipient. */
   isAdmitted: boolean;
   /** True once it has the content's torrent. */
   hasJoined: boolean;
@@ -78,8 +81,12 @@ interface Guest extends Joined, Terms {
 export class PrivateSender {
   /** Stands for the content in invitations. */
   readonly id: Uint8Array;
-  /** `ContentOffers` sets this. @param code for both users to compare, if there is no key */
-  onReport?: (report: Report, host: string, code: string | undefined, reply: (offer: Offer) => void) => void;
+  /**
+   * `ContentOffers` sets this.
+   * @param code for both users to compare, if there is no key
+   * @returns false if the machine must not get the content
+   */
+  onReport?: (report: Report, host: string, code: string | undefined, reply: (offer: Offer) => void) => boolean;
   readonly #scope: Scope;
   readonly #options: PrivateSenderOptions;
   readonly #channels = new SilentConnections<Channel>({ total: MAX_CHANNELS, perSource: MAX_CHANNELS }, (channel) =>
@@ -93,7 +100,7 @@ export class PrivateSender {
   readonly #key: TlsKey;
   readonly #keyOfSecret: TlsKey;
   readonly #access: Access;
-  #offerFor: ((calledAs: string, host: string) => Offer) | undefined;
+  #offerFor: ((calledAs: string, peer: PeerEndpoint) => Offer) | undefined;
 
   constructor(options: PrivateSenderOptions) {
     const scope = options.peer.scope.child();
@@ -122,7 +129,7 @@ export class PrivateSender {
   }
 
   /** Sends the offer to each connected machine. */
-  ask(offerFor: (calledAs: string, host: string) => Offer): void {
+  ask(offerFor: (calledAs: string, peer: PeerEndpoint) => Offer): void {
     this.#offerFor = offerFor;
     for (const guest of this.#guests) this.#offerTo(guest);
     this.#introductions.update();
@@ -154,7 +161,7 @@ export class PrivateSender {
     const code = key === null ? await pairAsSender(channel) : undefined;
     const confirms = confirm !== undefined && code !== undefined;
     const about = { channel, calledAs, code, endpoint: { host: channel.host, port }, takesPass, findsNeighbours };
-    const { mode, version, signer } = termsFor(calledAs);
+    const { mode, version, signer } = termsFor(calledAs, about.endpoint);
     const guest: Guest = {
       ...about,
       mode,
@@ -213,10 +220,12 @@ export class PrivateSender {
     else if (!guest.takesPass && report.state !== 'declined') {
       // That release does not accept again what it has begun.
       guest.hasAccepted = true;
-      this.#admit(guest);
     }
     const shown = { ...report, ...this.#remarkOn(guest, report) };
-    this.onReport?.(shown, guest.channel.host, guest.code, (offer) => this.#offerTo(guest, offer));
+    const reply = (offer: Offer) => this.#offerTo(guest, offer);
+    if (this.onReport?.(shown, guest.channel.host, guest.code, reply)) guest.isMeant = true;
+    if (guest.isMeant) this.#admit(guest);
+    else guest.channel.close('the delivery is not for this machine');
     this.#introductions.update();
   }
 
@@ -250,7 +259,7 @@ export class PrivateSender {
   }
 
   #admit(guest: Guest): void {
-    if (guest.isAdmitted || !guest.hasAccepted || guest.verdict !== 'yes') return;
+    if (guest.isAdmitted || !guest.isMeant || !guest.hasAccepted || guest.verdict !== 'yes') return;
     const { channel } = guest;
     guest.isAdmitted = true;
     this.#scope.logger.debug(`admitted the recipient at ${channel.host}`);
@@ -264,7 +273,7 @@ export class PrivateSender {
     if (bytes) channel.send({ kind: 'version', bytes });
   }
 
-  #offerTo({ channel, calledAs, mode }: Guest, offer = this.#offerFor?.(calledAs, channel.host)): void {
+  #offerTo({ channel, calledAs, endpoint, mode }: Guest, offer = this.#offerFor?.(calledAs, endpoint)): void {
     if (!offer) return;
     const bytes = encodeMessage({ ...offer, isMirror: mode === 'mirror', keepsEdits: mode === 'keep-edits' });
     channel.send({ kind: 'offer', bytes });
@@ -275,7 +284,13 @@ export class PrivateSender {
   }
 }
 
-const NEWCOMER = { report: undefined, hasAccepted: false, isAdmitted: false, hasJoined: false } as const;
+const NEWCOMER = {
+  report: undefined,
+  hasAccepted: false,
+  isMeant: false,
+  isAdmitted: false,
+  hasJoined: false,
+} as const;
 
 const REFUSED = 'you said that it shows another code';
 const AWAITS_YOU = 'you have not confirmed its code yet';

@@ -34,7 +34,7 @@ function Recipients({ content, canOffer }: { content: Delivered; canOffer: boole
   const { machines, error } = useRoom(sha1, isRecipient);
   const note = (
     <span class="wrap">
-      To {targetsText(content, machines)}: {countText(delivery)}
+      To {targetsText(content)}: {countText(delivery)}
     </span>
   );
   const actions = (

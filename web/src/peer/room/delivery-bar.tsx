@@ -28,7 +28,7 @@ export function DeliveryBar({ machines }: { machines: readonly RoomMachineView[]
   if (deliveries.value.length === 0) return <HandInCount machines={machines} />;
   const options = deliveries.value
     .filter((each, index) => index < MAX_CHOICES || each === chosen || needsAttention(each.delivery))
-    .map((each) => ({ value: deliveryKey(each), label: `${each.name} to ${targetsText(each, machines)}` }));
+    .map((each) => ({ value: deliveryKey(each), label: `${each.name} to ${targetsText(each)}` }));
   return (
     <div class="room-bar">
       <Select
@@ -81,7 +81,6 @@ export function OtherDeliveries() {
   );
 }
 
-/** A click on a machine sends to its address, but the user knows it by its name. */
-export function targetsText({ delivery }: Delivered, machines: readonly RoomMachineView[]): string {
-  return delivery.to.map((to) => shownName(machines.find(({ target }) => target === to)?.name ?? to)).join(', ');
+export function targetsText({ delivery }: Delivered): string {
+  return (delivery.toNames ?? delivery.to).map((name) => shownName(name)).join(', ');
 }

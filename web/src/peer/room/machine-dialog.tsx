@@ -79,9 +79,8 @@ export function MachineDialog(props: MachineProps & { content: PeerContentView |
   );
 }
 
-function whoGetsIt({ target, host, presence }: RoomMachineView): string {
-  if (target === host) return `Private: only peers at ${host} can accept it.`;
-  return `Private: only for the machine with this name.${presence === 'absent' ? ' It gets the files when it starts.' : ''}`;
+function whoGetsIt({ presence }: RoomMachineView): string {
+  return `Private: only for this machine.${presence === 'absent' ? ' It gets the files when it starts.' : ''}`;
 }
 
 function Outcome({ machine: { recipient, follower }, look }: MachineProps) {

@@ -1,0 +1,34 @@
+// A command that continues a delivery must mean the same machines, wherever they are now.
+
+import type { StoredPins } from '../../sending/address-pins.ts';
+import { isAddress, pinnedTarget, pinOf } from '../../sending/targets.ts';
+import { type DeliveryRecord, ordersOf } from './delivery-record.ts';
+
+/** Releases up to 0.6.0 stored no pins, but their lines show who has answered at each address. */
+export function pinsOf({ pins, to, machines }: DeliveryRecord): StoredPins {
+  const typed = to.filter((target) => isAddress(target) && !pinOf(target));
+  const answered = (host: string) => machines.filter(({ targets }) => targets.includes(host));
+  const pinsAt = (host: string) => answered(host).map(({ machine }) => pinnedTarget({ host, machine }));
+  return pins ?? Object.fromEntries(typed.map((host) => [host, pinsAt(host)]));
+}
+
+/** Replaces each typed address with its pinned targets, if it has any. */
+function pinnedTargets(to: readonly string[], { pins }: DeliveryRecord): string[] {
+  return [...new Set(to.flatMap((target) => (isAddress(target) && pins?.[target]?.length ? pins[target] : target)))];
+}
+
+/** Applies `pinnedTargets` to all targets of a record. A machine that several commands name stays with the latest. */
+export function pinnedRecord(record: DeliveryRecord): DeliveryRecord {
+  const named = new Set<string>();
+  const orders = ordersOf(record).map((order) => {
+    const to = pinnedTargets(order.to, record).filter((target) => !named.has(target));
+    for (const target of to) named.add(target);
+    return { ...order, to };
+  });
+  const machines = record.machines.map((owed) => {
+    const isOwn = (target: string) => (pinOf(target) ?? owed).machine === owed.machine;
+    return { ...owed, targets: pinnedTargets(owed.targets, record).filter(isOwn) };
+  });
+  const earlier = orders.slice(1).filter(({ to }) => to.length > 0);
+  return { ...record, to: [...named], machines, earlier, pins: undefined };
+}

@@ -1,0 +1,58 @@
+// A typed address means the machine that has it when the user sends. Within days, DHCP may give that machine another
+// address, and its old one to a stranger. So a delivery pins each address to the first machine that it finds there.
+
+import type { KnownMachine, MachineTable } from './machine-table.ts';
+import { isAddress, isSameAddress, pinnedTarget, pinOf } from './targets.ts';
+
+/** The pinned targets of each typed address. One machine may run several peers. */
+export type StoredPins = Readonly<Record<string, readonly string[]>>;
+
+export class AddressPins {
+  readonly #pins: Map<string, readonly string[]>;
+
+  constructor(to: readonly string[], stored: StoredPins = {}) {
+    const typed = to.filter((target) => isAddress(target) && !pinOf(target));
+    this.#pins = new Map(typed.map((address) => [address, stored[address] ?? []]));
+  }
+
+  get stored(): StoredPins | undefined {
+    return this.#pins.size === 0 ? undefined : Object.fromEntries(this.#pins);
+  }
+
+  /** Like `MachineTable.includes`, but a typed address includes only the machine that it is pinned to. */
+  includes(table: MachineTable, machine: KnownMachine, target: string): boolean {
+    return (this.#pins.get(target) ?? [target]).some((each) => table.includes(machine, each));
+  }
+
+  /** Pins the addresses of a present machine, unless they belong to another one. */
+  pinPresent(table: MachineTable, machine: KnownMachine): void {
+    for (const [address, pins] of this.#pins) {
+      if (!table.includes(machine, address) || this.includes(table, machine, address)) continue;
+      const runsBeside = (other: KnownMachine) =>
+        isSameComputer(other, machine) && this.includes(table, other, address);
+      if (pins.length === 0 || table.present.some(runsBeside)) this.#pin(address, machine);
+    }
+  }
+
+  /** Pins each address where nobody has answered to the machine that had it last. @returns whether there was one */
+  pinAbsent(table: MachineTable): boolean {
+    let hasPinned = false;
+    for (const [address, pins] of this.#pins) {
+      if (pins.length > 0) continue;
+      const former = table.absent.filter(({ host }) => isSameAddress(host, address));
+      const [last] = former.sort((a, b) => b.seenAt - a.seenAt);
+      if (!last) continue;
+      this.#pin(address, last);
+      hasPinned = true;
+    }
+    return hasPinned;
+  }
+
+  #pin(address: string, machine: KnownMachine): void {
+    this.#pins.set(address, [...this.#pins.get(address)!, pinnedTarget({ ...machine, host: address })]);
+  }
+}
+
+function isSameComputer(one: KnownMachine, other: KnownMachine): boolean {
+  return one.card && other.card ? one.card === other.card : one.host === other.host && one.name === other.name;
+}

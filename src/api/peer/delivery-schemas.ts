@@ -12,6 +12,9 @@ export const DeliverySchema = z
       .array(z.string())
       .optional()
       .meta({ description: 'If `to` has addresses: the same list, with the names of the machines that they mean' }),
+    replaces: z.string().optional().meta({
+      description: 'For an update: the path from which this name last went to such targets, if that is another one',
+    }),
     mode: z.enum(['plain', 'update', 'mirror', 'keep-edits', 'follow']),
     state: z.enum(['open', 'held', 'complete', 'declined', 'expired', 'withdrawn']).meta({
       description:

@@ -250,6 +250,10 @@ export const MachinesSchema = z
           .optional()
           .meta({ description: 'For both users to compare, if it is sent privately without a key' }),
         savedAs: z.string().optional().meta({ description: 'Its name on that machine, once it has arrived' }),
+        replacedSource: z
+          .string()
+          .optional()
+          .meta({ description: 'For an update: your other path of the same name, whose delivery it replaces there' }),
         isBeside: z.boolean().optional().meta({ description: 'That is another name, because its own was taken' }),
         edits: z.object({ kept: count, setAside: count }).optional().meta({
           description: "Files of its user that stay in place of the sender's, and those that got another name",

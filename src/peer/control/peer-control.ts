@@ -195,6 +195,8 @@ export interface DeliverySummary {
   readonly to: string[];
   /** If `to` has addresses: the same list, with the names of the machines that they mean. */
   readonly toNames?: string[] | undefined;
+  /** For an update: the path from which you last delivered this name to such targets, if that is another one. */
+  readonly replaces?: string | undefined;
   /** `mirror` stands for the option `update` of a private delivery. */
   readonly mode: 'plain' | 'update' | 'mirror' | 'keep-edits' | 'follow';
   /**
@@ -598,6 +600,8 @@ export interface MachineStatus {
   readonly savedAs?: string | undefined;
   /** True if that is another name, because its own was taken. */
   readonly isBeside?: boolean | undefined;
+  /** For an update: your other path of the same name, whose delivery it replaces there. */
+  readonly replacedSource?: string | undefined;
   /** Files of its user that stay in place of the sender's, and those that got another name. Missing if there are none. */
   readonly edits?: { readonly kept: number; readonly setAside: number } | undefined;
 }

@@ -37,6 +37,14 @@ export interface HandOut {
   readonly isEnded?: boolean;
 }
 
+/** A version that a sender has delivered with `--update`. Its files may be replaced from another folder. */
+export interface ReceivedUpdate {
+  readonly sha1: string;
+  readonly key: string;
+  /** See `Offer`. */
+  readonly sequence: number;
+}
+
 /** A plain download has none of these fields. */
 export interface EntryRecord {
   /** Its content, until that has a place. */
@@ -54,6 +62,8 @@ export interface EntryRecord {
   readonly contents?: Readonly<Record<string, ContentJob>> | undefined;
   /** By the IDs that `control/deliveries/` gives them. */
   readonly deliveries?: Readonly<Record<string, object>> | undefined;
+  /** For its present and its next version. */
+  readonly receivedUpdates?: readonly ReceivedUpdate[] | undefined;
   /** The latest comes last. Unlike a delivery, they outlast a version. */
   readonly handOuts?: readonly HandOut[] | undefined;
   /**

@@ -249,16 +249,16 @@ export class VersionedPath {
     const { contents, scope } = this.#parts;
     scope.signal.throwIfAborted();
     const sha1 = formatInfoHash(wanted.infoHash);
-    await this.#earlier(options.isAtomic);
+    await this.#earlier(options);
     if (isNew) this.#requireNotElsewhere(sha1, this.#present);
     await this.#cancel('nothing', true);
     const stage = await this.#lock(toResume(wanted, options), isNew ? undefined : sha1);
     try {
       await this.#dropFailedUpdates(sha1);
       // Another process may have updated the path before the lock.
-      await this.#earlier(options.isAtomic);
+      await this.#earlier(options);
       const isSame = this.#present === sha1;
-      if (isSame && !options.isAtomic && (await this.#isUnfinished(sha1))) {
+      if (isSame && !options.isAtomic && (await this.isUnfinished(sha1))) {
         await this.#unlock(stage, 'staged');
         return false;
       }
@@ -291,7 +291,7 @@ export class VersionedPath {
   }
 
   #nextVersion(sha1: string, stage: Stage, options: UpdateOptions): NextVersion {
-    const { choices, version, publisher, isAtomic, onReplaced, onEdit, trustsRecords } = options;
+    const { choices, version, publisher, isAtomic, onReplaced, keepsUnchanged, onEdit, trustsRecords } = options;
     const { contents } = this.#parts;
     const from = this.#present;
     return {
@@ -299,6 +299,7 @@ export class VersionedPath {
       from,
       isAtomic,
       onReplaced,
+      keepsUnchanged,
       onEdit,
       trustsRecords,
       onOpen: () => this.#stopWriting(),
@@ -402,10 +403,10 @@ export class VersionedPath {
     return status;
   }
 
-  /** Reads `present` from the database. @throws NO_EARLIER, unless `isAtomic`; as `requireUpdatable` */
-  async #earlier(isAtomic = false): Promise<void> {
+  /** Reads `present` from the database. @throws NO_EARLIER, unless it may be the first; as `requireUpdatable` */
+  async #earlier({ isAtomic, mayBeFirst }: UpdateOptions = {}): Promise<void> {
     const record = await this.requireUpdatable(isAtomic);
-    if (!record && !isAtomic)
+    if (!record && !isAtomic && !mayBeFirst)
       throw new UpdateError('NO_EARLIER', `you have not downloaded ${this.path}; check the name and the folder`);
     this.#present = record?.sha1;
   }
@@ -419,7 +420,7 @@ export class VersionedPath {
   }
 
   /** A download that merely lacks pieces resumes. One with edits needs an update, which keeps them. */
-  async #isUnfinished(sha1: string): Promise<boolean> {
+  async isUnfinished(sha1: string): Promise<boolean> {
     const { reasonCode = '', download } = this.#listed(sha1) ?? {};
     return (
       !EDITS.has(reasonCode) && !download?.userModified.length && (await this.#parts.manager.storage.isUnfinished(sha1))

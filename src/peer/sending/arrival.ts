@@ -6,8 +6,9 @@ import { shownName } from '../../runtime/text/visible-text.ts';
 import { requireAsOffered } from '../content/offered-as.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { PlacedEntry } from '../paths/entry.ts';
-import { policyOf } from './delivery-mode.ts';
-import { type Arrival, destinationOf, isSenders, type OfferDestination } from './destination.ts';
+import { destinationOf, isSenders, type OfferDestination } from './destination.ts';
+import type { Arrival } from './offer-route.ts';
+import { noteArrival, replacementIn } from './replaced-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 export interface StartedArrival {
@@ -15,6 +16,8 @@ export interface StartedArrival {
   readonly content: PeerContent;
   /** For the sender's user, if a copy has left the list. */
   readonly remark?: string | undefined;
+  /** See `Replacement`. */
+  readonly replacedKey?: string | undefined;
 }
 
 /** Puts an accepted content into its entry. @throws as `destinationOf`, `ContentList.download` and `PlacedEntry.update` */
@@ -22,6 +25,7 @@ export async function receive(peer: SendingPeer, arrival: Arrival): Promise<Star
   const { mode, wanted, options } = arrival;
   const started = await start(peer, arrival);
   if (mode === 'follow') await peer.paths.follow(started.content, { peers: wanted.peers }, options.publisher);
+  else await noteArrival(peer, started.content, arrival);
   return started;
 }
 
@@ -45,12 +49,11 @@ async function start(peer: SendingPeer, arrival: Arrival): Promise<StartedArriva
   if (same?.download) requireAsOffered(wanted.offered!, { name: same.name!, size: same.download.info.size });
   const destination = await destinationOf(peer, arrival);
   const { action } = destination;
-  const update = (entry: PlacedEntry) => entry.update(wanted, { ...options, ...policyOf(mode) });
   if (action === 'cancel') {
     await destination.entry.cancel();
     // If the cancelled update had superseded a repair, no content leads to the entry now.
     if (destination.entry.contents.length > 0) return await start(peer, arrival);
-    return { action: 'update', content: await update(destination.entry) };
+    return await update(peer, destination.entry, arrival);
   }
   if (action === 'keep') {
     if (mode === 'follow') return destination;
@@ -59,8 +62,15 @@ async function start(peer: SendingPeer, arrival: Arrival): Promise<StartedArriva
     return { action, content: await peer.contents.download(wanted, trusted) };
   }
   const remark = await discard(peer, destination.obsolete);
-  if (action !== 'update') return { action, remark, content: await peer.contents.download(wanted, options) };
-  return { action, remark, content: await update(destination.entry) };
+  if (action === 'update') return { ...(await update(peer, destination.entry, arrival)), remark };
+  const saveAs = wanted.saveAs ?? destination.saveAs;
+  return { action, remark, content: await peer.contents.download({ ...wanted, saveAs }, options) };
+}
+
+async function update(peer: SendingPeer, entry: PlacedEntry, arrival: Arrival): Promise<StartedArrival> {
+  const { style, replacedKey } = await replacementIn(peer, entry, arrival);
+  const content = await entry.update(arrival.wanted, { ...arrival.options, ...style, mayBeFirst: true });
+  return { action: 'update', content, replacedKey };
 }
 
 /** Both users hear of a download that had files. @returns the remark for the sender */

@@ -52,6 +52,8 @@ export interface OfferedContent {
   readonly isResumed?: boolean | undefined;
   /** Adds the fields that change with the version or the targets. The machine is undefined for the group. */
   readonly complete?: ((offer: Offer, machine: KnownMachine | undefined) => Offer) | undefined;
+  /** Answers the `question` of a report. */
+  readonly answer?: (report: Report, machine: KnownMachine | undefined) => Promise<Uint8Array | undefined>;
   /** Returns a report as it counts for the sender. */
   readonly judge?: (report: Report, machine: KnownMachine | undefined) => Report;
   /** True if it continues an earlier run, whose served machines must not hear it in the group. */
@@ -270,7 +272,8 @@ export class ContentOffers {
       return;
     }
     offered.repeats++;
-    const isLate = content.isContinued || (recipients.isStored && offered.repeats > OPENING_REPEATS);
+    const isLate =
+      content.isContinued || content.isIndividual || (recipients.isStored && offered.repeats > OPENING_REPEATS);
     // These come first, because a machine that has heard the group would report again on the direct path.
     for (const machine of this.table.present) this.#sendTo(machine, offered, isFirst);
     const early = () => (isFirst ? namesIn(offered.to) : this.#repeatedToGroup(offered));
@@ -340,6 +343,7 @@ export class ContentOffers {
     const { unfinished } = offered.recipients;
     if (unfinished > unfinishedBefore) offered.content.expect?.(unfinished);
     if (isChallenge) reply({ ...this.#offerOf(offered, [report.calledAs], machine), echo: report.challenge });
+    if (report.question) this.#scope.spawn(() => this.#answer(offered, report, machine, reply));
     const { stalledAtMs, content, carrier } = offered;
     if (report.state !== 'downloading' || report.bytesPerSecond > 0 || carrier) stalledAtMs.delete(id);
     else if (!stalledAtMs.has(id)) stalledAtMs.set(id, now);
@@ -350,11 +354,17 @@ export class ContentOffers {
     return true;
   }
 
+  async #answer(offered: Offered, report: Report, machine: KnownMachine | undefined, reply: (offer: Offer) => void) {
+    const answer = await offered.content.answer?.(report, machine);
+    if (!answer || this.#offered.get(formatInfoHash(offered.content.infoHash)) !== offered) return;
+    reply({ ...this.#offerOf(offered, [report.calledAs], machine), answer });
+  }
+
   #datagramOf(offered: Offered, to: readonly string[], machine?: KnownMachine): Offer {
     const offer = this.#offerOf(offered, to, machine);
     const { carrier } = offered;
     return carrier
-      ? { ...offer, infoHash: carrier.id, name: '', size: 0, files: undefined, isInvitation: true }
+      ? { ...offer, infoHash: carrier.id, name: '', size: 0, files: undefined, sequence: undefined, isInvitation: true }
       : offer;
   }
 

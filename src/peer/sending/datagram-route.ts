@@ -10,11 +10,10 @@ import { parseVersion, type Version } from '../base/versions/version.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
 import { modeOf } from './delivery-mode.ts';
-import type { Arrival } from './destination.ts';
 import { OfferError } from './offer-error.ts';
 import type { OfferListener } from './offer-listener.ts';
 import { type Offer, offeredAs, type Report, TOKEN_BYTES } from './offer-messages.ts';
-import type { OfferRoute, SuppliedContent } from './offer-route.ts';
+import type { Arrival, OfferRoute, SuppliedContent } from './offer-route.ts';
 import { folderOfSender } from './sender-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
 import { provenUpdate } from './update-proof.ts';
@@ -54,7 +53,7 @@ export class DatagramRoute implements OfferRoute {
   #replyTo: PeerEndpoint | undefined;
   #heardDirectlyAtMs = Number.NEGATIVE_INFINITY;
   #askedAtMs = Number.NEGATIVE_INFINITY;
-  /** True if an offer waits for its report. Other reports go out only with another state or reason. */
+  /** True if an offer waits for its report. Other reports go out only with another state, reason or question. */
   #isAsked = false;
   #lastReport: Report | undefined;
   #hasSupplied = false;
@@ -72,9 +71,10 @@ export class DatagramRoute implements OfferRoute {
   }
 
   /** Takes note of a datagram. @param isDirect true if it was sent to this machine alone */
-  heard({ echo, correction }: Offer, from: PeerEndpoint, isDirect: boolean): void {
+  heard({ echo, correction, answer }: Offer, from: PeerEndpoint, isDirect: boolean): void {
     if (correction) this.#isCorrecting = true;
-    // An echo is the reply to a report, and asks for none.
+    // An answer or an echo is the reply to a report, and asks for none.
+    if (answer) return;
     if (echo !== undefined) {
       if (Buffer.compare(echo, this.#challenge) !== 0) return;
       this.isProven = true;
@@ -125,6 +125,7 @@ export class DatagramRoute implements OfferRoute {
       from,
       wanted: { infoHash, name, size, offered: offeredAs(offer), ...fixedName, ...sources },
       options: { folder, version, publisher: version?.key },
+      sequence: version && mode !== 'follow' ? offer.sequence : undefined,
       maySee: (content) => this.maySee(content),
       isInReach: (content) => folders.includes(content.folder) || wasAcceptedThere(content),
       isOriginOf: (content) => !content.isPrivate,
@@ -142,7 +143,8 @@ export class DatagramRoute implements OfferRoute {
 
   report(report: Report, supplied: SuppliedContent | undefined): void {
     if (supplied) this.#supply(supplied, report);
-    const isNews = report.state !== this.#lastReport?.state || report.reason !== this.#lastReport.reason;
+    const last = this.#lastReport;
+    const isNews = report.state !== last?.state || report.reason !== last.reason || report.question !== last.question;
     const isDue = isNews || this.#isAsked;
     this.#lastReport = report;
     this.#isAsked = false;

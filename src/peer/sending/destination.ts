@@ -4,37 +4,23 @@
 // means that little is left to do, and in any other entry it is an obstacle, because a peer lists each sha1 once.
 // The sender's user reads the refusals, so they name no path.
 
+import { lstat, readdir } from 'node:fs/promises';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import { codeOf } from '../../runtime/coded-error.ts';
 import { succession, type Version } from '../base/versions/version.ts';
-import type { ContentGetOptions } from '../content/get-options.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import type { WantedContent } from '../content/wanted-content.ts';
 import type { PlacedEntry } from '../paths/entry.ts';
 import { isDeliveryOver } from '../paths/entry-jobs.ts';
 import { mayExist } from '../paths/may-exist.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
-import { type DeliveryMode, isExact, policyOf } from './delivery-mode.ts';
+import { isExact } from './delivery-mode.ts';
 import { followedBy } from './followed-offer.ts';
+import { lacksTree } from './missing-tree.ts';
 import { OfferError } from './offer-error.ts';
-import { changesOf, hasOwnName, nameOnDisk } from './received-content.ts';
+import type { Arrival } from './offer-route.ts';
+import { changesOf, hasOwnName, nameOnDisk, publisherOf } from './received-content.ts';
+import { hasLaterUpdate, otherKeysOf, replacementIn } from './replaced-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
-
-/** What an offer asks of this peer, whatever its route and its sender's release. */
-export interface Arrival {
-  readonly mode: DeliveryMode;
-  readonly isPrivate: boolean;
-  /** The sender's name, as it claims. */
-  readonly from: string;
-  readonly wanted: WantedContent & { readonly name: string };
-  /** For a new download. Without a `version`, nothing is updated. */
-  readonly options: Pick<ContentGetOptions, 'folder' | 'sent' | 'version' | 'publisher'>;
-  /** Returns whether the sender may learn that the peer has this content. */
-  readonly maySee: (content: PeerContent) => boolean;
-  /** Returns whether a download is in a folder that this offer can mean. */
-  readonly isInReach: (content: PeerContent) => boolean;
-  /** Returns whether this is the original sender of a download that has the key of the version. */
-  readonly isOriginOf: (content: PeerContent) => boolean;
-}
 
 /** `obsolete` are contents of earlier offers or hand-ins that must leave the list first. Their files stay. */
 export type OfferDestination =
@@ -42,9 +28,10 @@ export type OfferDestination =
   | { readonly action: 'keep'; readonly content: PeerContent }
   /** The entry's update is no longer wanted. It may yet switch, so the rest is decided once it has ended. */
   | { readonly action: 'cancel'; readonly entry: PlacedEntry }
+  /** The entry compares its path with the version, fetches the difference, and switches. It may have only unlisted files. */
   | { readonly action: 'update'; readonly entry: PlacedEntry; readonly obsolete: readonly PeerContent[] }
-  /** A new entry. */
-  | { readonly action: 'add'; readonly obsolete: readonly PeerContent[] };
+  /** A new entry. It has nothing to compare, and so writes its files in place. */
+  | { readonly action: 'add'; readonly saveAs?: string | undefined; readonly obsolete: readonly PeerContent[] };
 
 const USERS_FILES = "its user's own files, which are not in its list";
 const BLOCKED = "its user's own files, and by a download that they have stopped";
@@ -66,24 +53,30 @@ export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promis
     return content ? { action: 'keep', content } : { action: 'add', obsolete: [] };
   }
 
-  const isOutdated = own.some((each) => each !== same && !isBefore(each, options.version!));
+  const isOutdated = own.some((each) => each !== same && isSenders(arrival, each) && !isBefore(each, options.version!));
   if (isOutdated && mode !== 'plain') throw new OfferError('OUTDATED', 'it has a later version of this path already');
   const earlier = isOutdated ? undefined : toContinue(own, same, arrival);
   const entry = earlier && peer.paths.at(earlier.place!);
-  if (same && hasBegun(same) && entry?.contents.includes(same)) return await withinEntry(entry, same, arrival);
+  if (entry && hasLaterUpdate(entry, arrival)) {
+    throw new OfferError('OUTDATED', 'it has a later update from another folder already');
+  }
+  if (same && hasBegun(same) && entry?.contents.includes(same)) return await withinEntry(peer, entry, same, arrival);
   if (same && !entry && isInPlace(same, own, arrival)) return { action: 'keep', content: same };
 
   // A version that never began would compete for the name.
-  const obsolete = mode === 'plain' ? [] : own.filter((each) => each !== same && !hasBegun(each));
+  const obsolete =
+    mode === 'plain' ? [] : own.filter((each) => each !== same && !hasBegun(each) && !isOtherItem(peer, arrival, each));
   if (same && !givesWay(same, own, entry?.place.folder ?? options.folder)) throw elsewhere(same);
   if (same) obsolete.push(same);
   if (entry) return await updateOf(entry, arrival, obsolete);
-  if (isExact(mode)) await requireName(peer, arrival, obsolete);
-  else if (mode === 'keep-edits' && !arrival.isPrivate) await requireNoUsersFiles(peer, arrival, obsolete);
+  const place = { folder: options.folder, savedAs: visibleName(wanted.name) };
+  const found = await lookAtName(peer, arrival, obsolete);
+  if (found === 'files') return { action: 'update', entry: peer.paths.at(place), obsolete };
   // An earlier run has begun this very download, which keeps its entry.
-  const isRepeated = same?.folder === options.folder && own.includes(same) && !hasBegun(same);
+  const isRepeated =
+    same?.folder === options.folder && own.includes(same) && isSenders(arrival, same) && !hasBegun(same);
   if (isRepeated && obsolete.length === 1) return { action: 'keep', content: same };
-  return { action: 'add', obsolete };
+  return { action: 'add', obsolete, saveAs: found === 'empty folder' ? place.savedAs : undefined };
 }
 
 /**
@@ -96,9 +89,16 @@ export function isCorrection(peer: SendingPeer, offered: Arrival): boolean {
   const sha1 = formatInfoHash(wanted.infoHash);
   const own = peer.contents.all.filter((each) => isEarlierDelivery(peer, arrival, each));
   const older = own.filter((each) => each.sha1 !== sha1 && isBefore(each, options.version!));
+  // The sender proves its other folders only after the offer is accepted.
+  if (offered.sequence !== undefined && mayHaveOtherFolder(peer, offered)) return true;
   // These modes undo edits even if the version is the same.
   const replaceable = isExact(mode) || mode === 'follow' ? own : older;
   return toContinue(replaceable, undefined, arrival) !== undefined;
+}
+
+function mayHaveOtherFolder(peer: SendingPeer, arrival: Arrival): boolean {
+  const isInReach = ({ folder }: PeerContent): boolean => folder === arrival.options.folder;
+  return otherKeysOf(peer, { ...arrival, isInReach }).length > 0;
 }
 
 /** Returns whether the sender has proven that it is the publisher of a download that the offer can mean. */
@@ -107,16 +107,30 @@ export function isSenders({ options, isInReach, isOriginOf }: Arrival, content: 
   return !content.sharedPath && isInReach(content) && isOriginOf(content);
 }
 
+/** Returns the refusal if the first version of an entry has met other data in the files that were there. */
+export function conflictOf(entry: PlacedEntry, content: PeerContent): OfferError | undefined {
+  const isFirst = entry.next === content.sha1 && entry.present === undefined;
+  return isFirst && isBlocked(content) ? nameTaken(`its user's own files: ${content.reason}`) : undefined;
+}
+
 function nameTaken(by: string): OfferError {
   return new OfferError('NAME_TAKEN', `the name is taken there by ${by}; you can deliver it under another name`);
 }
 
 /** A followed path is left out, because its follower updates it. */
 function isEarlierDelivery({ paths }: SendingPeer, arrival: Arrival, content: PeerContent): boolean {
-  return isSenders(arrival, content) && !content.versionDispute && !paths.statusOf(content.sha1);
+  const isProven = arrival.proven?.some(({ key }) => key === publisherOf(content)) === true;
+  const isOfOtherFolder = isProven && !content.sharedPath && arrival.isInReach(content);
+  return (isSenders(arrival, content) || isOfOtherFolder) && !content.versionDispute && !paths.statusOf(content.sha1);
 }
 
-/** Chooses among the sender's earlier deliveries: by the name, then by the folder, and then the latest. */
+/** Returns whether an earlier delivery that has not begun is from another folder, and no update. It can arrive beside. */
+function isOtherItem({ paths }: SendingPeer, arrival: Arrival, content: PeerContent): boolean {
+  const { saved } = paths.at({ folder: content.folder, savedAs: nameOnDisk(content)! });
+  return !isSenders(arrival, content) && !saved?.receivedUpdates?.some(({ sha1 }) => sha1 === content.sha1);
+}
+
+/** Chooses among the sender's earlier deliveries: by the name, the source path, the download folder, and then the latest. */
 function toContinue(
   own: readonly PeerContent[],
   same: PeerContent | undefined,
@@ -131,34 +145,49 @@ function toContinue(
     return same && nearest.includes(same) ? same : latestOf(nearest);
   }
   const named = isExact(mode) ? placed.filter(hasOwnName) : preferring(placed, hasOwnName);
-  return latestOf(preferring(named, isInFolder));
+  const ofThisPath = preferring(named, (each) => publisherOf(each) === options.version?.key);
+  return latestOf(preferring(ofThisPath, isInFolder));
 }
 
 /** The offered sha1 is the present or the next version of the sender's entry. */
-async function withinEntry(entry: PlacedEntry, content: PeerContent, arrival: Arrival): Promise<OfferDestination> {
-  const { mode, options } = arrival;
+async function withinEntry(
+  peer: SendingPeer,
+  entry: PlacedEntry,
+  content: PeerContent,
+  arrival: Arrival,
+): Promise<OfferDestination> {
   const keep = { action: 'keep', content } as const;
   if (entry.next !== undefined) {
     // An interrupted update must not replace files that this run promises to keep.
-    const { onEdit, onReplaced } = policyOf(mode);
+    const { onEdit, onReplaced } = (await replacementIn(peer, entry, arrival)).style;
     const hasSamePolicy = entry.nextPolicy?.onEdit === onEdit && entry.nextPolicy?.onReplaced === onReplaced;
-    return entry.next === content.sha1 && hasSamePolicy ? keep : { action: 'cancel', entry };
+    const isWanted = entry.next === content.sha1 && hasSamePolicy && isSenders(arrival, content);
+    return isWanted ? keep : { action: 'cancel', entry };
   }
-  if (mode === 'plain' || !content.download || content.isPausedByHand) return keep;
-  return (await needsRepair(entry, content, options.version!, mode)) ? await updateOf(entry, arrival, []) : keep;
+  if (!content.download || content.isPausedByHand) return keep;
+  return (await needsRepair(peer, entry, content, arrival)) ? await updateOf(entry, arrival, []) : keep;
 }
 
+/** A download that only lacks pieces needs none: `checkAgain` resumes it. */
 async function needsRepair(
+  peer: SendingPeer,
   entry: PlacedEntry,
   content: PeerContent,
-  version: Version,
-  mode: DeliveryMode,
+  arrival: Arrival,
 ): Promise<boolean> {
+  const { mode, options } = arrival;
+  if (mode === 'plain') {
+    // A repair would rename the edits.
+    const isIncomplete = content.state === 'seeding' && (await lacksTree(peer, content, false));
+    return isIncomplete && (await changesOf(content, entry)).edited.length === 0;
+  }
   const { missing, edited } = await changesOf(content, entry);
-  if (content.state === 'paused') return !content.isPausedByHand;
+  if (content.state === 'paused') return !content.isPausedByHand && !(await entry.versions.isUnfinished(content.sha1));
   if (content.state !== 'seeding') return false;
-  // A later version of the same sha1 may have other links and modes.
-  return missing.length > 0 || (isExact(mode) && edited.length > 0) || isBefore(content, version);
+  if (missing.length > 0 || (isExact(mode) && edited.length > 0)) return true;
+  // The same sha1 may have other links and modes in a later version, or in another folder.
+  if (isBefore(content, options.version!) || !isSenders(arrival, content)) return true;
+  return await lacksTree(peer, content, isExact(mode));
 }
 
 async function updateOf(
@@ -167,9 +196,9 @@ async function updateOf(
   obsolete: readonly PeerContent[],
 ): Promise<OfferDestination> {
   const shared = entry.contents.filter(({ sharedPath }) => sharedPath !== undefined);
-  // A pupil may have handed in the whole folder. Once that is over, it gives way to a correction that keeps her edits.
+  // A pupil may have handed in the whole folder. Once that is over, it gives way. No mode deletes her edits.
   const isHandedIn = ({ sent, sha1 }: PeerContent): boolean => sent !== undefined && isDeliveryOver(entry, sha1);
-  if (!shared.every((each) => mode === 'keep-edits' && isHandedIn(each))) {
+  if (!shared.every(isHandedIn)) {
     throw new OfferError('SHARED', 'its user shares the earlier version, so nobody else may change it');
   }
   // The user may have begun a public download without any offer.
@@ -178,7 +207,7 @@ async function updateOf(
   }
   // An update would rename the files that are in the way.
   const isRefused = mode === 'keep-edits' ? isBlocked : hasOnlyUsersFiles;
-  if (!isPrivate && entry.contents.every(isRefused) && (await mayExist(entry.path))) {
+  if (!isPrivate && entry.contents.every((each) => !each.isStaged && isRefused(each)) && (await mayExist(entry.path))) {
     throw nameTaken(BLOCKED);
   }
   return { action: 'update', entry, obsolete: [...obsolete, ...shared] };
@@ -211,43 +240,40 @@ function givesWay(same: PeerContent, own: readonly PeerContent[], folder: string
   return own.includes(same) && same.folder === folder && same.saveAs === undefined && !hasOwnName(same);
 }
 
-/** Makes sure that a new entry gets the offered name, and no numbered one. */
-async function requireName(peer: SendingPeer, arrival: Arrival, obsolete: readonly PeerContent[]): Promise<void> {
-  const holder = await holderOfName(peer, arrival, obsolete);
-  if (holder) throw nameTaken(holder);
-}
-
-/** A public download takes a numbered name beside another download, but would stop halfway at the user's files. */
-async function requireNoUsersFiles(
+/**
+ * Returns what a new entry would take over under the offered name. Most modes take a numbered name instead. An update
+ * cannot, and a public download does so only beside another download.
+ * @throws {OfferError} NAME_TAKEN
+ */
+async function lookAtName(
   peer: SendingPeer,
   arrival: Arrival,
   obsolete: readonly PeerContent[],
-): Promise<void> {
-  const holder = await holderOfName(peer, arrival, obsolete);
-  if (holder === USERS_FILES || holder === BLOCKED) throw nameTaken(holder);
-}
-
-/** Describes what has the offered name in the download folder; undefined if a new entry can have it. */
-async function holderOfName(
-  peer: SendingPeer,
-  arrival: Arrival,
-  obsolete: readonly PeerContent[],
-): Promise<string | undefined> {
-  const { isPrivate, wanted, options } = arrival;
+): Promise<'nothing' | 'empty folder' | 'files'> {
+  const { mode, isPrivate, wanted, options } = arrival;
+  if (mode === 'plain' || (mode === 'keep-edits' && isPrivate)) return 'nothing';
   const savedAs = visibleName(wanted.name);
   const namesakes = peer.contents.all.filter((each) => each.folder === options.folder && nameOnDisk(each) === savedAs);
+  const isYielding = (each: PeerContent) => !hasBegun(each) && isEarlierDelivery(peer, arrival, each);
   // A plain offer that never began may be this sender's, and would hold the name forever.
-  const holder = namesakes.find((each) => !obsolete.includes(each) && (hasBegun(each) || publisherOf(each)));
-  if (holder) return describeHolder(peer, holder, arrival);
+  const holder = namesakes.find(
+    (each) => !obsolete.includes(each) && (hasBegun(each) || publisherOf(each)) && !isYielding(each),
+  );
+  if (holder && (isExact(mode) || hasOnlyUsersFiles(holder))) throw nameTaken(describeHolder(peer, holder, arrival));
+  if (holder) return 'nothing';
   const entry = peer.paths.at({ folder: options.folder, savedAs });
   const record = await entry.record();
-  if (record) return record.sha1 === formatInfoHash(wanted.infoHash) ? undefined : "its user's own download";
-  if (!(await mayExist(entry.path))) return undefined;
-  // A private content never joins existing files.
-  if (isPrivate) return USERS_FILES;
-  // Many peers only receive, and never need the code that makes torrents.
-  const { isEmptyOrEqual } = await import('./unlisted-files.ts');
-  return (await isEmptyOrEqual(entry.path, wanted, peer.scope)) ? undefined : USERS_FILES;
+  if (record && isExact(mode) && record.sha1 !== formatInfoHash(wanted.infoHash))
+    throw nameTaken("its user's own download");
+  if (record || !(await mayExist(entry.path))) return 'nothing';
+  // The system's message has the whole path, which the sender need not know.
+  const unreadable = (cause: unknown): never => {
+    throw new Error(`${wanted.name} cannot be read there (${codeOf(cause)})`, { cause });
+  };
+  const stats = await lstat(entry.path).catch(unreadable);
+  if (stats.isFile()) return 'files';
+  if (!stats.isDirectory()) throw nameTaken(USERS_FILES);
+  return (await readdir(entry.path).catch(unreadable)).length === 0 ? 'empty folder' : 'files';
 }
 
 function describeHolder({ paths }: SendingPeer, holder: PeerContent, { isPrivate, options }: Arrival): string {
@@ -260,7 +286,7 @@ function describeHolder({ paths }: SendingPeer, holder: PeerContent, { isPrivate
   const publisher = publisherOf(holder);
   if (publisher === undefined) return 'a download that nobody has signed';
   if (publisher === options.version?.key) return 'a delivery that only its original sender can update';
-  return 'a delivery from another sender, or from another source folder';
+  return 'a delivery from another sender';
 }
 
 function elsewhere({ sharedPath, isPausedByHand }: PeerContent): OfferError {
@@ -277,11 +303,6 @@ function hasBegun({ hasTorrent, isStaged }: PeerContent): boolean {
 
 function isBefore(content: PeerContent, version: Version): boolean {
   return !content.version || succession(content.version, version) === 'newer';
-}
-
-/** A download that was restarted before its torrent arrived knows only the key. */
-function publisherOf({ version, versions }: PeerContent): string | undefined {
-  return version?.key ?? versions.namedKey;
 }
 
 function latestOf(contents: readonly PeerContent[]): PeerContent | undefined {

@@ -88,6 +88,7 @@ export class OfferListener {
       version: programVersion(),
       hasKey: key !== null,
       keyMark: key === null ? undefined : keyMarkOf(key, this.#identity.instance),
+      asksAboutKeys: true,
       member: member === undefined ? undefined : Buffer.from(member, 'hex'),
       port,
     };
@@ -118,7 +119,7 @@ export class OfferListener {
   reportOf({ infoHash, run }: Offer, names: readonly string[], progress: ReportedProgress): Report {
     const [calledAs, ...alsoCalled] = names;
     const about = { ...this.#identity, name: this.named.name, port: this.#options.port, calledAs, alsoCalled };
-    return { kind: 'report', infoHash, run, challenge: NO_CHALLENGE, ...about, ...progress };
+    return { kind: 'report', infoHash, run, challenge: NO_CHALLENGE, asksAboutKeys: true, ...about, ...progress };
   }
 
   send(report: Report, to: PeerEndpoint): void {

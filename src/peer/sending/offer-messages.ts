@@ -3,6 +3,7 @@ import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
 import { SENDER_BYTES } from '../../net/discovery/mdns-notice.ts';
 import { VERSION_BYTES } from '../base/versions/version.ts';
 import type { OfferedAs } from '../content/offered-as.ts';
+import { QUESTION_BYTES } from './key-question.ts';
 import * as field from './message-fields.ts';
 
 export const ALL_MACHINES = 'all';
@@ -13,6 +14,7 @@ export const MAX_TARGETS_BYTES = 400;
 /** Messages of another version are ignored. */
 const VERSION = 1;
 const MAX_VERSION_BYTES = 32;
+const KEY_BYTES = 32;
 const SIGNATURE_BYTES = 64;
 const MAX_CODE_BYTES = 32;
 const MAX_ADDRESSES_BYTES = 250;
@@ -43,6 +45,8 @@ const machine = field.bytes(TOKEN_BYTES, 'm');
 /** Identifies the process of that peer. */
 const instance = field.bytes(TOKEN_BYTES, 'i');
 const infoHash = field.bytes(INFO_HASH_BYTES, 'h');
+/** True if the machine reads the `sequence` of an offer. */
+const asksAboutKeys = field.flag('l');
 
 const MESSAGES = {
   /** A machine that has a content offers it to others. Sent to the group, and to single machines that ask for it. */
@@ -84,6 +88,10 @@ const MESSAGES = {
     // Releases up to 0.6.0 neither send nor read the rest.
     /** The process that the addresses in `to` stand for. Another one may have taken over the address since its hello. */
     instance: field.optional(instance),
+    /** Set if it may replace the delivery of another folder. Of two such offers of one name, the higher is the later. */
+    sequence: field.optional(field.integer('q')),
+    /** In the reply to a report with a `question`. See `key-question.ts`. */
+    answer: field.optional(field.bytes(undefined, 'a')),
   },
   /**
    * A machine tells the sender of an offer how far it is. Release 0.2.0 sends none of the optional fields but `reason`.
@@ -126,6 +134,12 @@ const MESSAGES = {
     editsSetAside: field.optional(field.integer('u')),
     /** True if it has read the `correction` of the offer. Releases up to 0.5.0 have not. */
     isCorrecting: field.flag('j'),
+    // Releases up to 0.6.0 neither send nor read the rest.
+    asksAboutKeys,
+    /** See `key-question.ts`. Each report repeats it until it is answered. */
+    question: field.optional(field.bytes(QUESTION_BYTES, 'q')),
+    /** The key of the other folder whose delivery this one replaces. */
+    replacedKey: field.optional(field.bytes(KEY_BYTES, 'rk')),
   },
   /** Asks a machine who it is. */
   call: { run, port },
@@ -148,6 +162,7 @@ const MESSAGES = {
     member: field.optional(field.bytes(SENDER_BYTES, 'o')),
     port: field.optional(port),
     // Releases up to 0.6.0 do not send the rest.
+    asksAboutKeys,
     /** For each of `addresses`, CARD_BYTES of a hash of its MAC address; no bytes if it has none. */
     cards: field.optional(field.list(field.bytes(undefined, 'c'), (cards) => cards.slice(0, MAX_CARDS))),
   },
@@ -160,7 +175,10 @@ export interface Offer extends field.MessageOf<typeof MESSAGES, 'offer'> {
    */
   readonly isInvitation?: true | undefined;
 }
-export type Report = field.MessageOf<typeof MESSAGES, 'report'>;
+export interface Report extends field.MessageOf<typeof MESSAGES, 'report'> {
+  /** The path that has `replacedKey`. It does not travel: the sender adds it. */
+  readonly replacedSource?: string | undefined;
+}
 export type Call = field.MessageOf<typeof MESSAGES, 'call'>;
 export type Hello = field.MessageOf<typeof MESSAGES, 'hello'>;
 export type Message = Offer | field.MessageOf<typeof MESSAGES, 'report' | 'call' | 'knock' | 'hello'>;

@@ -1,9 +1,33 @@
 // An offer reaches a machine in datagrams (`share --to`) or in a channel (`send`). A route hides which of the two it
 // is. It knows what the sender has proven, and carries the reports back. It decides nothing about the offer.
 
+import type { ContentGetOptions } from '../content/get-options.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import type { Arrival } from './destination.ts';
+import type { WantedContent } from '../content/wanted-content.ts';
+import type { DeliveryMode } from './delivery-mode.ts';
+import type { ProvenKey } from './key-question.ts';
 import type { Offer, Report } from './offer-messages.ts';
+
+/** What an offer asks of this peer, whatever its route and its sender's release. */
+export interface Arrival {
+  readonly mode: DeliveryMode;
+  readonly isPrivate: boolean;
+  /** The sender's name, as it claims. */
+  readonly from: string;
+  readonly wanted: WantedContent & { readonly name: string };
+  /** For a new download. Without a `version`, nothing is updated. */
+  readonly options: Pick<ContentGetOptions, 'folder' | 'sent' | 'version' | 'publisher'>;
+  /** See `Offer`. Only if the sender has proven the key of `version`. */
+  readonly sequence?: number | undefined;
+  /** The keys of other folders that the sender has proven too. */
+  readonly proven?: readonly ProvenKey[] | undefined;
+  /** Returns whether the sender may learn that the peer has this content. */
+  readonly maySee: (content: PeerContent) => boolean;
+  /** Returns whether a download is in a folder that this offer can mean. */
+  readonly isInReach: (content: PeerContent) => boolean;
+  /** Returns whether this is the original sender of a download that has the key of the version. */
+  readonly isOriginOf: (content: PeerContent) => boolean;
+}
 
 export interface OfferRoute {
   /** True if only the recipients can get the content. */

@@ -68,6 +68,11 @@ export function hasOwnName(content: PeerContent): boolean {
   return name !== undefined && [name, visibleName(name)].includes(nameOnDisk(content)!);
 }
 
+/** A download that was restarted before its torrent arrived knows only the key. */
+export function publisherOf({ version, versions }: PeerContent): string | undefined {
+  return version?.key ?? versions.namedKey;
+}
+
 /** Returns the paths of the files that are known to be edited. */
 export function editsOf({ download }: PeerContent): string[] {
   const edited = download?.userModified.filter(({ isMissing }) => !isMissing) ?? [];

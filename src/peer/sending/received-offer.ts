@@ -10,12 +10,13 @@ import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { receive, recognize, type StartedArrival } from './arrival.ts';
 import { type DeliveryMode, modeOf } from './delivery-mode.ts';
-import { destinationOf, isCorrection } from './destination.ts';
+import { conflictOf, destinationOf, isCorrection } from './destination.ts';
 import { firstSha1, followedBy, followerProgress, isLater, keyOf, yieldToFollower } from './followed-offer.ts';
+import { KeyInquiry } from './key-inquiry.ts';
 import { OfferError } from './offer-error.ts';
 import type { OfferListener } from './offer-listener.ts';
 import type { Offer, Report } from './offer-messages.ts';
-import type { OfferRoute } from './offer-route.ts';
+import type { Arrival, OfferRoute } from './offer-route.ts';
 import {
   checkAgain,
   editsOf,
@@ -25,6 +26,7 @@ import {
   progressOf,
   type ReportedProgress,
 } from './received-content.ts';
+import { otherKeysOf } from './replaced-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 const ID_BYTES = 8;
@@ -102,11 +104,12 @@ type State =
   | Accepted
   | { readonly name: 'declined' };
 
-interface Accepted extends Findings, Pick<StartedArrival, 'remark'> {
+interface Accepted extends Findings, Pick<StartedArrival, 'remark' | 'replacedKey'> {
   readonly name: 'accepted';
   /** Missing if it has failed before it had an entry. */
   readonly entryId?: string | undefined;
-  readonly isNameTaken?: boolean;
+  /** That of the `failure`. */
+  readonly code?: unknown;
 }
 
 /** When the user of the other machine sends again, that is another one. */
@@ -122,6 +125,7 @@ export class ReceivedOffer {
   readonly #scope: Scope;
   /** The targets that include this machine. */
   readonly #names = new Set<string>();
+  readonly #inquiry: KeyInquiry;
   #state: State = { name: 'new' };
   /** The route on which it was accepted. Without a key, another one may lead to another sender. */
   #acceptedRoute: OfferRoute | undefined;
@@ -135,6 +139,7 @@ export class ReceivedOffer {
     this.#reception = reception;
     this.#scope = reception.scope.child();
     this.#scope.defer(() => this.#watch(undefined));
+    this.#inquiry = new KeyInquiry(this.#scope, () => this.#report());
     this.id = this.#scope.random.bytes(ID_BYTES).toString('hex');
     this.sha1 = formatInfoHash(offer.infoHash);
     this.offer = offer;
@@ -171,8 +176,10 @@ export class ReceivedOffer {
     if (isLater(offer, this.offer)) this.offer = offer;
     for (const name of names) if (this.#names.size < MAX_NAMES) this.#names.add(name);
     // The end of the last route may have caused the failure.
-    if (route !== this.route && this.#accepted?.failure !== undefined) this.#enter({ name: 'new' });
+    const isBack = route !== this.route || this.#accepted?.code === 'SENDER_GONE';
+    if (isBack && this.#accepted?.failure !== undefined) this.#enter({ name: 'new' });
     this.route = route;
+    if (offer.answer) this.#inquiry.heard(offer.answer);
     this.#consider();
     this.#report();
   }
@@ -190,8 +197,8 @@ export class ReceivedOffer {
       throw error;
     });
     if (started === 'hidden') throw this.#hide();
-    const { action, content, remark } = started;
-    const accepted: Accepted = { name: 'accepted', entryId: this.#entryIdOf(content), remark };
+    const { action, content, remark, replacedKey } = started;
+    const accepted: Accepted = { name: 'accepted', entryId: this.#entryIdOf(content), remark, replacedKey };
     this.#hasUpdated ||= action === 'update';
     this.#leaveAfter(starting, async () => {
       if (action !== 'keep' || this.mode === 'follow') return accepted;
@@ -342,7 +349,31 @@ export class ReceivedOffer {
       await destinationOf(peer, arrival);
       return 'hidden';
     }
-    return await route.withAccess(arrival, (admitted) => arrivals.run(offer.name, () => receive(peer, admitted)));
+    return await route.withAccess(arrival, (admitted) => arrivals.run(offer.name, () => this.#receive(admitted)));
+  }
+
+  async #receive(arrival: Arrival): Promise<StartedArrival> {
+    const { peer } = this.#reception;
+    if (arrival.sequence === undefined) return await receive(peer, arrival);
+    const keys = otherKeysOf(peer, arrival);
+    // Otherwise the question itself would reveal a private content.
+    const asks = keys.length > 0 || arrival.isPrivate;
+    const proven = asks ? await this.#inquiry.ask(keys, arrival.options.version!.key) : [];
+    return await receive(peer, { ...arrival, proven });
+  }
+
+  /** A refused version leaves the list before the sender hears of it. It has written nothing to the user's path. */
+  #dropIfRefused(): void {
+    const content = this.#accepted?.entryId === undefined ? undefined : this.#listed;
+    if (!content?.place || content.state !== 'paused') return;
+    const { paths } = this.#reception.peer;
+    const entry = paths.at(content.place);
+    const refusal = conflictOf(entry, content);
+    if (!refusal) return;
+    this.#leaveAfter(this.#enter({ name: 'starting' }), async () => {
+      await paths.remove(content.sha1);
+      return failedWith(refusal);
+    });
   }
 
   /** Answers as a peer without the content would: its user may decline, and with a key it waits for the torrent. */
@@ -355,6 +386,7 @@ export class ReceivedOffer {
   #report(): void {
     if (this.#scope.isClosed) return;
     if (this.#fetchedByUser?.isPreview === false) this.#considerStranger();
+    this.#dropIfRefused();
     const { listener, key, peer } = this.#reception;
     const listed = this.#listed;
     this.#watch(listed);
@@ -362,8 +394,13 @@ export class ReceivedOffer {
     const content = listed && this.#isInEntry(listed) ? listed : undefined;
     const progress = this.#progress(content);
     const about = listener.reportOf(this.offer, [...this.#names], progress);
-    const taken = this.#accepted?.isNameTaken && { isBeside: true };
-    const report = { ...about, ...taken, ...(content && this.#outcome(content, progress)) };
+    const taken = this.#accepted?.code === 'NAME_TAKEN' && { isBeside: true };
+    const replacedKey = this.#accepted?.replacedKey;
+    const keys = {
+      question: this.#inquiry.question,
+      replacedKey: replacedKey ? Buffer.from(replacedKey, 'hex') : undefined,
+    };
+    const report = { ...about, ...keys, ...taken, ...(content && this.#outcome(content, progress)) };
     const isSenderAccepted = key !== null || this.route === this.#acceptedRoute;
     this.route.report(report, content && { content, isSenderAccepted });
   }
@@ -411,5 +448,5 @@ export class ReceivedOffer {
 }
 
 function failedWith(error: Error): Accepted {
-  return { name: 'accepted', failure: error.message, isNameTaken: codeOf(error) === 'NAME_TAKEN' };
+  return { name: 'accepted', failure: error.message, code: codeOf(error) };
 }

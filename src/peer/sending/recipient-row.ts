@@ -28,12 +28,13 @@ export interface Recipient extends Pick<Silence, 'mistake'> {
   /** See `MachineStatus`. */
   readonly savedAs?: string;
   readonly isBeside?: boolean;
+  readonly replacedSource?: string;
   readonly edits?: { readonly kept: number; readonly setAside: number };
 }
 
 /** What is stored of a machine that has the content, or has declined. */
 export type FinalOutcome = Pick<Recipient, 'state' | 'bytesDone' | 'reason'> & ArrivalDetails;
-type ArrivalDetails = Pick<Recipient, 'savedAs' | 'isBeside' | 'edits' | 'replaced'>;
+type ArrivalDetails = Pick<Recipient, 'savedAs' | 'isBeside' | 'edits' | 'replaced' | 'replacedSource'>;
 
 export interface LastReport {
   readonly report: Report;
@@ -83,10 +84,11 @@ export function deadlinesOf(last: LastReport): number[] {
 
 function arrivalIn(report: Report): ArrivalDetails {
   const { savedAs, isBeside, editsKept: kept = 0, editsSetAside: setAside = 0 } = report;
-  const { replacedIn: folder, replacedFiles: files } = report;
+  const { replacedIn: folder, replacedFiles: files, replacedSource } = report;
   return {
     ...(savedAs !== undefined && { savedAs }),
     ...(isBeside && { isBeside }),
+    ...(replacedSource !== undefined && { replacedSource }),
     ...(kept + setAside > 0 && { edits: { kept, setAside } }),
     ...(folder && files ? { replaced: { folder, files } } : {}),
   };

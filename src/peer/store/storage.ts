@@ -174,6 +174,8 @@ export class Storage implements ContentCalls {
   }
 
   async saveVersion(sha1: string, stored: Uint8Array | undefined): Promise<void> {
+    // During a repair, the row still describes the present version. The switch stores the new one.
+    if (this.staged(sha1)?.isSwitching === false) return;
     await this.#writing.call('saveVersion', sha1, stored);
   }
 

@@ -204,7 +204,8 @@ export class SendToMachines {
     const called = shownName(machine.name);
     const about = { event: 'machine', machine: machine.id, sha1, name: machine.name, host: host ?? undefined };
     const json = { ...about, state, bytes: bytesDone, size, bytesPerSecond, reason: reason ?? undefined, code };
-    if (this.#json) printJson({ ...json, mistake, replaced, savedAs, isBeside, edits, stall: machine.stall });
+    const { stall, replacedSource } = machine;
+    if (this.#json) printJson({ ...json, mistake, replaced, replacedSource, savedAs, isBeside, edits, stall });
     else if (state === 'asked' && this.showsCodes) this.#view.hint(askedLine(machine.name, name, code));
     else if (this.#purpose === 'wait') return;
     else if (state === 'done') this.#view.hint(`${called} ${this.#purpose === 'follow' ? 'follows' : 'has'} ${name}`);

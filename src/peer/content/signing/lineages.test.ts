@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { Scope } from '../../../runtime/scope.ts';
-import { Lineages, MAX_LINEAGES } from './lineages.ts';
+import { Lineages } from './lineages.ts';
 
 const APP = { name: 'app', audience: 'sent' } as const;
 
@@ -13,18 +13,17 @@ function open(t: TestContext) {
   t.after(() => rmSync(folder, { recursive: true }));
   const scope = Scope.root();
   const lineages = new Lineages(folder, scope);
-  const deliver = (origin: string) =>
-    lineages.noteDelivery(APP, { origin, source: origin, to: ['anna'], isExact: true });
+  const deliver = (origin: string, name = 'anna') =>
+    lineages.noteHolder(APP, { machine: `id of ${name}`, name }, { origin, source: origin, isExact: true });
   return { folder, scope, lineages, deliver };
 }
 
 test('another process finds the lineage that a machine holds, however many follow it', async (t) => {
   const { folder, scope, lineages, deliver } = open(t);
   await deliver('/first/app');
-  await lineages.noteOutcome(APP, '/first/app', 'anna', true);
-  await Promise.all(Array.from({ length: MAX_LINEAGES }, (_, index) => deliver(`/${index}/app`)));
+  await Promise.all(Array.from({ length: 100 }, (_, index) => deliver(`/${index}/app`, 'ben')));
   const all = await new Lineages(folder, scope).of(APP);
-  assert.deepEqual([all.length, all[0].origin, all[0].heldBy], [MAX_LINEAGES, '/first/app', ['anna']]);
+  assert.deepEqual([all.length, all[0].origin, all[0].heldBy], [2, '/first/app', ['id of anna']]);
 });
 
 test('damaged notes are reported and replaced', async (t) => {

@@ -1,31 +1,24 @@
-// A machine lets only one key update what it has received: that of the path which delivered it first. To update it from
-// another folder, the sender must remember which path that was. All peers of a user share these notes, in one small file
-// for each delivered name.
+// Receivers up to release 0.6.0 let only one key update a name: that of the path which delivered it first. So the sender
+// notes which key each of these machines has. Release 0.6.0 kept the same notes for all machines. All peers of a user
+// share them, in one small file for each delivered name.
 
 import { hash } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { codeOf } from '../../../runtime/coded-error.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { replaceFile } from '../../../runtime/files/replace-file.ts';
 import { KeyedQueue } from '../../../runtime/queue.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import type { Version } from '../../base/versions/version.ts';
-import { EPOCH_LEAD_MS } from './version-counter.ts';
+import type { DeliveredName } from './delivered-paths.ts';
 
 /** It is part of the names of the files, so that no release writes to those of another format. */
 const FORMAT = 1;
-/** The file with the Unix time in milliseconds from which deliveries are noted. */
-const SINCE_FILE = 'since';
 /** For one name. */
-export const MAX_LINEAGES = 64;
-/** Targets of one lineage, and its machines of each kind. */
+const MAX_LINEAGES = 64;
+/** Machines of one lineage. */
 const MAX_NAMES = 1_000;
-
-export interface DeliveredName {
-  readonly name: string;
-  readonly audience: 'public' | 'sent';
-}
 
 /** The deliveries of one name that one key has signed. */
 export interface Lineage {
@@ -33,15 +26,16 @@ export interface Lineage {
   readonly origin: string;
   /** The path of the last delivery. */
   readonly source: string;
-  readonly to: readonly string[];
-  /** True once a delivery was an update or a mirror. */
+  /** True if that was an update. */
   readonly isExact: boolean;
-  /** The machines that have saved it under its own name. */
+  /** The machines that have saved it under its own name: their identities, or their names if 0.6.0 has noted them. */
   readonly heldBy: readonly string[];
-  /** The machines where something else has that name. */
+  /** Only release 0.6.0 fills these two, and it requires them. */
+  readonly to: readonly string[];
   readonly blockedAt: readonly string[];
 }
 
+type Holding = Pick<Lineage, 'origin' | 'source' | 'isExact'>;
 type Change = (all: readonly Lineage[]) => readonly Lineage[];
 
 /** No method rejects. If the disk fails, the log says so, and each path still updates its own deliveries. */
@@ -65,36 +59,20 @@ export class Lineages {
     return this.#writes.run(file, () => this.#load(file)).catch((error) => this.#warn(error) ?? []);
   }
 
-  noteDelivery(name: DeliveredName, delivery: Omit<Lineage, 'heldBy' | 'blockedAt'>): Promise<void> {
-    return this.#change(name, (all) => {
-      const index = all.findIndex(({ origin }) => origin === delivery.origin);
-      if (index < 0) return [...withRoom(all), { ...delivery, heldBy: [], blockedAt: [] }];
-      const known = all[index];
-      const isExact = known.isExact || delivery.isExact;
-      return all.with(index, { ...known, source: delivery.source, to: union(known.to, delivery.to), isExact });
+  /** Moves a machine to a lineage. @param holding undefined if it needs none any more */
+  noteHolder(name: DeliveredName, holder: { machine: string; name: string }, holding?: Holding): Promise<void> {
+    const isOther = (each: string) => each !== holder.machine && each !== holder.name;
+    const isHeld = ({ origin, source, isExact }: Lineage) => isDeepStrictEqual({ origin, source, isExact }, holding);
+    return this.#change(name, (before) => {
+      const isNew = holding && !before.some(isHeld);
+      const all = isNew ? [...withRoom(before), { ...holding, heldBy: [], to: [], blockedAt: [] }] : before;
+      const after = all.map((each) => {
+        const others = each.heldBy.filter(isOther);
+        return { ...each, heldBy: isHeld(each) ? [...others, holder.machine].slice(-MAX_NAMES) : others };
+      });
+      // Nothing else remembers the paths of release 0.6.0.
+      return after.filter(({ heldBy, to }) => heldBy.length + to.length > 0);
     });
-  }
-
-  noteOutcome(name: DeliveredName, origin: string, machine: string, isHeld: boolean): Promise<void> {
-    const listed = (names: readonly string[], isListed: boolean) =>
-      isListed ? union(names, [machine]) : names.filter((each) => each !== machine);
-    return this.#change(name, (all) =>
-      all.map((each) => {
-        if (each.origin !== origin) return each;
-        return { ...each, heldBy: listed(each.heldBy, isHeld), blockedAt: listed(each.blockedAt, !isHeld) };
-      }),
-    );
-  }
-
-  /** Call this before a path gets a version. */
-  begin(): Promise<void> {
-    return this.#create(SINCE_FILE, String(Math.floor(this.#scope.clock.unixMs())));
-  }
-
-  /** Returns whether a release up to 0.5.0 has shared the path of a version. Those noted no deliveries. */
-  async mayLackNotes({ epochMs }: Version): Promise<boolean> {
-    const sinceMs = await this.#read(SINCE_FILE).catch(this.#warn);
-    return sinceMs === undefined || epochMs - EPOCH_LEAD_MS < Number(sinceMs);
   }
 
   noteWatched(path: string): Promise<void> {
@@ -165,10 +143,6 @@ function fileOf({ name, audience }: DeliveredName): string {
 
 function watchedFileOf(path: string): string {
   return `${hash('sha256', path)}.watched`;
-}
-
-function union(known: readonly string[], added: readonly string[]): string[] {
-  return [...new Set([...known, ...added])].slice(-MAX_NAMES);
 }
 
 /** Makes room for one more. A lineage that keeps machines up to date is the last to go. */

@@ -1,6 +1,6 @@
 // Each shared path has a key, which follows from that path and a secret of the user. The key signs the versions that the
-// path publishes. It also signs deliveries that update the same name from another folder. Those are counted apart, so
-// that the followers of the path are not told of them.
+// path publishes. For older receivers, it also signs updates from other folders (`lineages.ts`). Those are counted
+// apart, so that the followers of the path are not told of them.
 
 import { createHmac } from 'node:crypto';
 import { linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,6 +15,7 @@ import type { Logger } from '../../../runtime/logger.ts';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { Version, VersionedContent } from '../../base/versions/version.ts';
+import { DeliveredPaths } from './delivered-paths.ts';
 import { Lineages } from './lineages.ts';
 import { VERSIONS_FOLDER, VersionCounter } from './version-counter.ts';
 
@@ -32,6 +33,7 @@ export type Audience = 'public' | 'private' | 'sent';
 export class PathKeys {
   /** The numbers of the published versions. They are kept beside the secret, because they belong to its keys. */
   readonly counter: VersionCounter;
+  readonly deliveredPaths: DeliveredPaths;
   readonly lineages: Lineages;
   /** The versions that only deliveries carry. Each counter continues above the other. */
   readonly #delivered: VersionCounter;
@@ -47,13 +49,14 @@ export class PathKeys {
     this.#scope = scope;
     const versions = join(dirname(path), VERSIONS_FOLDER);
     this.counter = new VersionCounter(versions, scope);
+    this.deliveredPaths = new DeliveredPaths(join(versions, DELIVERED_FOLDER), scope);
     this.lineages = new Lineages(join(versions, DELIVERED_FOLDER), scope);
     this.#delivered = new VersionCounter(join(versions, DELIVERED_FOLDER), scope);
   }
 
   /** Returns the version of what a path has now. See `VersionCounter.next`. */
   async versionToPublish(signer: SigningKey, content: VersionedContent, known?: Version): Promise<Version> {
-    const [delivered] = await Promise.all([lastOf(this.#delivered, signer), this.lineages.begin()]);
+    const delivered = await lastOf(this.#delivered, signer);
     return await this.counter.next(signer, content, known, delivered?.number);
   }
 
@@ -77,6 +80,11 @@ export class PathKeys {
     const key = this.#recent.get(name) ?? signingKey(createHmac('sha256', this.#secret).update(name).digest());
     this.#recent.set(name, key);
     return key;
+  }
+
+  /** Returns the public part of `keyOf`, as in a version. */
+  publicKeyOf(path: string, audience: Audience): string {
+    return hexOf(this.keyOf(path, audience));
   }
 
   /**

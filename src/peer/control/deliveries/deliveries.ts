@@ -157,7 +157,7 @@ export class Deliveries {
     await this.#enqueue(id, async () => {
       await this.#opened();
       const seen = this.#seen?.readAll() ?? [];
-      const sign = (order: DeliveryOrder) => signDelivery(this.#peer, content, order, seen);
+      const sign = (order: DeliveryOrder) => signDelivery(this.#peer, content, order);
       const signedOthers: DeliveryOrder[] = [];
       for (const order of others.toReversed()) signedOthers.unshift({ ...order, signed: await sign(order) });
       const signed = {

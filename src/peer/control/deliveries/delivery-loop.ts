@@ -17,6 +17,7 @@ import { isAll } from '../../sending/targets.ts';
 import type { Jobs } from '../../store/jobs.ts';
 import { CHANGES } from '../../store/storage.ts';
 import type { DeliverySummary, MachineStatus } from '../peer-control.ts';
+import { withOwnKey } from './delivered-version.ts';
 import type { DeliveryEnd, DeliveryRecord } from './delivery-record.ts';
 import { type RunOptions, sourceOf, startRun } from './delivery-run.ts';
 import { shownTargets, statusOfRow, tally, withoutRun, withoutSource } from './delivery-summary.ts';
@@ -327,6 +328,7 @@ export class DeliveryLoop {
     if (this.#hasRestarted && this.#wanted.confirms) return held(NOBODY_CONFIRMS);
     const offers = await this.#parts.offers().catch((error: Error) => error);
     if (offers instanceof Error) return { name: 'held', problem: offers.message, retries: true };
+    await this.#useOwnKeys();
     const content = this.source;
     if (!content?.download) return held(`the sender cannot supply it: ${content?.reason ?? 'its files are not open'}`);
     const record = this.#wanted;
@@ -336,6 +338,15 @@ export class DeliveryLoop {
     startRun(offers, { ...this.#command, peer, key, record, content, recipients: this.#recipients, isResumed });
     this.wake();
     return { name: 'open', offers, wait: new DeliveryWait(this.#scope.clock.now()) };
+  }
+
+  async #useOwnKeys(): Promise<void> {
+    const { source } = this;
+    if (!source?.download) return;
+    const { peer } = this.#parts;
+    const record = await withOwnKey(peer, source, this.#wanted);
+    const earlier = record.earlier?.map((order) => withOwnKey(peer, source, order));
+    this.#wanted = earlier ? { ...record, earlier: await Promise.all(earlier) } : record;
   }
 
   #enter(state: State): void {
@@ -386,9 +397,10 @@ export class DeliveryLoop {
   }
 
   #summarize(machines: readonly MachineStatus[]): DeliverySummary {
-    const { to, mode, until } = this.#wanted;
+    const { to, mode, until, signed } = this.#wanted;
+    const replaces = signed?.replaces !== undefined && { replaces: signed.replaces };
     const state = 'end' in this.#state ? this.#state.end : this.#state.name;
-    const summary = { ...shownTargets(to, this.lines), mode, state, until, ...tally(machines) };
+    const summary = { ...shownTargets(to, this.lines), ...replaces, mode, state, until, ...tally(machines) };
     if (this.#state.name !== 'resting') return summary;
     const { open, known } = this.#awaited;
     return { ...summary, awaited: { labels: [...open], names: known.map(({ name }) => name).sort(compareNames) } };

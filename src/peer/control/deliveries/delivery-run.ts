@@ -5,6 +5,7 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import type { ContentOffers, OfferedContent } from '../../sending/content-offers.ts';
+import { isExact } from '../../sending/delivery-mode.ts';
 import { judged } from '../../sending/judged-report.ts';
 import type { KnownMachine } from '../../sending/machine-table.ts';
 import type { Offer, Report } from '../../sending/offer-messages.ts';
@@ -13,8 +14,9 @@ import type { Recipients } from '../../sending/recipients.ts';
 import type { SendingPeer } from '../../sending/sending-peer.ts';
 import { sentAs } from '../../sending/targets.ts';
 import { asUpdate } from '../../sending/update-proof.ts';
-import { offeredVersion, outcomeNoter, signerOf } from './delivered-version.ts';
+import { offeredVersion, signerOf } from './delivered-version.ts';
 import { type DeliveryOrder, type DeliveryRecord, ordersOf } from './delivery-record.ts';
+import { OtherFolders } from './other-folders.ts';
 
 export interface RunOptions extends Pick<OfferedContent, 'isResumed'>, Pick<PrivateSenderOptions, 'confirm'> {
   readonly peer: SendingPeer;
@@ -43,13 +45,18 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
     const target = (machine && recipients.targetsOf(machine).find(isCalled)) ?? record.to.find(isCalled);
     return terms.find(({ targets }) => targets.has(target!)) ?? terms[0];
   };
-  const termsAt = (calledAs: string, at: PeerEndpoint) => termsFor(calledAs, offers.table.withPeerAt(at));
+  const termsAt = (calledAs: string, at: PeerEndpoint) => {
+    const machine = offers.table.withPeerAt(at);
+    return termsFor(calledAs, machine).ofChannel(machine);
+  };
+  const hasSeveralModes = orders.length > 1 && orders.some(({ mode }) => mode !== 'plain');
   const offered: OfferedContent = {
     ...common,
     files: isFolder ? files.filter(({ kind }) => kind === 'file').length : undefined,
-    isIndividual: orders.length > 1 && orders.some(({ mode }) => mode !== 'plain'),
-    complete: (offer, machine) => termsFor(offer.to[0], machine).complete(offer),
-    judge: (report, machine) => termsFor(report.calledAs, machine).judge(report),
+    isIndividual: hasSeveralModes || orders.some(({ signed }) => signed?.heldKeys?.length),
+    complete: (offer, machine) => termsFor(offer.to[0], machine).complete(offer, machine),
+    judge: (report, machine) => termsFor(report.calledAs, machine).judge(report, machine),
+    answer: (report, machine) => termsFor(report.calledAs, machine).answer(report),
     expect: (receivers) => content.download?.connections.expect(receivers),
   };
   const carrier = content.sent && new PrivateSender({ peer, key, content, to: record.to, confirm, termsFor: termsAt });
@@ -58,27 +65,28 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
 
 /** Returns how the machines of one command are offered the content, and how their reports count. */
 function termsOf(order: DeliveryOrder, { peer, content }: RunOptions) {
-  const { mode } = order;
-  const demand = {
-    mode,
-    isFolder: content.download!.info.isFolder,
-    isPrivate: content.isPrivate,
-    hasEarlier: (order.signed ?? content).version?.number !== 1,
+  const { mode, signed } = order;
+  const { isPrivate } = content;
+  const { isFolder } = content.download!.info;
+  const others = signed && peer.keys && new OtherFolders(peer.keys, signed, isExact(mode), peer.scope);
+  const signatureFor = (machine: KnownMachine | undefined) => {
+    const delivered = others?.versionFor(machine);
+    return { signer: signerOf(peer, content, delivered), version: offeredVersion(peer, content, delivered) };
   };
-  const signer = signerOf(peer, content, order);
-  const version = () => offeredVersion(peer, content, order);
-  // A private delivery proves its sender in the channel.
-  const isSigned = signer && !content.isPrivate && mode !== 'plain';
-  const note = outcomeNoter(peer, order);
   return {
     targets: new Set(order.to),
-    mode,
-    signer,
-    version: version(),
-    complete: (offer: Offer) => (isSigned ? asUpdate(offer, version()!, signer, mode === 'keep-edits') : offer),
-    judge: (report: Report) => {
-      note(report);
-      return judged(report, demand);
+    ofChannel: (machine: KnownMachine | undefined) => ({ mode, ...signatureFor(machine) }),
+    complete(plain: Offer, machine: KnownMachine | undefined): Offer {
+      const offer = { ...plain, sequence: others?.sequence };
+      // A private delivery proves its sender in the channel.
+      if (isPrivate || mode === 'plain') return offer;
+      const { signer, version } = signatureFor(machine);
+      return signer ? asUpdate(offer, version!, signer, mode === 'keep-edits') : offer;
+    },
+    answer: async (report: Report) => await others?.answer(report),
+    judge(report: Report, machine: KnownMachine | undefined): Report {
+      const hasEarlier = (others?.versionFor(machine) ?? content).version?.number !== 1;
+      return judged(others?.heard(report, machine) ?? report, { mode, isFolder, isPrivate, hasEarlier });
     },
   };
 }

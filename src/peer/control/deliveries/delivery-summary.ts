@@ -56,10 +56,11 @@ export function stateInWords(machine: MachineStatus): string {
 }
 
 /** Returns what the sender may not expect of a served machine. Each text continues a sentence after its name. */
-export function remarksOn({ state, savedAs = '', isBeside, edits }: MachineStatus): string[] {
+export function remarksOn({ state, savedAs = '', isBeside, edits, replacedSource }: MachineStatus): string[] {
   if (state !== 'done') return [];
   const files = (count: number) => `${count} edited ${count === 1 ? 'file' : 'files'}`;
   return [
+    ...(replacedSource ? [`replaced your delivery of ${withoutCodes(replacedSource)}`] : []),
     ...(isBeside ? [`saved it as ${shownName(savedAs)}`] : []),
     ...(edits?.kept ? [`kept ${files(edits.kept)} in place`] : []),
     ...(edits?.setAside ? [`set ${files(edits.setAside)} aside under another name`] : []),

@@ -162,8 +162,11 @@ export class Previews {
 
   /** All commands of the user note their deliveries, also those that had a peer of their own. */
   async #wasSent(path: string): Promise<boolean> {
-    const lineages = await this.#peer.keys?.lineages.of({ name: basename(path), audience: 'sent' });
-    return lineages?.some(({ source }) => source === path) ?? false;
+    const { keys } = this.#peer;
+    if (!keys) return false;
+    const name = { name: basename(path), audience: 'sent' } as const;
+    if ((await keys.deliveredPaths.pathOf(name, keys.publicKeyOf(path, 'sent'))) !== undefined) return true;
+    return (await keys.lineages.of(name)).some(({ source }) => source === path);
   }
 
   /** A new version ends all deliveries of its path. Returns those of their targets that the plan does not name. */

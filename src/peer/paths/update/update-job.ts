@@ -8,7 +8,8 @@ import type { Place } from '../../disk/work-folders/place.ts';
 import type { UpdateStyle } from '../../store/stage/staged-update.ts';
 
 export type UpdateOptions = Omit<ContentGetOptions, 'folder' | 'replaces' | 'beforeOpening' | 'pendingUpdate'> &
-  UpdateStyle;
+  UpdateStyle &
+  Pick<UpdateJob, 'mayBeFirst'>;
 
 export interface UpdateInOptions extends UpdateOptions {
   /** Called once the torrent has told the name, before the earlier download is looked up. */
@@ -17,6 +18,8 @@ export interface UpdateInOptions extends UpdateOptions {
 
 /** An update that has begun. It tells the next run where to look for a journal. Bytes are in base64. */
 export interface UpdateJob extends Omit<UpdateStyle, 'trustsRecords'> {
+  /** The path may have no version yet. Its files then count as copies, and any that differ stop the update. */
+  readonly mayBeFirst?: boolean | undefined;
   /** What to download. Without it, the update is not resumed, but a switch that has begun is finished. */
   readonly magnet?: string | undefined;
   readonly metainfo?: string | undefined;
@@ -38,7 +41,7 @@ export interface PendingUpdate extends UpdateJob {
 /** As a magnet link, a sent content would be announced after a restart. Its sender offers it again instead. */
 export function toResume(wanted: WantedContent, options: UpdateOptions): UpdateJob {
   const { infoHash, name, trackers, metainfo } = wanted;
-  const { sent, version, publisher, isAtomic, onEdit, onReplaced } = options;
+  const { sent, version, publisher, isAtomic, onEdit, onReplaced, keepsUnchanged, mayBeFirst } = options;
   if (sent) return {};
   return {
     magnet: formatMagnet({ infoHash, trackers, peers: [], ...(name !== undefined && { name }) }),
@@ -48,6 +51,8 @@ export function toResume(wanted: WantedContent, options: UpdateOptions): UpdateJ
     isAtomic,
     onEdit,
     onReplaced,
+    keepsUnchanged,
+    mayBeFirst,
   };
 }
 

@@ -14,10 +14,9 @@ import { mayTellOf } from '../../base/named-by-strangers.ts';
 import { parseVersion, type Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { modeOf } from '../delivery-mode.ts';
-import type { Arrival } from '../destination.ts';
 import { OfferError } from '../offer-error.ts';
 import { decodeMessage, encodeMessage, type Message, type Offer, offeredAs, type Report } from '../offer-messages.ts';
-import type { OfferRoute, SuppliedContent } from '../offer-route.ts';
+import type { Arrival, OfferRoute, SuppliedContent } from '../offer-route.ts';
 import { folderOfSender } from '../sender-folder.ts';
 import type { SendingPeer } from '../sending-peer.ts';
 import type { Channel } from './channel.ts';
@@ -115,12 +114,14 @@ export class ChannelRoute implements OfferRoute {
   arrivalOf(offer: Offer, chosen?: string): Arrival {
     const { infoHash, name, size, from } = offer;
     const folder = chosen ?? join(this.#options.downloads, folderOfSender(from));
+    const version = this.#ownVersion;
     return {
       mode: modeOf(offer, true),
       isPrivate: true,
       from,
       wanted: { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [] },
-      options: { folder, version: this.#ownVersion },
+      options: { folder, version },
+      sequence: this.#terms.hasSigned({ version }) ? offer.sequence : undefined,
       maySee: (content) => this.maySee(content),
       isInReach: (content) => chosen === undefined || content.folder === chosen,
       isOriginOf: (content) => content.sent !== undefined && this.#terms.isOriginOf(content, from),

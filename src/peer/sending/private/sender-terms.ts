@@ -15,7 +15,7 @@ export interface SenderTerms {
   /** True if a recipient must ask to be admitted even to a content that it has. */
   readonly admitsEachRun: boolean;
   /** Returns whether the sender has signed the channel with the key of the content's version. */
-  hasSigned(content: PeerContent): boolean;
+  hasSigned(content: Pick<PeerContent, 'version'>): boolean;
   /** Returns whether this is its original sender. @param from the name that the sender claims */
   isOriginOf(content: PeerContent, from: string): boolean;
   /** Returns the key for the pieces in this run; undefined while the pass for it is missing. */
@@ -27,7 +27,7 @@ export interface SenderTerms {
 export function statedTerms({ confirms = false, signature, proof }: Terms, channel: Channel): SenderTerms {
   /** By key. Each report asks again. */
   const verdicts = new Map<string, boolean>();
-  const hasSigned = ({ version }: PeerContent): boolean => {
+  const hasSigned = ({ version }: Pick<PeerContent, 'version'>): boolean => {
     if (!signature || !version) return false;
     if (!verdicts.has(version.key)) verdicts.set(version.key, hasSignedChannel(signature, channel, version.key));
     return verdicts.get(version.key)!;

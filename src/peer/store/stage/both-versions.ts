@@ -21,13 +21,14 @@ const NOTHING_THERE = {
   version: undefined,
   renamed: new Map(),
   isApplied: false,
+  isAssumed: true,
   chunks: [],
   lists: { stamps: NO_ENTRIES, made: NO_ENTRIES },
 };
 
 /**
  * Returns the two versions of an update, with the paths that their files have in its place.
- * @param stored undefined for the first version of `--atomic`
+ * @param stored undefined for a first version
  */
 export function bothVersions(
   place: Place,

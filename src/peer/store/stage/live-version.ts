@@ -190,6 +190,8 @@ export class LiveVersion extends LocalVersion {
   #isCopyOfContent(wasDownload: boolean): boolean {
     if (!wasDownload && !hasOnlyFiles(this.#live.at(this.savedAs), this.savedAs, new Set(this.#filePaths())))
       return false;
+    // Nothing is written unless each of these files turns out to be right.
+    if (this.record.isAssumed) return true;
     const isPublished = (index: number) => {
       const seen = this.#live.seen(this.pathOf(index));
       return seen !== undefined && this.ownerOf(index, seen) !== 'edited';

@@ -136,6 +136,10 @@ export class LockedPlace {
     return this.#staged.next.manifestHash!;
   }
 
+  requireCopies(): void {
+    this.#staged.requireCopies();
+  }
+
   userModified(): UserModified {
     return this.#staged.userModified();
   }

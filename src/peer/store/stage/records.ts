@@ -39,6 +39,8 @@ export interface LiveRecord extends StoredRecord {
   readonly lists: FileLists;
   /** Whether the folder has got the modes, times and links of the manifest. */
   readonly isApplied: boolean;
+  /** True if the place has no version yet, and this stands for the files that are there. See `prepared-files.ts`. */
+  readonly isAssumed?: boolean | undefined;
   /** Indexes of the files that may not be as `lists` has them. By default, the update looks for them. */
   readonly suspects?: readonly number[] | undefined;
 }

@@ -167,14 +167,15 @@ export class Stage {
   /** @returns also the manifest, which a repair has from the start */
   async open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent & Pick<VersionRecord, 'manifest'>> {
     const { sha1, metainfo } = wanted;
-    const { from, onOpen, wants, isAtomic, onReplaced, onEdit, trustsRecords, userModified } = this.#next!;
+    const { from, onOpen, wants, isAtomic, onReplaced, keepsUnchanged, onEdit, trustsRecords, userModified } =
+      this.#next!;
     await onOpen?.();
     const suspects = trustsRecords ? userModified() : undefined;
     const old = from === undefined ? undefined : await this.#options.writing.call('liveRecord', from, suspects);
     const same = from === sha1 ? old : undefined;
     const unwanted = wants && unwantedFiles(readMetainfo(metainfo).info, wants).bytes;
     const next = { sha1, metainfo, manifest: same?.manifest, renamed: same?.renamed, unwanted };
-    const style = { isAtomic, onReplaced, onEdit };
+    const style = { isAtomic, onReplaced, keepsUnchanged, onEdit };
     const opened = await this.#call(
       'open',
       moving([old, { ...next, ...style }], ...(old && !same ? bytesIn(old) : [])),
@@ -197,10 +198,11 @@ export class Stage {
     };
   }
 
-  /** Nothing is in the way of an update, because it keeps the user's files under other names. */
+  /** Files are only in the way of a first version. A later one keeps them under other names. */
   async claim(): Promise<ClaimedFiles> {
-    const { requireReady, onEdit } = this.#next!;
+    const { requireReady, onEdit, from } = this.#next!;
     await requireReady();
+    if (from === undefined) await this.call('requireCopies');
     return { lost: [], restored: [], userModified: onEdit === 'keep' ? await this.call('userModified') : undefined };
   }
 

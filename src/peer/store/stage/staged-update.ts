@@ -28,6 +28,7 @@ import type { LiveVersion } from './live-version.ts';
 import type { LocalVersion } from './local-version.ts';
 import { spansOf } from './piece-check.ts';
 import { ChangePlan, type FileLocation, isPublishers, type Locations } from './plan-change.ts';
+import { requireCopies, requireOnlyAdditions } from './prepared-files.ts';
 import { PublishedDatabases } from './published-databases.ts';
 import type { LiveRecord } from './records.ts';
 import { StagedFiles } from './staged-files.ts';
@@ -48,6 +49,8 @@ export interface UpdateStyle {
   readonly onEdit?: Extract<OnEdit, 'rename' | 'keep'> | undefined;
   /** Default: `discard`. */
   readonly onReplaced?: Extract<OnReplaced, 'keep' | 'discard'> | undefined;
+  /** With `keep`: the visible folder gets the whole old version, also the files that the next one has too. */
+  readonly keepsUnchanged?: boolean | undefined;
   /**
    * The caller hears when files of the open version change, and has them verified. So the update looks only at the
    * files that differ between the versions, or are known to be edited. It counts only if edits are kept.
@@ -59,7 +62,7 @@ export interface StagedUpdateOptions {
   readonly place: Place;
   readonly work: WorkFolder;
   readonly calls: UpdateCalls;
-  /** Undefined for the first version of `--atomic`. */
+  /** Undefined for a first version. */
   readonly old: LiveRecord | undefined;
   readonly next: NextRecord & UpdateStyle;
   /** True if it is for `revert`. */
@@ -94,7 +97,7 @@ export class StagedUpdate {
     ({ old: this.old, next: this.next } = bothVersions(place, options.old, next, this.#live));
     // Without the old modes and times, nothing would show which files keep theirs.
     const hasAttributes = this.old.record.isApplied && this.old.manifestBytes !== undefined;
-    const mayKeep = hasAttributes && !this.#isAtomic && !options.isRevert;
+    const mayKeep = hasAttributes && !this.#isAtomic && !options.isRevert && !next.keepsUnchanged;
     const suspects = this.#editsStay ? options.old?.suspects : undefined;
     this.#looksForEdits = suspects === undefined;
     this.#delta = new Delta(this.old, this.next, mayKeep ? (suspects ?? []) : undefined);
@@ -141,6 +144,11 @@ export class StagedUpdate {
     this.#compareManifests();
   }
 
+  /** @throws {FileError} if files are in the way of a first version */
+  requireCopies(): void {
+    if (this.#completesFiles) requireCopies(this.old, this.next, this.#live, this.files);
+  }
+
   choose(unwanted: Bitfield): void {
     for (const index of unwanted) this.files.include(index);
     this.next.unwanted = unwanted;
@@ -180,8 +188,10 @@ export class StagedUpdate {
     const { files } = this;
     this.#requireUpdatable();
     const plan = this.#plan();
+    const { keepsUnchanged } = this.#options.next;
     for (const [index, where] of this.#locations()) {
-      if (where && (where !== 'live' || plan.needsCopy(index))) files.stage(index);
+      const staysBehind = keepsUnchanged && !this.old.isBrought(files.originOf(index));
+      if (where && (where !== 'live' || staysBehind || plan.needsCopy(index))) files.stage(index);
     }
     for (const index of this.#databases.replacedWithOthers(this.#locations(), this.#mayLeaveEdits)) files.stage(index);
     for (const index of this.#findEdits()) files.include(index);
@@ -285,8 +295,12 @@ export class StagedUpdate {
     return disks.folderFor(origin) === disks.folderFor(path) && isPublishers(old.ownerOf(oldIndex, seen));
   }
 
+  get #completesFiles(): boolean {
+    return !this.#options.old && !this.#isAtomic;
+  }
+
   get #editsStay(): boolean {
-    return this.#options.next.onEdit === 'keep' && !this.#isAtomic;
+    return this.#options.next.onEdit === 'keep' && !this.#isAtomic && !this.#completesFiles;
   }
 
   /** Only the manifest tells which files the publisher has left as they were. */
@@ -340,6 +354,7 @@ export class StagedUpdate {
     const tree = stageTree(old, next, this.#delta, live, disks, top);
     const stays = (path: string): boolean => this.#stays(path);
     const planned = plan.change(locations, tree, stays);
+    if (this.#completesFiles) requireOnlyAdditions(planned, live);
     if (!this.#isAtomic) this.#requireMovable(planned);
     const indexesThat = (test: (where: FileLocation) => boolean) =>
       [...locations.keys()].filter((at) => test(locations.get(at)));

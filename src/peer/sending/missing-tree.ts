@@ -1,0 +1,42 @@
+// Links and empty folders have no pieces, so no hash shows that the user has deleted one.
+
+import { lstat, readlink } from 'node:fs/promises';
+import { join, normalize } from 'node:path';
+import { inSlices } from '../../runtime/steps.ts';
+import { readManifest } from '../base/manifest/parse-manifest.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import { readMetainfo } from '../store/local-metainfo.ts';
+import type { SendingPeer } from './sending-peer.ts';
+
+/**
+ * Returns whether a complete download lacks a link or an empty folder of its manifest.
+ * @param isExact if so, a link with another target counts too
+ * @throws {StoreError}
+ */
+export async function lacksTree(
+  { manager, scope }: SendingPeer,
+  content: PeerContent,
+  isExact: boolean,
+): Promise<boolean> {
+  const download = content.download!;
+  if (!download.info.isFolder || download.unwanted.count > 0) return false;
+  const bytes = await manager.storage.manifestBytes(content.sha1);
+  if (!bytes) return false;
+  const { info } = readMetainfo(content.wanted.metainfo!);
+  const { folders, links } = await inSlices(readManifest(bytes, info), scope.clock);
+  const top = join(content.folder, download.savedAs);
+  const withFiles = new Set(info.files.map(({ path }) => path.slice(1, -1).join('/')));
+  const unstorable = download.notCopied?.filter(({ what }) => what === 'link' || what === 'folder') ?? [];
+  const expected = unstorable.reduce((sum, { count }) => sum + count, 0);
+  let lacking = 0;
+  for (const { path } of folders.filter((each) => !withFiles.has(each.path.join('/')))) {
+    const stats = await lstat(join(top, ...path)).catch(() => undefined);
+    if (path.length > 0 && (isExact ? !stats?.isDirectory() : !stats)) lacking++;
+  }
+  for (const { path, target } of links) {
+    const at = join(top, ...path);
+    const isThere = isExact ? readlink(at).then((found) => normalize(found) === normalize(target)) : lstat(at);
+    if (!(await isThere.catch(() => false))) lacking++;
+  }
+  return lacking > expected;
+}

@@ -1,0 +1,72 @@
+// An update may replace what the same sender has delivered from another folder. If that was an update too, the two are
+// one item, such as a nightly build. Otherwise only their names are equal, and all earlier files stay visible.
+
+import { uncheckedVersion, VERSION_BYTES } from '../base/versions/version.ts';
+import type { PeerContent } from '../content/peer-content.ts';
+import type { PlacedEntry } from '../paths/entry.ts';
+import type { ReceivedUpdate } from '../paths/entry-record.ts';
+import { visibleName } from '../store/ownership/saved-name.ts';
+import type { UpdateStyle } from '../store/stage/staged-update.ts';
+import { isExact, policyOf } from './delivery-mode.ts';
+import type { Arrival } from './offer-route.ts';
+import { publisherOf } from './received-content.ts';
+import type { SendingPeer } from './sending-peer.ts';
+
+export interface Replacement {
+  readonly style: UpdateStyle;
+  /** The key of the present version, if that is from another folder. */
+  readonly replacedKey?: string | undefined;
+}
+
+/** Returns the keys that may belong to other folders of the sender, the likeliest first. */
+export function otherKeysOf({ contents }: SendingPeer, arrival: Arrival): string[] {
+  const { wanted, options, isPrivate, isInReach } = arrival;
+  const namesakes = contents.all.filter((each) => each.name === wanted.name && each.isPrivate === isPrivate);
+  const received = namesakes.filter((each) => !each.sharedPath && isInReach(each));
+  const distance = ({ folder, sent }: PeerContent) =>
+    folder === options.folder ? 0 : sent?.from === arrival.from ? 1 : 2;
+  const nearestFirst = received.sort((a, b) => distance(a) - distance(b));
+  const keys = new Set(nearestFirst.flatMap((each) => publisherOf(each) ?? []));
+  return [...keys].filter((key) => key !== options.version?.key);
+}
+
+/** It asks the database, because the present version is not in the list during a repair. */
+export async function replacementIn(peer: SendingPeer, entry: PlacedEntry, arrival: Arrival): Promise<Replacement> {
+  const { mode, options, proven = [] } = arrival;
+  const style = policyOf(mode);
+  const present = await entry.record();
+  const stored = present && (await peer.manager.storage.version(present.sha1));
+  const key = stored && uncheckedVersion(stored.subarray(0, VERSION_BYTES))?.key;
+  if (key === undefined || key === options.version?.key) return { style };
+  const wasUpdate = entry.saved?.receivedUpdates?.some((each) => each.sha1 === present!.sha1 && each.key === key);
+  if (wasUpdate) return { style, replacedKey: key };
+  // Release 0.6.0 did not record the option for each machine. So nothing is discarded, but nothing is doubled either.
+  const isContinued = proven.some((each) => each.key === key && each.isContinued);
+  return { style: { ...style, onReplaced: 'keep', keepsUnchanged: !isContinued }, replacedKey: key };
+}
+
+/** Returns whether the entry has, or is getting, a later update from another folder. */
+export function hasLaterUpdate(entry: PlacedEntry, { options, sequence }: Arrival): boolean {
+  const listed = entry.saved?.receivedUpdates?.filter(({ sha1 }) => entry.sha1s.includes(sha1)) ?? [];
+  return sequence !== undefined && listed.some((each) => each.key !== options.version?.key && each.sequence > sequence);
+}
+
+/**
+ * Records whether a content has come with `--update`. Without a record, its files are never discarded for another folder.
+ * @throws {StoreError}
+ */
+export async function noteArrival({ paths }: SendingPeer, content: PeerContent, arrival: Arrival): Promise<void> {
+  const { mode, wanted, options, sequence = 0 } = arrival;
+  const { sha1, folder } = content;
+  const key = options.version?.key;
+  // Only an update is sure of its name before its files are open.
+  const place = content.place ?? (isExact(mode) ? { folder, savedAs: visibleName(wanted.name) } : undefined);
+  if (!place || (isExact(mode) && key !== publisherOf(content))) return;
+  const entry = paths.at(place);
+  // Until an update has switched, the same sha1 may be there under another key.
+  const stays = (each: ReceivedUpdate) =>
+    each.sha1 === sha1 ? entry.next === sha1 && each.key !== key : entry.sha1s.includes(each.sha1);
+  const all = entry.saved?.receivedUpdates?.filter(stays) ?? [];
+  if (isExact(mode) && key !== undefined) all.push({ sha1, key, sequence });
+  await entry.save({ receivedUpdates: all.length > 0 ? all : undefined }, false);
+}

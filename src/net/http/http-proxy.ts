@@ -4,7 +4,6 @@
 import { once } from 'node:events';
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { connect, isIP, type Socket } from 'node:net';
-import { unescape as decodeLeniently } from 'node:querystring';
 import { codeOf } from '../../runtime/coded-error.ts';
 import { authority, withoutBrackets } from '../address.ts';
 import { clientTls } from '../client-tls.ts';
@@ -61,8 +60,10 @@ async function connectTo(proxy: URL, signal: AbortSignal): Promise<Socket> {
 
 function loginOf({ username, password }: URL): OutgoingHttpHeaders {
   if (username + password === '') return {};
-  const login = Buffer.from(decodeLeniently(`${username}:${password}`));
-  return { 'proxy-authorization': `Basic ${login.toString('base64')}` };
+  // An escape stands for one byte, because some proxies expect Latin-1.
+  const byteOf = (escaped: string) => String.fromCharCode(Number.parseInt(escaped.slice(1), 16));
+  const login = `${username}:${password}`.replaceAll(/%[\da-f]{2}/gi, byteOf);
+  return { 'proxy-authorization': `Basic ${btoa(login)}` };
 }
 
 function unreachable(why = 'no connection'): HttpError {

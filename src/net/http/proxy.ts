@@ -17,8 +17,7 @@ export function proxyFor(url: URL, variables: Variables): URL | undefined {
   const name = names.find((each) => variables[each]?.trim());
   const exceptions = (variables.no_proxy || variables.NO_PROXY || '').toLowerCase().split(/[\s,]+/);
   if (name === undefined || exceptions.some((each) => isExcepted(url, each))) return undefined;
-  const text = variables[name]!.trim();
-  const proxy = URL.parse(text.includes('://') ? text : `http://${text}`);
+  const proxy = parseProxy(variables[name]!.trim());
   if (proxy?.hostname && (HTTP_PROTOCOLS.has(proxy.protocol) || isSocks(proxy))) return proxy;
   // The value may contain a password.
   throw new HttpError('UNREACHABLE', `cannot be reached, because $${name} is not the URL of an HTTP or SOCKS proxy`);
@@ -33,6 +32,12 @@ export function isSocks(proxy: URL): boolean {
 export async function routeThrough(proxy: URL, url: URL, signal: AbortSignal): Promise<Route> {
   if (isSocks(proxy)) return (await import('./socks-proxy.ts')).socksRoute(proxy, url, signal);
   return (await import('./http-proxy.ts')).httpProxyRoute(proxy, url, signal);
+}
+
+/** The login is all before the last `@`. A URL parser would end it earlier, as at the backslash of `DOMAIN\user`. */
+function parseProxy(text: string): URL | null {
+  const [, scheme = 'http://', login = '', rest] = /^([a-z][a-z\d+.-]*:\/\/)?(.*@)?(.*)$/is.exec(text)!;
+  return URL.parse(scheme + login.replaceAll(/[\\/?#]/g, encodeURIComponent) + rest);
 }
 
 /** @param entry `*`, a domain, an address or a network; a domain or an IPv4 address may have a port */

@@ -250,6 +250,7 @@ export class UrlDownload {
     const options = { web, slots, progress: this.#progress, hasDigest: sha256 !== undefined, isUnattended };
     const session = new ServerSession(address, { ...options, isUrgent: true, onRetry });
     session.retries.begun();
+    if (this.#job.route !== undefined) session.keepRoute(this.#job.route);
     return session;
   }
 

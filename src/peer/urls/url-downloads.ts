@@ -28,7 +28,7 @@ import { isWorkFolder } from './work-folder.ts';
 
 const ID_BYTES = 20;
 
-export interface AskOptions extends Omit<SessionOptions, 'web' | 'slots' | 'hasDigest'> {
+export interface AskOptions extends Omit<SessionOptions, 'web' | 'slots' | 'routes' | 'hasDigest'> {
   readonly headers?: WebAddress['headers'] | undefined;
   /** A digest, or the path or URL of a list. With it, the URL is never taken for a torrent. */
   readonly sha256?: string | undefined;
@@ -135,7 +135,7 @@ export class UrlDownloads {
     let reply: Reply | undefined;
     try {
       const asksFirst = options.paused || this.#wouldReplace(address, options.saveAs);
-      const asked = await askServer(address, { ...options, web, slots, asksFirst }, scope);
+      const asked = await askServer(address, { ...options, web, slots, routes: new Map(), asksFirst }, scope);
       if (!(asked instanceof Uint8Array)) reply = asked.reply;
       return asked;
     } finally {
@@ -153,13 +153,14 @@ export class UrlDownloads {
    */
   async add({ session, sha256, reply }: AskedFile, options: UrlAddOptions): Promise<UrlDownload> {
     const { folder, saveAs, peers = [], share, overwrite, paused: isPaused, isUnattended = false } = options;
-    const { address } = session;
+    const { address, route } = session;
     const { scope } = this.#parts;
     let added: UrlDownload | undefined;
     try {
       const name = usableName(folder, saveAs ?? fileNameOf(new URL(address.url)));
       const request = { address, sha256, isShared: share === true || !isPrivate(address), peers, isUnattended };
-      const job = { folder, name, shownUrl: shownUrl(address.url), addedMs: scope.clock.unixMs(), request, isPaused };
+      const addedMs = scope.clock.unixMs();
+      const job = { folder, name, shownUrl: shownUrl(address.url), addedMs, request, route, isPaused };
       const former = this.#toReplace(job, request, options.onReplaced);
       const download = former ?? this.#enterNew(job);
       // Without ranges, a new start would lose all bytes.

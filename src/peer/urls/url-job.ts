@@ -48,6 +48,8 @@ export interface UrlJob {
   readonly addedMs: number;
   /** Only while it is unfinished, and stored only by a peer that resumes it by itself. */
   readonly request?: UrlRequest | undefined;
+  /** See `ServerSession.route`, at the time of the request. */
+  readonly route?: string | undefined;
   readonly isPaused?: boolean | undefined;
   /** What it showed when the user last paused it. */
   readonly shown?: { readonly size: number | undefined; readonly bytesDone: number } | undefined;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { proxyFor } from '../../net/http/proxy.ts';
 import { TestSite } from './testing/test-site.ts';
 import { UrlUser } from './testing/url-user.ts';
 import { realWeb } from './web.ts';
@@ -41,6 +42,22 @@ test('a list on another server gets no credentials', async (t) => {
   const { web } = await user.get(site.url(), { sha256: lists.url(), headers: { cookie: 'a' }, share: true });
   assert.deepEqual([site.requests[0].headers.cookie, lists.requests[0].headers.cookie], ['a', undefined]);
   assert.equal(web?.isShared, true);
+});
+
+test('the login of a proxy needs no escapes, and an escape is one byte', async (t) => {
+  const proxy = await answering(t, 200);
+  const literal = [...' !"#$%&\'()*+,-./:;<=>?@[\\]^_`{|}~ä€'].map((each) => `x${each}y:1${each}z`);
+  const logins = new Map(literal.map((login) => [login, Buffer.from(login)]));
+  logins.set('x%5Cy:%e4%2541', Buffer.from('x\\y:ä%41', 'latin1'));
+  for (const [typed, bytes] of logins) {
+    for (const scheme of ['http://', '']) {
+      const variables = { http_proxy: proxy.url('').replace('http://', () => `${scheme}${typed}@`) };
+      const url = 'http://files.invalid/a';
+      assert.equal(proxyFor(new URL(url), variables)?.hostname, '127.0.0.1', typed);
+      await realWeb(variables)({ url, headers: {}, isConfined: false }, {}, AbortSignal.any([t.signal]));
+      assert.equal(proxy.requests.pop()?.headers['proxy-authorization'], `Basic ${bytes.toString('base64')}`, typed);
+    }
+  }
 });
 
 test('a certificate must be trusted', async (t) => {

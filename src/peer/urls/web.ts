@@ -12,6 +12,16 @@ import { RecentConnections } from '../../net/http/recent-connections.ts';
 import { MAX_HEAD_BYTES, tidyNextReply } from '../../net/http/tidy-head.ts';
 import { checkAddresses } from '../swarm/web/web-client.ts';
 import { asWebError, WebError } from '../swarm/web/web-error.ts';
+import {
+  DIRECT,
+  isLocal,
+  isUnknownToProxy,
+  mayBeProxyFailure,
+  mayFallBack,
+  type Reach,
+  type Routes,
+  reachOf,
+} from './proxy-fallback.ts';
 import type { WebAddress } from './typed-url.ts';
 
 export interface WebReply {
@@ -23,6 +33,10 @@ export interface WebReply {
   readonly url?: URL;
   /** True if a proxy may have made it up, because it cannot or will not reach the server. */
   readonly mayBeOfProxy?: boolean;
+  /** Ends the message about a failure. */
+  readonly advice?: string;
+  /** Only for a local address. See `DIRECT`. */
+  readonly route?: string;
   /** Throws if the reply breaks off. The reader owns the chunks, and may free them. */
   readonly body: AsyncIterable<Uint8Array>;
 }
@@ -33,6 +47,10 @@ export interface WebExtras {
   readonly mayDowngrade?: boolean | undefined;
   /** Is called once a server or a proxy has accepted a connection. */
   readonly onConnect?: () => void;
+  /** The request follows it, and adds to it. */
+  readonly routes?: Routes;
+  /** Is told when it bypasses a proxy that fails. */
+  readonly onNote?: (message: string) => void;
 }
 
 /**
@@ -53,22 +71,20 @@ type Variables = Parameters<typeof proxyFor>[1];
 /** As many as curl follows. */
 const MAX_REDIRECTS = 50;
 const PARSING = { insecureHTTPParser: true, maxHeaderSize: MAX_HEAD_BYTES };
-/** A proxy says with these that it will not or cannot reach a server. */
-const PROXY_FAILURES: ReadonlySet<number> = new Set([403, 407, 500, 502, 503, 504]);
 
 export function realWeb(variables: Variables = process.env): Web {
   const connections = new RecentConnections();
   return async (address, headers, signal, extras = {}) => {
     const url = new URL(address.url);
     const request = { ...extras, headers, signal, connections };
-    const usual = ask(address, request, (to) => proxyFor(to, variables));
-    if (!isInThisNetwork(url) || !hasProxy(url, variables)) return await usual;
-    if (await usual.then(isFromServer, () => false)) return await usual;
-    // A site's proxy seldom reaches a link of `share --link`, and `no_proxy` seldom names every machine.
-    const direct = ask(address, request, (to) => (to.host === url.host ? undefined : proxyFor(to, variables)));
-    return await direct.catch((error) => (error.code === 'UNREACHABLE' ? usual : Promise.reject(error)));
+    const proxyOf = (to: URL) => proxyFor(to, variables);
+    if (!isLocal(url)) return await ask(address, request, proxyOf);
+    if (!hasProxy(url, variables)) return { ...(await ask(address, request, proxyOf)), route: DIRECT };
+    return await askOnOneRoute(address, request, proxyOf);
   };
 }
+
+type ProxyOf = (url: URL) => URL | undefined;
 
 interface Request extends WebExtras {
   readonly headers: Record<string, string>;
@@ -76,19 +92,78 @@ interface Request extends WebExtras {
   readonly connections: RecentConnections;
 }
 
+interface Attempt extends Readonly<Trace> {
+  /** It is settled. */
+  readonly reply: Promise<WebReply>;
+}
+
+/** For a local address that has a proxy. `proxy-fallback.ts` has the rules. */
+async function askOnOneRoute(address: WebAddress, request: Request, proxyOf: ProxyOf): Promise<WebReply> {
+  const { routes = new Map(), onNote, signal } = request;
+  const { origin, host, hostname } = new URL(address.url);
+  const bypassing: ProxyOf = (to) => (to.host === host ? undefined : proxyOf(to));
+  if (routes.get(origin) === DIRECT) return await (await attempt(address, request, bypassing)).reply;
+
+  const mayLeave = ({ proxy, reach }: Attempt) => !routes.has(origin) && mayFallBack(address, proxy, reach);
+  let usual = await attempt(address, request, proxyOf);
+  // A proxy repeats its refusal, but a server may have failed only once.
+  if (usual.reach === 'unknown' && mayLeave(usual)) usual = await attempt(address, request, proxyOf);
+  if (!mayLeave(usual)) {
+    if (usual.proxy && usual.reach !== 'proxy') routes.set(origin, usual.proxy.host);
+    if (usual.reach === 'server') return await usual.reply;
+    const advice = `; to ask it directly, add ${hostname} to no_proxy`;
+    try {
+      return { ...(await usual.reply), advice };
+    } catch (error) {
+      if (error instanceof WebError && error.code === 'UNREACHABLE') error.message += advice;
+      throw error;
+    }
+  }
+
+  signal.throwIfAborted();
+  const direct = await attempt(address, request, bypassing);
+  if (direct.reach === 'server') {
+    routes.set(origin, DIRECT);
+    onNote?.(`the proxy did not reach ${host}, so it was asked directly`);
+  }
+  return await direct.reply.catch((error) => (error.code === 'UNREACHABLE' ? usual.reply : Promise.reject(error)));
+}
+
+async function attempt(address: WebAddress, request: Request, proxyOf: ProxyOf): Promise<Attempt> {
+  const trace: Trace = { reach: 'proxy', proxy: undefined };
+  const reply = ask(address, request, proxyOf, trace).then((head) => ({ ...head, route: trace.proxy?.host ?? DIRECT }));
+  await Promise.allSettled([reply]);
+  return { ...trace, reply };
+}
+
+/** What `ask` learns about the first server, also if it throws. */
+interface Trace {
+  /** Once it is `server`, it stays so. */
+  reach: Reach;
+  proxy: URL | undefined;
+}
+
 async function ask(
   address: WebAddress,
   { headers, signal, connections, cookies, mayDowngrade, onConnect = () => {} }: Request,
-  proxyOf: (url: URL) => URL | undefined,
+  proxyOf: ProxyOf,
+  trace: Trace = { reach: 'proxy', proxy: undefined },
 ): Promise<WebReply> {
   const { url, credentials } = withoutLogin(address);
+  const reached = (reach: Reach) => {
+    if (trace.reach !== 'server') trace.reach = reach;
+  };
   const onSocket = (socket: Socket) => {
+    // The socket of a tunnel appears only after the proxy has connected to the server.
+    if (trace.proxy) reached(isForwarded(url, trace.proxy) ? 'unknown' : 'server');
     tidyNextReply(socket);
     if (socket.connecting) socket.once('connect', onConnect);
     else onConnect();
   };
   const guard = async (target: HttpTarget): Promise<Route> => {
+    if (target.redirectedBy !== undefined) reached('server');
     const proxy = proxyOf(target.url);
+    if (target.redirectedBy === undefined) trace.proxy = proxy;
     const route = await (proxy ? routeThrough(proxy, target.url, signal) : connections.routeTo(target.url, signal));
     const literal = literalAddressOf(target.url);
     const addresses = proxy && literal ? [{ address: literal, family: 0 }] : route.addresses;
@@ -103,15 +178,17 @@ async function ask(
     const request = { signal, headers, credentials, cookies, onSocket, ...rules };
     const { status, response, redirects, target } = await httpRequest({ url }, request);
     const reply = { status, headers: response.headers, redirects, url: target.url, body: bodyOf(response) };
-    // Only the server can answer within a tunnel.
-    const proxy = proxyOf(target.url);
-    const hasOpenProxy = target.url.protocol === 'http:' && proxy !== undefined && !isSocks(proxy);
+    const hasOpenProxy = isForwarded(target.url, proxyOf(target.url));
+    reached(hasOpenProxy ? reachOf(reply) : 'server');
     if (hasOpenProxy && isUnknownToProxy(reply)) {
       throw new HttpError('UNREACHABLE', `cannot be reached through the proxy (HTTP status ${status})`);
     }
-    return { ...reply, mayBeOfProxy: hasOpenProxy && !isFromServer(reply) };
+    return { ...reply, mayBeOfProxy: hasOpenProxy && mayBeProxyFailure(reply) };
   } catch (error) {
+    if (error instanceof HttpError && error.code === 'BAD_REDIRECT') reached('server');
     if (error instanceof TunnelError && isBusyProxy(error)) {
+      // A proxy that asks for patience will serve this address.
+      if (!mayBeProxyFailure(error)) reached('server');
       return { status: error.status, headers: error.headers, redirects: [], mayBeOfProxy: true, body: nothing() };
     }
     throw asWebError(error);
@@ -138,8 +215,9 @@ function withoutLogin(address: WebAddress): { url: URL; credentials: WebAddress[
   return { url, credentials: { authorization: `Basic ${login.toString('base64')}`, ...address.headers } };
 }
 
-function isFromServer({ status, headers }: WebReply): boolean {
-  return !PROXY_FAILURES.has(status) || headers['retry-after'] !== undefined;
+/** Returns whether the proxy reads the request. Within a tunnel, only the server can answer. */
+function isForwarded(url: URL, proxy: URL | undefined): boolean {
+  return url.protocol === 'http:' && proxy !== undefined && !isSocks(proxy);
 }
 
 /** Proxies also answer 502 or 503 for a mistyped address. */
@@ -149,21 +227,9 @@ function isBusyProxy({ status, headers }: TunnelError): boolean {
 
 async function* nothing(): AsyncGenerator<Uint8Array> {}
 
-/** Squid, tinyproxy and RFC 9209 tell a mistyped address from a server that fails. */
-function isUnknownToProxy({ status, headers }: WebReply): boolean {
-  const reasons = `${headers['x-squid-error']} ${headers['proxy-status']}`;
-  if (status >= 500 && /DNS_FAIL|CONNECT_FAIL|dns_error|connection_refused/.test(reasons)) return true;
-  return status === 500 && /^tinyproxy/.test(`${headers.server}`);
-}
-
 /** Cloud machines keep their credentials at a link-local address. */
 function isOfThisMachine(address: string): boolean {
   return ['loopback', 'none'].includes(addressKind(address)) || isIpv4LinkLocal(address) || isOwnAddress(address);
-}
-
-function isInThisNetwork(url: URL): boolean {
-  const address = literalAddressOf(url);
-  return address === undefined ? /^[^.]+(?:\.local)?$/.test(url.hostname) : addressKind(address) !== 'public';
 }
 
 /** An unusable proxy counts too. */

@@ -42,7 +42,7 @@ export class Part {
   /** @param suffix of its two files */
   constructor(folder: string, suffix: string, wantsTorrent: boolean, scope: Scope) {
     this.path = join(folder, `data${suffix}`);
-    this.#versionPath = join(folder, `version${suffix}.json`);
+    this.#versionPath = versionPath(folder, suffix);
     this.#scope = scope;
     this.#wantsTorrent = wantsTorrent;
     this.#checkpointAtMs = scope.clock.now() + CHECKPOINT_MS;
@@ -62,7 +62,7 @@ export class Part {
 
   /** Takes over what an earlier run has left. */
   async load(): Promise<void> {
-    const saved = await this.#saved();
+    const saved = await savedPart(this.#versionPath);
     if (!saved) return;
     const { format: _, syncedBytes, boot, ...version } = saved;
     const file = await this.#opened();
@@ -156,22 +156,32 @@ export class Part {
     await this.#file!.sync();
     await replaceFile(this.#versionPath, JSON.stringify(saved));
   }
+}
 
-  /** Without a readable record, the download begins again. */
-  async #saved(): Promise<SavedPart | undefined> {
-    try {
-      const saved: SavedPart = JSON.parse(await readFile(this.#versionPath, 'utf8'));
-      return saved.format === FORMAT && Number.isSafeInteger(saved.syncedBytes) ? saved : undefined;
-    } catch {
-      return undefined;
-    }
+/** Reads the version of a part, without opening the part. */
+export function savedVersion(folder: string, suffix: string): Promise<PartVersion | undefined> {
+  return savedPart(versionPath(folder, suffix));
+}
+
+function versionPath(folder: string, suffix: string): string {
+  return join(folder, `version${suffix}.json`);
+}
+
+/** Without a readable record, the download begins again. */
+async function savedPart(path: string): Promise<SavedPart | undefined> {
+  try {
+    const saved: SavedPart = JSON.parse(await readFile(path, 'utf8'));
+    return saved.format === FORMAT && Number.isSafeInteger(saved.syncedBytes) ? saved : undefined;
+  } catch {
+    return undefined;
   }
 }
 
 /** The digest is checked in the end, so it needs no validator. Servers of one CDN often have different ones. */
 export function isSameVersion(one: PartVersion, other: PartVersion): boolean {
-  const differs = (key: 'size' | 'encoding') => (one[key] ?? other[key]) !== (other[key] ?? one[key]);
+  const differs = (key: 'size' | 'encoding' | 'route') => (one[key] ?? other[key]) !== (other[key] ?? one[key]);
   if (differs('size') || differs('encoding')) return false;
   if (one.sha256 !== undefined && other.sha256 !== undefined) return one.sha256 === other.sha256;
+  if (differs('route')) return false;
   return one.source === other.source && one.validator !== undefined && one.validator === other.validator;
 }

@@ -20,6 +20,8 @@ export interface ServerFile {
   readonly sha256: string | undefined;
   /** See `parseEncoding`. Release 0.5.0 did not store it. */
   readonly encoding?: string | undefined;
+  /** See `WebReply`. Releases up to 0.6.0 did not store it. */
+  readonly route?: string | undefined;
 }
 
 /** What a reply needs from its request. */
@@ -70,6 +72,7 @@ export class Reply {
       validator: validatorOf(headers),
       sha256: statedDigest(reply),
       encoding,
+      route: reply.route,
     };
     this.source = source;
     this.#chunks = reply.body[Symbol.asyncIterator]();

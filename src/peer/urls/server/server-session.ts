@@ -5,6 +5,7 @@ import { untilAborted } from '../../../runtime/until-aborted.ts';
 import { hasSecretQuery } from '../../base/web-url.ts';
 import { retryAfterMs, statedRange } from '../../swarm/web/range-reply.ts';
 import { statusError, WebError } from '../../swarm/web/web-error.ts';
+import type { Routes } from '../proxy-fallback.ts';
 import type { WebAddress } from '../typed-url.ts';
 import type { UrlProgress } from '../url-progress.ts';
 import type { Web, WebReply } from '../web.ts';
@@ -31,6 +32,8 @@ export interface SessionOptions extends Patience {
   readonly web: Web;
   readonly slots: ConnectionSlots;
   readonly progress: UrlProgress;
+  /** Shared by the sessions of one download. */
+  readonly routes?: Routes;
   /** True if the user has given a digest, which guards the bytes. */
   readonly hasDigest?: boolean | undefined;
   /** True if its caller should not wait for the end of other downloads. */
@@ -59,6 +62,7 @@ export class ServerSession {
   onQueued: (() => void) | undefined;
   readonly #forms = new RangeForms();
   readonly #cookies: Cookies;
+  readonly #routes: Routes;
   #silences = 0;
 
   constructor(address: WebAddress, options: SessionOptions) {
@@ -66,6 +70,7 @@ export class ServerSession {
     const { count, bytes } = COOKIE_LIMITS;
     this.address = address;
     this.options = options;
+    this.#routes = options.routes ?? new Map();
     this.retries = new Retries(options, (message) => {
       progress.retry(message);
       onRetry?.(message);
@@ -73,6 +78,16 @@ export class ServerSession {
     this.#cookies = new Cookies(() =>
       progress.note(`the server sets more than ${count} cookies, or one of more than ${bytes} bytes; some are ignored`),
     );
+  }
+
+  /** See `Routes`. Undefined until the server has answered, and if there is no choice. */
+  get route(): string | undefined {
+    return this.#routes.get(new URL(this.address.url).origin);
+  }
+
+  /** Keeps later requests on the route of an earlier run. */
+  keepRoute(route: string): void {
+    this.#routes.set(new URL(this.address.url).origin, route);
   }
 
   /**
@@ -129,7 +144,8 @@ export class ServerSession {
     const connected = Promise.withResolvers<void>();
     // A redirect may repeat the query, in any encoding.
     const mayDowngrade = hasDigest && !hasSecretQuery(this.address.url);
-    const extras = { cookies: this.#cookies, mayDowngrade, onConnect: connected.resolve };
+    const onNote = (message: string) => progress.note(message);
+    const extras = { cookies: this.#cookies, routes: this.#routes, mayDowngrade, onConnect: connected.resolve, onNote };
     const asked = web(this.address, headers, scope.signal, extras);
     await this.#unlessSilent(Promise.race([connected.promise, asked]), false, scope);
     const reply = await this.#unlessSilent(asked, isFirstByte, scope);
@@ -163,13 +179,13 @@ export class ServerSession {
   }
 }
 
-function refusalIn({ status, headers, mayBeOfProxy }: WebReply, unixMs: number): WebError {
+function refusalIn({ status, headers, mayBeOfProxy, advice = '' }: WebReply, unixMs: number): WebError {
   const quotaMs = parseRateLimit(headers, unixMs);
   // GitHub reports a quota that is used up with 403.
   const isLimited = status === 403 && quotaMs !== undefined && headers['x-ratelimit-remaining'] === '0';
   if (isLimited) return new WebError('FAILED', 'it has reached its rate limit', { status: 429, retryAfterMs: quotaMs });
   const error = statusError(status, retryAfterMs(headers, unixMs) ?? (TOO_MANY.has(status) ? quotaMs : undefined));
-  if (mayBeOfProxy) error.message += ', or the proxy does';
+  if (mayBeOfProxy) error.message += `, or the proxy does${advice}`;
   return error;
 }
 

@@ -19,4 +19,5 @@ export const DIFFERENCES: Readonly<Record<string, readonly Difference[] | undefi
         '/readyz never returned 200 at the second of two instances, although it served clients. In 0.4.0 it did.',
     },
   ],
+  '0.6.0': [],
 };

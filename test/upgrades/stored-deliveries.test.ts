@@ -8,7 +8,7 @@ import { mixedPeers } from './mixed-peers.ts';
 import { programOf, releasesFrom } from './releases.ts';
 
 for (const release of releasesFrom('0.5.0')) {
-  test(`the deliveries of ${release.version} continue after an upgrade, and it leaves later ones alone`, async (t) => {
+  test(`the deliveries of ${release.version} continue after an upgrade`, async (t) => {
     await using peers = await mixedPeers(t, release);
     const { stage } = peers;
     writeFileSync(stage.path('key'), formatMemberKey(generateMemberKey()));
@@ -66,11 +66,14 @@ for (const release of releasesFrom('0.5.0')) {
     const after = await counts();
     await stop(upgraded);
 
-    const backArgs = ['peer', '--api-port', '0', '--data', stage.path('old'), ...key, ...stage.args];
-    await using back = new SwarmkeeperProcess(backArgs, { program: await programOf(release) });
-    const { code, stdout, stderr } = await back.ended();
-    assert.equal(code, 1);
-    assert.match(stdout + stderr, /NEWER_VERSION/);
+    // Later releases have today's format of `peer.db`, so they do not refuse it.
+    if (release.version === '0.5.0') {
+      const backArgs = ['peer', '--api-port', '0', '--data', stage.path('old'), ...key, ...stage.args];
+      await using back = new SwarmkeeperProcess(backArgs, { program: await programOf(release) });
+      const { code, stdout, stderr } = await back.ended();
+      assert.equal(code, 1);
+      assert.match(stdout + stderr, /NEWER_VERSION/);
+    }
     await useApiOf(await peers.peer('old', ...key));
     assert.deepEqual(await counts(), after);
   });

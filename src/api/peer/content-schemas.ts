@@ -172,6 +172,13 @@ export const PeerContentSchema = z
     kept: UpdateSchema.shape.kept
       .optional()
       .meta({ description: 'The last 100 files of the user that any of its updates has renamed' }),
+    copies: z
+      .array(z.object({ id: z.string(), path: z.string() }))
+      .optional()
+      .meta({
+        description:
+          'The other paths from which the same files are shared. One takes over when this one changes or is removed',
+      }),
     publicIn: z.string().optional().meta({
       description:
         'Only if it was sent privately, but has files that are public anyway: the shared folder that has them',

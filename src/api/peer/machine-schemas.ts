@@ -15,3 +15,5 @@ export type NearbyMachineView = z.infer<typeof NearbyMachineSchema>;
 
 export const NearbyMachinesSchema = z.object({ machines: z.array(NearbyMachineSchema) }).meta({ id: 'NearbyMachines' });
 export type NearbyMachinesView = z.infer<typeof NearbyMachinesSchema>;
+
+export const OwnTargetsSchema = z.object({ own: z.array(z.string()) }).meta({ id: 'OwnTargets' });

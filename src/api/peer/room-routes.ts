@@ -6,7 +6,9 @@ import { roomOf } from '../../peer/control/deliveries/room.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
 import { ErrorSchema } from '../schemas.ts';
+import { OwnTargetsSchema } from './machine-schemas.ts';
 import { RoomMachineParamsSchema, RoomQuerySchema, RoomSchema } from './room-schemas.ts';
+import { SendSchema } from './share-schemas.ts';
 
 export function roomRoutes(peer: LocalPeer, service: PeerService): FastifyPluginAsyncZod {
   const { deliveries } = peer;
@@ -30,6 +32,18 @@ export function roomRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
         const { offers } = service;
         return { machines: roomOf({ machines, delivery, followers, today, contents, offers }) };
       },
+    });
+
+    app.route({
+      method: 'POST',
+      url: '/api/v1/machines/own',
+      schema: {
+        operationId: 'findOwnTargets',
+        summary: 'Find the targets that mean only this machine, so that no delivery can reach them. It changes nothing',
+        body: SendSchema,
+        response: { 200: OwnTargetsSchema, 400: ErrorSchema },
+      },
+      handler: async ({ body: { to } }) => ({ own: await deliveries.ownTargets(to) }),
     });
 
     app.route({

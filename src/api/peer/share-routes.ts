@@ -47,9 +47,33 @@ export function shareRoutes(service: PeerService): FastifyPluginAsyncZod {
       },
       handler: async ({ body }, reply) => {
         const path = 'entry' in body ? await service.browsed.resolve(body.entry) : await service.toShare(body.path);
-        const { trackers, isPrivate, to, update, mirror, keepEdits, keepOthers, exclude, followLinks, watch } = body;
+        const {
+          trackers,
+          isPrivate,
+          to,
+          update,
+          mirror,
+          keepEdits,
+          keepOthers,
+          exclude,
+          followLinks,
+          watch,
+          separate,
+        } = body;
         if (followLinks) service.requireFreeLinks();
-        const choices = { trackers, isPrivate, to, update, mirror, keepEdits, keepOthers, exclude, followLinks, watch };
+        const choices = {
+          trackers,
+          isPrivate,
+          to,
+          update,
+          mirror,
+          keepEdits,
+          keepOthers,
+          exclude,
+          followLinks,
+          watch,
+          separate,
+        };
         return reply.status(202).send(shares.begin(path, choices));
       },
     });

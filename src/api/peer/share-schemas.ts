@@ -54,6 +54,10 @@ const torrentChoices = {
     .optional()
     .meta({ description: 'URLs of trackers to put into the torrent' }),
   isPrivate: z.boolean().optional().meta({ description: 'Peers find each other only through `trackers`' }),
+  separate: z
+    .boolean()
+    .optional()
+    .meta({ description: 'Gives the path an info hash of its own if the peer has the same files at another path' }),
   watch: z.boolean().optional().meta({ description: 'Publish a new version whenever the path has changed' }),
   exclude: z
     .array(text)

@@ -24,6 +24,10 @@ export type SourcePeer = EitherPeer & {
   readonly port: number;
   /** See `SendOptions` of the peer. Only the running peer has earlier deliveries. */
   readonly keepOthers?: boolean;
+  /** See `ShareOptions` of the peer. */
+  readonly separate: boolean;
+  /** The targets of `--to` that a delivery can reach. */
+  readonly to: readonly string[];
   readonly view: TransferView;
   /** Both report Ctrl-C. */
   readonly signal: AbortSignal;
@@ -41,22 +45,25 @@ export async function withSourcePeer(
   const stop = new AbortController();
   const { signal } = stop;
   void signalled.then(() => stop.abort());
+  const { to: named = [] } = options;
   if (options.background) {
+    const { withoutOwnMachine } = await import('./send/own-machine.ts');
     const { withBackgroundPeer } = await import('./running/background-peer.ts');
     const { warningOfReplaced } = await import('./send/replaced-deliveries.ts');
     return await withBackgroundPeer(
       { ...options, signal, verb: command.name() },
       peerSettings(command, key, 'given'),
-      (peer, view, port, keepOthers) =>
-        warningOfReplaced(peer, view, options.to ?? [], () =>
-          work({ isOwn: false, peer, port, keepOthers, view, signal, signalled }),
-        ),
+      async (peer, view, port, { keepOthers, separate, ownTargets }) => {
+        const own = ownTargets && named.length > 0 ? await peer.ownTargets(named) : [];
+        const source = { isOwn: false, peer, port, keepOthers, separate, view, signal, signalled } as const;
+        await withoutOwnMachine(named, own, (to) => warningOfReplaced(peer, view, to, () => work({ ...source, to })));
+      },
     );
   }
   const { withPeer } = await import('./with-peer.ts');
   // Torrents are created anew each time, so the peer keeps nothing about them.
   await withPeer(options, { command: command.name(), keeps: 'nothing', downloads: '.', key }, (peer, view) =>
-    work({ isOwn: true, peer, port: peer.port, view, signal, signalled }),
+    work({ isOwn: true, peer, port: peer.port, separate: true, to: named, view, signal, signalled }),
   );
 }
 

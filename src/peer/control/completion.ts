@@ -201,7 +201,8 @@ export async function sharedContent(
   if (isPausedByUser) await peer.resume(sha1);
   const { name, size, reason } = isPausedByUser ? await peer.status(sha1) : first;
   if (reason !== null) throw new PeerError('CANNOT_SHARE', `${path} cannot be shared: ${reason}`);
-  return { ...hashed, id: first.id ?? sha1, name: name ?? sha1, size: size ?? 0 };
+  const copy = first.copies?.find((each) => each.path === resolve(path));
+  return { ...hashed, id: copy?.id ?? first.id ?? sha1, name: name ?? sha1, size: size ?? 0 };
 }
 
 async function seeding(

@@ -40,9 +40,9 @@ export interface ConnectedPeer {
 
 export function contentStatus(
   content: PeerContent,
-  ofEntry: Pick<ContentStatus, 'id' | 'update' | 'kept' | 'publicIn' | 'following' | 'delivery'>,
+  ofEntry: Pick<ContentStatus, 'id' | 'update' | 'kept' | 'publicIn' | 'copies' | 'following' | 'delivery'>,
 ): ContentStatus {
-  const { id, update, kept, publicIn, following, delivery } = ofEntry;
+  const { id, update, kept, publicIn, copies, following, delivery } = ofEntry;
   const { version, sharedPath } = content;
   const { sha1, name, size, folder, savedAs, state, reason, reasonCode, isPrivate, download, announcing } = content;
   const now = download?.now() ?? 0;
@@ -86,6 +86,7 @@ export function contentStatus(
     wrongFrom: judge?.lastFault ? formatEndpoint(judge.lastFault.peer) : null,
     ...(update && { update }),
     ...(kept?.length ? { kept } : {}),
+    ...(copies?.length && { copies }),
     ...(publicIn !== undefined && { publicIn }),
     ...(webSeeds?.length ? { webSeeds } : {}),
     ...(version && { version: { number: version.number, key: version.key, isOwn: sharedPath !== undefined } }),

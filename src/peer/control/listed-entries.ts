@@ -2,7 +2,7 @@
 // entries, and finds the entry that the user names. It needs only the list, so it works for a peer in any process. A
 // peer of release 0.5.0 or earlier has no IDs, so each of its contents counts as an entry.
 
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { pathOf } from './completion.ts';
 import type { ContentStatus } from './peer-control.ts';
 
@@ -28,7 +28,8 @@ export function listedEntries<Status extends ContentStatus>(all: readonly Status
  * Returns all that a text may mean. A name, a path or an ID means a whole entry, and a sha1 only that content of it. The
  * beginning of a name is not enough, because files may be deleted.
  */
-export function entriesNamed(all: readonly ContentStatus[], text: string): ListedEntry[] {
+export function entriesNamed(listed: readonly ContentStatus[], text: string): ListedEntry[] {
+  const all = withCopies(listed);
   const name = text.normalize();
   const path = resolve(text);
   const isNamed = (content: ContentStatus) =>
@@ -37,12 +38,29 @@ export function entriesNamed(all: readonly ContentStatus[], text: string): Liste
     pathOf(content) === path ||
     isStartOfSha1(text, content.id ?? '');
   const ids = new Set(all.filter(isNamed).map(({ id, sha1 }) => id ?? sha1));
-  const others = presentVersions(all).filter(({ id, sha1 }) => !ids.has(id ?? sha1));
+  const others = presentVersions(listed).filter(({ id, sha1 }) => !ids.has(id ?? sha1));
   return [
     ...listedEntries(all).filter(({ id }) => ids.has(id)),
     ...others.filter(({ sha1 }) => isStartOfSha1(text, sha1)).map(onlyContent),
   ];
 }
+
+/** Adds a status for each further path from which a content is shared. */
+export function withCopies<Status extends ContentStatus>(all: readonly Status[]): Status[] {
+  return all.flatMap((status) => {
+    const { name, copies = [] } = status;
+    const ofBytes = { ...status, ...ONLY_OF_ENTRY, savedAs: name, isShared: true };
+    return [status, ...copies.map(({ id, path }) => ({ ...ofBytes, id, folder: dirname(path) }))];
+  });
+}
+
+const ONLY_OF_ENTRY = {
+  copies: undefined,
+  delivery: undefined,
+  following: undefined,
+  update: undefined,
+  version: undefined,
+};
 
 /** Names one content, and leaves out the others of its entry. */
 export function onlyContent(content: ContentStatus): ListedEntry {

@@ -206,6 +206,9 @@ export class LocalPeer implements PeerControl {
 
   async offer(sha1: string, to: readonly string[], options: OfferOptions = {}): Promise<Delivery> {
     const content = options.follow ? await this.#shown(sha1) : this.#existing(sha1);
+    if (this.#peer.paths.entries.get(sha1)?.twinSha1s.includes(content.sha1)) {
+      throw new PeerError('BAD_REQUEST', 'another path serves these files; share this one with `separate` first');
+    }
     const mode = modeFrom(options, content.sent !== undefined);
     await this.deliveries.deliver(content, to, mode, { keepOthers: options.keepOthers });
     return this.#delivery(this.#sha1Of(sha1));
@@ -213,13 +216,16 @@ export class LocalPeer implements PeerControl {
 
   async remove(id: string, { deleteFiles = false }: RemoveOptions = {}): Promise<void> {
     this.#scope.signal.throwIfAborted();
-    const entry = this.#peer.paths.entries.get(id);
+    const { entries, twins } = this.#peer.paths;
+    const entry = entries.get(id);
     if (!entry) {
       const sha1 = this.#sha1Of(id);
       if (!this.#webStatus(sha1)) this.#known(sha1);
+      if (twins.of(sha1).length > 0) await twins.remove(sha1);
       return await this.#remove(sha1, deleteFiles);
     }
     await this.awaited.remove(id);
+    for (const sha1 of entry.twinSha1s) await twins.remove(sha1, entry);
     // The present version comes before its update, so that a switch under way is removed with it.
     for (const sha1 of rowsOf(entry, this.#statuses).reverse()) await this.#remove(sha1, deleteFiles);
   }
@@ -285,7 +291,7 @@ export class LocalPeer implements PeerControl {
   /** Resolves the ID of an entry, a sha1 or `WebStatus.id`. Returns at least one sha1, which may be unknown. */
   sha1sOf(id: string): string[] {
     const entry = this.#peer.paths.entries.get(id);
-    const rows = entry ? rowsOf(entry, this.#statuses) : [];
+    const rows = entry ? [...rowsOf(entry, this.#statuses), ...entry.twinSha1s] : [];
     return rows.length > 0 ? rows : [this.#web?.sha1Of(id) ?? id];
   }
 

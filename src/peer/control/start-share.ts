@@ -35,6 +35,9 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   // Otherwise the next change would be published with the old options, and with files that the user has just
   // excluded.
   const isWatched = options.watch || (isPublic && paths.isWatched(path));
+  // The sender's name is part of the sha1, so a new name would end the delivery to the other machines.
+  const sentBefore = to && options.keepOthers ? paths.entries.atPath(path).contents.filter(({ sent }) => sent) : [];
+  const continued = sentBefore.find(({ sha1 }) => deliveries.continuesBeside(sha1, to!));
   const { content, skipped, leftOut } = await (isWatched
     ? paths.watch(path, { ...common, trackers })
     : paths.share(path, {
@@ -45,7 +48,9 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
         checkSource,
         areChoicesUnknown,
         isUpdate: order !== undefined && order.mode !== 'plain',
+        isSeparate: options.separate || order !== undefined,
         sentBy: to && peer.discovery.network.name,
+        formerlySentBy: continued?.sent,
       }));
   const { infoHash, sha1, name = '', size = 0, tiers } = content;
   const choices = { others, confirm, circle, keepOthers: options.keepOthers };

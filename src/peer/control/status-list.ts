@@ -66,6 +66,7 @@ export class StatusList {
       id: entry?.id,
       kept: entry?.kept,
       publicIn: publicFolderOf(content, paths.entries),
+      copies: paths.twins.of(sha1).map(({ id, path }) => ({ id, path })),
       update: paths.updateOf(content),
       following: paths.statusOf(sha1),
       delivery: this.#deliveries.summary(sha1),

@@ -6,7 +6,9 @@
 
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Logger } from '../../runtime/logger.ts';
+import type { Version } from '../base/versions/version.ts';
 import type { ContentJob } from '../content/content-job.ts';
+import type { FollowedLinks } from '../disk/file-layer.ts';
 import type { KeptFile } from '../disk/work-folders/kept-files.ts';
 import type { Place } from '../disk/work-folders/place.ts';
 import type { EntryRow } from '../store/entry-table.ts';
@@ -45,6 +47,18 @@ export interface ReceivedUpdate {
   readonly sequence: number;
 }
 
+/** A share whose sha1 another path serves (`twins.ts`). Bytes are in base64. */
+export interface StoredTwin {
+  readonly metainfo: string;
+  readonly manifest: string | undefined;
+  readonly version: Version | undefined;
+  /** For these three, see `PeerContentOptions`. */
+  readonly follows: FollowedLinks | undefined;
+  readonly areCopies: boolean | undefined;
+  readonly sharedMs: number;
+  readonly isPaused: boolean;
+}
+
 /** A plain download has none of these fields. */
 export interface EntryRecord {
   /** Its content, until that has a place. */
@@ -60,6 +74,8 @@ export interface EntryRecord {
   readonly choices?: KeptChoices | undefined;
   /** By sha1. */
   readonly contents?: Readonly<Record<string, ContentJob>> | undefined;
+  /** By sha1. */
+  readonly twins?: Readonly<Record<string, StoredTwin>> | undefined;
   /** By the IDs that `control/deliveries/` gives them. */
   readonly deliveries?: Readonly<Record<string, object>> | undefined;
   /** For its present and its next version. */

@@ -67,9 +67,15 @@ export class Entry implements RecordedEntry, LoopOwner {
     return this.#loop;
   }
 
+  /** The sha1s that it shares while another path serves them. */
+  get twinSha1s(): string[] {
+    return Object.keys(this.saved?.twins ?? {});
+  }
+
   /** Whether the user's list has nothing of it. */
   get isEmpty(): boolean {
-    return this.sha1s.length === 0 && !this.source && !this.saved?.awaited && this.next === undefined;
+    const { awaited, twins } = this.saved ?? {};
+    return this.sha1s.length === 0 && !this.source && !awaited && !twins && this.next === undefined;
   }
 
   /** The files of the user that updates have renamed, in this run or an earlier one. The oldest first. */

@@ -25,11 +25,13 @@ import { ResumedUpdates } from './resumed-updates.ts';
 import type { SharedPath, SharePathOptions, SharingPeer } from './share-path.ts';
 import { type FollowOptions, Sources } from './sources.ts';
 import type { PathSurvey, PathSurveyOptions } from './survey-path.ts';
+import { Twins } from './twins.ts';
 import { pendingUpdateOf, type UpdateInOptions } from './update/update-job.ts';
 
 /** Methods throw `StoreError`. */
 export class Paths {
   readonly entries: Entries;
+  readonly twins: Twins;
   readonly #parts: EntryParts;
   readonly #remembers: boolean;
   readonly #sources: Sources;
@@ -42,6 +44,7 @@ export class Paths {
     this.#parts = { ...parts, scope, records, unreported: new Map() };
     this.#remembers = remembers;
     this.entries = new Entries(this.#parts);
+    this.twins = new Twins(this.entries, this.#parts);
     this.#sources = new Sources(this.entries, this.#parts, {
       share: (entry, options) => this.#share(entry, entry.path, options, true),
       discard: (sha1, entry) => this.#discard(sha1, false, entry),
@@ -71,6 +74,7 @@ export class Paths {
     for (const entry of this.entries.all.filter(({ saved }) => saved?.source)) await this.#sources.restore(entry);
     await updates.listFailed();
     await this.entries.prune();
+    await this.twins.restore();
     for (const entry of this.entries.all.filter(({ kept }) => kept.length > 0)) await entry.lookForKept();
   }
 
@@ -230,7 +234,7 @@ export class Paths {
     if (isReplaced && entry.present !== sha1) return await this.#discard(entry.present!, deletesFiles, caller);
     // With `--atomic`, the files that the user has shared lie among the versions.
     const hasOriginals = deletesFiles && entry && (await manager.storage.recordAt(entry.place))?.hasOriginals;
-    await contents.remove(sha1, deletesFiles);
+    await this.twins.release(content, deletesFiles);
     const wasLive = isReplaced || (!isNext && content.savedAs !== undefined);
     if (deletesFiles && wasLive && !hasOriginals) await entry?.deleteVersions();
   }
@@ -247,7 +251,8 @@ export class Paths {
         ...this.#parts,
         scope: this.#shares,
         closing: scope.signal,
-        isWatched: (other) => this.isWatched(other),
+        entry,
+        twins: this.twins,
         remove: (sha1) => this.#discard(sha1, false, isInLoop ? entry : undefined),
         asTask: (task) => {
           isInLoop = true;
@@ -265,7 +270,7 @@ export class Paths {
 
   /** Most shares have no options, and cost no write. A delivery saves the same row durably. */
   #keepChoices(entry: Entry, content: PeerContent, options: SharePathOptions): void {
-    if (this.entries.of(content) !== entry) return;
+    if (this.entries.of(content) !== entry && !entry.twinSha1s.includes(content.sha1)) return;
     const { records } = this.#parts;
     records.set(entry, { ...entry.saved, choices: withChoices(entry.saved?.choices, content, options) });
     if (options.exclude?.length || options.followLinks) records.write(false).catch(records.warn);

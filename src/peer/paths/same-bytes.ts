@@ -1,51 +1,78 @@
-// A peer lists each sha1 once, and a share must be served from its own path. So a content that has the same bytes at
-// another path must give way, or the share is refused.
+// A peer serves each sha1 from one path, but two paths with equal bytes are two items. This decides how a share gets
+// along with a content that has its sha1 already.
 
 import { realpath } from 'node:fs/promises';
-import { join } from 'node:path';
 import { CodedError } from '../../runtime/coded-error.ts';
 import type { PeerContent } from '../content/peer-content.ts';
+import { pathOfPlace } from '../disk/work-folders/place.ts';
 import type { Storage } from '../store/storage.ts';
 import { mayExist } from './may-exist.ts';
+
+export type Verdict =
+  /** The content is at this very path, and stays. */
+  | 'join'
+  /** The content has lost its files, and leaves the list. */
+  | 'replace'
+  /** This path serves the sha1, and the other one becomes its twin. */
+  | 'serve'
+  /** The reverse. */
+  | 'wait'
+  /** One of the two has recipients or followers, which belong to a sha1. So this path gets one of its own. */
+  | 'own hash';
 
 export interface SameBytes {
   /** The absolute path that the user shares now. */
   readonly path: string;
   readonly isForWatcher: boolean;
-  readonly isWatched: (path: string) => boolean;
+  /** True if it will be delivered. */
+  readonly isSeparate: boolean;
+  /** When its hashing began, Unix time in milliseconds. */
+  readonly begunMs: number;
+  readonly hasAudience: (content: PeerContent) => boolean;
   readonly storage: Pick<Storage, 'recordAt'>;
 }
 
-/**
- * Returns whether the content with the sha1 of a share must leave the list first. Its files stay.
- * @throws CANNOT_SHARE, or ELSEWHERE for a watcher, if the user would lose a download or a watched path by that
- */
-export async function mustGiveWay(listed: PeerContent, share: SameBytes): Promise<boolean> {
-  const { path, isForWatcher, isWatched, storage } = share;
+/** @throws CANNOT_SHARE if an incomplete download has the sha1 */
+export async function verdictOn(listed: PeerContent, share: SameBytes): Promise<Verdict> {
+  const { path, isForWatcher, isSeparate, begunMs, hasAudience, storage } = share;
   const { folder, place, download, sha1 } = listed;
-  const code = isForWatcher ? 'ELSEWHERE' : 'CANNOT_SHARE';
-  const refusal = (how: string) =>
-    new CodedError(code, `${path} cannot be published, because the peer ${how}; remove ${sha1} first`);
-  if (!place) throw refusal(`is about to download the same files to ${folder}`);
-  const other = join(place.folder, place.savedAs);
-  if (other === path) return download ? !isForWatcher && isStaleShare(listed) : !listed.isStaged;
-  const isShared = download?.isShared ?? (await storage.recordAt(place))?.isShared;
-  if (!isShared) {
-    if (await isSameFile(other, path)) return false;
-    if (download?.have.isFull) throw refusal(`has downloaded the same files to ${other}`);
-    throw refusal(`has an incomplete download of the same files at ${other}`);
+  const other = place && pathOfPlace(place);
+  if (other === path) {
+    // The path has just been hashed to this sha1, so whatever was wrong with its files is over.
+    const isOutdated = download ? !isForWatcher && isStaleShare(listed) : !listed.isStaged;
+    return isOutdated ? 'replace' : 'join';
   }
-  // A watcher acts unasked, so it ends no other share.
-  if (isForWatcher || (isWatched(other) && !listed.isPrivate)) throw refusal(`shares the same files from ${other}`);
-  return true;
+  const isShared = download?.isShared ?? (place && (await storage.recordAt(place))?.isShared);
+  if (other !== undefined && !isShared && (await isSameFile(other, path))) return 'join';
+  if (isForWatcher || isSeparate || hasAudience(listed)) return 'own hash';
+  if (isShared) {
+    if (!download || isStaleShare(listed) || !(await mayExist(other!))) return 'replace';
+    return isSharedSince(listed, begunMs) ? 'wait' : 'serve';
+  }
+  if (download?.userModified.length) return 'own hash';
+  if (download?.have.isFull) return 'wait';
+  const how = other
+    ? `has an incomplete download of the same files at ${other}`
+    : `is about to download the same files to ${folder}`;
+  throw new CodedError('CANNOT_SHARE', `${path} cannot be published, because the peer ${how}; remove ${sha1} first`);
 }
 
-/** The path has just been hashed to this sha1, so whatever was wrong with its files is over. */
-function isStaleShare({ sharedPath, reason, state }: PeerContent): boolean {
+/** A source that lacks pieces looks for them like a download. */
+export function isStaleShare({ sharedPath, reason, state }: PeerContent): boolean {
   return sharedPath !== undefined && (reason !== undefined || state === 'downloading');
 }
 
+/** Returns whether the user has moved or deleted a whole download. */
+export async function isMovedAway({ download, place }: PeerContent): Promise<boolean> {
+  return Boolean(download?.userModified.length) && !(await mayExist(pathOfPlace(place!)));
+}
+
 /** Links give a file several paths. */
-async function isSameFile(other: string, path: string): Promise<boolean> {
+export async function isSameFile(other: string, path: string): Promise<boolean> {
   return (await mayExist(other)) && (await realpath(other)) === (await realpath(path));
+}
+
+/** One command may name several paths with the same files. The caller of the first one still needs its content. */
+function isSharedSince({ sharedAt = -1, scope }: PeerContent, sinceMs: number): boolean {
+  return sharedAt > sinceMs && sharedAt <= scope.clock.unixMs();
 }

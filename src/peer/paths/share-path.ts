@@ -1,30 +1,37 @@
 // Sharing a path hashes it, and makes the result its next version. That version takes the place of the earlier ones.
 
+import { hash } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import { inSlices } from '../../runtime/steps.ts';
+import type { Sent } from '../../bittorrent/metainfo.ts';
+import { CodedError } from '../../runtime/coded-error.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
-import { haveSameChunks } from '../base/manifest/compare-manifests.ts';
-import { readManifest } from '../base/manifest/parse-manifest.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { FileCopies } from '../disk/file-layer.ts';
 import { SourceError } from '../disk/tree/source.ts';
+import { pathOfPlace } from '../disk/work-folders/place.ts';
 import {
   changedMeanwhile,
   type MadeTorrent,
   type MakeTorrentOptions,
   makeTorrent,
 } from '../store/create-torrent/make-torrent.ts';
+import { isTagged, withOwnHash } from '../store/create-torrent/own-hash.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
+import { hasKeyOf, type NewShare, type ReplacingPeer, removeEarlier } from './earlier-shares.ts';
 import type { PathParts } from './path-parts.ts';
-import { mustGiveWay } from './same-bytes.ts';
+import { isMovedAway, isSameFile, type Verdict, verdictOn } from './same-bytes.ts';
+import type { HashedPath } from './versions/publisher.ts';
 
 export interface SharePathOptions extends Omit<MakeTorrentOptions, 'scope' | 'sent' | 'isWatched'> {
   /** The name of this machine, to make it a sent content (`PeerContent.sent`). Needs `PeerOptions.pathKeys`. */
   readonly sentBy?: string | undefined;
+  /** The name under which the path was sent before. It stays if the files are the same, and so does their sha1. */
+  readonly formerlySentBy?: Sent | undefined;
+  /** True if it will be delivered, and so cannot have the sha1 of another path. */
+  readonly isSeparate?: boolean | undefined;
   /** True if this repeats a share whose `exclude` is unknown. It then stays unknown. */
   readonly areChoicesUnknown?: boolean | undefined;
   /** See `AddOptions.areCopies`. */
@@ -40,78 +47,92 @@ export interface SharedPath extends Pick<MadeTorrent, 'metainfo' | 'skipped' | '
 }
 
 /** The parts of a `Peer` that sharing needs. */
-export interface SharingPeer
-  extends Pick<PathParts, 'scope' | 'manager' | 'contents' | 'publisher' | 'keys' | 'hashes' | 'versions'> {
+export interface SharingPeer extends ReplacingPeer, Pick<PathParts, 'publisher' | 'keys' | 'hashes' | 'versions'> {
   /** Aborted when the paths close, which is before the contents do. */
   readonly closing: AbortSignal;
-  remove(sha1: string): Promise<void>;
-  isWatched(path: string): boolean;
   /** Runs the step that changes the contents of the path after its other tasks. */
   asTask(task: () => Promise<SharedPath>): Promise<SharedPath>;
   /** Tells the path of its new version, before the earlier ones are removed. */
   adopt(content: PeerContent): void;
 }
 
+interface Added extends NewShare {
+  readonly how: 'new' | 'known' | 'twin';
+}
+
+const TAG_BYTES = 16;
+
 /** `Source.copies` of the contents that were opened with some. */
 const copiesOf = new WeakMap<PeerContent, FileCopies>();
 
 /**
  * The steps of `Paths.share`: hashes a path, and makes the result its next version.
- * @throws as `makeTorrent` and `mustGiveWay`; {@link StoreError}; ABORTED also if the content is removed while its files
+ * @throws as `makeTorrent` and `verdictOn`; {@link StoreError}; ABORTED also if the content is removed while its files
  * are opened or checked
  */
 export async function sharePath(path: string, options: SharePathOptions, peer: SharingPeer): Promise<SharedPath> {
   const { sentBy, signal } = options;
-  const sent = sentBy === undefined ? undefined : (info: Uint8Array) => peer.keys!.sent(sentBy, info);
+  const sent = sentBy === undefined ? undefined : (info: Uint8Array) => sentOf(info, options, peer);
   // Only a watcher brings a scan of its own.
   const isWatched = options.source !== undefined;
   const begunMs = peer.scope.clock.unixMs();
-  const torrent = await makeTorrent(path, { ...options, scope: peer.scope, sent, isWatched, memory: peer.hashes });
-  const { info } = readMetainfo(torrent.metainfo);
-  const sha1 = formatInfoHash(info.infoHash);
-  const first = peer.contents.get(sha1);
+  const plain = await makeTorrent(path, { ...options, scope: peer.scope, sent, isWatched, memory: peer.hashes });
+  const { info } = readMetainfo(plain.metainfo);
+  // A path keeps a sha1 of its own until its files change, even if the other path has left.
+  const isOwn = ({ wanted: { metainfo } }: PeerContent) => metainfo && isTagged(info, readMetainfo(metainfo).info);
+  const preferred = peer.entry.contents.some(isOwn) ? tagged(plain, peer) : plain;
+  const first = peer.contents.get(sha1Of(preferred));
   if (first) await settleListed(first, path, options, peer);
   const here = {
-    path: join(torrent.folder, info.name),
+    path: hashedPathOf(plain).path,
     isForWatcher: isWatched,
-    isWatched: peer.isWatched,
+    isSeparate: options.isSeparate === true || sent !== undefined,
+    begunMs,
+    hasAudience: peer.twins.hasAudience,
     storage: peer.manager.storage,
   };
-  const replace = () => replaceVersion(path, torrent, options, peer);
-  const share = async () => {
-    const listed = peer.contents.get(sha1);
-    if (listed?.isOpening) await unlessCancelled(listed.settled(), path, signal);
-    if (!listed || !(await mustGiveWay(listed, here)) || isSharedSince(listed, begunMs)) return await replace();
-    // Its links and its open delivery continue from this path.
-    return await peer.contents.replacing(sha1, async () => {
-      try {
-        if (peer.contents.get(sha1) === listed) await giveWay(listed, peer);
-        return await replace();
-      } catch (error) {
-        // The user may be removing it.
-        await peer.contents.removed(sha1);
-        await peer.contents.listAgain(sha1, listed.isPausedByHand ? 'paused' : 'run');
-        const again = peer.contents.get(sha1);
-        if (again) peer.publisher?.restore(again);
-        throw error;
-      }
+  const tryToAdd = (torrent: MadeTorrent) =>
+    peer.twins.locked(sha1Of(torrent), async () => {
+      const listed = peer.contents.get(sha1Of(torrent));
+      if (listed?.isOpening && !listed.isStaged) await unlessCancelled(listed.settled(), path, signal);
+      const verdict = listed ? await verdictOn(listed, here) : 'join';
+      return verdict === 'own hash' ? undefined : await addVersion(path, torrent, { listed, verdict }, options, peer);
     });
+  const share = async () => {
+    const added = (await tryToAdd(preferred)) ?? (await tryToAdd(tagged(plain, peer)));
+    if (!added)
+      throw new CodedError(
+        'CANNOT_SHARE',
+        `${path} cannot be published, because the peer has downloaded this very share to another folder; remove that download first`,
+      );
+    return await publishVersion(path, added, options, peer);
   };
   return await peer.asTask(share).catch((error) => {
     throw signal?.aborted && error === signal.reason ? cancelled(path) : error;
   });
 }
 
-/** The rows of an open share stay until the new one overwrites them, so a kill in between does not lose the share. */
-async function giveWay(listed: PeerContent, peer: SharingPeer): Promise<void> {
-  if (listed.sharedPath === undefined) return await peer.remove(listed.sha1);
-  if (listed.version) peer.versions.withdraw(listed.version);
-  await peer.contents.retire(listed, true);
+function sentOf(info: Uint8Array, { sentBy, formerlySentBy: former }: SharePathOptions, { keys }: SharingPeer): Sent {
+  const hasSameFiles = former && Buffer.compare(keys!.sent(former.from, info).secret, former.secret) === 0;
+  return keys!.sent(hasSameFiles ? former.from : sentBy!, info);
 }
 
-/** One command may name several paths with the same files. The first one serves them, and its caller still needs it. */
-function isSharedSince({ sharedAt = -1, scope }: PeerContent, sinceMs: number): boolean {
-  return sharedAt > sinceMs && sharedAt <= scope.clock.unixMs();
+/** The tag follows from the key of the path, and so does not reveal the path. */
+function tagged(torrent: MadeTorrent, { keys }: SharingPeer): MadeTorrent {
+  const { path, audience } = hashedPathOf(torrent);
+  return withOwnHash(
+    torrent,
+    hash('sha256', keys?.publicKeyOf(path, audience) ?? path, 'buffer').subarray(0, TAG_BYTES),
+  );
+}
+
+function sha1Of({ metainfo }: MadeTorrent): string {
+  return formatInfoHash(readMetainfo(metainfo).info.infoHash);
+}
+
+function hashedPathOf({ metainfo, folder }: MadeTorrent): HashedPath {
+  const { name, sent, isPrivate } = readMetainfo(metainfo).info;
+  return { path: join(folder, name), audience: sent ? 'sent' : isPrivate ? 'private' : 'public' };
 }
 
 /**
@@ -125,43 +146,86 @@ async function settleListed(listed: PeerContent, path: string, options: SharePat
   // The store learns only on opening a content where its bytes are.
   const isWatchedHere = source !== undefined && listed.sharedPath === resolve(path);
   const hasOtherCopies = isWatchedHere && !isDeepStrictEqual(copiesOf.get(listed), source.copies);
-  if (listed.download?.userModified.length || hasOtherCopies) await peer.remove(listed.sha1);
+  const isEditedHere = listed.download?.userModified.length && (await isSameFile(pathOfPlace(listed.place!), path));
+  if (isEditedHere || hasOtherCopies || (await isMovedAway(listed))) await peer.remove(listed.sha1);
   else if (listed.isStaged) await unlessCancelled(listed.settled(), path, signal);
 }
 
-/** Numbers the version, adds its content, publishes it, and removes the earlier ones. */
-async function replaceVersion(
+/** Numbers the version, and adds its content. */
+async function addVersion(
   path: string,
   torrent: MadeTorrent,
+  { listed, verdict }: { readonly listed: PeerContent | undefined; readonly verdict: Verdict },
+  options: SharePathOptions,
+  peer: SharingPeer,
+): Promise<Added> {
+  const { scope, manager, contents, publisher, twins } = peer;
+  const { metainfo, manifest, folder, follows } = torrent;
+  const sha1 = sha1Of(torrent);
+  const hashed = hashedPathOf(torrent);
+  const earlier = manager.contents.sharedFrom(hashed.path);
+  const version = await publisher?.number(hashed, sha1, torrent.manifestHash, earlier);
+  const share = { metainfo, manifest, follows, areCopies: options.areCopies, sharedMs: scope.clock.unixMs() };
+  if (verdict === 'wait') {
+    await twins.add(hashed.path, sha1, { ...share, version });
+    return { torrent, content: listed!, version, how: 'twin' };
+  }
+  const add = async (): Promise<Added> => {
+    const copies = options.source?.copies;
+    const isNew = !contents.get(sha1);
+    const replaces = earlier.find((each) => each !== listed && hasKeyOf(each, version))?.sha1;
+    const { infoHash } = readMetainfo(metainfo).info;
+    const made = { ...share, infoHash, folder, hashedStates: torrent.states, copies, areTrackersTyped: true };
+    const content = await unlessCancelled(
+      contents.add(isNew ? { ...made, version, replaces } : made),
+      path,
+      peer.closing,
+    );
+    if (isNew && copies) copiesOf.set(content, copies);
+    await twins.drop(peer.entry, sha1);
+    return { torrent, content, version, how: isNew ? 'new' : 'known' };
+  };
+  if (!listed || verdict === 'join') return await add();
+  if (verdict === 'serve') await twins.addOpen(listed);
+  return await inPlaceOf(listed, add, peer);
+}
+
+/** Its links continue. The rows of an open share stay until the new one overwrites them, so a kill loses nothing. */
+function inPlaceOf(
+  listed: PeerContent,
+  add: () => Promise<Added>,
+  { contents, versions, publisher }: SharingPeer,
+): Promise<Added> {
+  const { sha1, version, sharedPath } = listed;
+  return contents.replacing(sha1, async () => {
+    try {
+      if (version) versions.withdraw(version);
+      if (contents.get(sha1) === listed) await (sharedPath ? contents.retire(listed, true) : contents.remove(sha1));
+      return await add();
+    } catch (error) {
+      // The user may be removing it.
+      await contents.removed(sha1);
+      await contents.listAgain(sha1, listed.isPausedByHand ? 'paused' : 'run');
+      const again = contents.get(sha1);
+      if (again) publisher?.restore(again);
+      throw error;
+    }
+  });
+}
+
+/** Publishes the version once its files are checked, and removes the earlier ones. */
+async function publishVersion(
+  path: string,
+  added: Added,
   options: SharePathOptions,
   peer: SharingPeer,
 ): Promise<SharedPath> {
-  const { scope, manager, contents, publisher } = peer;
-  const { metainfo, manifest, folder, skipped, leftOut } = torrent;
-  const { info } = readMetainfo(metainfo);
-  const sha1 = formatInfoHash(info.infoHash);
-  const audience = info.sent ? 'sent' : info.isPrivate ? 'private' : 'public';
-  const hashed = { path: join(folder, info.name), audience } as const;
-  const earlier = manager.contents.sharedFrom(hashed.path);
-  const version = await publisher?.number(hashed, sha1, torrent.manifestHash, earlier);
-  const copies = options.source?.copies;
-  const isNew = !contents.get(sha1);
-  const replaces = earlier.find((each) => hasKeyOf(each, version))?.sha1;
-  const made = {
-    ...(isNew && { version, replaces }),
-    infoHash: info.infoHash,
-    folder,
-    metainfo,
-    manifest,
-    hashedStates: torrent.states,
-    follows: torrent.follows,
-    copies,
-    areCopies: options.areCopies,
-    areTrackersTyped: true,
-    sharedMs: scope.clock.unixMs(),
-  };
-  const content = await unlessCancelled(contents.add(made), path, peer.closing);
-  if (isNew && copies) copiesOf.set(content, copies);
+  const { manager, publisher } = peer;
+  const { torrent, content, version, how } = added;
+  const { metainfo, manifest, skipped, leftOut } = torrent;
+  const { sha1 } = content;
+  const hashed = hashedPathOf(torrent);
+  const isNew = how === 'new';
   // A content that was there before may be in a long re-check. A new one must not stay behind unpublished.
   const signal = isNew || !options.signal ? peer.closing : AbortSignal.any([peer.closing, options.signal]);
   const isOpen = await unlessCancelled(content.settled(), path, signal);
@@ -172,44 +236,12 @@ async function replaceVersion(
   }
   // A download keeps the manifest of its publisher, and another path keeps its own.
   if (!isNew && content.sharedPath === hashed.path) await manager.storage.saveManifest(sha1, manifest);
-  if (content.download?.isShared === false) await manager.storage.keepAsOriginals(sha1);
+  if (how === 'known' && content.download?.isShared === false) await manager.storage.keepAsOriginals(sha1);
   if (options.source) await peer.keys?.lineages.noteWatched(hashed.path);
-  if (version) publisher?.publish(hashed, version, content);
+  if (version && how !== 'twin') publisher?.publish(hashed, version, content);
   peer.adopt(content);
-  const replaced: string[] = [];
-  for (const other of manager.contents.sharedFrom(hashed.path).filter((each) => each !== content)) {
-    // The same data may be shared twice, for example as a private torrent too.
-    if (hasKeyOf(other, version) || !(await hasSameFiles(other, torrent, peer))) replaced.push(other.sha1);
-  }
-  for (const each of replaced) await peer.remove(each);
+  const replaced = await removeEarlier(added, peer);
   return { content, metainfo, skipped, leftOut, replaced, version };
-}
-
-/**
- * Returns whether a content has the same bytes in the same files as a torrent. A new name of a file need not change any
- * piece.
- */
-async function hasSameFiles(
-  content: PeerContent,
-  { metainfo, manifest }: MadeTorrent,
-  { scope, manager }: SharingPeer,
-) {
-  const theirs = content.download?.info;
-  const { info } = readMetainfo(metainfo);
-  if (!theirs || contentBytes(theirs) !== contentBytes(info)) return false;
-  if (isDeepStrictEqual(theirs.files, info.files) && theirs.pieceLength === info.pieceLength) {
-    return Buffer.compare(theirs.pieceHashes, info.pieceHashes) === 0;
-  }
-  // A version of a watched folder may have the same files in other pieces.
-  const stored = await manager.storage.manifestBytes(content.sha1);
-  if (!stored) return false;
-  const theirManifest = await inSlices(readManifest(stored, theirs), scope.clock);
-  const ourManifest = await inSlices(readManifest(manifest, info), scope.clock);
-  return haveSameChunks(theirManifest, ourManifest);
-}
-
-function hasKeyOf(content: PeerContent, version: Version | undefined): boolean {
-  return version !== undefined && content.version?.key === version.key;
 }
 
 async function unlessCancelled<Result>(

@@ -189,6 +189,11 @@ export class ContentOffers {
     return this.#answering;
   }
 
+  /** See `MachineSearch`. */
+  isOwn(target: string): boolean {
+    return this.#search.isOwn(target);
+  }
+
   /** Keeps searching until the scope closes, although nothing may be offered. */
   keepSearching(scope: Scope): void {
     this.#searchers++;

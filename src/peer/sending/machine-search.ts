@@ -15,7 +15,7 @@ import { type KnownMachine, MachineTable, type MachineTableOptions } from './mac
 import { keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
 import { type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import { circleOf, SeenMachines } from './seen-machines.ts';
-import { answersTo, isAddress, isAll, sentAs } from './targets.ts';
+import { answersTo, isAddress, isAll, pinOf, sentAs } from './targets.ts';
 
 /** The first ticks all ask who is there, unless that is known. Later, only one in EVERY_TICKS does. */
 const EAGER_TICKS = 4;
@@ -128,7 +128,7 @@ export class MachineSearch {
   /** Returns whether a target means this machine. On loopback, its other peers can be sent to. */
   isOwn(target: string): boolean {
     const { network } = this.#options.discovery;
-    if (network.isForThisMachine || isAll(target)) return false;
+    if (network.isForThisMachine || isAll(target) || pinOf(target)) return false;
     if (isAddress(target)) return network.isOwnAddress(target);
     return answersTo({ name: network.name, labels: ['localhost'] }, sentAs(target));
   }

@@ -31,7 +31,7 @@ export function explainTarget(
   if (meant.length > 0) return silenceOf(target, meant, searchedMs);
   const isLate = searchedMs >= ANSWERED_MS;
   // A clone has the same name, so the search must have had its time.
-  if (!pinOf(target) && search.isOwn(target) && (isLate || search.isComplete)) return OWN_MACHINE;
+  if (search.isOwn(target) && (isLate || search.isComplete)) return OWN_MACHINE;
   return isLate ? unknownTarget(target, known, present.length + refusing.length > 0) : undefined;
 }
 
@@ -75,7 +75,7 @@ function unknownTarget(target: string, known: readonly KnownMachine[], isAnswere
 }
 
 /** Explains a target that means only the sender. */
-const OWN_MACHINE: Silence = {
+export const OWN_MACHINE: Silence = {
   reason: 'that is this machine; name another one, as `swarmkeeper machines` lists them',
   mistake: 'name',
 };

@@ -40,7 +40,7 @@ import { HandInsSchema, type HandInsView } from '../delivery-schemas.ts';
 import { FilesSchema, type FilesView, MAX_FILES_PAGE } from '../file-schemas.ts';
 import { AwaitedNameSchema, AwaitedNamesSchema, type AwaitedNameView, FollowersSchema } from '../following-schemas.ts';
 import { LinkSchema, type LinkView } from '../links/link-schemas.ts';
-import { NearbyMachinesSchema } from '../machine-schemas.ts';
+import { NearbyMachinesSchema, OwnTargetsSchema } from '../machine-schemas.ts';
 import {
   AddedContentSchema,
   MachinesSchema,
@@ -116,6 +116,7 @@ export class ConnectedPeer implements PeerControl {
         followLinks,
         ...sent,
         watch: options.watch || undefined,
+        separate: options.separate || undefined,
       },
     });
     return await this.#shared(id, path, options);
@@ -310,6 +311,11 @@ export class ConnectedPeer implements PeerControl {
     };
     await this.#bytes('PUT', `${at(sha1)}/machines`, { body });
     return this.#delivery(sha1);
+  }
+
+  /** Returns the targets that mean only the peer's own machine. */
+  async ownTargets(to: readonly string[]): Promise<string[]> {
+    return (await this.#json('POST', '/machines/own', OwnTargetsSchema, { body: { to } })).own;
   }
 
   /** Returns what keeps the peer from using multicast DNS, for the user; undefined if nothing does. */

@@ -18,7 +18,7 @@ import { KEY_FLAG, type PeerSettings, settingArguments } from '../peer-settings.
 import type { KeyOptions } from '../sending-key.ts';
 import { TransferView } from '../view/transfer-view.ts';
 import { type KeptOptions, NOTHING_KEPT, readKeptOptions, stillKept } from './kept-options.ts';
-import { canKeepOthers, checkRelease, type NewerOptions } from './older-peer.ts';
+import { type Abilities, abilitiesOf, checkRelease, type NewerOptions } from './older-peer.ts';
 import { configurationPath, dataOfPeer, stopCall } from './peer-data.ts';
 import { describePeer } from './peer-description.ts';
 
@@ -53,13 +53,13 @@ interface BackgroundPeer extends RunningPeer {
 export async function withBackgroundPeer(
   options: BackgroundOptions,
   wanted: PeerSettings,
-  work: (peer: ConnectedPeer, view: TransferView, port: number, keepOthers: boolean) => Promise<void>,
+  work: (peer: ConnectedPeer, view: TransferView, port: number, abilities: Abilities) => Promise<void>,
 ): Promise<void> {
   const view = new TransferView(options.json === true);
   let running: RunningPeer | undefined;
   try {
     running = await backgroundPeer(options, wanted, view);
-    await work(running.peer, view, running.note.peerPort, canKeepOthers(running.note));
+    await work(running.peer, view, running.note.peerPort, abilitiesOf(running.note));
   } finally {
     await running?.peer.close();
     view.close();

@@ -96,7 +96,10 @@ export function removeCommand() {
         const missing = deliveries.flatMap((delivery) => delivery.missing);
         const unreached = [...missing, ...deliveries.flatMap(awayFrom)];
         const remark = unreached.length === 0 ? '' : `. It had not reached ${namesOf(unreached)}`;
-        return { event: 'removed', text: text + remark, filesRemain, ...(missing.length > 0 && { missing }) };
+        const copies = contents.flatMap((each) => each.copies ?? []).map(({ path }) => shownPath(path));
+        const fate = id === content.sha1 ? 'are no longer shared' : 'stay shared';
+        const others = copies.length === 0 ? '' : `. The same files ${fate} from ${copies.join(', ')}`;
+        return { event: 'removed', text: text + remark + others, filesRemain, ...(missing.length > 0 && { missing }) };
       }),
     );
 }

@@ -2,7 +2,7 @@
 
 import { basename } from 'node:path';
 import { pathOf } from '../../../peer/control/completion.ts';
-import { entriesNamed, type ListedEntry } from '../../../peer/control/listed-entries.ts';
+import { entriesNamed, type ListedEntry, onlyContent } from '../../../peer/control/listed-entries.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { didYouMean } from '../../../runtime/text/did-you-mean.ts';
 import { CommandError } from '../../command-error.ts';
@@ -33,6 +33,9 @@ export function chosenEntries(
 function chosenEntry(all: readonly ContentStatus[], text: string, others: readonly Named[]): ListedEntry {
   const found = entriesNamed(all, text);
   if (found.length === 1) return found[0];
+  // Equal files from several paths are one share, and their name means all of it.
+  const contents = found.flatMap((entry) => entry.contents);
+  if (new Set(contents.map(({ sha1 }) => sha1)).size === 1) return onlyContent(contents[0]);
   const shown = JSON.stringify(text);
   if (found.length === 0) {
     const names = [...all.map(({ savedAs, name }) => savedAs ?? name), ...others.map(({ name }) => name)];

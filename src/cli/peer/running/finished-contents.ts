@@ -18,7 +18,7 @@ export async function finishedContents(
     const { sha1, following, version, sentBy } = content;
     // What an early release has shared has no version. A running peer of 0.3.0 tells only the version.
     const isShared = (content.isShared || version?.isOwn) && sentBy === undefined;
-    if (following || isShared || updating.has(sha1) || !isComplete(content)) continue;
+    if (following || isShared || content.copies || updating.has(sha1) || !isComplete(content)) continue;
     const { to, machines } = await peer.offeredTo(sha1);
     const isEverywhere = machines.length > 0 && machines.every(({ state }) => state === 'done');
     if (to.length === 0 || isEverywhere) finished.push(content);

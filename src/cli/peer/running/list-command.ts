@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { findPeer, requirePeer } from '../../../api/peer/client/find-peer.ts';
 import type { AwaitedNameView } from '../../../api/peer/following-schemas.ts';
 import { endsTheWait, hasFailed, isGone, pathOf, wantsNothing } from '../../../peer/control/completion.ts';
-import { listedEntries, presentVersions } from '../../../peer/control/listed-entries.ts';
+import { listedEntries, presentVersions, withCopies } from '../../../peer/control/listed-entries.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { machineFolder } from '../../../peer/control/peer-folder.ts';
 import { type RunningCommand, runningCommands } from '../../../peer/control/running-commands.ts';
@@ -116,7 +116,7 @@ function webLines({ name, size, web }: ContentStatus): string[] {
 }
 
 function rowsOf(all: readonly Listed[]): Row[] {
-  const byProcess = Map.groupBy(all, ({ command }) => command?.pid);
+  const byProcess = Map.groupBy(withCopies(all), ({ command }) => command?.pid);
   return [...byProcess.values()].flatMap(listedEntries).map(({ contents }) => ({ ...contents[0], contents }));
 }
 

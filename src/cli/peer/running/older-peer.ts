@@ -58,9 +58,18 @@ export async function checkRelease(
   return `${problem}; to get ${programVersion()}, ${advice}`;
 }
 
-/** An earlier peer ends the open delivery of a path that is sent again. */
-export function canKeepOthers({ release }: RunningPeer['note']): boolean {
-  return release !== undefined && !isBefore(release, '0.6.0');
+/** What commands use without being asked, unless the running peer is too old for it. */
+export interface Abilities {
+  /** An earlier peer ends the open delivery of a path that is sent again. */
+  readonly keepOthers: boolean;
+  /** `ShareOptions.separate`. */
+  readonly separate: boolean;
+  readonly ownTargets: boolean;
+}
+
+export function abilitiesOf({ release }: RunningPeer['note']): Abilities {
+  const since = (first: string) => release !== undefined && !isBefore(release, first);
+  return { keepOthers: since('0.6.0'), separate: since('0.7.0'), ownTargets: since('0.7.0') };
 }
 
 function isBefore(release: string, other: string): boolean {

@@ -16,14 +16,22 @@ export async function warningOfReplaced(
 ): Promise<void> {
   const before = (await peer.list()).filter((each) => each.isShared || isUndelivered(each));
   await handOver();
-  if (before.length === 0) return;
+  if (before.length === 0 && to.length === 0) return;
   const listed = await peer.list();
+  const terms = new Map(before.map(({ sha1, delivery }) => [sha1, delivery?.until]));
+  for (const content of listed) {
+    const { replaces, until } = content.delivery ?? {};
+    if (replaces === undefined || terms.get(content.sha1) === until) continue;
+    view.warn(`${shownPath(pathOf(content))} replaces your delivery of ${shownPath(replaces)} on these machines`);
+  }
   const after = Map.groupBy(listed, pathOf);
   const bySha1 = new Map(listed.map((each) => [each.sha1, each]));
   for (const content of before) {
     const former = pathOf(content);
-    const path = pathOf(bySha1.get(content.sha1) ?? content);
-    if (path !== former) {
+    const served = pathOf(bySha1.get(content.sha1) ?? content);
+    const path = content.copies?.some((copy) => copy.path === served) ? former : served;
+    const stays = bySha1.get(content.sha1)?.copies?.some((copy) => copy.path === former);
+    if (path !== former && !stays) {
       view.warn(
         `${shownPath(path)} has the same files as ${shownPath(former)}, and takes its place in your peer's list`,
       );

@@ -14,6 +14,7 @@ import { forEachPath, type SourcePeer, withSourcePeer } from '../source-peer.ts'
 import { refuseTimeout } from '../timeout-option.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
 import { CodeQuestions } from './code-questions.ts';
+import { refuseSameNames } from './same-names.ts';
 import type { SendOptions } from './send-options.ts';
 import { SendToMachines } from './send-to-machines.ts';
 import { tellHandedOver } from './silent-machines.ts';
@@ -28,6 +29,7 @@ export async function sendPaths(
   const key = options.confirm ? (readMemberKey(options.keyFile, process.env) ?? null) : await sendingKey(options);
   if (options.confirm && key) command.error('error: with a key there is no code to confirm; leave out --confirm');
   const resolved = [...new Set(paths.map((path) => resolve(path)))];
+  if (options.update) refuseSameNames(resolved, command);
   await withSourcePeer(options, command, key, (source) => sendAll(resolved, source, options));
 }
 
@@ -66,7 +68,7 @@ async function sendAll(paths: readonly string[], source: SourcePeer, options: Se
 
 async function send(
   path: string,
-  { peer, port, view, signal, keepOthers }: SourcePeer,
+  { peer, port, view, signal, keepOthers, to }: SourcePeer,
   options: SendOptions,
   confirm: LocalSendOptions['confirm'],
 ): Promise<SentContent> {
@@ -82,10 +84,10 @@ async function send(
     signal,
     confirm,
   };
-  const content = await peer.send(path, options.to, choices).finally(row.end);
+  const content = await peer.send(path, to, choices).finally(row.end);
   const { id, sha1, name, size } = content;
   tellLeftOut(path, content, view);
-  const line = `Sending ${shownPath(path)} (${formatBytes(size)}) to ${options.to.join(', ')}`;
+  const line = `Sending ${shownPath(path)} (${formatBytes(size)}) to ${to.join(', ')}`;
   view.say([line], { event: 'sending', id, sha1, name, size, path, port });
   return content;
 }

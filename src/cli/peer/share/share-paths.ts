@@ -9,6 +9,7 @@ import type { LinkView } from '../../../api/peer/links/link-schemas.ts';
 import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { formatMagnet, parseMagnet } from '../../../bittorrent/magnet.ts';
 import { pathOf } from '../../../peer/control/completion.ts';
+import { withCopies } from '../../../peer/control/listed-entries.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { ContentStatus, Delivery, SharedContent } from '../../../peer/control/peer-control.ts';
 import { peerFolder, realFolder } from '../../../peer/control/peer-folder.ts';
@@ -25,6 +26,7 @@ import { formatBytes } from '../../terminal/table.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { PIPE } from '../pipe.ts';
 import { withPrivateFolder } from '../private-folder.ts';
+import { refuseSameNames } from '../send/same-names.ts';
 import { interrupted, SendToMachines } from '../send/send-to-machines.ts';
 import { tellHandedOver } from '../send/silent-machines.ts';
 import { sendingKey } from '../sending-key.ts';
@@ -64,6 +66,7 @@ async function run(
 ): Promise<void> {
   const key = options.to === undefined ? null : await sendingKey(options);
   const resolved = [...new Set(paths.map((path) => (path === PIPE ? piped! : resolve(path))))];
+  if (options.update) refuseSameNames(resolved, command);
   if (options.torrents !== undefined) checkTorrentsFolder(resolve(options.torrents));
   await withSourcePeer(options, command, key, async (source) => {
     const { isOwn, peer, view, signal } = source;
@@ -106,9 +109,9 @@ async function shareAll(paths: readonly string[], sharing: Sharing): Promise<voi
       }
       const { watch, update, keepEdits } = options;
       const how = { follow: watch, update, keepEdits, keepOthers: sharing.keepOthers };
-      if (options.to) delivery = await peer.offer(sha1, options.to, how);
+      if (options.to) delivery = await peer.offer(sha1, sharing.to, how);
     } catch (error) {
-      await withdrawIfNew(path, sha1, before, sharing);
+      await withdrawIfNew(path, content, before, sharing);
       throw error;
     }
     machines?.follow(content);
@@ -133,7 +136,7 @@ async function shareAll(paths: readonly string[], sharing: Sharing): Promise<voi
 /** @param before the peer's contents before this command */
 async function withdrawIfNew(
   path: string,
-  sha1: string,
+  { id, sha1 }: SharedContent,
   before: readonly ContentStatus[],
   { peer, view, piped }: Sharing,
 ): Promise<void> {
@@ -142,7 +145,9 @@ async function withdrawIfNew(
     const isEarlier = (each: ContentStatus) =>
       pathOf(each) === pathOf(content) && each.sentBy === undefined && each.isPrivate === content.isPrivate;
     const wasListed = before.some((each) => each.sha1 === content.sha1 || isEarlier(each));
-    if (wasListed) view.warn(`your peer had ${content.name} before, so ${shownPath(path)} stays shared`);
+    const isNewTwin = content.copies !== undefined && !withCopies(before).some((each) => each.id === id);
+    if (isNewTwin) await peer.remove(id);
+    else if (wasListed) view.warn(`your peer had ${content.name} before, so ${shownPath(path)} stays shared`);
     // The running peer has its own copy of the standard input.
     else await peer.remove(sha1, { deleteFiles: path === piped });
   } catch (error) {
@@ -160,12 +165,14 @@ function tellHowToGet({ name }: SharedContent, { view, piped, options: { watch, 
   view.hint(`Next: run \`${get}\` on another machine`);
 }
 
-async function hash(path: string, { isOwn, peer, view, options, piped, signal }: Sharing): Promise<SharedContent> {
+async function hash(path: string, sharing: Sharing): Promise<SharedContent> {
+  const { isOwn, peer, view, options, piped, signal } = sharing;
+  const separate = options.to && sharing.separate;
   const row = view.hashing(basename(path));
   const { exclude, followLinks, watch } = options;
   const choices = { trackers: options.announce, isPrivate: options.private, exclude, followLinks, watch };
   const onSecrets = secretsWarning(path, exclude ?? [], view);
-  const request = { ...choices, onSecrets, onProgress: row.progress, signal };
+  const request = { ...choices, separate, onSecrets, onProgress: row.progress, signal };
   // The temporary file ends with this command, so the running peer needs a copy.
   const shared = path === piped && !isOwn ? peer.upload(path, request) : peer.share(path, request);
   const content = await shared.finally(row.end);
@@ -191,7 +198,7 @@ async function publish(path: string, content: SharedContent, sharing: Sharing): 
   const status = await peer.status(sha1);
   const { number: version, key } = status.version ?? {};
   if (path !== piped && realFolder(pathOf(status)) !== realFolder(path)) {
-    view.warn(`${shownPath(path)} equals ${shownPath(pathOf(status))}, so the peer lists and serves only that copy`);
+    view.warn(`${shownPath(path)} equals ${shownPath(pathOf(status))}, so the peer serves both from there`);
   }
   const link = await sharing.link?.(sha1);
   const lines = link && (await import('./link-lines.ts'));

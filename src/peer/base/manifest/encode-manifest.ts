@@ -152,3 +152,13 @@ function withinLimit(info: ManifestInfo, first: Uint32Array) {
   }
   return { dropped, total };
 }
+
+/** After the magic number and the version. */
+const INFO_HASH_AT = 5;
+
+/** Returns a copy of a manifest for another torrent of the same files. */
+export function withInfoHash(manifest: Uint8Array, infoHash: Uint8Array): Uint8Array {
+  const copy = new Uint8Array(manifest);
+  copy.set(infoHash, INFO_HASH_AT);
+  return copy;
+}

@@ -19,7 +19,7 @@ function open(t: TestContext) {
 }
 
 test('another process finds the lineage that a machine holds, however many follow it', async (t) => {
-  const { folder, scope, lineages, deliver } = open(t);
+  const { folder, scope, deliver } = open(t);
   await deliver('/first/app');
   await Promise.all(Array.from({ length: 100 }, (_, index) => deliver(`/${index}/app`, 'ben')));
   const all = await new Lineages(folder, scope).of(APP);

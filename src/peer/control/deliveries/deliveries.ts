@@ -16,6 +16,7 @@ import type { ContentOffers, ContentOffersOptions } from '../../sending/content-
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import type { KnownMachine, MachineTable } from '../../sending/machine-table.ts';
 import { circleOf, REMEMBERED_MS, type SeenMachine, SeenMachines } from '../../sending/seen-machines.ts';
+import { coversTarget, shownTarget } from '../../sending/targets.ts';
 import type { Jobs } from '../../store/jobs.ts';
 import type { Peer } from '../peer.ts';
 import type { DeliverySummary, FollowerStatus, MachineStatus, NearbyMachine, SendOptions } from '../peer-control.ts';
@@ -76,6 +77,7 @@ export class Deliveries {
     this.#scope = peer.scope.child();
     this.#options = options;
     this.#key = options.key;
+    peer.paths.twins.isDelivered = (sha1) => this.#loops.has(sha1) || !this.#commands.isIdle(sha1);
     this.#wakeup = new Wakeup(this.#scope, () => this.changes.emit());
     this.#scope.defer(peer.versions.onMachines(() => this.changes.hasListeners && this.#wakeup.news()));
   }
@@ -220,6 +222,12 @@ export class Deliveries {
     return !record || record.end === 'withdrawn' ? [] : pinnedRecord(record).to;
   }
 
+  /** Returns whether a command with `keepOthers` would leave the delivery of a content in force for other targets. */
+  continuesBeside(sha1: string, to: readonly string[]): boolean {
+    const earlier = this.#loops.get(sha1)?.remainder?.to ?? [];
+    return earlier.some((other) => !to.some((target) => coversTarget(target, other) || target === shownTarget(other)));
+  }
+
   /** Also for a delivery that has ended. */
   recordOf(sha1: string): DeliveryRecord | undefined {
     return this.#loops.get(sha1)?.record;
@@ -261,6 +269,16 @@ export class Deliveries {
   async searchedTable(): Promise<MachineTable> {
     await this.machines();
     return (await this.#opened()).table;
+  }
+
+  /** Returns the targets that mean this machine, and no clone of it. */
+  async ownTargets(to: readonly string[]): Promise<string[]> {
+    const offers = await this.#opened();
+    const own = to.filter((target) => offers.isOwn(target));
+    if (own.length === 0) return [];
+    const table = await this.searchedTable();
+    const others = table.list();
+    return own.filter((target) => !others.some((machine) => table.includes(machine, target)));
   }
 
   /** Forgets an absent machine. @throws {PeerError} NOT_FOUND; the system's error */

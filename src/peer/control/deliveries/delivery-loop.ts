@@ -77,6 +77,8 @@ export class DeliveryLoop {
   #wanted: DeliveryRecord;
   readonly #parts: LoopParts;
   readonly #command: Command | undefined;
+  /** The entry that it belongs to. Undefined for a watched path. */
+  readonly #entryId: string | undefined;
   readonly #scope: Scope;
   readonly #recipients: Recipients;
   readonly #wakeup: Wakeup;
@@ -98,6 +100,7 @@ export class DeliveryLoop {
     this.#wanted = record;
     this.#parts = parts;
     this.#command = command;
+    this.#entryId = parts.peer.paths.entries.withSha1(record.id)?.id;
     this.#scope = parts.scope.child();
     this.#wakeup = new Wakeup(this.#scope, () => this.#due.resolve());
     this.#recipients = new Recipients(record.to, this.#scope, {
@@ -120,7 +123,13 @@ export class DeliveryLoop {
   }
 
   get source(): PeerContent | undefined {
-    return sourceOf(this.#parts.peer, this.#wanted);
+    return this.#hasLostEntry ? undefined : sourceOf(this.#parts.peer, this.#wanted);
+  }
+
+  /** A twin that takes over the sha1 inherits no recipients. */
+  get #hasLostEntry(): boolean {
+    const { entries } = this.#parts.peer.paths;
+    return this.#entryId !== undefined && entries.get(this.#entryId) !== entries.withSha1(this.#wanted.id);
   }
 
   /** True once its content is removed, or its path is no longer watched. */
@@ -149,7 +158,7 @@ export class DeliveryLoop {
     // Corrections and hand-ins concern the whole class, also after one more pupil was served.
     const keepsMachines = record.mode === 'keep-edits' && record.end !== 'withdrawn';
     if ((hasEnded && !keepsMachines) || this.#recipients.hasExpired) return undefined;
-    if (record.confirms || record.circle !== this.#parts.circle) return undefined;
+    if (this.isOrphan || record.confirms || record.circle !== this.#parts.circle) return undefined;
     const mistyped = this.#recipients.rows.filter(({ mistake }) => mistake === 'name').map(({ id }) => id);
     const to = record.to.filter((target) => !mistyped.includes(target));
     return { record, to, forStrangers: hasEnded ? [] : this.#forStrangers };
@@ -363,7 +372,7 @@ export class DeliveryLoop {
   /** @returns false if a later step must try again */
   async #save(): Promise<boolean> {
     const { jobs } = this.#parts;
-    if (!jobs || this.#isSuperseded) return true;
+    if (!jobs || this.#isSuperseded || this.#hasLostEntry) return true;
     const { record } = this;
     const json = JSON.stringify(record);
     if (json === this.#saved) return true;

@@ -136,8 +136,6 @@ export class Previews {
     const firstFiles = Array.from(filesIn(source.files).take(MAX_LISTED), (file) => file.path.join('/'));
     const { added = [], changed = [], removed = [] } = differences ?? {};
     const hasChanges = added.length + changed.length + removed.length > 0;
-    // The sender's name is part of a private torrent, so a new name makes a new version.
-    const isRenamed = earlier?.sent !== undefined && earlier.sent.from !== this.#peer.discovery.network.name;
     return {
       token: this.#tokenOf(plan, source),
       path,
@@ -151,7 +149,7 @@ export class Previews {
       isPublic,
       targets: orders.map(({ to, mode }) => ({ to: to.map(shownTarget), mode })),
       machines: addresseesOf(targetsOf(plan), await this.#deliveries.searchedTable()),
-      dropped: hasChanges || isRenamed ? this.#droppedBy(plan) : [],
+      dropped: hasChanges ? this.#droppedBy(plan) : [],
     };
   }
 

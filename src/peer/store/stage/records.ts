@@ -1,6 +1,7 @@
 import { piecesOf } from '../../../bittorrent/content-layout.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
+import type { FollowedLinks } from '../../disk/file-layer.ts';
 import { awayDisk, mountsOf } from '../../disk/mount-points.ts';
 import { UpdateError } from '../../disk/switch/update-error.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
@@ -73,6 +74,7 @@ export interface NewRecord extends StoredRecord {
 export interface PlacedRecord {
   readonly sha1: string;
   readonly isShared: boolean;
+  readonly follows?: FollowedLinks | undefined;
   /** True also for a download that the user has shared since. */
   readonly hasOriginals: boolean;
   /** The mount point of one of its disks that is away. */
@@ -88,7 +90,14 @@ export function recordAt(database: PeerDatabase, { folder, savedAs }: Place): Pl
   const [last] = all.sort((a, b) => Number(b.isShared) - Number(a.isShared) || b.added - a.added);
   const files = () => knownInfo(storedVersion(database, last.sha1)!).files;
   const hasOriginals = all.some(({ sha1 }) => database.sharedAs(sha1) === 'originals');
-  return last && { ...last, hasOriginals, away: awayDisk(database.mounts(last.sha1, folder) ?? [], folder, files) };
+  return (
+    last && {
+      ...last,
+      follows: database.saved(last.sha1)!.follows,
+      hasOriginals,
+      away: awayDisk(database.mounts(last.sha1, folder) ?? [], folder, files),
+    }
+  );
 }
 
 /** @throws {UpdateError} NO_EARLIER */

@@ -55,7 +55,7 @@ export function ContentPage({ sha1 }: { sha1: string }) {
 }
 
 function Content({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { sha1, name, publicIn } = content.value;
+  const { sha1, name, publicIn, copies } = content.value;
   const id = idOf(content.value);
   // An address with a sha1 would stop working with the next version.
   useEffect(() => {
@@ -73,6 +73,12 @@ function Content({ content }: { content: ReadonlySignal<PeerContentView> }) {
       {publicIn !== undefined && (
         <Banner tone="info" title="Sent privately, but also public">
           Everybody can get it from the shared folder <bdi class="wrap">{publicIn}</bdi>.
+        </Banner>
+      )}
+      {copies && (
+        <Banner tone="info" title="Also shared from another folder">
+          If you remove this item, the same files stay public from{' '}
+          <bdi class="wrap">{copies.map((copy) => copy.path).join(', ')}</bdi>.
         </Banner>
       )}
       {lacksTorrent(content.value) ? <CardsWithoutTorrent content={content} /> : <Cards content={content} />}

@@ -27,7 +27,7 @@ interface RunningStep {
  * what to do.
  */
 const REJECTING_STEPS: ReadonlySet<StepName> = new Set(['open', 'choose', 'doubt', 'hash', 'verify']);
-/** Only a failure of these may affect pieces that were verified before. */
+/** Any failure of these may affect pieces that were verified before. */
 const WRITING_STEPS: ReadonlySet<StepName> = new Set(['claim', 'finish', 'verify']);
 
 /**
@@ -45,6 +45,8 @@ export class ContentLoop {
   /** What the last step has returned, until the next change of state. */
   #outcome: Transition | undefined;
   #isUpdating = false;
+  /** True from a stop until the next claim. Until then, the store may report one error from before the resume. */
+  #mayGetStaleError = false;
 
   constructor(content: LoopedContent) {
     this.#content = content;
@@ -158,6 +160,7 @@ export class ContentLoop {
       scope.logger.debug({ sha1 }, `${name ?? sha1}: ${this.#state.name} -> ${to.name}, because ${because}`);
     }
     this.#state = to;
+    if (isStopped(to)) this.#mayGetStaleError = true;
     this.#outcome = undefined;
     void this.#step?.scope.close();
     return true;
@@ -174,6 +177,7 @@ export class ContentLoop {
   async #run({ name, run }: Step, scope: Scope, signal: AbortSignal): Promise<void> {
     try {
       const outcome = await run(signal);
+      if (name === 'claim' && !signal.aborted) this.#mayGetStaleError = false;
       if (outcome && !signal.aborted) this.#outcome = outcome;
     } catch (error) {
       this.#stepFailed(name, error as StoreError, signal.aborted);
@@ -188,7 +192,12 @@ export class ContentLoop {
       this.noteFailure(error);
       return;
     }
-    if (WRITING_STEPS.has(name)) this.desired.distrust(error);
+    if (WRITING_STEPS.has(name) || error.code === 'CHUNKS_LOST') this.desired.distrust(error);
+    if (error.isDeferred && this.#mayGetStaleError && !wasAborted) {
+      // The user may have solved the problem since. The step runs again, and a problem that remains shows again.
+      this.#mayGetStaleError = false;
+      return;
+    }
     // A choice that cannot be saved is dropped, and the former one holds.
     if (name !== 'choose') this.#stopFor(error);
     // Only the error of `open` explains why there is no download.

@@ -75,6 +75,8 @@ export class WorkDisks {
   #mounts: { readonly table: ReadonlySet<string> | undefined; readonly real: string } | undefined;
   /** What this process has written to CREATING. */
   #creating: string | undefined;
+  /** The folder in which a failing disk has kept the temporary name of `create`. That name blocks the next attempt. */
+  #stranded: string | undefined;
 
   /** Creates the main one if it is missing. @throws BAD_WORK_FOLDER */
   constructor(place: Place) {
@@ -117,6 +119,7 @@ export class WorkDisks {
    * @param make creates an empty file or a link
    */
   create(path: string, name: string, make: (at: string) => void): void {
+    this.#removeStranded();
     const live = new RealTree(this.#place.folder);
     const staged = this.stagedPath(path, name);
     let folder = parentOf(path);
@@ -130,7 +133,8 @@ export class WorkDisks {
         make(born);
         renamePatientlySync(born, staged);
       } catch (error) {
-        removeFile(born);
+        this.#stranded = folder;
+        this.#removeStranded();
         throw error;
       }
     });
@@ -138,6 +142,7 @@ export class WorkDisks {
 
   /** Undoes what a process has left in the live folder if it died in `create`. */
   tidy(): void {
+    this.#removeStranded();
     const note = join(this.main, CREATING);
     if (!look(note)) return;
     const [, digits, folder] = (this.#creating === undefined && /^(\d+) (.*)$/s.exec(readFileSync(note, 'utf8'))) || [];
@@ -151,6 +156,15 @@ export class WorkDisks {
     if (this.#creating === undefined) this.#removeLeftovers();
     removeFile(note);
     this.#creating = undefined;
+  }
+
+  #removeStranded(): void {
+    const folder = this.#stranded;
+    if (folder === undefined) return;
+    const live = new RealTree(this.#place.folder);
+    const path = join(live.at(folder), hiddenName(this.#place, 'new'));
+    if (live.isFolder(folder)) whileUnlocked(live, folder, () => removeFile(path));
+    this.#stranded = undefined;
   }
 
   /** Removes the temporary name of `create` from the download folder, and from each folder of the live tree. */

@@ -22,7 +22,7 @@ export class FinalNames {
   locate(index: number): void {
     const { info, files, names, own, verified } = this.#store;
     const part = files.identify(names.partPath(index));
-    const isLeftOver = part?.links === 2 && isSameState(files.stat(names.partPath(index)), this.#stateAtName(index));
+    const isLeftOver = part !== undefined && this.#hasBothNames(index, part);
     if (isLeftOver) files.remove(names.partPath(index));
     // An abandoned download must not hide the file that the user shares.
     const isIgnored = part && own.isShared && this.#stateAtName(index) && !this.isGivenUp(index);
@@ -39,7 +39,7 @@ export class FinalNames {
    */
   requireFree(index: number, overwrite: boolean): void {
     if (overwrite) this.giveUp(index);
-    else if (this.#stateAtName(index) && !this.isGivenUp(index)) throw this.#taken(index);
+    else if (this.#stateAtName(index) && !this.isGivenUp(index) && !this.#hasBothNames(index)) throw this.#taken(index);
   }
 
   /** Allows replacing the file that has the final name now. */
@@ -61,12 +61,29 @@ export class FinalNames {
   /** Renames a part. The caller must have looked for edits, and must save the new state. @throws {FileError} FILE_EXISTS */
   take(index: number): void {
     const { info, files, names, own, verified } = this.#store;
-    const replaces = this.isGivenUp(index);
-    if (!names.rename(index, (from, to) => files.rename(from, to, replaces))) throw this.#taken(index);
+    // Renaming one name of a file to another does nothing.
+    const replaces = this.isGivenUp(index) && !this.#hasBothNames(index);
+    if (!names.rename(index, (from, to) => files.rename(from, to, replaces) || this.#finishRename(index))) {
+      throw this.#taken(index);
+    }
     this.#givenUp.delete(index);
     own.renamed(index);
     // Renaming changes the time of the last change.
     if (info.files[index].length > 0) verified.note(index);
+  }
+
+  /** A crash or a disk error in the middle of `renameIfFree` leaves a file with both names. */
+  #hasBothNames(index: number, part = this.#store.files.identify(this.#store.names.partPath(index))): boolean {
+    const { files, names } = this.#store;
+    return part?.links === 2 && isSameState(files.stat(names.partPath(index)), this.#stateAtName(index));
+  }
+
+  /** @returns false if another file has the final name */
+  #finishRename(index: number): boolean {
+    const { files, names } = this.#store;
+    if (!this.#hasBothNames(index)) return false;
+    files.remove(names.partPath(index));
+    return true;
   }
 
   #stateAtName(index: number): FileState | undefined {

@@ -259,10 +259,13 @@ export class StoreError extends CodedError {
   override readonly name = 'StoreError';
   /** With CHUNKS_LOST: the chunks that must be downloaded again. */
   readonly pieces: readonly number[];
+  /** True if it happened before the call that reports it. Its cause may be gone by now. */
+  readonly isDeferred: boolean;
 
-  constructor({ code = 'STORE_FAILED', message, pieces = [] }: StoreFailure) {
+  constructor({ code = 'STORE_FAILED', message, pieces = [], isDeferred = false }: StoreFailure) {
     super(code, message);
     this.pieces = pieces;
+    this.isDeferred = isDeferred;
   }
 }
 
@@ -270,6 +273,7 @@ interface StoreFailure {
   readonly code?: string;
   readonly message: string;
   readonly pieces?: readonly number[];
+  readonly isDeferred?: boolean;
 }
 
 /** For `ThreadCalls`. */

@@ -56,7 +56,7 @@ export class WritableContent {
   /** Undefined before the first chunk that may bypass the page cache, and null if the system has no such writes. */
   #direct: DirectWrites | null | undefined;
   #groupTimer: Timer | undefined;
-  /** The error of a group that ended between calls. The next change reports it. */
+  /** The error of a group that ended between calls. The next change reports it, as `StoreError.isDeferred`. */
   #failure: unknown;
   /** True from a claim until the missing files are known to fit. */
   #mustCheckSpace = false;
@@ -81,11 +81,11 @@ export class WritableContent {
     return hash;
   }
 
+  /** Leaves the error of the last group to the next change, because a choice that fails stops no download. */
   choose(unwanted: Uint8Array): void {
-    this.change((store) => {
-      if (Buffer.compare(unwanted, store.unwanted.bytes) !== 0) this.parts.applied?.reopen();
-      store.choose(Bitfield.fromWire(unwanted, store.unwanted.size));
-    });
+    const { store, applied } = this.parts;
+    if (Buffer.compare(unwanted, store.unwanted.bytes) !== 0) applied?.reopen();
+    store.choose(Bitfield.fromWire(unwanted, store.unwanted.size));
   }
 
   async claim(choices: ClaimChoices): Promise<ReturnType<WritingCalls['claim']>> {
@@ -129,7 +129,7 @@ export class WritableContent {
     const { clock, logger } = this.#writer.scope;
     const failure = this.#failure;
     this.#failure = undefined;
-    if (failure !== undefined) throw failure;
+    if (failure !== undefined) throw Object.assign(failure as Error, { isDeferred: true });
     const beganAt = clock.now();
     try {
       return act(store);

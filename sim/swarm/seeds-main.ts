@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util';
 import { FAULTS, type FaultName } from './planted-faults.ts';
-import type { SeedOutcome } from './scenario/run-seed.ts';
+import { FOCUSES } from './scenario/focuses.ts';
+import type { Focus, SeedOutcome } from './scenario/run-seed.ts';
 import { STORIES } from './scenario/story-names.ts';
 import { Simulator } from './simulator.ts';
 
@@ -15,7 +16,8 @@ const USAGE = `Run whole peers through the commands and faults that seeds choose
   --story NAME   give every seed this story: ${STORIES.join(', ')}
   --trace        print the commands, the faults and the debug log of each peer
   --fault NAME   plant a fault, and stop when it is found: ${Object.keys(FAULTS).join(', ')}
-  --focus NAME   use only the story and the actions in which the test searches for that fault
+  --focus NAME   use only the story and the actions in which the test searches for that fault,
+                 or one of these searches: ${Object.keys(FOCUSES).join(', ')}
 `;
 
 /** Node keeps the combined signals that a killed peer was listening to, and with them its whole world. */
@@ -37,8 +39,11 @@ const seeds =
   values.seed?.map(Number) ?? Array.from({ length: Number(values.seeds) }, (_, at) => Number(values.from) + at);
 const fault = values.fault as FaultName | undefined;
 const story = STORIES.find((name) => name === values.story);
-const focus = story ? { story } : FAULTS[values.focus as FaultName]?.focus;
-const areKnown = [fault, values.focus].every((name) => name === undefined || Object.hasOwn(FAULTS, name));
+const focuses = new Map<string | undefined, Focus>(Object.entries(FOCUSES));
+for (const [name, planted] of Object.entries(FAULTS)) focuses.set(name, planted.focus);
+const focus = story ? { story } : focuses.get(values.focus);
+const areKnown =
+  (fault === undefined || Object.hasOwn(FAULTS, fault)) && (values.focus === undefined || focuses.has(values.focus));
 const isValid = seeds.length > 0 && seeds.every((seed) => Number.isInteger(seed) && seed >= 0);
 
 if (values.help) console.log(USAGE);

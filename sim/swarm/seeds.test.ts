@@ -5,7 +5,7 @@ import { STORIES } from './scenario/story-names.ts';
 import { Simulator } from './simulator.ts';
 
 /** One for each story. */
-const SEEDS = STORIES.map((_, at) => at + 1);
+const SEEDS = STORIES.map((_, at) => at);
 
 it('finds no fault in whole peers, and gives each seed the same trace whatever has run before', async () => {
   await using simulator = new Simulator();

@@ -49,6 +49,7 @@ export async function simulateSystem(): Promise<void> {
 async function loadPeer(): Promise<void> {
   await import('./peer-process.ts');
   await import('../../src/peer/control/web-downloads.ts');
+  await import('../../src/peer/control/previews/previews.ts');
   await import('../../src/peer/base/manifest/chunker.ts');
 }
 

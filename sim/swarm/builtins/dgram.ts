@@ -4,7 +4,7 @@ import type { BindOptions, SocketOptions, SocketType } from 'node:dgram';
 import { EventEmitter } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import type { PeerEndpoint } from '../../../src/bittorrent/magnet.ts';
-import { ANY_HOST, type DatagramPort, isMulticast, LOOPBACK } from '../world/network.ts';
+import { ANY_HOST, type DatagramPort, isGroup, isMulticast, LOOPBACK } from '../world/network.ts';
 import { currentProcess, type Handle } from '../world/process.ts';
 import { systemError } from '../world/system-error.ts';
 
@@ -14,6 +14,11 @@ type Callback = (error?: Error | null) => void;
 
 export function createSocket(options: SocketType | SocketOptions): Socket {
   return new Socket(typeof options === 'string' ? { type: options } : options);
+}
+
+/** A membership belongs to the interface, and so outlasts its address. */
+function membership(group: string, via: string): string {
+  return `${group} ${via === LOOPBACK ? 'lo' : 'eth0'}`;
 }
 
 class Socket extends EventEmitter implements DatagramPort, Handle {
@@ -61,8 +66,9 @@ class Socket extends EventEmitter implements DatagramPort, Handle {
     this.#requireOpen();
     const { machine } = this.#process;
     const to = this.#remote ?? { host, port: port! };
-    const error = this.port === 0 ? this.#bind() : null;
+    let error = this.port === 0 ? this.#bind() : null;
     const from = { host: this.#sourceTowards(to.host), port: this.port };
+    if (this.#isLost(this.host) || this.#isLost(from.host)) error ??= systemError('ENETUNREACH', 'send');
     if (!error) machine.network.sendDatagram(machine, from, to, Buffer.from(message));
     if (callback) process.nextTick(callback, error);
   }
@@ -79,16 +85,17 @@ class Socket extends EventEmitter implements DatagramPort, Handle {
 
   addMembership(group: string, via = this.#process.machine.host): void {
     this.#requireOpen();
+    if (this.#isLost(via)) throw systemError('ENODEV', 'addMembership');
     if (this.hasJoined(group, via)) throw systemError('EADDRINUSE', 'addMembership');
-    this.#groups.add(`${group} ${via}`);
+    this.#groups.add(membership(group, via));
   }
 
   dropMembership(group: string, via = this.#process.machine.host): void {
-    this.#groups.delete(`${group} ${via}`);
+    this.#groups.delete(membership(group, via));
   }
 
   hasJoined(group: string, via: string): boolean {
-    return this.#groups.has(`${group} ${via}`);
+    return this.#groups.has(membership(group, via));
   }
 
   setMulticastInterface(host: string): void {
@@ -121,6 +128,12 @@ class Socket extends EventEmitter implements DatagramPort, Handle {
 
   get #isOpen(): boolean {
     return this.#process.handles.has(this);
+  }
+
+  /** Returns whether this is an address that the machine no longer has. */
+  #isLost(host: string): boolean {
+    const { machine } = this.#process;
+    return host !== ANY_HOST && !isGroup(host) && machine.network.find(machine, host) !== machine;
   }
 
   #requireOpen(): void {

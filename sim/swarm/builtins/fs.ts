@@ -171,7 +171,8 @@ export function fstatSync(fd: number, options?: StatOptions): EntryType {
 
 export function statfsSync(path: Path): object {
   disk().get(String(path), 'statfs');
-  return { type: 0, bsize: 4096, blocks: 2 ** 24, bfree: 2 ** 23, bavail: 2 ** 23, files: 2 ** 20, ffree: 2 ** 19 };
+  const free = disk().isFull ? 0 : 2 ** 23;
+  return { type: 0, bsize: 4096, blocks: 2 ** 24, bfree: free, bavail: free, files: 2 ** 20, ffree: 2 ** 19 };
 }
 
 export function realpathSync(path: Path): string {

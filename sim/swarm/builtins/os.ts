@@ -12,12 +12,11 @@ export const tmpdir = (): string => '/tmp';
 
 /** The logger asks while it is loaded. */
 export function hostname(): string {
-  return isInProcess() ? currentProcess().machine.name : 'simulation';
+  return isInProcess() ? currentProcess().machine.hostName : 'simulation';
 }
 
 export function networkInterfaces(): Record<string, NetworkInterfaceInfo[]> {
-  const { host } = currentProcess().machine;
-  const mac = [2, 0, ...host.split('.')].map((byte) => Number(byte).toString(16).padStart(2, '0')).join(':');
+  const { host, mac } = currentProcess().machine;
   const family = 'IPv4';
   return {
     lo: [

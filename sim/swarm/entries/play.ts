@@ -6,16 +6,18 @@ import type { Room } from '../scenario/room.ts';
 import type { EntryStoryName } from '../scenario/story-names.ts';
 import { Nightly } from './nightly.ts';
 import { Original } from './original.ts';
+import { Recipients } from './recipients/recipients.ts';
 import { RepeatedUrl } from './repeated-url.ts';
 import { type EntryStory, Steps } from './steps.ts';
 import { Twins } from './twins.ts';
 
-const STORIES = { nightly: Nightly, twins: Twins, original: Original, url: RepeatedUrl };
+const STORIES = { nightly: Nightly, twins: Twins, original: Original, url: RepeatedUrl, recipients: Recipients };
 
 export type EntryActionName = keyof (Nightly['actions'] &
   Twins['actions'] &
   Original['actions'] &
-  RepeatedUrl['actions']);
+  RepeatedUrl['actions'] &
+  Recipients['actions']);
 
 /** @param only the names of the actions to use; by default the seed chooses some @throws {Violation} */
 export async function playEntryStory(room: Room, name: EntryStoryName, only?: readonly string[]): Promise<void> {
@@ -27,17 +29,18 @@ export async function playEntryStory(room: Room, name: EntryStoryName, only?: re
   // With only some kinds in each run, rare combinations of them become likely.
   const actions = only ?? all.slice(0, random.integer(2, all.length));
   const restartChance = random.pick([0, 0.3, 0.6]);
+  await story.install?.();
   await room.startAll();
   await story.begin();
-  for (let left = random.pick([2, 3, 5, 8]); left > 0; left--) {
+  for (let left = random.pick(story.lengths ?? [2, 3, 5, 8]); left > 0; left--) {
     const action = random.pick(actions);
     world.log('---', action);
     await (random.chance(restartChance) ? steps.withRestart(story.actions[action]) : story.actions[action]());
-    story.check();
+    await story.check();
   }
   world.log('---', 'the faults are over');
   await story.end();
-  story.check();
+  await story.check();
   await eventually(world, function* () {
     for (const { entries, machine } of room.users) {
       if (entries.lost) yield ['lost-entry', `${machine.name} no longer lists ${entries.lost}`];

@@ -13,7 +13,7 @@ export const PATIENCE_MS = 180_000;
 /** Users are promised a reason after ten seconds. A content looks for a stall only at its ticks. */
 const STALL_LIMIT_MS = 13_000;
 
-type Complaint = readonly [check: string, message: string];
+export type Complaint = readonly [check: string, message: string];
 
 /** Without any further command, each download finishes if its bytes are reachable, and otherwise says why. */
 export async function checkRest(world: World, story: Story): Promise<void> {

@@ -20,6 +20,15 @@ export function rowsAt({ contents }: Program, path: string): Row[] {
   return contents.filter((row) => pathOf(row) === path);
 }
 
+/** Returns the row that shows a path, with the ID of that path. Equal shared paths have one row. */
+export function entryAt(program: Program, path: string): Row | undefined {
+  for (const row of program.contents) {
+    const id = pathOf(row) === path ? row.id : row.copies?.find((copy) => copy.path === path)?.id;
+    if (id) return { ...row, id };
+  }
+  return undefined;
+}
+
 export class EntryCheck {
   readonly #program: Program;
   /** By the IDs. */
@@ -37,7 +46,7 @@ export class EntryCheck {
 
   /** The path of an entry that has vanished by itself. An update may hide one for a moment, so ask at rest. */
   get lost(): string | undefined {
-    const listed = new Set(this.#program.contents.map(({ id }) => id));
+    const listed = new Set(this.#program.contents.flatMap(idsOf));
     for (const [id, { path, wasComplete }] of this.#seen) {
       if (wasComplete && !listed.has(id) && !this.#displaced.has(id)) return path;
     }
@@ -48,7 +57,8 @@ export class EntryCheck {
   async removing(row: Row, command: () => Promise<unknown>): Promise<void> {
     this.check();
     this.#removals.add(row);
-    this.#seen.delete(row.id);
+    // A removal by sha1 includes the copies.
+    for (const id of idsOf(row)) this.#seen.delete(id);
     await command().finally(() => this.#removals.delete(row));
   }
 
@@ -92,10 +102,11 @@ export class EntryCheck {
   }
 }
 
-/**
- * A peer lists each sha1 once, so an entry gives way in two cases: the user shares its bytes from another path, or it is
- * a numbered copy whose sender delivers them under their own name.
- */
+function idsOf({ id, copies = [] }: Row): string[] {
+  return [id, ...copies.map((copy) => copy.id)];
+}
+
+/** A peer lists each sha1 once, so a numbered copy gives way when its sender delivers the bytes under their own name. */
 function displaces(row: Row, { sha1, path }: Sighting): boolean {
-  return row.sha1 === sha1 && (row.isShared === true || path.startsWith(`${pathOf(row)} (`));
+  return row.sha1 === sha1 && path.startsWith(`${pathOf(row)} (`);
 }

@@ -101,7 +101,7 @@ export class Program {
     try {
       const peer = await openPeerIn(process, this.settings);
       const service = await process.call(() =>
-        peer.serve({ uploadFolder: '/uploads', machine: { name: machine.name, labels: this.labels } }),
+        peer.serve({ uploadFolder: '/uploads', machine: { name: machine.hostName, labels: this.labels } }),
       );
       process.requireAlive();
       peer.on((event) => {

@@ -14,6 +14,8 @@ export class Room {
   readonly world: World;
   readonly transport: 'tcp' | 'both' | 'utp';
   readonly users: User[] = [];
+  /** No restart and no `startAll` starts their peers. */
+  readonly switchedOff = new Set<User>();
   readonly #network: Network<Machine>;
   readonly #silenceChecks: (() => void)[] = [];
 
@@ -22,6 +24,10 @@ export class Room {
     this.#network = new Network<Machine>(world);
     this.#network.jitterMs = world.random.pick([0, 1, 20]);
     this.transport = world.random.pick(['tcp', 'tcp', 'tcp', 'tcp', 'both', 'utp'] as const);
+  }
+
+  get switchedOn(): User[] {
+    return this.users.filter((user) => !this.switchedOff.has(user));
   }
 
   /** Adds a machine that is switched off. The caller starts and stops it. */
@@ -46,8 +52,8 @@ export class Room {
 
   /** @throws {Violation} */
   async startAll(): Promise<void> {
-    await Promise.all(this.users.map(({ program }) => program.start()));
-    const down = this.users.find(({ program }) => program.state !== 'running');
+    await Promise.all(this.switchedOn.map(({ program }) => program.start()));
+    const down = this.switchedOn.find(({ program }) => program.state !== 'running');
     if (down) throw new Violation('recovery', `${down.machine.name} cannot start`);
   }
 

@@ -7,7 +7,7 @@
  */
 const TRANSFER_STORIES = ['get', 'copies', 'update', 'follow', 'offer', 'send'] as const;
 /** See `../entries/`. */
-const ENTRY_STORIES = ['nightly', 'twins', 'original', 'url'] as const;
+const ENTRY_STORIES = ['nightly', 'twins', 'original', 'url', 'recipients'] as const;
 export const STORIES = [...TRANSFER_STORIES, ...ENTRY_STORIES];
 
 export type TransferStoryName = (typeof TRANSFER_STORIES)[number];
@@ -18,6 +18,9 @@ export function isEntryStory(name: StoryName): name is EntryStoryName {
   return ENTRY_STORIES.some((each) => each === name);
 }
 
+/** `recipients` has the most combinations, so it gets three seeds in thirteen. */
+const ROTATION: readonly StoryName[] = [...STORIES, 'recipients', 'recipients'];
+
 export function storyOf(seed: number): StoryName {
-  return STORIES[seed % STORIES.length];
+  return ROTATION[seed % ROTATION.length];
 }

@@ -41,6 +41,8 @@ export class User {
   getsOffers = false;
   /** The sha1s that the user has ever paused. */
   readonly paused = new Set<string>();
+  /** Why the last failed command has failed. */
+  lastError: string | undefined;
   readonly #random: Random;
   /** The last order for each content, or for each path that has versions. */
   readonly #orders = new Map<string, Command>();
@@ -209,7 +211,8 @@ export class User {
       return result;
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
-      machine.log(`failed: ${command.text}: ${code}: ${message}`);
+      this.lastError = `${code}: ${message}`;
+      machine.log(`failed: ${command.text}: ${this.lastError}`);
       if (code === undefined || error instanceof TypeError) {
         throw new Violation('crash', `"${command.text}" on ${machine.name} throws ${inspect(error)}`);
       }

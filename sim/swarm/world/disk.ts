@@ -25,6 +25,8 @@ export class Disk {
   readonly root: Inode;
   /** Called before each access by a process. It may kill the process, or return the code of an error. */
   beforeAccess: (access: Access, path: string) => string | undefined = () => undefined;
+  /** Makes `statfs` report no free space. `beforeAccess` decides which calls fail. */
+  isFull = false;
   readonly #world: World;
   #inodes = 0;
   #lastNs = 0n;

@@ -165,6 +165,11 @@ export class TcpLink implements PeerLink, Handle, Flow<Segment> {
     this.#planRead(0);
   }
 
+  get #hasRemoteMoved(): boolean {
+    const { machine } = this.process;
+    return machine.network.find(machine, this.remote.host) !== this.other.process.machine;
+  }
+
   get #segmentBytes(): number {
     const { card } = this.process.machine;
     const bytesPerSecond = Math.min(card.bytesPerSecond * card.uploadShare, this.other.card.bytesPerSecond);
@@ -201,7 +206,11 @@ export class TcpLink implements PeerLink, Handle, Flow<Segment> {
     const { machine } = this.process;
     this.#isReading = false;
     if (this.#state !== 'open' || this.#isPaused || !this.#events) return;
-    if (!machine.network.passes(this.other.process.machine, machine)) {
+    if (
+      this.#hasRemoteMoved ||
+      this.other.#hasRemoteMoved ||
+      !machine.network.passes(this.other.process.machine, machine)
+    ) {
       this.#planRead(RETRANSMIT_MS);
       return;
     }

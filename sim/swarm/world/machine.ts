@@ -6,15 +6,19 @@ import type { World } from './world.ts';
 
 const QUICKEST_WORK_MS = 0.05;
 const FIRST_FREE_PORT = 40_000;
-/** Machines whose addresses differ only in the last byte. */
-const BLOCK_HOSTS = 250;
 
 /** A computer with one disk and one network card. */
 export class Machine {
   readonly world: World;
   readonly network: Network<Machine>;
+  /** For the trace. */
   readonly name: string;
-  readonly host: string;
+  /** Its name, unless it is a clone. */
+  hostName: string;
+  /** Change it with `moveTo`. */
+  host: string;
+  /** No other machine has it, and it never changes. */
+  readonly mac: string;
   readonly disk: Disk;
   readonly card: NetworkCard;
   readonly udp = new Set<DatagramPort>();
@@ -31,12 +35,25 @@ export class Machine {
     this.world = network.world;
     this.network = network;
     this.name = name;
-    const { size } = network.machines;
-    // No real socket is ever opened.
-    this.host = `10.0.${Math.floor(size / BLOCK_HOSTS)}.${(size % BLOCK_HOSTS) + 1}`;
+    this.hostName = name;
+    this.host = network.unusedHost();
+    this.mac = [2, 0, ...this.host.split('.')].map((byte) => Number(byte).toString(16).padStart(2, '0')).join(':');
     this.disk = new Disk(this.world);
     this.card = new NetworkCard(this.world.timeline, bytesPerSecond);
     network.machines.set(this.host, this);
+  }
+
+  /**
+   * Changes its address, by default to a new one. A machine that has the address moves to a new one first. A peer may
+   * keep running, but its connections hang.
+   */
+  moveTo(host = this.network.unusedHost()): void {
+    const { machines } = this.network;
+    machines.delete(this.host);
+    machines.get(host)?.moveTo();
+    this.log(`moves from ${this.host} to ${host}`);
+    this.host = host;
+    machines.set(host, this);
   }
 
   /** Chooses how long a piece of pending work takes. That decides the order in which all of it completes. */

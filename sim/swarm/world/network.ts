@@ -7,6 +7,8 @@ import type { World } from './world.ts';
 export const LOOPBACK = '127.0.0.1';
 export const ANY_HOST = '0.0.0.0';
 const BEP_14_PORT = 6771;
+/** Machines whose addresses differ only in the last byte. */
+const BLOCK_HOSTS = 250;
 
 /** A bound UDP socket. */
 export interface DatagramPort extends PeerEndpoint {
@@ -26,6 +28,11 @@ export interface Station {
 
 export function isMulticast(host: string): boolean {
   return Number.parseInt(host, 10) >> 4 === 0b1110;
+}
+
+/** Returns whether it is a multicast or a broadcast address. */
+export function isGroup(host: string): boolean {
+  return isMulticast(host) || host.endsWith('.255');
 }
 
 interface Datagram<Machine = Station> {
@@ -61,9 +68,16 @@ export class Network<Machine extends Station> {
   refusesAtCuts = false;
   /** Sees all that a process sends, over UDP or TCP. */
   overhear: ((bytes: Uint8Array) => void) | undefined;
+  #usedHosts = 0;
 
   constructor(world: World) {
     this.world = world;
+  }
+
+  /** Returns another address at each call. No real socket is ever opened. */
+  unusedHost(): string {
+    const number = this.#usedHosts++;
+    return `10.0.${Math.floor(number / BLOCK_HOSTS)}.${(number % BLOCK_HOSTS) + 1}`;
   }
 
   /** Returns the machine that has an address, as seen from another one. */
@@ -79,7 +93,7 @@ export class Network<Machine extends Station> {
 
   sendDatagram(sender: Machine, from: PeerEndpoint, to: PeerEndpoint, bytes: Uint8Array): void {
     this.overhear?.(bytes);
-    const isToMany = isMulticast(to.host) || to.host.endsWith('.255');
+    const isToMany = isGroup(to.host);
     const datagram = { sender, from, to, bytes, isToMany };
     const isToSelf = this.find(sender, to.host) === sender;
     if (isToMany || isToSelf) this.#deliver(datagram, sender, LATENCY_MS);

@@ -42,10 +42,10 @@ export class TcpTransport implements PeerTransport {
     const { timeoutMs = CONNECT_TIMEOUT_MS, signal } = options;
     const { machine } = this.#process;
     const name = formatEndpoint(endpoint);
-    const target = machine.network.find(machine, endpoint.host);
     for (let waitedMs = 0; waitedMs <= timeoutMs; waitedMs += RETRY_MS) {
       await this.#sleep(waitedMs === 0 ? 2 * LATENCY_MS : RETRY_MS, signal);
       if (signal?.aborted) throw new PeerTransportError('ABORTED', `connecting to ${name} was cancelled`);
+      const target = machine.network.find(machine, endpoint.host);
       const arrives = target && machine.network.passes(machine, target);
       if (!arrives && !machine.network.refusesAtCuts) continue;
       if (arrives) target.card.traffic.received['TCP control']++;

@@ -1,0 +1,169 @@
+// The receiving machines: which are on, where they are, and which of them a target means.
+
+import { roomOf } from '../../../../src/peer/control/deliveries/room.ts';
+import { DATA } from '../../peer-process.ts';
+import type { Room } from '../../scenario/room.ts';
+import type { User } from '../../scenario/user.ts';
+import { cloneFolder } from '../../world/clone-folder.ts';
+import type { Steps } from '../steps.ts';
+
+const LABEL = 'room';
+/** A running peer answers at its new address within this time. */
+const MOVED_MS = 6_000;
+
+export interface Target {
+  /** As the command gets them. */
+  readonly to: readonly string[];
+  readonly description: string;
+  /** It grows while an address waits for the first machine that comes. */
+  readonly may: ReadonlySet<User>;
+  readonly must: readonly User[];
+  /** True for an address at which nobody may answer. The sender needs a few seconds to decide whom it means. */
+  readonly isSilent?: boolean;
+}
+
+/** What the sender can know about an address. */
+interface Address {
+  /** The machines that it may have seen there last. */
+  visitors: Set<User>;
+  /** True if it has seen the only visitor there, and nowhere else since. */
+  isCertain: boolean;
+  /** The `may` of each target that waits for a machine there. */
+  waiting: Set<User>[];
+}
+
+export class Seats {
+  readonly all: readonly User[];
+  readonly #room: Room;
+  readonly #steps: Steps;
+  readonly #sender: User;
+  readonly #addresses = new Map<string, Address>();
+  /** When each machine last changed its address while its peer ran. */
+  readonly #movedMs = new Map<User, number>();
+
+  constructor(room: Room, steps: Steps, sender: User) {
+    this.#room = room;
+    this.#steps = steps;
+    this.#sender = sender;
+    this.all = ['bob', 'cat', 'dan'].slice(0, room.world.random.pick([2, 2, 3])).map((name) => room.addUser(name));
+    for (const [index, user] of this.all.entries()) {
+      user.program.labels = index < 2 ? [seatOf(user), LABEL] : [seatOf(user)];
+    }
+  }
+
+  get on(): User[] {
+    return this.all.filter((user) => !this.#room.switchedOff.has(user));
+  }
+
+  /** Gives the last machine the host name and the data folder of the first. It must never have run. */
+  async clone(): Promise<void> {
+    const [original] = this.all;
+    const { machine } = this.all.at(-1)!;
+    await original.program.start();
+    await original.program.stop();
+    machine.log(`is a clone of ${original.machine.name}`);
+    machine.hostName = original.machine.hostName;
+    cloneFolder(original.machine, machine, DATA);
+  }
+
+  /** The sender lists the machines, and so sees all that are on. */
+  async survey(): Promise<void> {
+    await this.#steps.untilRestarted();
+    const answering = this.on.filter((user) => this.#answers(user));
+    await this.#sender.give('machines', (peer) => peer.machines());
+    for (const user of answering) {
+      const { waiting } = this.#at(user.machine.host);
+      if (waiting.length > 0) await this.#room.world.sleep(MOVED_MS);
+      this.#addresses.set(user.machine.host, { visitors: new Set([user]), isCertain: true, waiting: [] });
+    }
+  }
+
+  async switchOff(user: User): Promise<void> {
+    await this.#steps.untilRestarted();
+    this.#room.switchedOff.add(user);
+    if (this.#room.world.random.chance(0.5)) await user.program.stop();
+    else user.program.kill('is switched off');
+    user.machine.hasPower = false;
+  }
+
+  async switchOn(user: User): Promise<void> {
+    if (this.on.includes(user)) return;
+    await this.#steps.untilRestarted();
+    this.#room.switchedOff.delete(user);
+    user.machine.hasPower = true;
+    this.#arrive(user);
+    await user.program.start();
+  }
+
+  /** See `Machine.moveTo`. Its peer may keep running. A machine that has the address is switched off first. */
+  async move(user: User, host?: string): Promise<void> {
+    const { world } = this.#room;
+    await this.#steps.untilRestarted();
+    const holder = this.on.find(({ machine }) => machine.host === host);
+    if (holder) await this.switchOff(holder);
+    if (world.random.chance(0.7)) await this.switchOff(user);
+    user.machine.moveTo(host);
+    if (!this.on.includes(user)) return await this.switchOn(user);
+    this.#movedMs.set(user, world.now);
+    this.#arrive(user);
+  }
+
+  byLabel(): Target {
+    const must = this.all.filter(({ program }) => program.labels.includes(LABEL));
+    return { to: [LABEL], description: LABEL, may: new Set(must), must };
+  }
+
+  byName(...users: User[]): Target {
+    const to = [...new Set(users.map(({ machine }) => machine.hostName))];
+    const named = this.all.filter(({ machine }) => to.includes(machine.hostName));
+    // One machine that answers is enough for a name.
+    const must = named.filter(
+      (user) => !named.some((other) => other !== user && other.machine.hostName === user.machine.hostName),
+    );
+    return { to, description: to.join(), may: new Set(named), must };
+  }
+
+  /** Use it immediately, because an address means the machine that is there at the command. */
+  byAddress(host: string): Target {
+    const { visitors, isCertain, waiting } = this.#at(host);
+    const holder = this.on.find(({ machine }) => machine.host === host);
+    const answers = holder !== undefined && this.#answers(holder) && !this.#steps.isRestarting;
+    const may = new Set(answers ? [holder] : visitors);
+    const isKnown = answers || isCertain;
+    if (!isKnown) waiting.push(may);
+    const description = `${host} (${Array.from(may, ({ machine }) => machine.name).join(' or ') || 'nobody yet'})`;
+    return { to: [host], description, may, must: isKnown ? [...may] : [], isSilent: !answers };
+  }
+
+  /** The user finds a machine's tile by the label of its seat. If the page has none to click, she types the name. */
+  async byTile(user: User): Promise<Target> {
+    const machines = (await this.#sender.give('look at the room', (peer) => peer.deliveries.knownMachines())) ?? [];
+    const facts = { machines, contents: [], offers: [], followers: [], delivery: undefined, today: 0 };
+    const tile = roomOf(facts).find(({ labels, target }) => target && labels.includes(seatOf(user)));
+    if (!tile?.target) return this.byName(user);
+    return { to: [tile.target], description: `the tile of ${user.machine.name}`, may: new Set([user]), must: [user] };
+  }
+
+  #answers(user: User): boolean {
+    const movedMs = this.#movedMs.get(user);
+    return movedMs === undefined || this.#room.world.now - movedMs > MOVED_MS;
+  }
+
+  #arrive(user: User): void {
+    const here = this.#at(user.machine.host);
+    for (const other of this.#addresses.values())
+      if (other !== here && other.visitors.has(user)) other.isCertain = false;
+    if (!here.visitors.has(user)) here.isCertain = false;
+    for (const machines of [here.visitors, ...here.waiting]) machines.add(user);
+  }
+
+  #at(host: string): Address {
+    if (!this.#addresses.has(host)) this.#addresses.set(host, { visitors: new Set(), isCertain: false, waiting: [] });
+    return this.#addresses.get(host)!;
+  }
+}
+
+/** A label that only this machine has, even among clones. No command uses it. */
+function seatOf({ machine }: User): string {
+  return `seat-${machine.name}`;
+}

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { registerHooks } from 'node:module';
+import { FOCUSES } from './scenario/focuses.ts';
 import type { Focus } from './scenario/run-seed.ts';
 
 interface PlantedFault {
@@ -74,9 +75,7 @@ export const FAULTS = {
   'key-of-the-folder': {
     focus: { story: 'nightly', actions: ['rename the source'] },
     edits: {
-      'control/deliveries/choose-origin.ts': [
-        { right: 'if (held.some(isOwn)) return source;', wrong: 'return source;' },
-      ],
+      'sending/received-offer.ts': [{ right: '{ ...arrival, proven }', wrong: 'arrival' }],
     },
   },
   'original-deleted': {
@@ -107,6 +106,63 @@ export const FAULTS = {
           wrong: "keep : { action: 'update', entry, obsolete: [content] }",
         },
       ],
+    },
+  },
+  'equal-folders-merge': {
+    focus: FOCUSES['equal-folders'],
+    edits: {
+      'paths/same-bytes.ts': [
+        { right: "hasAudience(listed)) return 'own hash';", wrong: "hasAudience(listed)) return 'replace';" },
+      ],
+      'control/deliveries/delivery-loop.ts': [
+        { right: 'return this.#entryId !== undefined &&', wrong: 'return false &&' },
+      ],
+    },
+  },
+  'twin-ends-share': {
+    focus: FOCUSES['shared-twin'],
+    edits: {
+      'paths/share-path.ts': [{ right: "if (verdict === 'serve') await twins.addOpen(listed);", wrong: '' }],
+    },
+  },
+  'update-deletes-other-folder': {
+    focus: FOCUSES['other-folder'],
+    edits: {
+      'sending/replaced-folder.ts': [{ right: 'if (wasUpdate)', wrong: 'if (true)' }],
+    },
+  },
+  'update-reaches-followers': {
+    focus: FOCUSES.follower,
+    edits: {
+      'paths/versions/publisher.ts': [
+        { right: 'keyOf(path, audience)', wrong: "keyOf(path.split('/').at(-1), audience)" },
+      ],
+      'control/deliveries/delivered-version.ts': [
+        {
+          right: '  const name = nameOf({ origin, version: own });',
+          wrong: '  origin = basename(origin); const name = nameOf({ origin, version: own });',
+        },
+      ],
+    },
+  },
+  'address-is-the-machine': {
+    focus: FOCUSES['old-address'],
+    edits: {
+      'sending/machine-table.ts': [
+        { right: 'return this.#isPinned(machine, pin);', wrong: 'return this.includes(machine, pin.host);' },
+      ],
+    },
+  },
+  'rename-ends-delivery': {
+    focus: FOCUSES['renamed-sender'],
+    edits: {
+      'control/start-share.ts': [{ right: 'continued?.sent', wrong: 'undefined' }],
+    },
+  },
+  'first-delivery-stays-stopped': {
+    focus: FOCUSES['full-disk'],
+    edits: {
+      'sending/destination.ts': [{ right: ' && !(await entry.versions.isUnfinished(content.sha1))', wrong: '' }],
     },
   },
 } satisfies Record<string, PlantedFault>;

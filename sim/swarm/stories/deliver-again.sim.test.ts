@@ -198,9 +198,10 @@ for (const verb of ['send', 'share']) {
       await deliver(KEEP);
       assert.deepEqual([read('exam/task'), read('exam/sheet'), pupil.contents[0].id], [`day ${day}`, answer, id]);
     }
-    publish('exam/task', 'refused');
     await handIn('teacher');
-    assert.match((await outcome(await begin(UPDATE))).reason, /shares the earlier version/);
+    await deliver(UPDATE);
+    assert.deepEqual([read('exam/sheet'), read('exam/sheet (edited)')], ['Answer:', 'second']);
+    publish('exam/task', 'refused');
     await handIn('nobody');
     assert.match((await outcome(await begin(KEEP))).reason, /shares the earlier version/);
   });

@@ -92,10 +92,65 @@ for (const how of ['follow', 'update'] as const) {
   });
 }
 
-simulate('the key of a watched path signs no other folder', async (lab) => {
-  const { sender, anna, deliver, copies } = await farm(lab, 'update');
+simulate('an updated machine passes nothing on to the followers of the first folder', async (lab) => {
+  const { sender, anna, ben, deliver, copies } = await farm(lab, 'update');
   await deliver('stable', 'one', 'anna');
   await sender.call((peer) => peer.share('/stable/app', { watch: true }));
-  await assert.rejects(deliver('test', 'trial', 'anna'), { code: 'FOLLOWED', message: /\/stable\/app/ });
-  assert.deepEqual(copies(anna), ['one']);
+  await ben.call(async (peer) => (await peer.get('app', { follow: true })).completed());
+  await deliver('test', 'trial', 'anna');
+  await anna.call((peer) => peer.get(peer.contents[0].sha1, { follow: true }));
+  await lab.sleep(NOTICED_MS);
+  assert.deepEqual([copies(anna), copies(ben)], [['trial'], ['one']]);
 });
+
+/** Returns the files of each visible folder that has replaced ones. */
+function replacedOn(lab: Lab, machine: Program) {
+  const [{ folder }] = machine.contents;
+  const namesIn = (path: string) => [...machine.machine.disk.find(path).entries.keys()].sort();
+  const kept = namesIn(folder).filter((name) => name.startsWith('app (replaced'));
+  return kept.map((top) =>
+    namesIn(`${folder}/${top}`).map((name) => `${name}: ${lab.read(machine, `${folder}/${top}/${name}`)}`),
+  );
+}
+
+for (const mode of ['update', 'mirror'] as const) {
+  simulate(
+    `${mode} updates machines that have different folders, and keeps the one that was no update`,
+    async (lab) => {
+      const { sender, anna, ben, deliver, copies } = await farm(lab, mode);
+      for (const year of ['2025', '2026']) lab.write(sender, `/${year}/app/both`, 'equal');
+      await deliver('2025', 'wedding', 'anna', false);
+      await deliver('trial', 'trial', 'ben');
+      await deliver('2026', 'beach', 'room');
+      assert.deepEqual(
+        sender.contents.at(-1).delivery.remarks.map(({ name, text }) => `${name} ${text}`),
+        ['anna replaced your delivery of /2025/app', 'ben replaced your delivery of /trial/app'],
+      );
+      sender.machine.disk.remove('/2026/app/both');
+      await deliver('2026', 'hills', 'room');
+      assert.deepEqual([copies(anna), copies(ben)], [['hills'], ['hills']]);
+      assert.deepEqual([replacedOn(lab, anna), replacedOn(lab, ben)], [[['both: equal', 'main: wedding']], []]);
+    },
+  );
+
+  simulate(`${mode} keeps the other folder even if both had the same info hash`, async (lab) => {
+    const { sender, anna, deliver, copies } = await farm(lab, mode);
+    await deliver('2025', 'wedding', 'anna', false);
+    const [{ sha1 }] = sender.contents;
+    await sender.call((peer) => peer.remove(sha1));
+    await deliver('2026', 'wedding', 'anna');
+    assert.equal(sender.contents[0].sha1, sha1);
+    await deliver('2026', 'beach', 'anna');
+    assert.deepEqual([copies(anna), replacedOn(lab, anna)], [['beach'], [['main: wedding']]]);
+  });
+
+  simulate(`${mode} and a plain delivery of another folder both reach a machine that was off`, async (lab) => {
+    const { sender, anna, deliver } = await farm(lab, mode);
+    await anna.stop();
+    await deliver('2025', 'wedding', 'anna', false);
+    await deliver('2026', 'beach', 'anna');
+    await anna.start();
+    await lab.until('both deliveries', () => sender.contents.every(({ delivery }) => delivery.done === 1));
+    assert.equal(String(lab.read(anna, `${anna.contents[0].folder}/app/main`)), 'beach');
+  });
+}

@@ -38,12 +38,11 @@ simulate('a correction does not go to the next machine that has an address', asy
   assert.equal((await preview({ correct: id })).machines[0].state, 'present');
   await anna.stop();
   const ben = lab.install('ben');
-  lab.network.machines.delete(ben.machine.host);
-  lab.network.machines.set(host, Object.assign(ben.machine, { host }));
+  ben.machine.moveTo(host);
   await ben.start();
   await lab.sleep(NOTICED_MS);
   assert.deepEqual((await preview({ path, to: [host] })).machines, [{ name: 'ben', state: 'present' }]);
-  await assert.rejects(preview({ correct: id }), /another machine has that address/);
+  assert.deepEqual((await preview({ correct: id })).machines, [{ name: 'annie', state: 'absent' }]);
 });
 
 for (const watch of [false, true]) {
@@ -56,10 +55,13 @@ for (const watch of [false, true]) {
   });
 }
 
-simulate('a sender with a new name is warned that the same files end their earlier delivery', async (lab) => {
-  const { teacher, send, preview } = await room(lab);
+simulate('a sender with a new name adds a machine to its earlier delivery', async (lab) => {
+  const { teacher, anna, send, preview } = await room(lab);
+  await anna.stop();
   await send('anna');
-  assert.deepEqual((await preview({ path, to: ['guest'] })).dropped, []);
   await teacher.call((_, service) => service.settings.setNames({ name: 'desk' }));
-  assert.deepEqual((await preview({ path, to: ['guest'] })).dropped, ['anna']);
+  assert.deepEqual((await preview({ path, to: ['guest'] })).dropped, []);
+  await teacher.call((peer) => peer.send(path, ['guest'], { keepEdits: true, keepOthers: true }));
+  await anna.start();
+  await lab.until('the delivery', () => lab.read(anna, '/downloads/from-desk/exam/questions'));
 });

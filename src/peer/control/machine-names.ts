@@ -1,6 +1,8 @@
 import { ALL_MACHINES } from '../sending/offer-messages.ts';
 import { answersTo, isSameAddress, sentAs } from '../sending/targets.ts';
 
+export { OWN_MACHINE } from '../sending/silent-targets.ts';
+
 /** Returns whether a text is the name or the address of a machine, in a form that `--to` takes. */
 export function isCalled({ name, host }: { readonly name: string; readonly host: string }, text: string): boolean {
   const target = sentAs(text);

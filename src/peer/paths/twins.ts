@@ -91,6 +91,8 @@ export class Twins {
       sharedMs: sharedAt!,
       isPaused: isPausedByHand,
     });
+    // The user may have removed it meanwhile.
+    if (this.#parts.contents.get(sha1) !== content) await this.drop(this.#entries.atPath(sharedPath!), sha1);
   }
 
   async drop(entry: PlacedEntry, sha1: string): Promise<void> {
@@ -111,7 +113,7 @@ export class Twins {
   async release(content: PeerContent, deletesFiles: boolean): Promise<void> {
     const { sha1 } = content;
     const { contents } = this.#parts;
-    if (!this.#bySha1.has(sha1) && this.#locks.isIdle(sha1)) return await contents.remove(sha1, deletesFiles);
+    if (!this.#bySha1.has(sha1)) return await contents.remove(sha1, deletesFiles);
     const entry = this.#entries.of(content);
     await this.locked(sha1, async () => {
       // Another path may have taken its place meanwhile.

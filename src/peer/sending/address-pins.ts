@@ -24,10 +24,16 @@ export class AddressPins {
     return (this.#pins.get(target) ?? [target]).some((each) => table.includes(machine, each));
   }
 
+  /** Call this when a run begins. Only an answer from then on shows who has an address. */
+  begin(table: MachineTable): void {
+    for (const [address, pins] of this.#pins) if (pins.length === 0) table.doubt(address);
+  }
+
   /** Pins the addresses of a present machine, unless they belong to another one. */
   pinPresent(table: MachineTable, machine: KnownMachine): void {
     for (const [address, pins] of this.#pins) {
       if (!table.includes(machine, address) || this.includes(table, machine, address)) continue;
+      if (table.doubted.includes(machine)) continue;
       const runsBeside = (other: KnownMachine) =>
         isSameComputer(other, machine) && this.includes(table, other, address);
       if (pins.length === 0 || table.present.some(runsBeside)) this.#pin(address, machine);
@@ -39,7 +45,7 @@ export class AddressPins {
     let hasPinned = false;
     for (const [address, pins] of this.#pins) {
       if (pins.length > 0) continue;
-      const former = table.absent.filter(({ host }) => isSameAddress(host, address));
+      const former = [...table.doubted, ...table.absent].filter(({ host }) => isSameAddress(host, address));
       const [last] = former.sort((a, b) => b.seenAt - a.seenAt);
       if (!last) continue;
       this.#pin(address, last);

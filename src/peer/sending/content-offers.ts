@@ -73,6 +73,7 @@ interface Offered {
   readonly content: OfferedContent;
   /** As they are sent. */
   readonly to: readonly string[];
+  readonly hasAddresses: boolean;
   readonly run: Uint8Array;
   readonly recipients: Recipients;
   readonly carrier: PrivateSender | undefined;
@@ -152,13 +153,24 @@ export class ContentOffers {
     logger.debug(`offering ${sha1} to ${to.join(', ')}`);
     const run = random.bytes(TOKEN_BYTES);
     const targets = [...new Set(to.map(sentAs))];
-    const offered = { content, to: targets, run, recipients, carrier, stalledAtMs: new Map(), repeats: 0 };
+    const hasAddresses = targets.some(isAddress);
+    const offered = {
+      content,
+      to: targets,
+      hasAddresses,
+      run,
+      recipients,
+      carrier,
+      stalledAtMs: new Map(),
+      repeats: 0,
+    };
     this.#offered.set(sha1, offered);
     this.#announced.set(formatInfoHash(carrier?.id ?? content.infoHash), offered);
     if (carrier) carrier.onReport = (report, host, code, reply) => this.#heard(offered, report, host, code, reply);
     this.search();
     this.#search.callAt(targets.filter(isAddress));
     recipients.beginRun(this.#search);
+    this.#search.callDoubted();
     this.#announce(offered, true);
   }
 
@@ -298,7 +310,7 @@ export class ContentOffers {
     const { port } = hello;
     // A machine follows an invitation without waiting for a reply to its report.
     if (isFirst && port && own.length > 0) this.#admit({ host: mailbox.host, port });
-    const addressee = own.some(isAddress) && { instance: hello.instance };
+    const addressee = offered.hasAddresses && { instance: hello.instance };
     for (const targets of inDatagrams(own)) {
       this.#search.send({ ...this.#datagramOf(offered, targets, machine), ...addressee }, mailbox);
     }

@@ -18,8 +18,8 @@ import { followedBy } from './followed-offer.ts';
 import { lacksTree } from './missing-tree.ts';
 import { OfferError } from './offer-error.ts';
 import type { Arrival } from './offer-route.ts';
-import { changesOf, hasOwnName, nameOnDisk, publisherOf } from './received-content.ts';
-import { hasLaterUpdate, otherKeysOf, replacementIn } from './replaced-folder.ts';
+import { changesOf, hasBegun, hasOwnName, nameOnDisk, publisherOf } from './received-content.ts';
+import { otherKeysOf, replacementIn, requireTurn } from './replaced-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 /** `obsolete` are contents of earlier offers or hand-ins that must leave the list first. Their files stay. */
@@ -36,7 +36,7 @@ export type OfferDestination =
 const USERS_FILES = "its user's own files, which are not in its list";
 const BLOCKED = "its user's own files, and by a download that they have stopped";
 
-/** @throws {OfferError} NAME_TAKEN, ELSEWHERE, SHARED, OUTDATED, PAUSED; as `changesOf` */
+/** @throws {OfferError} NAME_TAKEN, ELSEWHERE, SHARED, OUTDATED, PAUSED, BUSY; as `changesOf` */
 export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promise<OfferDestination> {
   const { mode, wanted, options } = arrival;
   // A content gets its name when its files open.
@@ -57,15 +57,12 @@ export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promis
   if (isOutdated && mode !== 'plain') throw new OfferError('OUTDATED', 'it has a later version of this path already');
   const earlier = isOutdated ? undefined : toContinue(own, same, arrival);
   const entry = earlier && peer.paths.at(earlier.place!);
-  if (entry && hasLaterUpdate(entry, arrival)) {
-    throw new OfferError('OUTDATED', 'it has a later update from another folder already');
-  }
+  requireTurn(peer, arrival, own, entry);
   if (same && hasBegun(same) && entry?.contents.includes(same)) return await withinEntry(peer, entry, same, arrival);
   if (same && !entry && isInPlace(same, own, arrival)) return { action: 'keep', content: same };
 
   // A version that never began would compete for the name.
-  const obsolete =
-    mode === 'plain' ? [] : own.filter((each) => each !== same && !hasBegun(each) && !isOtherItem(peer, arrival, each));
+  const obsolete = mode === 'plain' ? [] : own.filter((each) => each !== same && !hasBegun(each));
   if (same && !givesWay(same, own, entry?.place.folder ?? options.folder)) throw elsewhere(same);
   if (same) obsolete.push(same);
   if (entry) return await updateOf(entry, arrival, obsolete);
@@ -122,12 +119,6 @@ function isEarlierDelivery({ paths }: SendingPeer, arrival: Arrival, content: Pe
   const isProven = arrival.proven?.some(({ key }) => key === publisherOf(content)) === true;
   const isOfOtherFolder = isProven && !content.sharedPath && arrival.isInReach(content);
   return (isSenders(arrival, content) || isOfOtherFolder) && !content.versionDispute && !paths.statusOf(content.sha1);
-}
-
-/** Returns whether an earlier delivery that has not begun is from another folder, and no update. It can arrive beside. */
-function isOtherItem({ paths }: SendingPeer, arrival: Arrival, content: PeerContent): boolean {
-  const { saved } = paths.at({ folder: content.folder, savedAs: nameOnDisk(content)! });
-  return !isSenders(arrival, content) && !saved?.receivedUpdates?.some(({ sha1 }) => sha1 === content.sha1);
 }
 
 /** Chooses among the sender's earlier deliveries: by the name, the source path, the download folder, and then the latest. */
@@ -254,11 +245,8 @@ async function lookAtName(
   if (mode === 'plain' || (mode === 'keep-edits' && isPrivate)) return 'nothing';
   const savedAs = visibleName(wanted.name);
   const namesakes = peer.contents.all.filter((each) => each.folder === options.folder && nameOnDisk(each) === savedAs);
-  const isYielding = (each: PeerContent) => !hasBegun(each) && isEarlierDelivery(peer, arrival, each);
   // A plain offer that never began may be this sender's, and would hold the name forever.
-  const holder = namesakes.find(
-    (each) => !obsolete.includes(each) && (hasBegun(each) || publisherOf(each)) && !isYielding(each),
-  );
+  const holder = namesakes.find((each) => !obsolete.includes(each) && (hasBegun(each) || publisherOf(each)));
   if (holder && (isExact(mode) || hasOnlyUsersFiles(holder))) throw nameTaken(describeHolder(peer, holder, arrival));
   if (holder) return 'nothing';
   const entry = peer.paths.at({ folder: options.folder, savedAs });
@@ -294,11 +282,6 @@ function elsewhere({ sharedPath, isPausedByHand }: PeerContent): OfferError {
   if (sharedPath) return new OfferError('SHARED', `its user shares the same files, ${limit}`);
   const has = isPausedByHand ? 'has paused' : 'has';
   return new OfferError('ELSEWHERE', `its user ${has} the same files in another download, ${limit}`);
-}
-
-/** Returns false for a new download that still waits for its torrent, and so has nothing on the disk. */
-function hasBegun({ hasTorrent, isStaged }: PeerContent): boolean {
-  return hasTorrent || isStaged;
 }
 
 function isBefore(content: PeerContent, version: Version): boolean {

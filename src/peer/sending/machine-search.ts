@@ -152,6 +152,7 @@ export class MachineSearch {
     const isDue = ticks % EVERY_TICKS === 0;
     const isEager = ticks < EAGER_TICKS;
     if (isDue || isEager) this.callAt(addresses);
+    this.callDoubted();
     if (!isDue && (!isEager || this.#isCovered)) return;
     for (const [name, { mailbox, heardAtMs }] of this.#regulars) {
       if (this.#scope.clock.now() - heardAtMs > FORGOTTEN_MS) this.#regulars.delete(name);
@@ -169,6 +170,11 @@ export class MachineSearch {
   /** Calls machines by their addresses alone. */
   callAt(addresses: Iterable<string>): void {
     for (const host of addresses) this.#meet({ host, port: MACHINE_PORT });
+  }
+
+  /** See `MachineTable.doubt`. */
+  callDoubted(): void {
+    for (const { contact } of this.table.doubted) this.#mailbox?.send(this.#call(), contact!.mailbox);
   }
 
   /** Lets the next tick begin a new search. */

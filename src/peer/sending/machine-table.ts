@@ -15,7 +15,9 @@ import { answersTo, isAddress, isSameAddress, type Pin, pinOf, sentAs } from './
 
 /** A machine is present for this long after a hello. */
 const PRESENT_MS = 12_000;
-/** The same after a report. It reports every second. */
+/** A hello of this age still shows who has an address. */
+const FRESH_MS = 100;
+/** A machine is present for this long after a report. It reports every second. */
 export const SILENT_MS = 5_000;
 /** The file of seen machines is written at most this often, unless a search begins or ends. */
 const SAVE_MS = 5_000;
@@ -48,6 +50,8 @@ interface Row {
   machine: KnownMachine;
   greetedAtMs: number;
   presentUntilMs: number;
+  /** True from `doubt` until its next hello. */
+  isDoubted?: boolean;
 }
 
 export class MachineTable {
@@ -84,6 +88,19 @@ export class MachineTable {
   get absent(): readonly KnownMachine[] {
     this.#absent ??= this.#findAbsent(this.#remembered);
     return this.#absent;
+  }
+
+  /** The present machines that must show that they still have their addresses. */
+  get doubted(): KnownMachine[] {
+    return [...this.#accepting.rows.values()].filter(({ isDoubted }) => isDoubted).map(({ machine }) => machine);
+  }
+
+  /** A row lasts for seconds after its machine has left an address. Its next hello then counts as a change. */
+  doubt(address: string): void {
+    for (const row of this.#accepting.rows.values()) {
+      const isFresh = this.#options.clock.now() - row.greetedAtMs < FRESH_MS;
+      if (!isFresh && this.includes(row.machine, address)) row.isDoubted = true;
+    }
   }
 
   /** True if a tracker has led to machines before. It may be slow to answer today. */
@@ -163,7 +180,7 @@ export class MachineTable {
     if (isElsewhere && nowMs - row.greetedAtMs < PRESENT_MS / 2) return undefined;
     const contact = { hello, mailbox };
     const times = { greetedAtMs: nowMs, presentUntilMs: nowMs + PRESENT_MS };
-    if (before && isDeepStrictEqual(before.contact, contact)) {
+    if (before && !row.isDoubted && isDeepStrictEqual(before.contact, contact)) {
       rows.set(id, { machine: before, ...times });
       return { before, machine: before };
     }

@@ -13,6 +13,7 @@ export class OfferError extends CodedError<
   | 'SHARED'
   | 'OUTDATED'
   | 'PAUSED'
+  | 'BUSY'
 > {
   override readonly name = 'OfferError';
 }

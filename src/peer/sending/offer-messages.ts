@@ -86,7 +86,7 @@ const MESSAGES = {
     /** The number of files in a folder. It is only shown. Releases up to 0.5.0 neither send nor read it. */
     files: field.optional(field.integer('d')),
     // Releases up to 0.6.0 neither send nor read the rest.
-    /** The process that the addresses in `to` stand for. Another one may have taken over the address since its hello. */
+    /** The process that it is for, if any target is an address. Another one may have that address by now. */
     instance: field.optional(instance),
     /** Set if it may replace the delivery of another folder. Of two such offers of one name, the higher is the later. */
     sequence: field.optional(field.integer('q')),

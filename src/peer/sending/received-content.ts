@@ -68,6 +68,11 @@ export function hasOwnName(content: PeerContent): boolean {
   return name !== undefined && [name, visibleName(name)].includes(nameOnDisk(content)!);
 }
 
+/** Returns false for a new download that still waits for its torrent, and so has nothing on the disk. */
+export function hasBegun({ hasTorrent, isStaged }: PeerContent): boolean {
+  return hasTorrent || isStaged;
+}
+
 /** A download that was restarted before its torrent arrived knows only the key. */
 export function publisherOf({ version, versions }: PeerContent): string | undefined {
   return version?.key ?? versions.namedKey;

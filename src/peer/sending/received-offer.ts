@@ -24,6 +24,7 @@ import {
   NOTHING,
   outcomeOf,
   progressOf,
+  publisherOf,
   type ReportedProgress,
 } from './received-content.ts';
 import { otherKeysOf } from './replaced-folder.ts';
@@ -36,6 +37,9 @@ const MAX_NAMES = 32;
 const FRESH_MS = 500;
 /** An undecided offer that was not repeated for this long is gone. */
 export const EXPIRED_MS = 10_000;
+
+/** After these failures, the next repetition of the offer counts as new. */
+const PASSING: ReadonlySet<unknown> = new Set(['SENDER_GONE', 'BUSY']);
 
 export interface ReceivingOptions {
   readonly key: MemberKey | null;
@@ -81,6 +85,12 @@ const SHOWN_MODES: Readonly<Record<DeliveryMode, Partial<UndecidedOffer>>> = {
   follow: { isFollowed: true },
 };
 
+const DISPLACED: ReportedProgress = {
+  ...NOTHING,
+  state: 'paused',
+  reason: 'another delivery of this name has replaced it',
+};
+
 /** What all offers to one peer share. */
 export interface Reception extends ReceivingOptions {
   readonly scope: Scope;
@@ -108,6 +118,8 @@ interface Accepted extends Findings, Pick<StartedArrival, 'remark' | 'replacedKe
   readonly name: 'accepted';
   /** Missing if it has failed before it had an entry. */
   readonly entryId?: string | undefined;
+  /** That of the offered version, if the offer names one. */
+  readonly key?: string | undefined;
   /** That of the `failure`. */
   readonly code?: unknown;
 }
@@ -173,13 +185,16 @@ export class ReceivedOffer {
 
   /** Takes the offer, and each repetition of it. @param names its targets that include this machine */
   heard(offer: Offer, names: readonly string[], route: OfferRoute): void {
+    if (offer.answer) {
+      this.#inquiry.heard(offer.answer);
+      return;
+    }
     if (isLater(offer, this.offer)) this.offer = offer;
     for (const name of names) if (this.#names.size < MAX_NAMES) this.#names.add(name);
     // The end of the last route may have caused the failure.
-    const isBack = route !== this.route || this.#accepted?.code === 'SENDER_GONE';
-    if (isBack && this.#accepted?.failure !== undefined) this.#enter({ name: 'new' });
+    const mayWorkNow = route !== this.route || PASSING.has(this.#accepted?.code);
+    if (mayWorkNow && this.#accepted?.failure !== undefined) this.#enter({ name: 'new' });
     this.route = route;
-    if (offer.answer) this.#inquiry.heard(offer.answer);
     this.#consider();
     this.#report();
   }
@@ -198,7 +213,13 @@ export class ReceivedOffer {
     });
     if (started === 'hidden') throw this.#hide();
     const { action, content, remark, replacedKey } = started;
-    const accepted: Accepted = { name: 'accepted', entryId: this.#entryIdOf(content), remark, replacedKey };
+    const accepted: Accepted = {
+      name: 'accepted',
+      entryId: this.#entryIdOf(content),
+      key: publisherOf(content),
+      remark,
+      replacedKey,
+    };
     this.#hasUpdated ||= action === 'update';
     this.#leaveAfter(starting, async () => {
       if (action !== 'keep' || this.mode === 'follow') return accepted;
@@ -440,10 +461,16 @@ export class ReceivedOffer {
       case 'declined':
         return { ...NOTHING, state: 'declined' };
       case 'accepted':
+        if (state.code === 'BUSY') return { ...NOTHING, state: 'downloading' };
         if (state.failure !== undefined) return { ...NOTHING, bytesDone, state: 'paused', reason: state.failure };
         // If the user removed an accepted content, it must not return before it is sent again.
-        return present ?? { ...NOTHING, state: 'declined' };
+        return present ?? (this.#isDisplaced(state) ? DISPLACED : { ...NOTHING, state: 'declined' });
     }
+  }
+
+  #isDisplaced({ entryId = '', key }: Accepted): boolean {
+    const newest = this.#reception.peer.paths.entries.get(entryId)?.contents.at(-1);
+    return newest?.offered !== undefined && publisherOf(newest) !== key;
   }
 }
 

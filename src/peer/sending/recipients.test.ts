@@ -88,7 +88,8 @@ test('a flood of invented machines uses a limited amount of memory', (t) => {
 });
 
 test('one machine can answer to several targets, with or without .local', (t) => {
-  const { report, lines } = deliveryTo(t, `pc-1.local,lab-a,${A}`);
+  const { hello, report, lines } = deliveryTo(t, `pc-1.local,lab-a,${A}`);
+  hello('pc-1', A);
   report('pc-1', A, { calledAs: 'pc-1', alsoCalled: ['lab-a', A] });
   assert.deepEqual(lines(), ['pc-1 downloading']);
 });
@@ -260,10 +261,11 @@ test('a remembered machine that returns without the label is owed nothing', (t) 
 });
 
 test('another machine that takes the address of a recipient gets nothing', (t) => {
-  const machines = [{ ...owedAt(A), targets: [A] }];
-  const { hello, lines, recipients } = deliveryTo(t, A, { isStored: true, machines });
-  hello('pc', B);
-  assert.deepEqual([recipients.needsOffers(hello('other', A)), lines()], [false, ['pc silent']]);
+  const { hello, report, lines, recipients } = deliveryTo(t, A, { isStored: true });
+  hello('pc', A);
+  assert.equal(recipients.needsOffers(hello('other', A)), false);
+  assert.equal(report('other', A), undefined);
+  assert.deepEqual([recipients.needsOffers(hello('pc', B)), lines()], [true, ['pc silent']]);
 });
 
 test('a machine that moves within seconds ends with one line, but a known clone replaces no other', (t) => {

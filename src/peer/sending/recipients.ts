@@ -224,6 +224,7 @@ export class Recipients {
       this.changes.emit(machine === undefined && search.isComplete);
     });
     this.#run = { search, begunAtMs: clock.now(), epochMs: clock.unixMs() - clock.now(), stopListening };
+    this.#pins.begin(table);
     this.#meet(table, table.present);
     this.#needsReview = true;
     this.#reviewAbsent();
@@ -332,7 +333,10 @@ export class Recipients {
     const table = this.#run?.search.table;
     if (!table) return;
     const hasSearched = this.#environment.clock.now() - this.#searchedSinceMs >= GROUP_ANSWERED_MS;
-    if (hasSearched && this.#pins.pinAbsent(table)) this.#needsReview = true;
+    if (hasSearched && this.#pins.pinAbsent(table)) {
+      this.#meet(table, table.doubted);
+      this.#needsReview = true;
+    }
     if (!this.#needsReview) return;
     this.#needsReview = false;
     for (const [id, line] of this.#lines) {

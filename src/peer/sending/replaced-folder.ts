@@ -1,6 +1,7 @@
 // An update may replace what the same sender has delivered from another folder. If that was an update too, the two are
 // one item, such as a nightly build. Otherwise only their names are equal, and all earlier files stay visible.
 
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { uncheckedVersion, VERSION_BYTES } from '../base/versions/version.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { PlacedEntry } from '../paths/entry.ts';
@@ -8,8 +9,9 @@ import type { ReceivedUpdate } from '../paths/entry-record.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
 import type { UpdateStyle } from '../store/stage/staged-update.ts';
 import { isExact, policyOf } from './delivery-mode.ts';
+import { OfferError } from './offer-error.ts';
 import type { Arrival } from './offer-route.ts';
-import { publisherOf } from './received-content.ts';
+import { hasBegun, nameOnDisk, publisherOf } from './received-content.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 export interface Replacement {
@@ -45,10 +47,39 @@ export async function replacementIn(peer: SendingPeer, entry: PlacedEntry, arriv
   return { style: { ...style, onReplaced: 'keep', keepsUnchanged: !isContinued }, replacedKey: key };
 }
 
-/** Returns whether the entry has, or is getting, a later update from another folder. */
-export function hasLaterUpdate(entry: PlacedEntry, { options, sequence }: Arrival): boolean {
-  const listed = entry.saved?.receivedUpdates?.filter(({ sha1 }) => entry.sha1s.includes(sha1)) ?? [];
-  return sequence !== undefined && listed.some((each) => each.key !== options.version?.key && each.sequence > sequence);
+/**
+ * Orders the deliveries of different folders that want one path. Of two updates, the later one wins. Any other delivery
+ * finishes first, for as long as it makes progress.
+ * @param own the sender's earlier deliveries @param entry the one that the offer would update
+ * @throws {OfferError} OUTDATED, BUSY
+ */
+export function requireTurn(
+  peer: SendingPeer,
+  arrival: Arrival,
+  own: readonly PeerContent[],
+  entry: PlacedEntry | undefined,
+): void {
+  const { mode, wanted, options, sequence } = arrival;
+  const place = entry?.place ?? { folder: options.folder, savedAs: visibleName(wanted.name) };
+  const updates = peer.paths.at(place).saved?.receivedUpdates ?? [];
+  const there = peer.contents.all.filter((each) => each.folder === place.folder && nameOnDisk(each) === place.savedAs);
+  for (const other of there) {
+    const key = publisherOf(other);
+    if (key !== undefined && key === options.version?.key) continue;
+    const update = updates.find((each) => each.sha1 === other.sha1 && each.key === key);
+    if (update && isExact(mode) && sequence !== undefined && own.includes(other)) {
+      if (update.sequence > sequence)
+        throw new OfferError('OUTDATED', 'it has a later update from another folder already');
+      continue;
+    }
+    if (other.sha1 === formatInfoHash(wanted.infoHash)) continue;
+    // Of two new downloads, the one whose torrent comes first gets the name.
+    const isUndecided = other.offered !== undefined && (!hasBegun(other) || key === undefined);
+    const isRival = entry ? hasBegun(other) : isUndecided && (isExact(mode) || update !== undefined);
+    const isArriving = other.state !== 'seeding' && other.state !== 'paused' && !other.stall;
+    if (isRival && isArriving)
+      throw new OfferError('BUSY', 'another delivery of this name is still arriving; accept this one afterwards');
+  }
 }
 
 /**

@@ -9,12 +9,12 @@ const SEARCHED_SEEDS = 500;
 const sound = new Simulator();
 after(() => sound[Symbol.asyncDispose]());
 
-for (const [fault, { focus }] of Object.entries(FAULTS)) {
+for (const [fault, { focus, check }] of Object.entries(FAULTS)) {
   it(`finds the planted fault ${fault}`, async (t) => {
     await using faulty = new Simulator({ fault });
     for (let seed = 1; seed <= SEARCHED_SEEDS; seed++) {
       const { violation } = await faulty.runSeed(seed, focus);
-      if (!violation) continue;
+      if (!violation || (check && violation.check !== check)) continue;
       t.diagnostic(`seed ${seed}: ${violation.check}: ${violation.message.split('\n')[0]}`);
       assert.equal((await sound.runSeed(seed, focus)).violation, undefined, `seed ${seed} fails without the fault too`);
       return;

@@ -8,6 +8,8 @@ interface PlantedFault {
   readonly edits: Readonly<Record<string, readonly { readonly right: string; readonly wrong: string }[]>>;
   /** Where a test searches for it. Many seeds must find it there, because each change of the peer changes which do. */
   readonly focus: Focus;
+  /** The check that must find it, if others may find it sooner. */
+  readonly check?: string;
 }
 
 /** Faults of kinds that the peer once had. They show that the simulation would find the next one. */
@@ -110,6 +112,7 @@ export const FAULTS = {
   },
   'equal-folders-merge': {
     focus: FOCUSES['equal-folders'],
+    check: 'wrong-recipient',
     edits: {
       'paths/same-bytes.ts': [
         { right: "hasAudience(listed)) return 'own hash';", wrong: "hasAudience(listed)) return 'replace';" },
@@ -127,12 +130,14 @@ export const FAULTS = {
   },
   'update-deletes-other-folder': {
     focus: FOCUSES['other-folder'],
+    check: 'lost-file',
     edits: {
       'sending/replaced-folder.ts': [{ right: 'if (wasUpdate)', wrong: 'if (true)' }],
     },
   },
   'update-reaches-followers': {
     focus: FOCUSES.follower,
+    check: 'foreign-version',
     edits: {
       'paths/versions/publisher.ts': [
         { right: 'keyOf(path, audience)', wrong: "keyOf(path.split('/').at(-1), audience)" },
@@ -147,6 +152,7 @@ export const FAULTS = {
   },
   'address-is-the-machine': {
     focus: FOCUSES['old-address'],
+    check: 'wrong-recipient',
     edits: {
       'sending/machine-table.ts': [
         { right: 'return this.#isPinned(machine, pin);', wrong: 'return this.includes(machine, pin.host);' },

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
@@ -35,6 +36,8 @@ async function openRoom(t: TestContext) {
   let sent = 0;
   return {
     lan,
+    stage,
+    run,
     start,
     startPeer: (...args: string[]) =>
       start('receiver', 'peer', '--downloads', stage.path('in'), '--label', 'lab', ...args),
@@ -108,4 +111,25 @@ test('an address needs neither multicast nor a tracker', { skip }, async (t) => 
   await room.nft(FIREWALL, 'sender');
   await room.startPeer();
   await room.send('--to', room.lan.host('receiver').address);
+});
+
+test('a command for this machine itself fails in the background as in the foreground', { skip }, async (t) => {
+  await using room = await openRoom(t);
+  const { stage, run, lan } = room;
+  await Promise.all([room.startPeer(), room.start('sender', 'peer', '--downloads', stage.path('own'))]);
+  await stage.write('notes', 100);
+  const fails = async (verb: string, to: string, how: string) => {
+    const command = run('sender', verb, stage.path('notes'), '--to', to, how, '--json');
+    const { code, stdout } = await command.ended();
+    assert.deepEqual([code, command.jsonLines.at(-1)?.code], [1, 'NOT_EVERYWHERE'], stdout);
+    assert.match(stdout, /that is this machine/);
+  };
+  for (const how of ['--wait', '--background']) {
+    await fails('send', lan.host('sender').address, how);
+    await fails('share', 'localhost', how);
+  }
+  const listed = await lan.run('sender', SWARMKEEPER, ['list', '--json', '--data', stage.path('sender')]).ended();
+  assert.deepEqual([listed.code, listed.stdout], [0, '']);
+  await fails('share', 'localhost,lab', '--background');
+  await waitFor('the other machine to have it', () => existsSync(stage.path('in/notes')));
 });

@@ -55,6 +55,20 @@ test('`send` and `share --to` do the same with each option, in the foreground an
     });
   }
 
+  for (const verb of ['send', 'share']) {
+    await t.test(`${verb} --update names the folder that it replaces, and refuses two of one name`, async () => {
+      const [first, second] = ['2025', '2026'].map((year) => stage.path(year, `${verb}-photos`));
+      for (const path of [first, second]) writeEntries(path, entriesOf({ photo: path }));
+      const update = (...args: string[]) => run('teacher', verb, ...args, '--to', 'pupil', '--update').ended();
+      const refused = await update(first, second, '--wait');
+      assert.deepEqual([refused.code, globSync(stage.path('pupil-in/**', `${verb}-photos`))], [2, []]);
+      assert.match(refused.stdout + refused.stderr, /have the same name/);
+      assert.equal((await update(first, '--wait')).code, 0);
+      assert.match((await update(second, '--wait')).stderr, /replaced your delivery of .*2025/);
+      assert.match((await update(first, '--background')).stderr, /replaces your delivery of .*2026/);
+    });
+  }
+
   await t.test('the route for sending takes `update` too', async () => {
     await stage.write('scene', 1_000);
     const body = JSON.stringify({ path: stage.path('scene'), to: ['pupil'], update: true });

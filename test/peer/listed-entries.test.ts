@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
 import { test } from 'node:test';
 import { connectPeer } from '../../src/index.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
@@ -38,4 +39,27 @@ test('a path with two contents has one row, and its name means both', async (t) 
   assert.deepEqual(await states(), before);
   assert.match(await run('remove', 'exam', 'notes'), /had not reached pc/);
   assert.deepEqual(await states(), []);
+});
+
+test('equal paths have a row each; a path means one of them, and the name means all', async (t) => {
+  const stage = await Stage.open(t);
+  await stage.write('release/app', 100);
+  for (const folder of ['nightly', 'trial']) cpSync(stage.path('release'), stage.path(folder), { recursive: true });
+  await PeerDaemon.start(stage, 'peer');
+  await using peer = await connectPeer({ data: stage.path('peer') });
+  const run = async (...args: string[]) => {
+    const { code, stdout, stderr } = await runSwarmkeeper([...args, '--data', stage.path('peer')]);
+    assert.equal(code, 0, stderr);
+    return stdout;
+  };
+  const folders = async () => (await run('list')).match(/(release|nightly|trial)$/gm)?.sort();
+  for (const folder of ['release', 'nightly', 'trial']) await peer.share(stage.path(folder, 'app'));
+  assert.deepEqual(await folders(), ['nightly', 'release', 'trial']);
+  assert.match(await run('remove', stage.path('trial/app')), /stay shared from .*release/);
+  assert.deepEqual(await folders(), ['nightly', 'release']);
+  await run('remove', stage.path('nightly/app'));
+  assert.deepEqual(await folders(), ['release']);
+  await peer.share(stage.path('nightly/app'));
+  assert.match(await run('remove', 'app'), /no longer shared from .*release/);
+  assert.deepEqual(await peer.list(), []);
 });

@@ -139,7 +139,9 @@ export class Sender {
 
   #checkUnsent(build: Build, failures: ReadonlyMap<User, string>): void {
     const row = this.user.program.contents.find(({ sha1 }) => sha1 === this.#shipped.get(build));
-    if (!row?.uploaded) return;
+    // Only its piece shows whether a small file of the right length is a copy.
+    const wasCompared = failures.values().some((reason) => / differs;/.test(reason));
+    if (!row?.uploaded || wasCompared) return;
     throw new Violation(
       'late-refusal',
       `${row.uploaded} bytes of ${build.label} have travelled before: ${[...failures.values()]}`,

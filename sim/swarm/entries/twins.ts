@@ -101,6 +101,10 @@ export class Twins implements EntryStory {
   async #try(build: Build): Promise<void> {
     this.#doubled.add(build);
     await this.#owner.deliver({ ...this.#shipment(build, this.#plainMode), source: TEST });
+    // While the sender lists the trial, the same bytes get another sha1. A command in a terminal lists nothing.
+    const { user } = this.#owner;
+    const trial = user.program.contents.find((row) => pathOf(row) === TEST);
+    if (trial && this.#random.chance(0.7)) await user.order('remove', trial, 'id');
   }
 
   async #tryAndRelease(): Promise<void> {

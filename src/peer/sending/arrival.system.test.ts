@@ -1,7 +1,17 @@
 // The second delivery of a path, in each mode.
 
 import assert from 'node:assert/strict';
-import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { describe, test } from 'node:test';
@@ -183,3 +193,84 @@ describe('send --keep-edits', { concurrency: 3 }, () => {
     assert.equal(read(), 'mine');
   });
 });
+
+for (const verb of ['share', 'send']) {
+  describe(`${verb} compares the path with the version`, () => {
+    const UPDATE = { update: true };
+
+    /** The machine has one of two files already. */
+    async function prepared(t, text = 'stone') {
+      const parts = await pair(t, verb);
+      const { write, there } = parts;
+      write(text, 'work/stone');
+      write('wood', 'work/sub/wood');
+      write(text, there('work/stone'));
+      return parts;
+    }
+
+    test('a first update completes a prepared folder, and later ones leave its extra files', async (t) => {
+      const { write, there, deliver, read, names } = await prepared(t);
+      write('mine', there('work/log'));
+      const { ino } = statSync(there('work/stone'));
+      await deliver(UPDATE);
+      assert.deepEqual([read('work/sub/wood'), statSync(there('work/stone')).ino], ['wood', ino]);
+      write('marble', 'work/stone');
+      await deliver(UPDATE);
+      assert.deepEqual([names(), readdirSync(there('work'))], [['work'], ['log', 'stone', 'sub']]);
+      assert.deepEqual([read('work/stone'), read('work/log')], ['marble', 'mine']);
+    });
+
+    test('a partial copy gets hidden files too', async (t) => {
+      const { write, deliver, read } = await prepared(t);
+      write('hidden', 'work/.gitignore');
+      await deliver(UPDATE);
+      assert.equal(read('work/.gitignore'), 'hidden');
+    });
+
+    test('an empty folder is filled', async (t) => {
+      const { there, deliver, read } = await prepared(t);
+      rmSync(there('work/stone'));
+      await deliver(UPDATE);
+      assert.equal(read('work/stone'), 'stone');
+    });
+
+    const LARGE = 'stone'.repeat(200_000);
+    const CONFLICTS = [
+      { what: 'another length', path: 'work/stone', mine: 'pebble' },
+      { what: 'other bytes in a small file', path: 'work/stone', mine: 'STONE' },
+      { what: 'other bytes in a large file', path: 'work/stone', text: LARGE, mine: LARGE.toUpperCase() },
+      { what: 'a file in place of a folder', path: 'work/sub', mine: 'mine' },
+      { what: 'a folder in place of a file', path: 'work/sub/wood/mine', mine: 'mine', named: 'work/sub/wood' },
+      { what: 'own files where a hidden one would go', path: 'work/log', mine: 'mine', named: 'work/.envrc' },
+    ];
+    for (const { what, path, text, mine, named = path } of CONFLICTS) {
+      test(`a first update writes nothing if it finds ${what}`, async (t) => {
+        const { room, node, write, there, deliver, read } = await prepared(t, text);
+        write(mine, there(path));
+        if (named.includes('/.')) write('hidden', named);
+        const before = readdirSync(there(), { recursive: true });
+        const { reason } = await deliver(UPDATE, 'paused');
+        assert.ok(reason.includes(named) && !reason.includes(room.path()), reason);
+        assert.deepEqual([readdirSync(there(), { recursive: true }), read(path)], [before, mine]);
+        assert.deepEqual(node.control.contents, []);
+        rmSync(there('work'), { recursive: true });
+        await deliver(UPDATE);
+      });
+    }
+
+    for (const options of [UPDATE, { keepEdits: true }, ...(verb === 'send' ? [{}] : [])]) {
+      test(`a repeat with ${JSON.stringify(options)} restores a deleted link and an empty folder`, async (t) => {
+        const { room, write, there, deliver } = await pair(t, verb);
+        write('task');
+        symlinkSync('task', room.path('work/link'));
+        mkdirSync(room.path('work/out/empty'), { recursive: true });
+        await deliver(options);
+        for (const name of ['work/link', 'work/out/empty', 'work/out']) {
+          rmSync(there(name), { recursive: true });
+          await deliver(options);
+          assert.deepEqual([readlinkSync(there('work/link')), readdirSync(there('work/out'))], ['task', ['empty']]);
+        }
+      });
+    }
+  });
+}

@@ -61,11 +61,11 @@ export function requireTurn(
 ): void {
   const { mode, wanted, options, sequence } = arrival;
   const place = entry?.place ?? { folder: options.folder, savedAs: visibleName(wanted.name) };
-  const updates = peer.paths.at(place).saved?.receivedUpdates ?? [];
   const there = peer.contents.all.filter((each) => each.folder === place.folder && nameOnDisk(each) === place.savedAs);
   for (const other of there) {
     const key = publisherOf(other);
     if (key !== undefined && key === options.version?.key) continue;
+    const updates = peer.paths.at(place).saved?.receivedUpdates ?? [];
     const update = updates.find((each) => each.sha1 === other.sha1 && each.key === key);
     if (update && isExact(mode) && sequence !== undefined && own.includes(other)) {
       if (update.sequence > sequence)

@@ -44,6 +44,8 @@ export interface StartOptions {
 
 /** Commands and the end of a run take turns, and only they change the state. Commands throw `StoreError`. */
 export class UrlDownload {
+  /** Resolves when the last `remove` has ended. That of a shared file outlasts the user's command. */
+  removal: Promise<unknown> | undefined;
   /** Stands for its sha1 in the list, while it is no content. No other machine learns it. */
   readonly id: string;
   readonly #parts: UrlParts;
@@ -137,7 +139,7 @@ export class UrlDownload {
 
   /** The content of a complete one must be removed by itself. @throws also as `WorkFolder` */
   remove(deletesFiles: boolean): Promise<void> {
-    return this.#command(async () => {
+    const removal = this.#command(async () => {
       const { state } = this;
       if (state.name !== 'complete') {
         await this.#stop({ name: 'paused' });
@@ -148,6 +150,8 @@ export class UrlDownload {
       await this.#owner.save(this, undefined);
       await this.#stop({ name: 'removed' });
     });
+    this.removal = Promise.allSettled([removal]);
+    return removal;
   }
 
   /** Makes a finished file the user's own if the user shares or sends it, so that no removal deletes it. */

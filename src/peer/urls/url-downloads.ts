@@ -161,6 +161,7 @@ export class UrlDownloads {
       const request = { address, sha256, isShared: share === true || !isPrivate(address), peers, isUnattended };
       const addedMs = scope.clock.unixMs();
       const job = { folder, name, shownUrl: shownUrl(address.url), addedMs, request, route, isPaused };
+      await this.#at(job)?.removal;
       const former = this.#toReplace(job, request, options.onReplaced);
       const download = former ?? this.#enterNew(job);
       // Without ranges, a new start would lose all bytes.

@@ -155,7 +155,9 @@ export class Previews {
 
   #tokenOf({ path, isPublic, orders, earlier }: SendPlan, source: Source): string {
     const { circle } = this.#deliveries;
-    return hash('sha256', JSON.stringify([path, isPublic, orders, circle, earlier?.sha1, sourceDigest(source)]));
+    // The delivery may pin an address between the two steps.
+    const targets = orders.map(({ to, mode }) => [mode, ...new Set(to.map(shownTarget))]);
+    return hash('sha256', JSON.stringify([path, isPublic, targets, circle, earlier?.sha1, sourceDigest(source)]));
   }
 
   /** All commands of the user note their deliveries, also those that had a peer of their own. */

@@ -8,6 +8,7 @@ import { generateMemberKey } from '../../../cluster/transport/member-key.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { TlsKey } from '../../base/encryption/psk-tls.ts';
 import { HOST, Room, type RoomMachine } from '../../control/testing/room.ts';
+import { encodeMessage } from '../offer-messages.ts';
 import { acceptNext, rowOf } from '../testing/offer-steps.ts';
 import { Channel, channelKey } from './channel.ts';
 import type { ChannelMessage } from './channel-messages.ts';
@@ -129,7 +130,11 @@ test('a machine that is not admitted learns no key and no other recipient', asyn
     termsFor: () => ({ mode: 'plain' }),
   });
   t.after(() => sender.close());
-  const visit = async (takesPass: boolean, verdict?: boolean) => {
+  sender.onReport = ({ name }) => name === 'guest';
+  const token = new Uint8Array(8);
+  const about = { infoHash: content.infoHash, run: token, machine: token, challenge: token, calledAs: 'all' };
+  const report = { kind: 'report', ...about, state: 'downloading', bytesDone: 0, bytesPerSecond: 0 };
+  const visit = async (takesPass: boolean, verdict?: boolean, name = 'guest') => {
     const link = await guests.peer.manager.pskTls.connect(
       { host: HOST, port: pupil.peer.port },
       channelKey(null, sender.id),
@@ -149,12 +154,19 @@ test('a machine that is not admitted learns no key and no other recipient', asyn
     // It returns the sender's own proof of the pass.
     const { proof } = await waitFor('the terms', () => heard.find((each) => each.kind === 'terms'));
     channel.send({ kind: 'accept', proof });
-    await waitFor('the verdict', () => count(verdict ? 'secret' : 'refused') > 0);
+    await waitFor('the question', () => verdicts.length === 0);
+    channel.send({ kind: 'report', bytes: encodeMessage({ ...report, name }) });
+    if (name !== 'guest') await waitFor('the end of the channel', () => channel.scope.isClosed);
+    else await waitFor('the verdict', () => count(verdict ? 'secret' : 'refused') > 0);
     return count;
   };
   const outsiders = [];
   for (const takesPass of [true, false]) {
-    outsiders.push(await visit(takesPass), await visit(takesPass, false));
+    outsiders.push(
+      await visit(takesPass),
+      await visit(takesPass, false),
+      await visit(takesPass, true, 'heir of the address'),
+    );
     const admitted = [await visit(takesPass, true), await visit(takesPass, true)];
     await waitFor('the admitted ones know each other', () => admitted.every((count) => count('peers') > 0));
   }

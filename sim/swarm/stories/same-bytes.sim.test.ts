@@ -149,7 +149,7 @@ for (const watched of ['/a/app', '/b/app']) {
   });
 }
 
-simulate('thirty equal forms that are sent at once are thirty deliveries, and keep their info hashes', async (lab) => {
+simulate('thirty equal forms that are sent together are thirty deliveries, and keep their info hashes', async (lab) => {
   const teacher = await lab.add('teacher');
   const seats = Array.from({ length: 30 }, (_, index) => `pc-${index}`);
   for (const seat of seats) lab.write(teacher, `/${seat}/form`, 'blank');

@@ -77,7 +77,7 @@ export const FAULTS = {
   'key-of-the-folder': {
     focus: { story: 'nightly', actions: ['rename the source'] },
     edits: {
-      'sending/received-offer.ts': [{ right: '{ ...arrival, proven }', wrong: 'arrival' }],
+      'sending/arrival.ts': [{ right: '{ ...offered, proven }', wrong: 'offered' }],
     },
   },
   'original-deleted': {
@@ -114,9 +114,8 @@ export const FAULTS = {
     focus: FOCUSES['equal-folders'],
     check: 'wrong-recipient',
     edits: {
-      'paths/same-bytes.ts': [
-        { right: "hasAudience(listed)) return 'own hash';", wrong: "hasAudience(listed)) return 'replace';" },
-      ],
+      'paths/same-bytes.ts': [{ right: 'if (listed.sent || hasAudience(listed))', wrong: 'if (false)' }],
+      'paths/path-hash.ts': [{ right: 'return await isDeliveredElsewhere(plain, peer);', wrong: 'return false;' }],
       'control/deliveries/delivery-loop.ts': [
         { right: 'return this.#entryId !== undefined &&', wrong: 'return false &&' },
       ],

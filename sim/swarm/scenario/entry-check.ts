@@ -5,6 +5,7 @@ import { Violation } from '../world/world.ts';
 import type { Program, Row } from './program.ts';
 
 interface Sighting {
+  readonly isUrl: boolean;
   readonly path: string;
   readonly sha1: string;
   /** A new entry is listed before it is stored, so a restart may lose it. One that was complete must survive. */
@@ -77,8 +78,17 @@ export class EntryCheck {
     const { id, sha1, state } = row;
     const wasComplete = state === 'seeding' || this.#seen.get(id)?.wasComplete === true;
     for (const [other, sighting] of this.#seen) if (displaces(row, sighting)) this.#displaced.add(other);
+    if (row.web) this.#displaceMovedUrls();
     this.#displaced.delete(id);
-    this.#seen.set(id, { path: pathOf(row)!, sha1, wasComplete });
+    // A first version that unlisted files have stopped is refused, and leaves the list.
+    if (!wasComplete && row.reason?.endsWith(' differs')) this.#seen.delete(id);
+    else this.#seen.set(id, { path: pathOf(row)!, sha1, wasComplete, isUrl: row.web !== undefined });
+  }
+
+  /** A URL's file that the user has moved away gives up its sha1 for the next download of that URL. */
+  #displaceMovedUrls(): void {
+    const { disk } = this.#program.machine;
+    for (const [id, { isUrl, path }] of this.#seen) if (isUrl && !disk.find(path)) this.#displaced.add(id);
   }
 
   #forgetUnstored(rows: readonly Row[]): void {

@@ -27,7 +27,6 @@ for (const stranger of ['another machine', 'a clone']) {
           const { teacher, anna, other, send, ...targets } = await room(lab, stranger === 'a clone');
           await anna.stop();
           await send(targets[target]);
-          await lab.sleep(6_000);
           if (restarts) await teacher.stop().then(() => teacher.start());
           other.machine.moveTo(targets.address);
           await other.start();

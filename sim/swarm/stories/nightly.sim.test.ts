@@ -138,6 +138,7 @@ for (const mode of ['update', 'mirror'] as const) {
     await deliver('2025', 'wedding', 'anna', false);
     const [{ sha1 }] = sender.contents;
     await sender.call((peer) => peer.remove(sha1));
+    sender.machine.disk.remove('/2025');
     await deliver('2026', 'wedding', 'anna');
     assert.equal(sender.contents[0].sha1, sha1);
     await deliver('2026', 'beach', 'anna');
@@ -154,3 +155,30 @@ for (const mode of ['update', 'mirror'] as const) {
     assert.equal(String(lab.read(anna, `${anna.contents[0].folder}/app/main`)), 'beach');
   });
 }
+
+simulate(
+  'a stored update does not undo a later one, even after that was sent again without the option',
+  async (lab) => {
+    const { sender, anna, ben, deliver, copies } = await farm(lab, 'mirror');
+    await lab.stop(anna, ben);
+    await deliver('16', 'old', 'late');
+    await anna.start();
+    await deliver('17', 'new', 'anna');
+    await deliver('17', 'corrected', 'anna', false);
+    await anna.call((_, service) => service.settings.setNames({ labels: ['late'] }));
+    await lab.until('the refusal', () => /later update/.test(sender.contents[0].delivery.missing[0]?.reason));
+    assert.deepEqual(copies(cleo), ['corrected']);
+  },
+);
+
+simulate('a sender whose first command met a full disk can update after a restart', async (lab) => {
+  const { sender, anna, deliver, copies } = await farm(lab, 'mirror');
+  sender.diskFault = (access) => (access === 'write' || access === 'commit' ? 'ENOSPC' : undefined);
+  await assert.rejects(deliver('1', 'one', 'anna'));
+  sender.diskFault = undefined;
+  await deliver('1', 'one', 'anna');
+  await sender.stop();
+  await sender.start();
+  await deliver('1', 'two', 'anna');
+  assert.deepEqual(copies(anna), ['two']);
+});

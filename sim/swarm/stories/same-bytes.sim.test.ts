@@ -188,3 +188,38 @@ simulate('a kill at any commit of the second share leaves one of the two listed'
     await anna.stop();
   }
 });
+
+simulate('equal paths stay two items if each has a command of its own, which lists nothing afterwards', async (lab) => {
+  const anna = await twins(lab);
+  const ben = await lab.add('ben');
+  const send = (path: string) =>
+    anna.call(async (peer) => {
+      const sent = await peer.send(path, ['ben']);
+      await sent.completed();
+      await peer.remove(sent.id);
+    });
+  for (const path of ['/a/app', '/b/app', '/a/app']) await send(path);
+  anna.machine.disk.remove('/a');
+  await send('/b/app');
+  assert.deepEqual(
+    ben.contents.map(({ savedAs }) => savedAs),
+    ['app', 'app (2)'],
+  );
+});
+
+for (const offered of ['/a/app', '/b/app']) {
+  simulate(`one info hash serves a plain share and the offered ${offered}, also after that is edited`, async (lab) => {
+    const anna = await twins(lab);
+    for (const path of ['/a/app', '/b/app']) {
+      const { sha1 } = await anna.call((peer) => peer.share(path, { willOffer: path === offered }));
+      if (path === offered) await anna.call((peer) => peer.offer(sha1, ['ben']));
+    }
+    assert.deepEqual(
+      anna.contents.map(({ folder, delivery }) => `${folder}/app ${delivery.to}`),
+      [`${offered} ben`],
+    );
+    lab.write(anna, `${offered}/main`, 'edit');
+    await requireServed(lab, anna.contents[0].sha1);
+    assert.partialDeepStrictEqual(anna.contents[0].copies, [{ path: offered, hasChanged: true }]);
+  });
+}

@@ -173,7 +173,7 @@ export const PeerContentSchema = z
       .optional()
       .meta({ description: 'The last 100 files of the user that any of its updates has renamed' }),
     copies: z
-      .array(z.object({ id: z.string(), path: z.string() }))
+      .array(z.object({ id: z.string(), path: z.string(), hasChanged: z.boolean().optional() }))
       .optional()
       .meta({
         description:

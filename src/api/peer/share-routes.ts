@@ -58,7 +58,7 @@ export function shareRoutes(service: PeerService): FastifyPluginAsyncZod {
           exclude,
           followLinks,
           watch,
-          separate,
+          willOffer,
         } = body;
         if (followLinks) service.requireFreeLinks();
         const choices = {
@@ -72,7 +72,7 @@ export function shareRoutes(service: PeerService): FastifyPluginAsyncZod {
           exclude,
           followLinks,
           watch,
-          separate,
+          willOffer,
         };
         return reply.status(202).send(shares.begin(path, choices));
       },

@@ -54,10 +54,9 @@ const torrentChoices = {
     .optional()
     .meta({ description: 'URLs of trackers to put into the torrent' }),
   isPrivate: z.boolean().optional().meta({ description: 'Peers find each other only through `trackers`' }),
-  separate: z
-    .boolean()
-    .optional()
-    .meta({ description: 'Gives the path an info hash of its own if the peer has the same files at another path' }),
+  willOffer: z.boolean().optional().meta({
+    description: 'Whether it will be offered to machines. Two offered paths with equal files get different info hashes',
+  }),
   watch: z.boolean().optional().meta({ description: 'Publish a new version whenever the path has changed' }),
   exclude: z
     .array(text)

@@ -25,7 +25,7 @@ export type SourcePeer = EitherPeer & {
   /** See `SendOptions` of the peer. Only the running peer has earlier deliveries. */
   readonly keepOthers?: boolean;
   /** See `ShareOptions` of the peer. */
-  readonly separate: boolean;
+  readonly willOffer: boolean | undefined;
   /** The targets of `--to` that a delivery can reach. */
   readonly to: readonly string[];
   readonly view: TransferView;
@@ -53,9 +53,11 @@ export async function withSourcePeer(
     return await withBackgroundPeer(
       { ...options, signal, verb: command.name() },
       peerSettings(command, key, 'given'),
-      async (peer, view, port, { keepOthers, separate, ownTargets }) => {
+      async (peer, view, port, abilities) => {
+        const { keepOthers, ownTargets } = abilities;
+        const willOffer = abilities.willOffer ? named.length > 0 : undefined;
         const own = ownTargets && named.length > 0 ? await peer.ownTargets(named) : [];
-        const source = { isOwn: false, peer, port, keepOthers, separate, view, signal, signalled } as const;
+        const source = { isOwn: false, peer, port, keepOthers, willOffer, view, signal, signalled } as const;
         await withoutOwnMachine(named, own, (to) => warningOfReplaced(peer, view, to, () => work({ ...source, to })));
       },
     );
@@ -63,7 +65,7 @@ export async function withSourcePeer(
   const { withPeer } = await import('./with-peer.ts');
   // Torrents are created anew each time, so the peer keeps nothing about them.
   await withPeer(options, { command: command.name(), keeps: 'nothing', downloads: '.', key }, (peer, view) =>
-    work({ isOwn: true, peer, port: peer.port, separate: true, to: named, view, signal, signalled }),
+    work({ isOwn: true, peer, port: peer.port, willOffer: named.length > 0, to: named, view, signal, signalled }),
   );
 }
 

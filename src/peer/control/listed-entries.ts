@@ -50,12 +50,17 @@ export function withCopies<Status extends ContentStatus>(all: readonly Status[])
   return all.flatMap((status) => {
     const { name, copies = [] } = status;
     const ofBytes = { ...status, ...ONLY_OF_ENTRY, savedAs: name, isShared: true };
-    return [status, ...copies.map(({ id, path }) => ({ ...ofBytes, id, folder: dirname(path) }))];
+    const served = { id: status.id!, path: pathOf(status) };
+    const ofCopies = copies.map(({ id, path, hasChanged }) => {
+      const others = [served, ...copies.filter((each) => each.id !== id)];
+      return { ...ofBytes, ...(hasChanged && CHANGED), id, folder: dirname(path), copies: others };
+    });
+    return [status, ...ofCopies];
   });
 }
 
+const CHANGED = { state: 'paused', reason: 'its files have changed; share it again' } as const;
 const ONLY_OF_ENTRY = {
-  copies: undefined,
   delivery: undefined,
   following: undefined,
   update: undefined,

@@ -207,7 +207,7 @@ export class LocalPeer implements PeerControl {
   async offer(sha1: string, to: readonly string[], options: OfferOptions = {}): Promise<Delivery> {
     const content = options.follow ? await this.#shown(sha1) : this.#existing(sha1);
     if (this.#peer.paths.entries.get(sha1)?.twinSha1s.includes(content.sha1)) {
-      throw new PeerError('BAD_REQUEST', 'another path serves these files; share this one with `separate` first');
+      throw new PeerError('BAD_REQUEST', 'another path serves these files; share this one with `willOffer` first');
     }
     const mode = modeFrom(options, content.sent !== undefined);
     await this.deliveries.deliver(content, to, mode, { keepOthers: options.keepOthers });

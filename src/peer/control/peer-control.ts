@@ -159,7 +159,7 @@ export interface ContentStatus {
   /** Only for a content of `send` with files that are public anyway: the path of the shared folder that has them. */
   readonly publicIn?: string | undefined;
   /** The other paths from which you share the same files. One of them takes over when this one changes or is removed. */
-  readonly copies?: { id: string; path: string }[] | undefined;
+  readonly copies?: { id: string; path: string; hasChanged?: boolean | undefined }[] | undefined;
   /** Only if this peer delivers it to other machines, or has done so. `bytesDone` says nothing about them. */
   readonly delivery?: DeliverySummary | undefined;
   /** Only for a file from a web server. */
@@ -407,10 +407,10 @@ export interface ShareOptions extends SourceChoices {
    */
   readonly watch?: boolean | undefined;
   /**
-   * Gives the path an info hash of its own if the peer has the same files at another path. Set it if you will `offer`
-   * the path, because recipients belong to an info hash.
+   * Whether you will `offer` the path. Recipients belong to an info hash, so two offered paths with equal files get
+   * different ones. Unless this is false, the path never takes the info hash of one that is offered already.
    */
-  readonly separate?: boolean | undefined;
+  readonly willOffer?: boolean | undefined;
   /** URLs of trackers to put into the torrent, for other BitTorrent clients. */
   readonly trackers?: readonly string[] | undefined;
   /** Peers find each other only through `trackers`. */

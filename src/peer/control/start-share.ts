@@ -48,7 +48,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
         checkSource,
         areChoicesUnknown,
         isUpdate: order !== undefined && order.mode !== 'plain',
-        isSeparate: options.separate || order !== undefined,
+        willOffer: order ? true : options.willOffer,
         sentBy: to && peer.discovery.network.name,
         formerlySentBy: continued?.sent,
       }));

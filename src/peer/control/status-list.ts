@@ -66,7 +66,9 @@ export class StatusList {
       id: entry?.id,
       kept: entry?.kept,
       publicIn: publicFolderOf(content, paths.entries),
-      copies: paths.twins.of(sha1).map(({ id, path }) => ({ id, path })),
+      copies: paths.twins
+        .of(sha1)
+        .map(({ id, path, saved }) => ({ id, path, hasChanged: saved?.twins?.[sha1]?.hasChanged })),
       update: paths.updateOf(content),
       following: paths.statusOf(sha1),
       delivery: this.#deliveries.summary(sha1),

@@ -39,9 +39,10 @@ export interface HandOut {
   readonly isEnded?: boolean;
 }
 
-/** A version that a sender has delivered with `--update`. Its files may be replaced from another folder. */
+/** A delivery with `--update`. */
 export interface ReceivedUpdate {
-  readonly sha1: string;
+  /** Its files may be discarded for another folder. Missing once they have come without the option too. */
+  readonly sha1?: string | undefined;
   readonly key: string;
   /** See `Offer`. */
   readonly sequence: number;
@@ -56,6 +57,8 @@ export interface StoredTwin {
   readonly follows: FollowedLinks | undefined;
   readonly areCopies: boolean | undefined;
   readonly sharedMs: number;
+  /** True if it has passed the sha1 on because its own files had changed. */
+  readonly hasChanged?: boolean | undefined;
   readonly isPaused: boolean;
 }
 
@@ -78,7 +81,7 @@ export interface EntryRecord {
   readonly twins?: Readonly<Record<string, StoredTwin>> | undefined;
   /** By the IDs that `control/deliveries/` gives them. */
   readonly deliveries?: Readonly<Record<string, object>> | undefined;
-  /** For its present and its next version. */
+  /** For the keys of its present and its next version. */
   readonly receivedUpdates?: readonly ReceivedUpdate[] | undefined;
   /** The latest comes last. Unlike a delivery, they outlast a version. */
   readonly handOuts?: readonly HandOut[] | undefined;

@@ -17,15 +17,15 @@ export type Verdict =
   | 'serve'
   /** The reverse. */
   | 'wait'
-  /** One of the two has recipients or followers, which belong to a sha1. So this path gets one of its own. */
+  /** Both must serve, because recipients and followers belong to a sha1. So this path gets one of its own. */
   | 'own hash';
 
 export interface SameBytes {
   /** The absolute path that the user shares now. */
   readonly path: string;
   readonly isForWatcher: boolean;
-  /** True if it will be delivered. */
-  readonly isSeparate: boolean;
+  /** Undefined if nobody knows yet. */
+  readonly willOffer: boolean | undefined;
   /** When its hashing began, Unix time in milliseconds. */
   readonly begunMs: number;
   readonly hasAudience: (content: PeerContent) => boolean;
@@ -34,7 +34,7 @@ export interface SameBytes {
 
 /** @throws CANNOT_SHARE if an incomplete download has the sha1 */
 export async function verdictOn(listed: PeerContent, share: SameBytes): Promise<Verdict> {
-  const { path, isForWatcher, isSeparate, begunMs, hasAudience, storage } = share;
+  const { path, isForWatcher, willOffer, begunMs, hasAudience, storage } = share;
   const { folder, place, download, sha1 } = listed;
   const other = place && pathOfPlace(place);
   if (other === path) {
@@ -44,17 +44,22 @@ export async function verdictOn(listed: PeerContent, share: SameBytes): Promise<
   }
   const isShared = download?.isShared ?? (place && (await storage.recordAt(place))?.isShared);
   if (other !== undefined && !isShared && (await isSameFile(other, path))) return 'join';
-  if (isForWatcher || isSeparate || hasAudience(listed)) return 'own hash';
+  if (isForWatcher) return 'own hash';
+  if (listed.sent || hasAudience(listed)) return willOffer === false && isServing(listed) ? 'wait' : 'own hash';
   if (isShared) {
-    if (!download || isStaleShare(listed) || !(await mayExist(other!))) return 'replace';
-    return isSharedSince(listed, begunMs) ? 'wait' : 'serve';
+    if (!download || !(await mayExist(other!))) return 'replace';
+    return isSharedSince(listed, begunMs) && !willOffer ? 'wait' : 'serve';
   }
-  if (download?.userModified.length) return 'own hash';
+  if (willOffer || download?.userModified.length) return 'own hash';
   if (download?.have.isFull) return 'wait';
   const how = other
     ? `has an incomplete download of the same files at ${other}`
     : `is about to download the same files to ${folder}`;
   throw new CodedError('CANNOT_SHARE', `${path} cannot be published, because the peer ${how}; remove ${sha1} first`);
+}
+
+function isServing({ state, download }: PeerContent): boolean {
+  return state === 'seeding' && download!.have.isFull;
 }
 
 /** A source that lacks pieces looks for them like a download. */

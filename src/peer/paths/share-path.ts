@@ -1,9 +1,7 @@
 // Sharing a path hashes it, and makes the result its next version. That version takes the place of the earlier ones.
 
-import { hash } from 'node:crypto';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { Sent } from '../../bittorrent/metainfo.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
@@ -18,20 +16,19 @@ import {
   type MakeTorrentOptions,
   makeTorrent,
 } from '../store/create-torrent/make-torrent.ts';
-import { isTagged, withOwnHash } from '../store/create-torrent/own-hash.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { hasKeyOf, type NewShare, type ReplacingPeer, removeEarlier } from './earlier-shares.ts';
+import { hashedPathOf, needsOwnHash, sha1Of, tagged } from './path-hash.ts';
 import type { PathParts } from './path-parts.ts';
 import { isMovedAway, isSameFile, type Verdict, verdictOn } from './same-bytes.ts';
-import type { HashedPath } from './versions/publisher.ts';
 
 export interface SharePathOptions extends Omit<MakeTorrentOptions, 'scope' | 'sent' | 'isWatched'> {
   /** The name of this machine, to make it a sent content (`PeerContent.sent`). Needs `PeerOptions.pathKeys`. */
   readonly sentBy?: string | undefined;
   /** The name under which the path was sent before. It stays if the files are the same, and so does their sha1. */
   readonly formerlySentBy?: Sent | undefined;
-  /** True if it will be delivered, and so cannot have the sha1 of another path. */
-  readonly isSeparate?: boolean | undefined;
+  /** See `ShareOptions` of the library. */
+  readonly willOffer?: boolean | undefined;
   /** True if this repeats a share whose `exclude` is unknown. It then stays unknown. */
   readonly areChoicesUnknown?: boolean | undefined;
   /** See `AddOptions.areCopies`. */
@@ -60,8 +57,6 @@ interface Added extends NewShare {
   readonly how: 'new' | 'known' | 'twin';
 }
 
-const TAG_BYTES = 16;
-
 /** `Source.copies` of the contents that were opened with some. */
 const copiesOf = new WeakMap<PeerContent, FileCopies>();
 
@@ -77,16 +72,13 @@ export async function sharePath(path: string, options: SharePathOptions, peer: S
   const isWatched = options.source !== undefined;
   const begunMs = peer.scope.clock.unixMs();
   const plain = await makeTorrent(path, { ...options, scope: peer.scope, sent, isWatched, memory: peer.hashes });
-  const { info } = readMetainfo(plain.metainfo);
-  // A path keeps a sha1 of its own until its files change, even if the other path has left.
-  const isOwn = ({ wanted: { metainfo } }: PeerContent) => metainfo && isTagged(info, readMetainfo(metainfo).info);
-  const preferred = peer.entry.contents.some(isOwn) ? tagged(plain, peer) : plain;
+  const preferred = (await needsOwnHash(plain, options.willOffer, peer)) ? tagged(plain, peer) : plain;
   const first = peer.contents.get(sha1Of(preferred));
   if (first) await settleListed(first, path, options, peer);
   const here = {
     path: hashedPathOf(plain).path,
     isForWatcher: isWatched,
-    isSeparate: options.isSeparate === true || sent !== undefined,
+    willOffer: options.willOffer,
     begunMs,
     hasAudience: peer.twins.hasAudience,
     storage: peer.manager.storage,
@@ -115,24 +107,6 @@ export async function sharePath(path: string, options: SharePathOptions, peer: S
 function sentOf(info: Uint8Array, { sentBy, formerlySentBy: former }: SharePathOptions, { keys }: SharingPeer): Sent {
   const hasSameFiles = former && Buffer.compare(keys!.sent(former.from, info).secret, former.secret) === 0;
   return keys!.sent(hasSameFiles ? former.from : sentBy!, info);
-}
-
-/** The tag follows from the key of the path, and so does not reveal the path. */
-function tagged(torrent: MadeTorrent, { keys }: SharingPeer): MadeTorrent {
-  const { path, audience } = hashedPathOf(torrent);
-  return withOwnHash(
-    torrent,
-    hash('sha256', keys?.publicKeyOf(path, audience) ?? path, 'buffer').subarray(0, TAG_BYTES),
-  );
-}
-
-function sha1Of({ metainfo }: MadeTorrent): string {
-  return formatInfoHash(readMetainfo(metainfo).info.infoHash);
-}
-
-function hashedPathOf({ metainfo, folder }: MadeTorrent): HashedPath {
-  const { name, sent, isPrivate } = readMetainfo(metainfo).info;
-  return { path: join(folder, name), audience: sent ? 'sent' : isPrivate ? 'private' : 'public' };
 }
 
 /**
@@ -182,6 +156,7 @@ async function addVersion(
       peer.closing,
     );
     if (isNew && copies) copiesOf.set(content, copies);
+    if (options.willOffer) twins.reserve(content);
     await twins.drop(peer.entry, sha1);
     return { torrent, content, version, how: isNew ? 'new' : 'known' };
   };

@@ -17,6 +17,7 @@ interface Share extends Pick<PeerContentOptions, 'manifest' | 'version' | 'follo
   readonly metainfo: Uint8Array;
   readonly sharedMs: number;
   readonly isPaused?: boolean;
+  readonly hasChanged?: boolean | undefined;
 }
 
 /** Methods throw `StoreError`. */
@@ -26,6 +27,7 @@ export class Twins {
   readonly #entries: Entries;
   readonly #parts: PathParts;
   readonly #bySha1 = new Map<string, readonly PlacedEntry[]>();
+  readonly #reserved = new WeakSet<PeerContent>();
   readonly #locks = new KeyedQueue<string>();
   /** The sha1s that have left the list, while an update still needs their rows. */
   readonly #leaving = new Set<string>();
@@ -54,8 +56,13 @@ export class Twins {
   /** Returns whether recipients or followers depend on which path serves a content. */
   readonly hasAudience = (content: PeerContent): boolean => {
     const isWatched = this.#entries.of(content)?.source?.saved.role === 'watch' && !content.isPrivate;
-    return isWatched || this.isDelivered(content.sha1);
+    return isWatched || this.#reserved.has(content) || this.isDelivered(content.sha1);
   };
+
+  /** Takes note that a content is about to be delivered. */
+  reserve(content: PeerContent): void {
+    this.#reserved.add(content);
+  }
 
   /** Runs a task that decides which path serves a sha1. It must wait neither for a loop nor for another such task. */
   locked<Result>(sha1: string, task: () => Promise<Result>): Promise<Result> {
@@ -64,7 +71,7 @@ export class Twins {
 
   /** Only within `locked`, like the next two. */
   async add(path: string, sha1: string, share: Share): Promise<void> {
-    const { version, follows, areCopies, sharedMs, isPaused = false } = share;
+    const { version, follows, areCopies, sharedMs, hasChanged, isPaused = false } = share;
     const metainfo = Buffer.from(share.metainfo).toString('base64');
     const manifest = share.manifest && Buffer.from(share.manifest).toString('base64');
     await this.#save(this.#entries.atPath(path), sha1, {
@@ -74,6 +81,7 @@ export class Twins {
       follows,
       areCopies,
       sharedMs,
+      hasChanged,
       isPaused,
     });
   }
@@ -89,6 +97,7 @@ export class Twins {
       follows: (await storage.recordAt(place!))?.follows,
       areCopies: wanted.areCopies,
       sharedMs: sharedAt!,
+      hasChanged: isStaleShare(content) || undefined,
       isPaused: isPausedByHand,
     });
     // The user may have removed it meanwhile.
@@ -109,7 +118,7 @@ export class Twins {
     });
   }
 
-  /** Removes a content. If a twin takes over, listeners and links see no gap. */
+  /** Removes a content. If a twin takes over, the sha1 never leaves the list, and its link stays. */
   async release(content: PeerContent, deletesFiles: boolean): Promise<void> {
     const { sha1 } = content;
     const { contents } = this.#parts;
@@ -153,15 +162,23 @@ export class Twins {
   }
 
   async #replaceIfLost(listed: PeerContent): Promise<void> {
-    const { manager, versions, scope } = this.#parts;
-    const { download, reason, place, version } = listed;
+    const { contents, manager, versions, scope } = this.#parts;
+    const { sha1, download, reason, place, version } = listed;
     const entry = this.#entries.of(listed)!;
     const cannotOpen = !download && reason !== undefined && place && (await manager.storage.recordAt(place))?.isShared;
     const isLost = cannotOpen || isStaleShare(listed) || (await isMovedAway(listed));
-    if (!isLost || entry.source || entry.next !== undefined || this.hasAudience(listed)) return;
-    scope.logger.warn(`${entry.path} has changed or is gone, so it leaves the list, and its copy is served instead`);
+    if (!isLost || entry.source || entry.next !== undefined) return;
+    const intact = this.of(sha1).filter((each) => !hasChanged(each, sha1));
+    if (!(await Promise.all(intact.map(({ path }) => mayExist(path)))).includes(true)) return;
+    scope.logger.warn(`${entry.path} has changed or is gone, so its copy is served instead`);
     if (version) versions.withdraw(version);
-    await this.#handOver(listed, false);
+    if (listed.sharedPath === undefined) return await this.#handOver(listed, false);
+    await this.addOpen(listed);
+    if (contents.get(sha1) !== listed) return;
+    await contents.replacing(sha1, async () => {
+      await contents.retire(listed, true);
+      await this.#takeOver(sha1, listed.isPausedByHand);
+    });
   }
 
   #handOver({ sha1, isPausedByHand }: PeerContent, deletesFiles: boolean): Promise<void> {
@@ -175,7 +192,8 @@ export class Twins {
   /** If the files of that twin have changed too, the next review passes the sha1 on, or the list shows the problem. */
   async #takeOver(sha1: string, wasPaused: boolean): Promise<void> {
     const { contents, publisher, scope } = this.#parts;
-    for (const entry of this.of(sha1)) {
+    const intactFirst = this.of(sha1).toSorted((a, b) => Number(hasChanged(a, sha1)) - Number(hasChanged(b, sha1)));
+    for (const entry of intactFirst) {
       const isThere = await mayExist(entry.path);
       if (contents.get(sha1)) return;
       if (isThere) {
@@ -190,6 +208,10 @@ export class Twins {
       await this.drop(entry, sha1);
     }
   }
+}
+
+function hasChanged({ saved }: Entry, sha1: string): boolean {
+  return saved?.twins?.[sha1]?.hasChanged === true;
 }
 
 export function torrentOf({ metainfo, manifest }: StoredTwin): Pick<Share, 'metainfo' | 'manifest'> {

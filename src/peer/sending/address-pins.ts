@@ -19,6 +19,10 @@ export class AddressPins {
     return this.#pins.size === 0 ? undefined : Object.fromEntries(this.#pins);
   }
 
+  get areComplete(): boolean {
+    return this.#pins.values().every(({ length }) => length > 0);
+  }
+
   /** Like `MachineTable.includes`, but a typed address includes only the machine that it is pinned to. */
   includes(table: MachineTable, machine: KnownMachine, target: string): boolean {
     return (this.#pins.get(target) ?? [target]).some((each) => table.includes(machine, each));

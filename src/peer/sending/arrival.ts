@@ -7,8 +7,10 @@ import { requireAsOffered } from '../content/offered-as.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { PlacedEntry } from '../paths/entry.ts';
 import { destinationOf, isSenders, type OfferDestination } from './destination.ts';
+import type { KeyInquiry } from './key-inquiry.ts';
 import type { Arrival } from './offer-route.ts';
-import { noteArrival, replacementIn } from './replaced-folder.ts';
+import { hasBegun, publisherOf } from './received-content.ts';
+import { noteArrival, otherKeysOf, replacementIn } from './replaced-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 export interface StartedArrival {
@@ -20,10 +22,12 @@ export interface StartedArrival {
   readonly replacedKey?: string | undefined;
 }
 
+export type AskAboutKeys = KeyInquiry['ask'];
+
 /** Puts an accepted content into its entry. @throws as `destinationOf`, `ContentList.download` and `PlacedEntry.update` */
-export async function receive(peer: SendingPeer, arrival: Arrival): Promise<StartedArrival> {
+export async function receive(peer: SendingPeer, arrival: Arrival, ask: AskAboutKeys): Promise<StartedArrival> {
   const { mode, wanted, options } = arrival;
-  const started = await start(peer, arrival);
+  const started = await start(peer, arrival, ask);
   if (mode === 'follow') await peer.paths.follow(started.content, { peers: wanted.peers }, options.publisher);
   else await noteArrival(peer, started.content, arrival);
   return started;
@@ -43,16 +47,37 @@ export async function recognize(peer: SendingPeer, arrival: Arrival): Promise<Pe
   return content;
 }
 
-async function start(peer: SendingPeer, arrival: Arrival): Promise<StartedArrival> {
-  const { mode, wanted, options } = arrival;
+/** Asking the sender and the disk takes time. If a namesake gets its torrent, name or key meanwhile, this begins again. */
+async function decide(peer: SendingPeer, offered: Arrival, ask: AskAboutKeys) {
+  const { sequence, isPrivate, options } = offered;
+  for (;;) {
+    const facts = factsOfNamesakes(peer, offered);
+    const keys = otherKeysOf(peer, offered);
+    // Otherwise the question itself would reveal a private content.
+    const asks = sequence !== undefined && (keys.length > 0 || isPrivate);
+    const proven = asks ? await ask(keys, options.version!.key) : [];
+    const arrival: Arrival = { ...offered, proven };
+    const destination = destinationOf(peer, arrival);
+    await Promise.allSettled([destination]);
+    if (factsOfNamesakes(peer, offered) === facts) return { arrival, destination: await destination };
+  }
+}
+
+function factsOfNamesakes({ contents }: SendingPeer, { wanted, options }: Arrival): string {
+  const namesakes = contents.all.filter(({ name, folder }) => name === wanted.name && folder === options.folder);
+  return JSON.stringify(namesakes.map((each) => [each.sha1, hasBegun(each), each.savedAs, publisherOf(each)]));
+}
+
+async function start(peer: SendingPeer, offered: Arrival, ask: AskAboutKeys): Promise<StartedArrival> {
+  const { mode, wanted, options } = offered;
   const same = mode === 'follow' ? undefined : peer.contents.get(formatInfoHash(wanted.infoHash));
   if (same?.download) requireAsOffered(wanted.offered!, { name: same.name!, size: same.download.info.size });
-  const destination = await destinationOf(peer, arrival);
+  const { arrival, destination } = await decide(peer, offered, ask);
   const { action } = destination;
   if (action === 'cancel') {
     await destination.entry.cancel();
     // If the cancelled update had superseded a repair, no content leads to the entry now.
-    if (destination.entry.contents.length > 0) return await start(peer, arrival);
+    if (destination.entry.contents.length > 0) return await start(peer, offered, ask);
     return await update(peer, destination.entry, arrival);
   }
   if (action === 'keep') {

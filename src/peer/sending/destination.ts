@@ -94,7 +94,8 @@ export function isCorrection(peer: SendingPeer, offered: Arrival): boolean {
 }
 
 function mayHaveOtherFolder(peer: SendingPeer, arrival: Arrival): boolean {
-  const isInReach = ({ folder }: PeerContent): boolean => folder === arrival.options.folder;
+  const isInReach = ({ folder, sent }: PeerContent): boolean =>
+    !sent || sent.from === arrival.from || folder === arrival.options.folder;
   return otherKeysOf(peer, { ...arrival, isInReach }).length > 0;
 }
 

@@ -15,6 +15,9 @@ export interface DeliveryDemand {
 /** Releases up to 0.4.0 give this advice, but the file is somebody else's work. */
 const MOVE_AWAY = /; move it away.*$/;
 
+/** Release 0.6.0 gives this reason. */
+const OTHER_FOLDER = 'or from another source folder';
+
 const OTHER_NAME = 'you can deliver it under another name';
 /** Releases up to 0.4.0. */
 const NO_PLACE = 'its release cannot say where it saved it';
@@ -24,7 +27,9 @@ export function judged(report: Report, demand: DeliveryDemand): Report {
   if (shortfall !== undefined) return { ...report, state: 'paused', reason: shortfall };
   if (report.state === 'done' && report.savedAs === undefined) return { ...report, reason: report.reason ?? NO_PLACE };
   if (report.reason === undefined) return report;
-  const reason = report.reason.replace(MOVE_AWAY, `; ${OTHER_NAME}`);
+  const reason = report.reason
+    .replace(MOVE_AWAY, `; ${OTHER_NAME}`)
+    .replace(OTHER_FOLDER, '$&, which it can replace after an upgrade');
   const advice = report.state === 'paused' && report.editsKept ? adviceOnEdits(report, demand) : undefined;
   return { ...report, reason: advice ? `${reason}; ${advice}` : reason };
 }

@@ -6,7 +6,7 @@ import { KeyQuestion, type ProvenKey } from './key-question.ts';
 import { OfferError } from './offer-error.ts';
 
 /** Other offers of the same name wait meanwhile. */
-const ANSWER_MS = 10_000;
+const ANSWER_MS = 5_000;
 
 export class KeyInquiry {
   readonly #scope: Scope;

@@ -8,7 +8,7 @@ import type { KeyedQueue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import { receive, recognize, type StartedArrival } from './arrival.ts';
+import { type AskAboutKeys, receive, recognize, type StartedArrival } from './arrival.ts';
 import { type DeliveryMode, modeOf } from './delivery-mode.ts';
 import { conflictOf, destinationOf, isCorrection } from './destination.ts';
 import { firstSha1, followedBy, followerProgress, isLater, keyOf, yieldToFollower } from './followed-offer.ts';
@@ -16,7 +16,7 @@ import { KeyInquiry } from './key-inquiry.ts';
 import { OfferError } from './offer-error.ts';
 import type { OfferListener } from './offer-listener.ts';
 import type { Offer, Report } from './offer-messages.ts';
-import type { Arrival, OfferRoute } from './offer-route.ts';
+import type { OfferRoute } from './offer-route.ts';
 import {
   checkAgain,
   editsOf,
@@ -27,7 +27,6 @@ import {
   publisherOf,
   type ReportedProgress,
 } from './received-content.ts';
-import { otherKeysOf } from './replaced-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 const ID_BYTES = 8;
@@ -370,17 +369,8 @@ export class ReceivedOffer {
       await destinationOf(peer, arrival);
       return 'hidden';
     }
-    return await route.withAccess(arrival, (admitted) => arrivals.run(offer.name, () => this.#receive(admitted)));
-  }
-
-  async #receive(arrival: Arrival): Promise<StartedArrival> {
-    const { peer } = this.#reception;
-    if (arrival.sequence === undefined) return await receive(peer, arrival);
-    const keys = otherKeysOf(peer, arrival);
-    // Otherwise the question itself would reveal a private content.
-    const asks = keys.length > 0 || arrival.isPrivate;
-    const proven = asks ? await this.#inquiry.ask(keys, arrival.options.version!.key) : [];
-    return await receive(peer, { ...arrival, proven });
+    const ask: AskAboutKeys = (...question) => this.#inquiry.ask(...question);
+    return await route.withAccess(arrival, (admitted) => arrivals.run(offer.name, () => receive(peer, admitted, ask)));
   }
 
   /** A refused version leaves the list before the sender hears of it. It has written nothing to the user's path. */

@@ -54,6 +54,8 @@ export interface RecipientsOptions {
   /** The lines of earlier runs. */
   readonly machines?: readonly OwedMachine[];
   readonly pins?: StoredPins | undefined;
+  /** True if the user's command went to an earlier process. */
+  readonly hasRestarted?: boolean;
   /** A stored delivery may wait for days, so it leaves served machines alone. */
   readonly isStored?: boolean;
   /** No machine gets an offer from this Unix time on, even if the sender has slept through it. */
@@ -163,6 +165,11 @@ export class Recipients {
     return this.#pins.stored;
   }
 
+  /** True while it waits to see which machine has a typed address. */
+  get isPinning(): boolean {
+    return this.#run !== undefined && !this.#pins.areComplete && !this.#hasSearched;
+  }
+
   /** True if no further machine is expected to answer. */
   get isSearchComplete(): boolean {
     return this.#run?.search.isComplete ?? true;
@@ -225,6 +232,8 @@ export class Recipients {
     });
     this.#run = { search, begunAtMs: clock.now(), epochMs: clock.unixMs() - clock.now(), stopListening };
     this.#pins.begin(table);
+    // Whoever has the address now may have got it since the command.
+    if (this.#options.hasRestarted) this.#pins.pinAbsent(table);
     this.#meet(table, table.present);
     this.#needsReview = true;
     this.#reviewAbsent();
@@ -261,6 +270,10 @@ export class Recipients {
     const isBehind = ({ id, last }: Line) => last?.report.state === stateBefore && !isAbsentId(id);
     this.changes.emit(state !== stateBefore && !this.#lines.values().some(isBehind));
     return line.id;
+  }
+
+  get #hasSearched(): boolean {
+    return this.#environment.clock.now() - this.#searchedSinceMs >= GROUP_ANSWERED_MS;
   }
 
   /** From this time on, even the slowest way has carried the offer. */
@@ -332,8 +345,7 @@ export class Recipients {
   #reviewAbsent(): void {
     const table = this.#run?.search.table;
     if (!table) return;
-    const hasSearched = this.#environment.clock.now() - this.#searchedSinceMs >= GROUP_ANSWERED_MS;
-    if (hasSearched && this.#pins.pinAbsent(table)) {
+    if (this.#hasSearched && this.#pins.pinAbsent(table)) {
       this.#meet(table, table.doubted);
       this.#needsReview = true;
     }

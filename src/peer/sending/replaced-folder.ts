@@ -66,16 +66,18 @@ export function requireTurn(
     const key = publisherOf(other);
     if (key !== undefined && key === options.version?.key) continue;
     const updates = peer.paths.at(place).saved?.receivedUpdates ?? [];
-    const update = updates.find((each) => each.sha1 === other.sha1 && each.key === key);
-    if (update && isExact(mode) && sequence !== undefined && own.includes(other)) {
-      if (update.sequence > sequence)
+    const ofKey = updates.filter((each) => each.key === key);
+    const isUpdate = ofKey.some((each) => each.sha1 === other.sha1);
+    if (isExact(mode) && sequence !== undefined && own.includes(other)) {
+      if (ofKey.some((each) => each.sequence > sequence)) {
         throw new OfferError('OUTDATED', 'it has a later update from another folder already');
-      continue;
+      }
+      if (isUpdate) continue;
     }
     if (other.sha1 === formatInfoHash(wanted.infoHash)) continue;
     // Of two new downloads, the one whose torrent comes first gets the name.
     const isUndecided = other.offered !== undefined && (!hasBegun(other) || key === undefined);
-    const isRival = entry ? hasBegun(other) : isUndecided && (isExact(mode) || update !== undefined);
+    const isRival = entry ? hasBegun(other) : isUndecided && (isExact(mode) || isUpdate);
     const isArriving = other.state !== 'seeding' && other.state !== 'paused' && !other.stall;
     if (isRival && isArriving)
       throw new OfferError('BUSY', 'another delivery of this name is still arriving; accept this one afterwards');
@@ -95,9 +97,15 @@ export async function noteArrival({ paths }: SendingPeer, content: PeerContent, 
   if (!place || (isExact(mode) && key !== publisherOf(content))) return;
   const entry = paths.at(place);
   // Until an update has switched, the same sha1 may be there under another key.
-  const stays = (each: ReceivedUpdate) =>
-    each.sha1 === sha1 ? entry.next === sha1 && each.key !== key : entry.sha1s.includes(each.sha1);
-  const all = entry.saved?.receivedUpdates?.filter(stays) ?? [];
+  const holds = (each: ReceivedUpdate) =>
+    each.sha1 === sha1 ? entry.next === sha1 && each.key !== key : entry.sha1s.includes(each.sha1 ?? '');
+  const before = entry.saved?.receivedUpdates ?? [];
+  const all = before.filter(holds);
   if (isExact(mode) && key !== undefined) all.push({ sha1, key, sequence });
+  // An earlier update of another folder must not undo a correction of this one either.
+  for (const listedKey of new Set(entry.contents.map(publisherOf))) {
+    const last = before.findLast((each) => each.key === listedKey);
+    if (last && !all.some((each) => each.key === listedKey)) all.push({ key: last.key, sequence: last.sequence });
+  }
   await entry.save({ receivedUpdates: all.length > 0 ? all : undefined }, false);
 }

@@ -38,7 +38,7 @@ export class Desk {
     return this.#give(request, () =>
       this.#user.add(describeOrders([request]), async (peer) => {
         if (source.verb === 'send') return (await peer.send(source.path, target.to, options)).sha1;
-        const { sha1 } = await peer.share(source.path, { separate: mode !== 'plain' });
+        const { sha1 } = await peer.share(source.path, { willOffer: true });
         await peer.offer(sha1, target.to, options);
         return sha1;
       }),

@@ -116,7 +116,7 @@ export class ConnectedPeer implements PeerControl {
         followLinks,
         ...sent,
         watch: options.watch || undefined,
-        separate: options.separate || undefined,
+        willOffer: options.willOffer,
       },
     });
     return await this.#shared(id, path, options);

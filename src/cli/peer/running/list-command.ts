@@ -96,6 +96,7 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
     ...notes,
     ...all.flatMap((content) => (content.stall ? stallLine(content, content.stall) : [])),
     ...all.flatMap(webLines),
+    ...all.flatMap(changedCopyLines),
     ...all.filter(wantsNothing).map((content) => `${nameOf(content)}: none of its data is chosen; check --files`),
     ...contents.flatMap(({ update, kept = [] }) =>
       [...kept, ...(update?.kept ?? [])].map((file) => keptNews(file).line),
@@ -106,6 +107,11 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
   ]);
   if (all.length > 0 && problems.size > 0) printLine();
   for (const problem of problems) printLine(problem);
+}
+
+function changedCopyLines({ copies = [] }: ContentStatus): string[] {
+  const changed = copies.filter(({ hasChanged }) => hasChanged);
+  return changed.map(({ path }) => `${shownPath(path)} has changed since you shared it; share it again`);
 }
 
 function webLines({ name, size, web }: ContentStatus): string[] {

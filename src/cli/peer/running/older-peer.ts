@@ -62,14 +62,14 @@ export async function checkRelease(
 export interface Abilities {
   /** An earlier peer ends the open delivery of a path that is sent again. */
   readonly keepOthers: boolean;
-  /** `ShareOptions.separate`. */
-  readonly separate: boolean;
+  /** `ShareOptions.willOffer`. */
+  readonly willOffer: boolean;
   readonly ownTargets: boolean;
 }
 
 export function abilitiesOf({ release }: RunningPeer['note']): Abilities {
   const since = (first: string) => release !== undefined && !isBefore(release, first);
-  return { keepOthers: since('0.6.0'), separate: since('0.7.0'), ownTargets: since('0.7.0') };
+  return { keepOthers: since('0.6.0'), willOffer: since('0.7.0'), ownTargets: since('0.7.0') };
 }
 
 function isBefore(release: string, other: string): boolean {

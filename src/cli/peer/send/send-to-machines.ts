@@ -183,7 +183,9 @@ export class SendToMachines {
   #adviceOn({ content, isBeside, edits }: MachineDownload): string[] {
     if (this.#peer.deliveries.summary(content.sha1)?.mode !== 'plain') return [];
     if (edits?.setAside) return ['to leave edits in the files that you have not changed, add --keep-edits'];
-    return isBeside ? ['to replace your earlier delivery instead, add --update or --keep-edits'] : [];
+    return isBeside
+      ? ['to replace your earlier delivery instead, add --update; --keep-edits does so only from the same path']
+      : [];
   }
 
   #tellLeftOut({ sha1 }: SentContent): void {

@@ -166,13 +166,12 @@ function tellHowToGet({ name }: SharedContent, { view, piped, options: { watch, 
 }
 
 async function hash(path: string, sharing: Sharing): Promise<SharedContent> {
-  const { isOwn, peer, view, options, piped, signal } = sharing;
-  const separate = options.to && sharing.separate;
+  const { isOwn, peer, view, options, piped, signal, willOffer } = sharing;
   const row = view.hashing(basename(path));
   const { exclude, followLinks, watch } = options;
   const choices = { trackers: options.announce, isPrivate: options.private, exclude, followLinks, watch };
   const onSecrets = secretsWarning(path, exclude ?? [], view);
-  const request = { ...choices, separate, onSecrets, onProgress: row.progress, signal };
+  const request = { ...choices, willOffer, onSecrets, onProgress: row.progress, signal };
   // The temporary file ends with this command, so the running peer needs a copy.
   const shared = path === piped && !isOwn ? peer.upload(path, request) : peer.share(path, request);
   const content = await shared.finally(row.end);

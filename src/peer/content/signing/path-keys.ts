@@ -42,6 +42,7 @@ export class PathKeys {
   /** A share needs its key several times, and deriving one is slow. */
   readonly #recent = new RecentMap<string, SigningKey>(RECENT_KEYS);
   #secret: Uint8Array | undefined;
+  #isSecretSaved = false;
 
   /** @param path the file with the secret, which is created when it is needed */
   constructor(path: string, scope: Scope) {
@@ -56,6 +57,7 @@ export class PathKeys {
 
   /** Returns the version of what a path has now. See `VersionCounter.next`. */
   async versionToPublish(signer: SigningKey, content: VersionedContent, known?: Version): Promise<Version> {
+    this.#saveSecret();
     const delivered = await lastOf(this.#delivered, signer);
     return await this.counter.next(signer, content, known, delivered?.number);
   }
@@ -111,6 +113,12 @@ export class PathKeys {
     // No path begins with a zero byte, so no path has the same key.
     return { from, secret: createHmac('sha256', this.#secret).update(`\0${from}\0`).update(info).digest() };
   }
+
+  /** The disk may have been full when the secret was made. Without its file, no later run could update a delivery. */
+  #saveSecret(): void {
+    this.#isSecretSaved ||= read(this.#path) !== undefined;
+    if (!this.#isSecretSaved) readOrCreate(this.#path, this.#scope, this.#secret);
+  }
 }
 
 function hexOf({ publicKey }: SigningKey): string {
@@ -121,10 +129,10 @@ function lastOf(counter: VersionCounter, signer: SigningKey): Promise<Version | 
   return counter.later({ key: hexOf(signer), number: 0 });
 }
 
-function readOrCreate(path: string, { logger, random }: Scope): Uint8Array {
+function readOrCreate(path: string, { logger, random }: Scope, unsaved?: Uint8Array): Uint8Array {
   const secret = read(path);
   if (secret && isUsable(secret)) return secret;
-  const made = random.bytes(SECRET_BYTES);
+  const made = unsaved ?? random.bytes(SECRET_BYTES);
   const part = ownPartOf(path);
   try {
     makeFolder(dirname(path), PRIVATE_FOLDER);

@@ -40,7 +40,7 @@ export async function signDelivery(
   if (!keys || origin === undefined || !own || mode === 'follow') return undefined;
   const name = nameOf({ origin, version: own });
   const key = keys.publicKeyOf(origin, name.audience);
-  const { sequence, previous } = await keys.deliveredPaths.note(name, { key, path: origin, to });
+  const { sequence, previous } = await keys.deliveredPaths.note(name, { key, sha1: own.sha1, path: origin, to });
   // A plain public offer carries no version, so its machines learn that of the content.
   if (name.audience === 'public' && mode === 'plain') return { origin, version: own, sequence };
   const isReplacing = isExact(mode) && previous && previous.path !== origin && overlap(previous.to, to);

@@ -176,6 +176,8 @@ export class Deliveries {
       }
     });
     await this.#withdrawSuperseded(id);
+    // The user may switch this machine off as soon as the command has ended.
+    if (this.#jobs) await this.#loops.get(id)?.pinned();
     this.#lastCommand = { known, atMs: this.#scope.clock.now() };
   }
 

@@ -93,6 +93,8 @@ export class DeliveryLoop {
   #hasWarned = false;
   /** The latecomers of the last run. One that reports from another address than it answers from still looks new. */
   #openedFor: ReadonlySet<string> = new Set();
+  readonly #pinned = Promise.withResolvers<void>();
+  #isPinning = true;
   #due = Promise.withResolvers<void>();
 
   /** @param record must be stored already @param command undefined after a restart */
@@ -106,6 +108,7 @@ export class DeliveryLoop {
     this.#recipients = new Recipients(record.to, this.#scope, {
       machines: record.machines,
       pins: pinsOf(record),
+      hasRestarted: this.#hasRestarted,
       isStored: parts.jobs !== undefined,
       isFollowed: record.mode === 'follow',
       until: record.until,
@@ -177,8 +180,13 @@ export class DeliveryLoop {
   async start(): Promise<void> {
     const begun = Promise.withResolvers<void>();
     this.#scope.signal.throwIfAborted();
-    this.#scope.spawn(() => this.#run(begun.resolve).finally(begun.resolve));
+    this.#scope.spawn(() => this.#run(begun.resolve).finally(begun.resolve).finally(this.#pinned.resolve));
     await begun.promise;
+  }
+
+  /** Resolves once the record says which machine each typed address means. That takes a few seconds at most. */
+  pinned(): Promise<void> {
+    return this.#pinned.promise;
   }
 
   /** Asks for a step, because something has changed. */
@@ -212,7 +220,10 @@ export class DeliveryLoop {
       // Before the step, so that no deadline can pass unnoticed between the two.
       this.#wakeup.at(this.#recipients.nextChangeMs);
       await this.#step();
+      const { isPinning } = this.#recipients;
       const isSaved = await this.#save();
+      this.#isPinning &&= isPinning;
+      if (!isPinning) this.#pinned.resolve();
       this.#tell();
       onStep();
       if (isSaved && this.#state.name === 'ended') return;
@@ -377,7 +388,7 @@ export class DeliveryLoop {
     const json = JSON.stringify(record);
     if (json === this.#saved) return true;
     const nowMs = this.#scope.clock.now();
-    if (this.#recipients.unfinished > 0 && nowMs < this.#savedAtMs + SAVE_MS) return false;
+    if (!this.#isPinning && this.#recipients.unfinished > 0 && nowMs < this.#savedAtMs + SAVE_MS) return false;
     this.#savedAtMs = nowMs;
     try {
       await jobs.save(record.id, record);

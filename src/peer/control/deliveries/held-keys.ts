@@ -10,7 +10,8 @@ import { mayExist } from '../../paths/may-exist.ts';
 /** The key of another folder, under which some machines have the item that a delivery continues. */
 export interface HeldKey {
   readonly origin: string;
-  /** See `Lineage`. */
+  /** For these two, see `Lineage`. */
+  readonly source: string;
   readonly heldBy: readonly string[];
   /** The content, signed with that key. Missing if a machine could pass it on to the followers of a watched path. */
   readonly version?: Version | undefined;
@@ -32,7 +33,7 @@ export async function heldKeysOf(keys: PathKeys, name: DeliveredName, delivery: 
       name.audience === 'public' && (await keys.lineages.wasWatched(origin)) && (await mayExist(origin));
     const signer = keys.keyOf(origin, name.audience);
     const version = isWatched ? undefined : await keys.versionToDeliver(signer, delivery.version);
-    held.push({ origin, heldBy, version });
+    held.push({ origin, source, heldBy, version });
   }
   return held;
 }

@@ -56,7 +56,7 @@ export class OtherFolders {
       const path = lineage?.origin ?? (await deliveredPaths.pathOf(this.#name, key));
       const isContinued = path === held?.origin;
       if (path === undefined || !(this.#isExact || isContinued)) continue;
-      this.#sources.set(key, isContinued && lineage ? lineage.source : path);
+      this.#sources.set(key, isContinued ? held!.source : path);
       owned.push({ signer: this.#keys.keyOf(path, audience), isContinued });
     }
     return answerTo(report.question!, this.#signed.version.key, owned);
@@ -65,7 +65,9 @@ export class OtherFolders {
   /** Takes note of a report, and adds which folder the machine replaces. */
   heard(report: Report, machine: KnownMachine | undefined): Report {
     this.#noteHolder(report, machine);
-    const source = report.replacedKey && this.#sources.get(Buffer.from(report.replacedKey).toString('hex'));
+    const proven = report.replacedKey && this.#sources.get(Buffer.from(report.replacedKey).toString('hex'));
+    const source =
+      report.asksAboutKeys || report.isBeside ? proven : keyHeldBy(holderOf(report), this.#signed.heldKeys)?.source;
     return source === undefined || source === this.#signed.origin ? report : { ...report, replacedSource: source };
   }
 

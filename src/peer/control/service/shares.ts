@@ -39,7 +39,7 @@ export interface ShareView {
 type Hashed = Pick<SharedContent, 'sha1' | 'magnet' | 'skipped' | 'leftOut'>;
 
 export interface TorrentChoices
-  extends Pick<ShareOptions, 'trackers' | 'isPrivate' | 'exclude' | 'followLinks' | 'watch' | 'separate'>,
+  extends Pick<ShareOptions, 'trackers' | 'isPrivate' | 'exclude' | 'followLinks' | 'watch' | 'willOffer'>,
     Pick<PrivateSenderOptions, 'confirm'>,
     Pick<SendOptions, 'update' | 'mirror' | 'keepEdits' | 'keepOthers'>,
     Pick<SharePathOptions, 'checkSource' | 'areChoicesUnknown'> {

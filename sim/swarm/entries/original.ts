@@ -87,7 +87,11 @@ export class Original implements EntryStory {
   async #share(path: string): Promise<void> {
     save(this.#author, path, this.#build);
     const shared = await this.#author.add(`share ${path}`, (peer) => peer.share(path));
-    const isServed = rowsAt(this.#author.program, path).some(
+    const { program } = this.#author;
+    const asCopy = program.contents.filter(({ copies }) =>
+      copies?.some((copy) => copy.path === path && !copy.hasChanged),
+    );
+    const isServed = [...rowsAt(program, path), ...asCopy].some(
       ({ sha1, state }) => sha1 === shared?.sha1 && state === 'seeding',
     );
     if (isServed || !this.#steps.isCalm) return;

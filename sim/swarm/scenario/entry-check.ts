@@ -6,6 +6,8 @@ import type { Program, Row } from './program.ts';
 
 interface Sighting {
   readonly isUrl: boolean;
+  /** True if its path had files before it had a byte. A first update is then refused if one of them differs. */
+  readonly foundFiles: boolean;
   readonly path: string;
   readonly sha1: string;
   /** A new entry is listed before it is stored, so a restart may lose it. One that was complete must survive. */
@@ -71,6 +73,7 @@ export class EntryCheck {
     this.#run = starts;
     const rows = contents.filter((row) => pathOf(row) && !this.#removals.values().some(({ id }) => id === row.id));
     for (const row of rows) this.#remember(row);
+    this.#forgetEnded(contents);
     for (const row of rows) this.#checkRow(row, rows);
   }
 
@@ -78,17 +81,33 @@ export class EntryCheck {
     const { id, sha1, state } = row;
     const wasComplete = state === 'seeding' || this.#seen.get(id)?.wasComplete === true;
     for (const [other, sighting] of this.#seen) if (displaces(row, sighting)) this.#displaced.add(other);
-    if (row.web) this.#displaceMovedUrls();
+    this.#displaceMoved(row);
     this.#displaced.delete(id);
-    // A first version that unlisted files have stopped is refused, and leaves the list.
-    if (!wasComplete && row.reason?.endsWith(' differs')) this.#seen.delete(id);
-    else this.#seen.set(id, { path: pathOf(row)!, sha1, wasComplete, isUrl: row.web !== undefined });
+    const path = pathOf(row)!;
+    const foundFiles = this.#seen.get(id)?.foundFiles ?? (row.bytesDone === 0 && this.#exists(path));
+    this.#seen.set(id, { path, sha1, wasComplete, foundFiles, isUrl: row.web !== undefined });
   }
 
-  /** A URL's file that the user has moved away gives up its sha1 for the next download of that URL. */
-  #displaceMovedUrls(): void {
-    const { disk } = this.#program.machine;
-    for (const [id, { isUrl, path }] of this.#seen) if (isUrl && !disk.find(path)) this.#displaced.add(id);
+  /** A path that the user has moved or deleted gives up its sha1 for another one. */
+  #displaceMoved(row: Row): void {
+    for (const [id, { isUrl, sha1, path }] of this.#seen) {
+      const isAlike = isUrl ? row.web !== undefined : row.sha1 === sha1;
+      if (isAlike && id !== row.id && !this.#exists(path)) this.#displaced.add(id);
+    }
+  }
+
+  #exists(path: string): boolean {
+    return this.#program.machine.disk.find(path) !== undefined;
+  }
+
+  /** The path of a refused or displaced entry may get a new one. */
+  #forgetEnded(rows: readonly Row[]): void {
+    const listed = new Set(rows.flatMap(idsOf));
+    for (const [id, { path, foundFiles, wasComplete }] of this.#seen) {
+      const isRefused = foundFiles && !wasComplete;
+      const isGone = this.#displaced.has(id) && !this.#exists(path);
+      if (!listed.has(id) && (isRefused || isGone)) this.#seen.delete(id);
+    }
   }
 
   #forgetUnstored(rows: readonly Row[]): void {

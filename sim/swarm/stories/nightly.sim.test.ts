@@ -159,13 +159,12 @@ for (const mode of ['update', 'mirror'] as const) {
 simulate(
   'a stored update does not undo a later one, even after that was sent again without the option',
   async (lab) => {
-    const { sender, anna, ben, deliver, copies } = await farm(lab, 'mirror');
-    await lab.stop(anna, ben);
+    const { sender, deliver, copies } = await farm(lab, 'mirror');
+    const cleo = await lab.add('cleo');
     await deliver('16', 'old', 'late');
-    await anna.start();
-    await deliver('17', 'new', 'anna');
-    await deliver('17', 'corrected', 'anna', false);
-    await anna.call((_, service) => service.settings.setNames({ labels: ['late'] }));
+    await deliver('17', 'new', 'cleo');
+    await deliver('17', 'corrected', 'cleo', false);
+    await cleo.call((_, service) => service.settings.setNames({ labels: ['late'] }));
     await lab.until('the refusal', () => /later update/.test(sender.contents[0].delivery.missing[0]?.reason));
     assert.deepEqual(copies(cleo), ['corrected']);
   },

@@ -163,13 +163,15 @@ export class Twins {
 
   async #replaceIfLost(listed: PeerContent): Promise<void> {
     const { contents, manager, versions, scope } = this.#parts;
-    const { sha1, download, reason, place, version } = listed;
+    const { sha1, state, download, reason, place, version } = listed;
     const entry = this.#entries.of(listed)!;
     const cannotOpen = !download && reason !== undefined && place && (await manager.storage.recordAt(place))?.isShared;
     const isLost = cannotOpen || isStaleShare(listed) || (await isMovedAway(listed));
     if (!isLost || entry.source || entry.next !== undefined) return;
     const intact = this.of(sha1).filter((each) => !hasChanged(each, sha1));
     if (!(await Promise.all(intact.map(({ path }) => mayExist(path)))).includes(true)) return;
+    // The user may have resumed it meanwhile.
+    if (listed.state !== state) return;
     scope.logger.warn(`${entry.path} has changed or is gone, so its copy is served instead`);
     if (version) versions.withdraw(version);
     if (listed.sharedPath === undefined) return await this.#handOver(listed, false);

@@ -61,8 +61,9 @@ export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promis
   if (same && hasBegun(same) && entry?.contents.includes(same)) return await withinEntry(peer, entry, same, arrival);
   if (same && !entry && isInPlace(same, own, arrival)) return { action: 'keep', content: same };
 
-  // A version that never began would compete for the name.
-  const obsolete = mode === 'plain' ? [] : own.filter((each) => each !== same && !hasBegun(each));
+  // A version that never began would compete for the name. That of another folder can still arrive beside an entry.
+  const competes = (each: PeerContent) => isSenders(arrival, each) || (!entry && each.folder === options.folder);
+  const obsolete = mode === 'plain' ? [] : own.filter((each) => each !== same && !hasBegun(each) && competes(each));
   if (same && !givesWay(same, own, entry?.place.folder ?? options.folder)) throw elsewhere(same);
   if (same) obsolete.push(same);
   if (entry) return await updateOf(entry, arrival, obsolete);

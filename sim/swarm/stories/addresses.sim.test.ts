@@ -54,3 +54,18 @@ for (const stranger of ['another machine', 'a clone']) {
     assert.deepEqual([String(lab.read(other, COPY)), anna.contents], ['confidential', []]);
   });
 }
+
+for (const when of ['has', 'gets']) {
+  simulate(`the last option counts for a machine that ${when} the address of a second command`, async (lab) => {
+    const { teacher, anna, address } = await room(lab, false);
+    const send = (to, options) => teacher.call((peer) => peer.send('/marks', [to], { ...options, keepOthers: true }));
+    await send(address, { keepEdits: true });
+    await lab.sleep(2_000);
+    lab.write(anna, COPY, 'edited');
+    const next = when === 'has' ? address : lab.network.unusedHost();
+    await send(next, { update: true });
+    anna.machine.moveTo(next);
+    await lab.until('the delivery', () => teacher.contents[0].delivery.state === 'complete');
+    assert.equal(String(lab.read(anna, COPY)), 'confidential');
+  });
+}

@@ -305,6 +305,8 @@ export class ContentOffers {
 
   #sendTo(machine: KnownMachine, offered: Offered, isFirst: boolean): void {
     if (!machine.contact || !offered.recipients.needsOffers(machine.id)) return;
+    // Its next hello decides which command it belongs to.
+    if (offered.recipients.isPinning && this.table.doubted.includes(machine)) return;
     const own = [...new Set(offered.recipients.targetsOf(machine).map(sentAs))];
     const { hello, mailbox } = machine.contact;
     const { port } = hello;

@@ -54,6 +54,8 @@ export interface RecipientsOptions {
   /** The lines of earlier runs. */
   readonly machines?: readonly OwedMachine[];
   readonly pins?: StoredPins | undefined;
+  /** True if its targets come from several commands. */
+  readonly hasSeveralOrders?: boolean;
   /** True if the user's command went to an earlier process. */
   readonly hasRestarted?: boolean;
   /** A stored delivery may wait for days, so it leaves served machines alone. */
@@ -86,6 +88,7 @@ interface Run {
   /** The Unix time at which the clock was 0. */
   readonly epochMs: number;
   readonly stopListening: () => void;
+  isOutdated?: boolean;
 }
 
 export class Recipients {
@@ -168,6 +171,11 @@ export class Recipients {
   /** True while it waits to see which machine has a typed address. */
   get isPinning(): boolean {
     return this.#run !== undefined && !this.#pins.areComplete && !this.#hasSearched;
+  }
+
+  /** True if a machine must get another option than this run has offered it. */
+  get needsNewRun(): boolean {
+    return this.#run?.isOutdated === true;
   }
 
   /** True if no further machine is expected to answer. */
@@ -312,6 +320,7 @@ export class Recipients {
     if (own) {
       const added = targets.filter((target) => !own.targets.includes(target));
       const isRenamed = own.name !== name;
+      if (added.some(isAddress)) this.#nameAgain(own);
       own.targets = [...own.targets, ...added];
       own.name = name;
       if (added.length > 0 || isRenamed) this.changes.emit(false);
@@ -323,10 +332,18 @@ export class Recipients {
     else if (this.#lines.size >= MAX_MACHINES) return undefined;
     // At a new address it may be a clone, so it must report again.
     const isInDoubt = former?.outcome?.state === 'done' && !isAt(likeness, former.host);
-    const outcome = isInDoubt ? undefined : former?.outcome;
+    const isNamedAgain = targets.some((target) => isAddress(target) && !former?.targets.includes(target));
+    const outcome = isInDoubt || isNamedAgain ? undefined : former?.outcome;
     const line = { id, machine, name, host, targets, outcome, isUnexpected: !former };
     this.#lines.set(id, line);
     return line;
+  }
+
+  /** The address may come from a later command, with another option. */
+  #nameAgain(line: Line): void {
+    if (!this.#options.hasSeveralOrders) return;
+    line.outcome = undefined;
+    this.#run!.isOutdated ||= line.last !== undefined;
   }
 
   #formerSelf(table: MachineTable, present: Likeness, targets: readonly string[]): Line | undefined {

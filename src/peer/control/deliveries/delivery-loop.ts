@@ -109,6 +109,7 @@ export class DeliveryLoop {
       machines: record.machines,
       pins: pinsOf(record),
       hasRestarted: this.#hasRestarted,
+      hasSeveralOrders: Boolean(record.earlier?.length),
       isStored: parts.jobs !== undefined,
       isFollowed: record.mode === 'follow',
       until: record.until,
@@ -260,6 +261,7 @@ export class DeliveryLoop {
   }
 
   async #step(): Promise<void> {
+    if (this.#recipients.needsNewRun) this.#enter(ABOUT_TO_BEGIN);
     const state = this.#state;
     if (state.name === 'ended') return;
     if (state.name === 'resting') return this.#enter(await this.#rest(state));

@@ -117,7 +117,7 @@ simulate('a twin that takes over inherits no recipients', async (lab) => {
   const { id, sha1 } = await share(anna, '/b/app');
   await anna.call((peer) => peer.offer(sha1, ['ben']));
   await anna.call((peer) => peer.remove(id));
-  assert.equal(anna.contents[0].delivery, undefined);
+  assert.deepEqual([anna.contents[0].state, anna.contents[0].delivery], ['seeding', undefined]);
   await anna.stop();
   await anna.start();
   assert.deepEqual([foldersOf(anna), anna.contents[0].delivery], [['/a'], undefined]);

@@ -3,6 +3,7 @@
 // opens like a share after a restart, so it publishes nothing that the user has not shared.
 
 import { KeyedQueue } from '../../runtime/queue.ts';
+import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { PeerContent, PeerContentOptions } from '../content/peer-content.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { listStates } from '../store/ownership/state-list.ts';
@@ -130,6 +131,9 @@ export class Twins {
       const listed = contents.get(sha1);
       if (listed && this.#entries.of(listed) === entry) await this.#handOver(listed, deletesFiles);
     });
+    // A script may use the link as soon as its command has ended. The list shows a failure.
+    const successor = contents.get(sha1);
+    if (successor) await Promise.allSettled([untilAborted(successor.settled(), this.#parts.scope.signal)]);
   }
 
   async #save(entry: PlacedEntry, sha1: string, twin: StoredTwin | undefined): Promise<void> {

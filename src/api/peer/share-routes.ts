@@ -47,34 +47,8 @@ export function shareRoutes(service: PeerService): FastifyPluginAsyncZod {
       },
       handler: async ({ body }, reply) => {
         const path = 'entry' in body ? await service.browsed.resolve(body.entry) : await service.toShare(body.path);
-        const {
-          trackers,
-          isPrivate,
-          to,
-          update,
-          mirror,
-          keepEdits,
-          keepOthers,
-          exclude,
-          followLinks,
-          watch,
-          willOffer,
-        } = body;
-        if (followLinks) service.requireFreeLinks();
-        const choices = {
-          trackers,
-          isPrivate,
-          to,
-          update,
-          mirror,
-          keepEdits,
-          keepOthers,
-          exclude,
-          followLinks,
-          watch,
-          willOffer,
-        };
-        return reply.status(202).send(shares.begin(path, choices));
+        if (body.followLinks) service.requireFreeLinks();
+        return reply.status(202).send(shares.begin(path, body));
       },
     });
 

@@ -15,7 +15,6 @@ import { mayExist } from '../paths/may-exist.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
 import { isExact } from './delivery-mode.ts';
 import { followedBy } from './followed-offer.ts';
-import { lacksTree } from './missing-tree.ts';
 import { OfferError } from './offer-error.ts';
 import type { Arrival } from './offer-route.ts';
 import { changesOf, hasBegun, hasOwnName, nameOnDisk, publisherOf } from './received-content.ts';
@@ -169,6 +168,8 @@ async function needsRepair(
   arrival: Arrival,
 ): Promise<boolean> {
   const { mode, options } = arrival;
+  // An idle peer needs no parser of manifests on this thread.
+  const { lacksTree } = await import('./missing-tree.ts');
   if (mode === 'plain') {
     // A repair would rename the edits.
     const isIncomplete = content.state === 'seeding' && (await lacksTree(peer, content, false));

@@ -22,14 +22,12 @@ import type { Peer } from '../peer.ts';
 import type { DeliverySummary, FollowerStatus, MachineStatus, NearbyMachine, SendOptions } from '../peer-control.ts';
 import { closedError, PeerError, unknownContent } from '../peer-error.ts';
 import { absentFollowers } from './absent-followers.ts';
-import { signDelivery, supersedes } from './delivered-version.ts';
 import type { Command, DeliveryLoop } from './delivery-loop.ts';
 import { type DeliveryOrder, type DeliveryRecord, ordersOf, RECORD_FORMAT } from './delivery-record.ts';
 import { requireDeliverable } from './delivery-request.ts';
 import type { DeliveryStatus } from './delivery-wait.ts';
 import { withHandOut } from './hand-outs.ts';
 import { latecomersOf } from './latecomers.ts';
-import { withEarlierTargets } from './more-targets.ts';
 import { pinnedRecord } from './pinned-record.ts';
 import { seenFileIn } from './remembered-machines.ts';
 import type { RoomDelivery } from './room.ts';
@@ -158,6 +156,8 @@ export class Deliveries {
     };
     await this.#enqueue(id, async () => {
       await this.#opened();
+      const { signDelivery } = await import('./delivered-version.ts');
+      const { withEarlierTargets } = await import('./more-targets.ts');
       const seen = this.#seen?.readAll() ?? [];
       const sign = (order: DeliveryOrder) => signDelivery(this.#peer, content, order);
       const signedOthers: DeliveryOrder[] = [];
@@ -330,6 +330,7 @@ export class Deliveries {
 
   /** A machine that returns must not get last night's build from another folder first. */
   async #withdrawSuperseded(id: string): Promise<void> {
+    const { supersedes } = await import('./delivered-version.ts');
     const later = this.#loops.get(id)?.record;
     for (const [other, { record, summary }] of this.#loops) {
       const mayOffer = record.end === undefined || summary.awaited !== undefined;

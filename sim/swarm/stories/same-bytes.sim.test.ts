@@ -223,3 +223,16 @@ for (const offered of ['/a/app', '/b/app']) {
     assert.partialDeepStrictEqual(anna.contents[0].copies, [{ path: offered, hasChanged: true }]);
   });
 }
+
+simulate('the files of the second path are not shown as changed', async (lab) => {
+  const anna = await twins(lab);
+  await share(anna, '/a/app');
+  await lab.sleep(5_000);
+  lab.write(anna, '/b/app/main', 'same');
+  const { sha1 } = await share(anna, '/b/app');
+  const listing = await anna.call(async (peer) => (await peer.content(sha1).itemFiles()).folder(undefined, 0, 10));
+  assert.deepEqual(
+    listing.entries.map(({ changes }) => changes),
+    [undefined],
+  );
+});

@@ -1,7 +1,6 @@
 import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
 import { inSlices } from '../../runtime/steps.ts';
 import type { Manifest, ManifestInfo } from '../base/manifest/manifest.ts';
-import { readManifest } from '../base/manifest/parse-manifest.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import type { StoreError } from '../store/threads/storage-messages.ts';
 import { StreamEndedError, streamContent } from '../swarm/content-stream.ts';
@@ -95,6 +94,7 @@ function detailsOf(download: Download, info: ManifestInfo): ServedContent['detai
   const load = async (hash: string | undefined) => {
     const bytes = hash && (await download.manifest.blob(hash)?.load());
     if (!bytes) return undefined;
+    const { readManifest } = await import('../base/manifest/parse-manifest.ts');
     const { modes, mtimesUs, folders, links } = await inSlices(readManifest(bytes, info), download.scope.clock);
     return { modes, mtimesUs, folders, links };
   };

@@ -161,12 +161,16 @@ export class OpenContents {
     // A share whose files were deleted becomes a download when the user gets them again.
     const isRestored =
       !isOfUser && saved?.isShared && !database.sharedAs(sha1) && database.savedAs(folder, name).includes(sha1);
+    // The states of another path's files would make these look edited.
+    const hasOtherRows = isShared && saved?.isShared && !database.savedAs(folder, name).includes(sha1);
     const save = () => {
+      if (hasOtherRows) database.removeContent(sha1);
       database.saveContent({ sha1, folder, metainfo, renamed }, how, { version, replaces });
       if (isShared || isRestored) database.saveSharedAs(sha1, hashed?.areCopies ? 'copies' : 'originals');
     };
     // Opening the store of a new content syncs the database.
-    if (former) save();
+    if (hasOtherRows) database.together(save);
+    else if (former) save();
     else database.withoutSyncs(() => database.together(save));
     const info = infoSavedAs(torrent, name, renamed);
     if (!isOfUser && !mounts) {

@@ -59,10 +59,13 @@ export class EntryCheck {
   /** Runs a command after which the entry of this row may be gone. */
   async removing(row: Row, command: () => Promise<unknown>): Promise<void> {
     this.check();
-    this.#removals.add(row);
-    // A removal by sha1 includes the copies.
-    for (const id of idsOf(row)) this.#seen.delete(id);
-    await command().finally(() => this.#removals.delete(row));
+    // A removal by sha1 includes the copies, and one of them may have taken over since the user looked.
+    const rows = [row, ...this.#program.contents.filter(({ sha1 }) => sha1 === row.sha1)];
+    for (const each of rows) this.#removals.add(each);
+    for (const id of rows.flatMap(idsOf)) this.#seen.delete(id);
+    await command().finally(() => {
+      for (const each of rows) this.#removals.delete(each);
+    });
   }
 
   /** Ends the run if it finds a fault. */

@@ -45,6 +45,8 @@ export class ContentList {
   readonly #changes = new Emitter<string>();
   /** The tasks of `replacing`, by sha1. */
   readonly #replacing = new KeyedQueue<string>();
+  /** The sha1s that are in a task of `handingOver`. */
+  readonly #handOvers = new Set<string>();
   /** The removals under way, by sha1. */
   readonly #removals = new Map<string, Promise<void>>();
   /** Sent contents that the user has paused in an earlier run, and that have not been offered again. */
@@ -147,6 +149,8 @@ export class ContentList {
     if (wanted.saveAs !== undefined) checkedName(wanted.saveAs);
     const metainfo =
       wanted.metainfo ?? (await this.#manager.storage.storedVersion(formatInfoHash(wanted.infoHash)))?.metainfo;
+    const sha1 = formatInfoHash(wanted.infoHash);
+    while (this.#handOvers.has(sha1)) await this.#replacing.drained(sha1);
     const named = [...wanted.peers, ...peers].map((peer) => ({ ...peer, isNamed: true }));
     const content = await this.add(
       { ...wanted, ...options, metainfo, folder: resolve(folder), peers: named },
@@ -243,6 +247,14 @@ export class ContentList {
   /** Runs a task that takes a content out of the list and puts it back. Listeners hear only of the outcome. */
   replacing<Result>(sha1: string, task: () => Promise<Result>): Promise<Result> {
     return this.#replacing.run(sha1, task).finally(() => this.tell(sha1));
+  }
+
+  /** Like `replacing`, for a share that passes to another path. No `download` can take the sha1 in between. */
+  handingOver<Result>(sha1: string, task: () => Promise<Result>): Promise<Result> {
+    return this.replacing(sha1, () => {
+      this.#handOvers.add(sha1);
+      return task().finally(() => this.#handOvers.delete(sha1));
+    });
   }
 
   isReplacing(sha1: string): boolean {

@@ -172,7 +172,7 @@ function inPlaceOf(
   { contents, versions, publisher }: SharingPeer,
 ): Promise<Added> {
   const { sha1, version, sharedPath } = listed;
-  return contents.replacing(sha1, async () => {
+  return contents.handingOver(sha1, async () => {
     try {
       if (version) versions.withdraw(version);
       if (contents.get(sha1) === listed) await (sharedPath ? contents.retire(listed, true) : contents.remove(sha1));

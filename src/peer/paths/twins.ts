@@ -181,7 +181,7 @@ export class Twins {
     if (listed.sharedPath === undefined) return await this.#handOver(listed, false);
     await this.addOpen(listed);
     if (contents.get(sha1) !== listed) return;
-    await contents.replacing(sha1, async () => {
+    await contents.handingOver(sha1, async () => {
       await contents.retire(listed, true);
       await this.#takeOver(sha1, listed.isPausedByHand);
     });
@@ -189,7 +189,7 @@ export class Twins {
 
   #handOver({ sha1, isPausedByHand }: PeerContent, deletesFiles: boolean): Promise<void> {
     const { contents } = this.#parts;
-    return contents.replacing(sha1, async () => {
+    return contents.handingOver(sha1, async () => {
       await contents.remove(sha1, deletesFiles);
       await this.#takeOver(sha1, isPausedByHand);
     });

@@ -53,9 +53,8 @@ export interface StoredTwin {
   readonly metainfo: string;
   readonly manifest: string | undefined;
   readonly version: Version | undefined;
-  /** For these three, see `PeerContentOptions`. */
+  /** For these two, see `PeerContentOptions`. */
   readonly follows: FollowedLinks | undefined;
-  readonly areCopies: boolean | undefined;
   readonly sharedMs: number;
   /** True if it has passed the sha1 on because its own files had changed. */
   readonly hasChanged?: boolean | undefined;

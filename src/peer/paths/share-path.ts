@@ -95,7 +95,7 @@ export async function sharePath(path: string, options: SharePathOptions, peer: S
     if (!added)
       throw new CodedError(
         'CANNOT_SHARE',
-        `${path} cannot be published, because the peer has downloaded this very share to another folder; remove that download first`,
+        `${path} cannot be published, because the peer has downloaded this same share to another folder; remove that download first`,
       );
     return await publishVersion(path, added, options, peer);
   };

@@ -14,7 +14,7 @@ import { mayExist } from './may-exist.ts';
 import type { PathParts } from './path-parts.ts';
 import { isMovedAway, isStaleShare } from './same-bytes.ts';
 
-interface Share extends Pick<PeerContentOptions, 'manifest' | 'version' | 'follows' | 'areCopies'> {
+interface Share extends Pick<PeerContentOptions, 'manifest' | 'version' | 'follows'> {
   readonly metainfo: Uint8Array;
   readonly sharedMs: number;
   readonly isPaused?: boolean;
@@ -70,9 +70,9 @@ export class Twins {
     return this.#locks.run(sha1, task);
   }
 
-  /** Only within `locked`, like the next two. */
+  /** Call this, `addOpen` and `drop` only within `locked`. */
   async add(path: string, sha1: string, share: Share): Promise<void> {
-    const { version, follows, areCopies, sharedMs, hasChanged, isPaused = false } = share;
+    const { version, follows, sharedMs, hasChanged, isPaused = false } = share;
     const metainfo = Buffer.from(share.metainfo).toString('base64');
     const manifest = share.manifest && Buffer.from(share.manifest).toString('base64');
     await this.#save(this.#entries.atPath(path), sha1, {
@@ -80,7 +80,6 @@ export class Twins {
       manifest,
       version,
       follows,
-      areCopies,
       sharedMs,
       hasChanged,
       isPaused,
@@ -96,7 +95,6 @@ export class Twins {
       manifest: await storage.manifestBytes(sha1),
       version,
       follows: (await storage.recordAt(place!))?.follows,
-      areCopies: wanted.areCopies,
       sharedMs: sharedAt!,
       hasChanged: isStaleShare(content) || undefined,
       isPaused: isPausedByHand,
@@ -225,8 +223,9 @@ export function torrentOf({ metainfo, manifest }: StoredTwin): Pick<Share, 'meta
   return { metainfo: bytesOf(metainfo), manifest: manifest === undefined ? undefined : bytesOf(manifest) };
 }
 
+/** Even an upload now counts as the user's own files, because edits went unnoticed while it waited. */
 function optionsOf({ place }: PlacedEntry, twin: StoredTwin): PeerContentOptions {
-  const { version, follows, areCopies, sharedMs } = twin;
+  const { version, follows, sharedMs } = twin;
   const torrent = torrentOf(twin);
   const { infoHash, files } = readMetainfo(torrent.metainfo).info;
   // No state is known, so the store hashes every file.
@@ -238,7 +237,6 @@ function optionsOf({ place }: PlacedEntry, twin: StoredTwin): PeerContentOptions
     hashedStates,
     version,
     follows,
-    areCopies,
     sharedMs,
     areTrackersTyped: true,
   };

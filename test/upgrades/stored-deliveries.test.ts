@@ -66,13 +66,17 @@ for (const release of releasesFrom('0.5.0')) {
     const after = await counts();
     await stop(upgraded);
 
-    // Later releases have today's format of `peer.db`, so they do not refuse it.
+    const backArgs = ['peer', '--api-port', '0', '--data', stage.path('old'), ...key, ...stage.args];
+    await using back = new SwarmkeeperProcess(backArgs, { program: await programOf(release) });
     if (release.version === '0.5.0') {
-      const backArgs = ['peer', '--api-port', '0', '--data', stage.path('old'), ...key, ...stage.args];
-      await using back = new SwarmkeeperProcess(backArgs, { program: await programOf(release) });
       const { code, stdout, stderr } = await back.ended();
       assert.equal(code, 1);
       assert.match(stdout + stderr, /NEWER_VERSION/);
+    } else {
+      // Later releases have today's format of `peer.db`, so they open it.
+      await useApiOf(back);
+      assert.deepEqual(await counts(), after);
+      await stop(back);
     }
     await useApiOf(await peers.peer('old', ...key));
     assert.deepEqual(await counts(), after);

@@ -52,8 +52,8 @@ async function decide(peer: SendingPeer, offered: Arrival, ask: AskAboutKeys) {
   const { sequence, isPrivate, options } = offered;
   for (;;) {
     const facts = factsOfNamesakes(peer, offered);
-    const keys = otherKeysOf(peer, offered);
-    // Otherwise the question itself would reveal a private content.
+    const keys = sequence === undefined ? [] : otherKeysOf(peer, offered);
+    // For a private offer it always asks, so that the question does not reveal an earlier delivery.
     const asks = sequence !== undefined && (keys.length > 0 || isPrivate);
     const proven = asks ? await ask(keys, options.version!.key) : [];
     const arrival: Arrival = { ...offered, proven };

@@ -18,7 +18,7 @@ import { followedBy } from './followed-offer.ts';
 import { OfferError } from './offer-error.ts';
 import type { Arrival } from './offer-route.ts';
 import { changesOf, hasBegun, hasOwnName, nameOnDisk, publisherOf } from './received-content.ts';
-import { otherKeysOf, replacementIn, requireTurn } from './replaced-folder.ts';
+import { otherKeysOf, replacementIn, requireNoRival } from './replaced-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 /** `obsolete` are contents of earlier offers or hand-ins that must leave the list first. Their files stay. */
@@ -56,7 +56,7 @@ export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promis
   if (isOutdated && mode !== 'plain') throw new OfferError('OUTDATED', 'it has a later version of this path already');
   const earlier = isOutdated ? undefined : toContinue(own, same, arrival);
   const entry = earlier && peer.paths.at(earlier.place!);
-  requireTurn(peer, arrival, own, entry);
+  requireNoRival(peer, arrival, own, entry);
   if (same && hasBegun(same) && entry?.contents.includes(same)) return await withinEntry(peer, entry, same, arrival);
   if (same && !entry && isInPlace(same, own, arrival)) return { action: 'keep', content: same };
 

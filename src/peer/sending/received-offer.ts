@@ -38,7 +38,7 @@ const FRESH_MS = 500;
 export const EXPIRED_MS = 10_000;
 
 /** After these failures, the next repetition of the offer counts as new. */
-const PASSING: ReadonlySet<unknown> = new Set(['SENDER_GONE', 'BUSY']);
+const TEMPORARY_FAILURES: ReadonlySet<unknown> = new Set(['SENDER_GONE', 'BUSY']);
 
 export interface ReceivingOptions {
   readonly key: MemberKey | null;
@@ -191,7 +191,7 @@ export class ReceivedOffer {
     if (isLater(offer, this.offer)) this.offer = offer;
     for (const name of names) if (this.#names.size < MAX_NAMES) this.#names.add(name);
     // The end of the last route may have caused the failure.
-    const mayWorkNow = route !== this.route || PASSING.has(this.#accepted?.code);
+    const mayWorkNow = route !== this.route || TEMPORARY_FAILURES.has(this.#accepted?.code);
     if (mayWorkNow && this.#accepted?.failure !== undefined) this.#enter({ name: 'new' });
     this.route = route;
     this.#consider();

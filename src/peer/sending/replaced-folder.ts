@@ -53,7 +53,7 @@ export async function replacementIn(peer: SendingPeer, entry: PlacedEntry, arriv
  * @param own the sender's earlier deliveries @param entry the one that the offer would update
  * @throws {OfferError} OUTDATED, BUSY
  */
-export function requireTurn(
+export function requireNoRival(
   peer: SendingPeer,
   arrival: Arrival,
   own: readonly PeerContent[],

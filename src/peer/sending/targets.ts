@@ -68,7 +68,7 @@ export function answersTo(machine: Named, target: string): boolean {
 }
 
 /** Returns all that `answersTo` accepts, in lower case. */
-export function targetsOf(machine: Named): ReadonlySet<string> {
+function targetsOf(machine: Named): ReadonlySet<string> {
   let targets = knownTargets.get(machine);
   if (!targets) {
     const { name, labels } = machine;

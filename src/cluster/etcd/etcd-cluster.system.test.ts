@@ -303,8 +303,7 @@ describe('instances that keep their log in etcd', { skip: missingPrograms('etcd'
     cpSync(cluster.folderOf('b'), cluster.folderOf('older'), { recursive: true });
     const b = await cluster.start('b');
     await Promise.all([master, b].map((member) => leaseOf(etcd.nodes[0], member)));
-    for (const name of ['a', 'b'])
-      cpSync(cluster.folderOf(name), cluster.folderOf(`like ${name}`), { recursive: true });
+    for (const name of ['a', 'b']) copyInUse(cluster.folderOf(name), cluster.folderOf(`like ${name}`));
     const { term } = master.client.status;
     const refusal = { code: 'IN_USE', message: /with a copy of this data folder/ };
     await Promise.all(['older', 'like a', 'like b'].map((name) => assert.rejects(cluster.start(name), refusal, name)));
@@ -380,6 +379,11 @@ describe('instances that keep their log in etcd', { skip: missingPrograms('etcd'
     assert.equal(fresh.entries.length, 20);
   });
 });
+
+/** Copies the folder of a running instance, which may rename a temporary file between the listing and the copy. */
+function copyInUse(folder: string, to: string): void {
+  cpSync(folder, to, { recursive: true, filter: (path) => !path.endsWith('.part') });
+}
 
 /** Waits until this run of a member is registered in etcd. @returns the lease on which its mastership depends */
 async function leaseOf(node: EtcdNode, { log }: TestMember): Promise<string> {

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import {
   appendFileSync,
+  chmodSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -258,7 +259,7 @@ for (const verb of ['share', 'send']) {
       });
     }
 
-    for (const options of [UPDATE, { keepEdits: true }, ...(verb === 'send' ? [{}] : [])]) {
+    for (const options of [UPDATE, { keepEdits: true }, {}]) {
       test(`a repeat with ${JSON.stringify(options)} restores a deleted link and an empty folder`, async (t) => {
         const { room, write, there, deliver } = await pair(t, verb);
         write('task');
@@ -274,3 +275,50 @@ for (const verb of ['share', 'send']) {
     }
   });
 }
+
+describe('a repeated plain share of a folder with a link', { concurrency: 3 }, () => {
+  async function withLink(t, key) {
+    const made = await pair(t, 'share', 'work/task', key);
+    made.write('task');
+    mkdirSync(made.room.path('work/out'));
+    symlinkSync('../task', made.room.path('work/out/link'));
+    return made;
+  }
+
+  test('restores it, and leaves the files and modes of the user alone', async (t) => {
+    const { there, deliver, read } = await withLink(t);
+    await deliver();
+    rmSync(there('work/out/link'));
+    writeFileSync(there('work/out/notes'), 'mine');
+    const closed = ['work/task', 'work/out'].map(there);
+    for (const path of closed) chmodSync(path, 0o700);
+    await deliver();
+    assert.deepEqual([read('work/out/link'), read('work/out/notes')], ['task', 'mine']);
+    for (const path of closed) assert.equal(statSync(path).mode & 0o777, 0o700, path);
+  });
+
+  test('fails while a file of the user is in the way', async (t) => {
+    const { there, deliver, read } = await withLink(t);
+    await deliver();
+    rmSync(there('work/out'), { recursive: true });
+    writeFileSync(there('work/out'), 'mine');
+    assert.match((await deliver({}, 'paused')).reason, /cannot be restored/);
+    assert.equal(read('work/out'), 'mine');
+    rmSync(there('work/out'));
+    await deliver();
+    assert.equal(read('work/out/link'), 'task');
+  });
+
+  test('without a key, asks before it restores the link', async (t) => {
+    const { node, there, begin, read } = await withLink(t, null);
+    for (const time of ['first', 'again']) {
+      const delivery = await begin();
+      await waitFor('the offer', () => node.service.offers[0]);
+      if (time === 'again') assert.deepEqual(readdirSync(there('work/out')), []);
+      await acceptNext(node);
+      await rowOf(delivery, 'node', 'done');
+      assert.equal(read('work/out/link'), 'task');
+      rmSync(there('work/out/link'));
+    }
+  });
+});

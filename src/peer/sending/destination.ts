@@ -157,22 +157,17 @@ async function withinEntry(
     return isWanted ? keep : { action: 'cancel', entry };
   }
   if (!content.download || content.isPausedByHand) return keep;
-  return (await needsRepair(peer, entry, content, arrival)) ? await updateOf(entry, arrival, []) : keep;
+  return (await needsRepair(entry, content, arrival)) ? await updateOf(entry, arrival, []) : keep;
 }
 
 /** A download that only lacks pieces needs none: `checkAgain` resumes it. */
-async function needsRepair(
-  peer: SendingPeer,
-  entry: PlacedEntry,
-  content: PeerContent,
-  arrival: Arrival,
-): Promise<boolean> {
+async function needsRepair(entry: PlacedEntry, content: PeerContent, arrival: Arrival): Promise<boolean> {
   const { mode, options } = arrival;
   // An idle peer needs no parser of manifests on this thread.
   const { lacksTree } = await import('./missing-tree.ts');
   if (mode === 'plain') {
     // A repair would rename the edits.
-    const isIncomplete = content.state === 'seeding' && (await lacksTree(peer, content, false));
+    const isIncomplete = content.state === 'seeding' && (await lacksTree(content, false));
     return isIncomplete && (await changesOf(content, entry)).edited.length === 0;
   }
   const { missing, edited } = await changesOf(content, entry);
@@ -181,7 +176,7 @@ async function needsRepair(
   if (missing.length > 0 || (isExact(mode) && edited.length > 0)) return true;
   // The same sha1 may have other links and modes in a later version, or in another folder.
   if (isBefore(content, options.version!) || !isSenders(arrival, content)) return true;
-  return await lacksTree(peer, content, isExact(mode));
+  return await lacksTree(content, isExact(mode));
 }
 
 async function updateOf(

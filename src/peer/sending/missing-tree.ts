@@ -6,24 +6,19 @@ import { inSlices } from '../../runtime/steps.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
-import type { SendingPeer } from './sending-peer.ts';
 
 /**
  * Returns whether a complete download lacks a link or an empty folder of its manifest.
  * @param isExact if so, a link with another target counts too
  * @throws {StoreError}
  */
-export async function lacksTree(
-  { manager, scope }: SendingPeer,
-  content: PeerContent,
-  isExact: boolean,
-): Promise<boolean> {
+export async function lacksTree(content: PeerContent, isExact: boolean): Promise<boolean> {
   const download = content.download!;
   if (!download.info.isFolder || download.unwanted.count > 0) return false;
-  const bytes = await manager.storage.manifestBytes(content.sha1);
+  const bytes = await download.files.manifestBytes();
   if (!bytes) return false;
   const { info } = readMetainfo(content.wanted.metainfo!);
-  const { folders, links } = await inSlices(readManifest(bytes, info), scope.clock);
+  const { folders, links } = await inSlices(readManifest(bytes, info), content.scope.clock);
   const top = join(content.folder, download.savedAs);
   const withFiles = new Set(info.files.map(({ path }) => path.slice(1, -1).join('/')));
   const unstorable = download.notCopied?.filter(({ what }) => what === 'link' || what === 'folder') ?? [];

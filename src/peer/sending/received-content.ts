@@ -151,12 +151,31 @@ async function check(
     return { edits: edited.length, failure: isAllowed ? undefined : `its user has edited ${edited[0]}` };
   }
   const isStopped = content.state === 'paused';
-  if (!mayDownload) return isStopped || (missing.length > 0 && content.state === 'seeding') ? 'needs consent' : {};
+  // Any other offer names a version, with which its entry has restored the links. A pending update brings its own.
+  const mayLackTree = mode === 'plain' && !content.isPrivate && entry?.next === undefined;
+  if (!mayDownload) {
+    const lacksFiles = missing.length > 0 && content.state === 'seeding';
+    return isStopped || lacksFiles || (mayLackTree && (await hasLostTree(content))) ? 'needs consent' : {};
+  }
   if (isStopped) await content.resume();
   // Restoring would look at every file once more.
   if (isStopped || content.download?.userModified.length) await content.restore();
   content.retryManifest();
-  return {};
+  return mayLackTree ? await restoreTree(content) : {};
+}
+
+async function restoreTree(content: PeerContent): Promise<Findings> {
+  if (!(await hasLostTree(content))) return {};
+  content.download?.files.askForTree();
+  await content.verify();
+  return (await hasLostTree(content)) ? { failure: 'a deleted link or empty folder cannot be restored there' } : {};
+}
+
+/** An unfinished download creates its links and empty folders at its end, and a shared folder is the user's own. */
+async function hasLostTree(content: PeerContent): Promise<boolean> {
+  // An idle peer needs no parser of manifests on this thread.
+  const { lacksTree } = await import('./missing-tree.ts');
+  return content.state === 'seeding' && content.download?.isShared === false && (await lacksTree(content, false));
 }
 
 /** Returns the wanted files that are missing, and those that are too long. */

@@ -115,6 +115,13 @@ export class AppliedManifest {
     return notCopied;
   }
 
+  /** Creates the links and empty folders of a finished download again. Unlike `reopen`, it leaves the files' modes alone. */
+  *restoreTree(): Steps {
+    if (this.#hash === undefined || !this.isDone) return;
+    yield* applyTree(yield* this.#treeRoot(), undefined, this.#options.calls);
+    this.rest();
+  }
+
   /** Deletes the files that this peer created, and then its links and empty folders. */
   *deleteAll(): Steps {
     // Once the files are gone, nothing may show whose folder it is.

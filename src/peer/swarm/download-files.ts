@@ -32,6 +32,7 @@ export class DownloadFiles {
   /** True from a request of the user until all wanted files are there. */
   #isAsked: boolean;
   #overwrite: boolean;
+  #restoresTree = false;
   /**
    * True if files that another program changed were just hashed again. Once is enough, because uploads detect later
    * changes.
@@ -105,6 +106,11 @@ export class DownloadFiles {
     this.#overwrite = overwrite;
   }
 
+  /** Lets the next claim restore deleted links and empty folders. */
+  askForTree(): void {
+    this.#restoresTree = true;
+  }
+
   /** The download is finished. */
   leaveToUser(): void {
     this.#isAsked = false;
@@ -134,7 +140,13 @@ export class DownloadFiles {
   /** Makes sure that missing pieces can be written without damaging a user's file. */
   async claim(): Promise<void> {
     const { sha1, info, picker } = this.#owner;
-    const choices = { overwrite: this.#overwrite, onEdit: this.#onEdit, isAsked: this.#isAsked };
+    const choices = {
+      overwrite: this.#overwrite,
+      onEdit: this.#onEdit,
+      isAsked: this.#isAsked,
+      restoresTree: this.#restoresTree,
+    };
+    this.#restoresTree = false;
     try {
       const { lost, restored, userModified } = await this.#storage.claim(sha1, choices);
       // An update that leaves edits does so whoever has asked for it.
@@ -183,6 +195,11 @@ export class DownloadFiles {
     const hasEmptyFile = indexes.some((index) => info.files[index].length === 0);
     if (changed.length === 0 && hasEmptyFile && this.areLeftToUser) await this.claim();
     return changed;
+  }
+
+  /** See `Storage.manifestBytes`. */
+  manifestBytes(): Promise<Uint8Array | undefined> {
+    return this.#storage.manifestBytes(this.#owner.sha1);
   }
 
   /** See `Storage.lengthsAt`. */

@@ -195,6 +195,8 @@ export interface ClaimChoices {
   readonly onEdit?: OnEdit;
   /** False leaves a finished download as the user has made it. By default, its missing chunks are wanted again. */
   readonly isAsked?: boolean;
+  /** Creates the links and empty folders that a finished folder has lost. */
+  readonly restoresTree?: boolean;
 }
 
 export interface ClaimedFiles {

@@ -173,9 +173,10 @@ export class WritableContent {
     files.beforeReplacing = await databaseGuard(isDownloaded);
   }
 
-  *#claim({ overwrite, onEdit, isAsked = true }: ClaimChoices): Steps<ReturnType<WritingCalls['claim']>> {
+  *#claim({ overwrite, onEdit, isAsked = true, restoresTree }: ClaimChoices): Steps<ReturnType<WritingCalls['claim']>> {
     const { store, applied, requireDisks } = this.parts;
     requireDisks();
+    if (applied && restoresTree) yield* applied.restoreTree();
     const userModified = isAsked ? undefined : store.userModified();
     if (userModified) return { lost: [], restored: [], userModified, news: store.takeNews() };
     this.#mustCheckSpace = applied !== undefined && !store.have.isFull;

@@ -45,6 +45,7 @@ export class EntryCheck {
   constructor(program: Program) {
     this.#program = program;
     program.listChanged.on(() => this.check());
+    program.activity.on((line) => this.#noteDisplaced(line));
   }
 
   /** The path of an entry that has vanished by itself. An update may hide one for a moment, so ask at rest. */
@@ -89,6 +90,13 @@ export class EntryCheck {
     const path = pathOf(row)!;
     const foundFiles = this.#seen.get(id)?.foundFiles ?? (row.bytesDone === 0 && this.#exists(path));
     this.#seen.set(id, { path, sha1, wasComplete, foundFiles, isUrl: row.web !== undefined });
+  }
+
+  /** A kill can come between the end of a numbered copy and the row that `displaces` it. Only the warning shows that. */
+  #noteDisplaced(line: string): void {
+    for (const [id, { path }] of this.#seen) {
+      if (line.includes(`${path} has left the list`) && / \(\d+\)$/.test(path)) this.#displaced.add(id);
+    }
   }
 
   /** A path that the user has moved or deleted gives up its sha1 for another one. */

@@ -36,7 +36,7 @@ export class Program {
   diskFault: ((access: Access) => string | undefined) | undefined;
   hadDiskError = false;
   starts = 0;
-  /** Counts its starts, and the changes of state of its contents. */
+  /** Counts its starts, the changes of state of its contents, and the manifests that arrive, which no row shows. */
   changes = 0;
   /** These hold from the next start on. */
   labels: readonly string[];
@@ -97,7 +97,10 @@ export class Program {
     this.starts++;
     machine.log('starts');
     process.settled.on(() => this.#afterEvent());
-    process.logged.on((line) => this.activity.emit(line));
+    process.logged.on((line) => {
+      if (/manifest \w+ has arrived/.test(line)) this.changes++;
+      this.activity.emit(line);
+    });
     try {
       const peer = await openPeerIn(process, this.settings);
       const service = await process.call(() =>

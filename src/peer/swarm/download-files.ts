@@ -68,7 +68,7 @@ export class DownloadFiles {
 
   /** True while it may still create or rename files, which can be the case even if it has all pieces. */
   get mayGrow(): boolean {
-    return this.#isAsked || !this.areLeftToUser;
+    return this.#isAsked || this.#restoresTree || !this.areLeftToUser;
   }
 
   /** True if the user has moved or deleted all files, so that nothing is left to announce. */

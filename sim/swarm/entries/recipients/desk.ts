@@ -24,6 +24,8 @@ export class Desk {
   readonly #user: User;
   readonly #steps: Steps;
   readonly #ledger: Ledger;
+  /** Paths whose command has failed. The peer may have stored the version, but not what it leaves out. */
+  readonly #interrupted = new Set<Source>();
 
   constructor(user: User, steps: Steps, ledger: Ledger) {
     this.#user = user;
@@ -32,10 +34,10 @@ export class Desk {
   }
 
   /** `send` or `share --to`, with `--background`. */
-  command(request: Request): Promise<Receipt | undefined> {
+  async command(request: Request): Promise<Receipt | undefined> {
     const { source, mode, target } = request;
     const options = { keepOthers: true, update: mode === 'update', keepEdits: mode === 'keep-edits' };
-    return this.#give(request, () =>
+    const receipt = await this.#give(request, () =>
       this.#user.add(describeOrders([request]), async (peer) => {
         if (source.verb === 'send') return (await peer.send(source.path, target.to, options)).sha1;
         const { sha1 } = await peer.share(source.path, { willOffer: true });
@@ -43,6 +45,8 @@ export class Desk {
         return sha1;
       }),
     );
+    if (receipt) this.#interrupted.delete(source);
+    return receipt;
   }
 
   /** The pages always send privately, and keep edits. */
@@ -63,7 +67,7 @@ export class Desk {
     const sha1 = id && (await this.#onPages(`correct ${describeOrders(orders)}`, { correct: id }));
     if (sha1) return this.#confirm(sha1, certain);
     const isCorrectable = certain.some(({ mode }) => source.verb === 'send' || mode !== 'plain');
-    if (mayFail || !isCorrectable) return undefined;
+    if (this.#excuses(source, mayFail) || !isCorrectable) return undefined;
     throw new Violation(
       'refused',
       `the correction ${describeOrders(certain)} fails: ${id ? this.#user.lastError : 'the path is not listed'}`,
@@ -102,12 +106,19 @@ export class Desk {
     return this.#steps.isRestarting || this.#user.machine.disk.isFull;
   }
 
+  /** Notes a failure. After an interrupted command, the pages rightly refuse to guess its options. */
+  #excuses(source: Source, mayFail: boolean): boolean {
+    if (mayFail) this.#interrupted.add(source);
+    return mayFail || (this.#interrupted.has(source) && /^UNKNOWN_OPTIONS/.test(String(this.#user.lastError)));
+  }
+
   async #give(request: Request, command: () => Promise<string | undefined>): Promise<Receipt | undefined> {
     const mayFail = this.#mayFail;
     const order = this.#ledger.begin(request);
     save(this.#user, request.source.path, request.build);
     const sha1 = await command();
-    if (!sha1 && !mayFail) throw new Violation('refused', `${describeOrders([order])} fails: ${this.#user.lastError}`);
+    if (!sha1 && !this.#excuses(request.source, mayFail))
+      throw new Violation('refused', `${describeOrders([order])} fails: ${this.#user.lastError}`);
     if (request.target.isSilent) {
       await this.#steps.untilRestarted();
       await this.#user.machine.world.sleep(DECIDED_MS);

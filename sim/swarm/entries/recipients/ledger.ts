@@ -7,7 +7,7 @@ import type { Complaint } from '../../scenario/checks.ts';
 import { describe } from '../../scenario/program.ts';
 import type { User } from '../../scenario/user.ts';
 import type { Build } from '../builds.ts';
-import { findTrace, missingFiles } from './marked-builds.ts';
+import { countCopies, findTrace, missingFiles } from './marked-builds.ts';
 import type { Target } from './seats.ts';
 
 export type Verb = 'send' | 'share';
@@ -38,11 +38,11 @@ export interface Order extends Request {
 
 export class Ledger {
   readonly #orders: Order[] = [];
-  /** The builds that each machine had in full at the last look. */
-  readonly #received: Map<User, Set<Build>>;
+  /** How many full copies of each build a machine had at the last look. */
+  readonly #received: Map<User, Map<Build, number>>;
 
   constructor(receivers: readonly User[]) {
-    this.#received = new Map(receivers.map((user) => [user, new Set()]));
+    this.#received = new Map(receivers.map((user) => [user, new Map()]));
   }
 
   /** Returns the orders that a correction may repeat, the oldest first. */
@@ -95,14 +95,12 @@ export class Ledger {
     const received = this.#received.get(user)!;
     const orders = this.#orders.filter(({ target }) => target.may.has(user));
     for (const build of new Set(orders.map((order) => order.build))) {
-      const missing = missingFiles(user, build);
-      if (missing.length === 0) received.add(build);
-      else if (mayVanish(build, user, orders)) received.delete(build);
-      else if (received.has(build)) {
-        yield [
-          'lost-file',
-          `${user.machine.name} has lost ${missing.join(', ')} of ${build.label} after ${describeOrders(orders)}`,
-        ];
+      const copies = countCopies(user, build);
+      const needed = Math.min(received.get(build) ?? 0, lastingCopies(build, user, orders));
+      if (copies >= needed) received.set(build, copies);
+      else {
+        const lost = missingFiles(user, build).join(', ') || 'a copy';
+        yield ['lost-file', `${user.machine.name} has lost ${lost} of ${build.label} after ${describeOrders(orders)}`];
       }
     }
   }
@@ -147,8 +145,8 @@ function giveWay(earlier: Order, { source, build, mode, target }: Request): void
   if (mayEnd && earlier.standing === 'yes') earlier.standing = 'maybe';
 }
 
-/** @param orders all that may have reached the machine */
-function mayVanish(build: Build, user: User, orders: readonly Order[]): boolean {
+/** Returns how many copies of a build no update may remove. @param orders all that may have reached the machine */
+function lastingCopies(build: Build, user: User, orders: readonly Order[]): number {
   const carriers = orders.filter((order) => order.build === build);
   const updates = orders.filter((order) => order.mode === 'update' && order.build !== build);
   const isUpdated = ({ source, mode, number }: Order) =>
@@ -156,10 +154,12 @@ function mayVanish(build: Build, user: User, orders: readonly Order[]): boolean 
       const isSameItem = update.source === source || (mode === 'update' && update.source.verb === source.verb);
       return isSameItem && update.number > number;
     });
+  if (!carriers.some(isUpdated)) return Number.POSITIVE_INFINITY;
   // Equal bytes from two paths are two items. For each, the last delivery that arrived decides.
-  for (const ofPath of Map.groupBy(carriers, ({ source }) => source).values()) {
+  const items = [...Map.groupBy(carriers, ({ source }) => source).values()];
+  const lasting = items.filter((ofPath) => {
     const last = ofPath.findLastIndex(({ served }) => served.has(user));
-    if (last >= 0 && !ofPath.slice(last).some(isUpdated)) return false;
-  }
-  return carriers.some(isUpdated);
+    return last >= 0 && !ofPath.slice(last).some(isUpdated);
+  });
+  return lasting.length;
 }

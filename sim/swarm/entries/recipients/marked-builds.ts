@@ -36,6 +36,12 @@ export function missingFiles(user: User, { files }: Build): string[] {
   return missing.map(([name]) => name || 'the file');
 }
 
+/** Returns how often the user can find the rarest file of a build among the downloads. */
+export function countCopies(user: User, { files }: Build): number {
+  const visible = visibleEntries(user);
+  return Math.min(...files.values().map((wanted) => visible.filter(([, { bytes }]) => bytes.equals(wanted)).length));
+}
+
 /** Returns the names of the visible downloads that are equal to the build. */
 export function namesOfCopies(user: User, build: Build): string[] {
   return visibleEntries(user).flatMap(([path]) => (holds(user, path, build) ? posix.basename(path) : []));

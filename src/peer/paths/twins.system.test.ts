@@ -20,7 +20,8 @@ describe('An upload that was edited while an equal path served it is never delet
     test(how, async (t) => {
       const room = new Room(t);
       const { peer, control } = await room.machine('teacher');
-      const [uploaded, original] = ['uploaded', 'original'].map((each) => room.path(`${each}/notes.txt`));
+      const uploaded = room.path('uploaded/notes.txt');
+      const original = room.path('original/notes.txt');
       for (const path of [uploaded, original]) {
         mkdirSync(dirname(path));
         writeFileSync(path, TEXT);

@@ -285,7 +285,7 @@ describe('a repeated plain share of a folder with a link', { concurrency: 3 }, (
     return made;
   }
 
-  test('restores it, and leaves the files and modes of the user alone', async (t) => {
+  test('restores it, keeps added files, and opens nothing that the user has closed', async (t) => {
     const { there, deliver, read } = await withLink(t);
     await deliver();
     rmSync(there('work/out/link'));
@@ -307,6 +307,29 @@ describe('a repeated plain share of a folder with a link', { concurrency: 3 }, (
     rmSync(there('work/out'));
     await deliver();
     assert.equal(read('work/out/link'), 'task');
+  });
+
+  test('restores it together with a deleted file', async (t) => {
+    const { there, write, deliver, read } = await withLink(t);
+    write('other', 'work/other');
+    write('', 'work/empty');
+    await deliver();
+    for (const name of ['work/task', 'work/empty', 'work']) {
+      rmSync(there('work/out/link'));
+      rmSync(there(name), { recursive: true });
+      await deliver();
+      assert.deepEqual([read('work/out/link'), read('work/empty')], ['task', ''], name);
+    }
+  });
+
+  test("writes nothing through the user's link to another folder", async (t) => {
+    const { room, there, deliver } = await withLink(t);
+    await deliver();
+    mkdirSync(room.path('elsewhere'));
+    rmSync(there('work/out'), { recursive: true });
+    symlinkSync(room.path('elsewhere'), there('work/out'));
+    assert.match((await deliver({}, 'paused')).reason, /cannot be restored/);
+    assert.deepEqual(readdirSync(room.path('elsewhere')), []);
   });
 
   test('without a key, asks before it restores the link', async (t) => {

@@ -116,7 +116,7 @@ export interface Findings {
 const checks = new WeakMap<PeerContent, Queue>();
 
 /**
- * Makes the state of a content true again: hashes files that changed, fetches deleted ones, and tries again after a
+ * Makes the state of a content true again: hashes files that changed, restores what was deleted, and tries again after a
  * problem such as a full disk. An edit stays as it is, and is a failure unless the mode allows it.
  * @param mayDownload false if the sender is a stranger and the user has not accepted
  * @throws {StoreError}; an error that names a file that cannot be examined
@@ -151,11 +151,12 @@ async function check(
     return { edits: edited.length, failure: isAllowed ? undefined : `its user has edited ${edited[0]}` };
   }
   const isStopped = content.state === 'paused';
-  // Any other offer names a version, with which its entry has restored the links. A pending update brings its own.
+  // Other offers name a version, so their entry restores links and empty folders. A pending update does that too.
   const mayLackTree = mode === 'plain' && !content.isPrivate && entry?.next === undefined;
   if (!mayDownload) {
     const lacksFiles = missing.length > 0 && content.state === 'seeding';
-    return isStopped || lacksFiles || (mayLackTree && (await hasLostTree(content))) ? 'needs consent' : {};
+    if (isStopped || lacksFiles) return 'needs consent';
+    return mayLackTree && (await hasLostTree(content)) ? 'needs consent' : {};
   }
   if (isStopped) await content.resume();
   // Restoring would look at every file once more.

@@ -115,7 +115,7 @@ export class AppliedManifest {
     return notCopied;
   }
 
-  /** Creates the links and empty folders of a finished download again. Unlike `reopen`, it leaves the files' modes alone. */
+  /** Creates the links and empty folders of a finished download again. It changes no file. */
   *restoreTree(): Steps {
     if (this.#hash === undefined || !this.isDone) return;
     yield* applyTree(yield* this.#treeRoot(), undefined, this.#options.calls);

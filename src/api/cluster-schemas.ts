@@ -1,0 +1,162 @@
+// The part of schemas.ts that describes the cluster and the settings of an instance.
+
+import { z } from 'zod';
+import { LaunchSchema } from './launch-schemas.ts';
+import { count, hostPort } from './number-schemas.ts';
+
+// ---- Cluster ----
+
+export const HealthSchema = z
+  .object({ status: z.literal('ok') })
+  .meta({ id: 'Health', description: 'Requests that reach this instance get replies' });
+
+export const RoleSchema = z.enum(['master', 'slave', 'candidate', 'learner']);
+
+export const MemberSchema = z
+  .object({
+    id: z.string(),
+    name: z.string(),
+    address: z.string(),
+    clientPort: hostPort,
+    memberPort: hostPort
+      .default(0)
+      .meta({ description: 'TCP port for the other members; 0 if it is unknown, or a broker connects them' }),
+    launch: LaunchSchema.nullable().default(null).meta({
+      description:
+        'How it was last started. Null for releases before 0.6.0, and for clients on the internet that are neither viewers nor members',
+    }),
+    role: RoleSchema.meta({
+      description:
+        'The master answers clients, slaves can replace it, a candidate is running for master, a learner is still copying the data or is a spare',
+    }),
+    voter: z
+      .boolean()
+      .meta({ description: 'Whether it votes in elections and counts towards the majority that stores each change' }),
+    alive: z.boolean(),
+    lastKeepaliveMs: z.number().nonnegative().meta({ description: 'Milliseconds since its last keepalive' }),
+    appliedIndex: count,
+    lag: count.meta({ description: 'Log entries that it is behind the master' }),
+    stateHash: z.string().meta({ description: 'Hash of its data at appliedIndex; empty if unknown' }),
+    // Older instances do not send this field; newer ones may send other kinds of problems.
+    problems: z.array(z.string()).default([]).meta({
+      description:
+        'Problems of a member that is alive: disk-hangs, not-serving, older-data, old-program, etcd-full, etcd-filling',
+    }),
+    supportedLevel: count
+      .nullable()
+      .default(null)
+      .meta({ description: 'The highest feature level that its program supports; null while unknown' }),
+    connection: z.string().nullable().default(null).meta({
+      description:
+        'How the instance that answered is connected to it: multicast, unicast, broker or etcd; null if it is not, or is the same instance',
+    }),
+    roundTripMs: z.number().nonnegative().nullable().default(null).meta({
+      description:
+        'Round-trip time between the instance that answered and this one, in milliseconds; null while unknown',
+    }),
+  })
+  .meta({ id: 'Member' });
+export type Member = z.infer<typeof MemberSchema>;
+
+export const ClusterSchema = z
+  .object({
+    cluster: z.string(),
+    term: count.meta({ description: 'Election term; every election raises it' }),
+    master: z.string().nullable().meta({ description: 'Member id of the master; null if there is none' }),
+    masterSince: z.number().nullable().meta({
+      description:
+        'When this instance first saw this master, Unix time in milliseconds; if the master is older than this instance, when the instance started',
+    }),
+    self: z.string().meta({ description: 'Member id of the instance that answered' }),
+    commitIndex: count.meta({ description: 'Index of the last log entry known to be stored by a majority' }),
+    earlierCluster: z.string().nullable().meta({
+      description:
+        'Address of an older cluster with the same name, which answers multicast requests instead of this one; null if there is none',
+    }),
+    otherCluster: z
+      .object({
+        address: z.string(),
+        memberPort: hostPort,
+        isNamed: z.boolean().meta({ description: 'Whether this instance was told to join it' }),
+      })
+      .nullable()
+      .default(null)
+      .meta({ description: 'A member of another cluster with the same name, older or newer; null if there is none' }),
+    joinCommand: z
+      .string()
+      .optional()
+      .meta({ description: 'Command that starts another instance and joins it to the cluster. Since release 0.6.0' }),
+    featureLevel: count.default(1).meta({
+      description:
+        'Formats that the members may use: the highest level that all of them support. Release 0.1.0 has level 1',
+    }),
+    quorum: count.optional().meta({
+      description: 'Number of voters that must be alive so that there can be a master. Missing in release 0.1.0',
+    }),
+    tooOld: z.array(z.string()).default([]).meta({
+      description: 'Addresses of instances that cannot join, because their programs do not support the feature level',
+    }),
+    awaited: count.default(0).meta({
+      description:
+        'Number of instances that must still start before they form a cluster with this one; 0 if there is a cluster',
+    }),
+    members: z.array(MemberSchema),
+  })
+  .meta({ id: 'Cluster' });
+export type Cluster = z.infer<typeof ClusterSchema>;
+
+export const MemberParamsSchema = z.object({ id: z.uuid({ error: 'must be the id of a member' }) });
+
+// ---- Settings ----
+
+/** The settings of an instance, and the command that adds another instance to its cluster. */
+export const SettingsSchema = z
+  .object({
+    cluster: z.string(),
+    name: z.string(),
+    version: z.string().meta({ description: 'Version of Swarmkeeper' }),
+    node: z.string().meta({ description: 'Version of Node.js' }),
+    pid: z.int(),
+    startedAt: z.number().meta({ description: 'Unix time, milliseconds' }),
+    hosts: z.array(z.string()).meta({ description: 'Addresses on which clients are served, by UDP and HTTP' }),
+    clientPort: hostPort,
+    memberPort: hostPort.meta({
+      description: 'TCP port for the other members; 0 if they communicate through a broker',
+    }),
+    group: z
+      .string()
+      .nullable()
+      .meta({ description: 'Multicast group in which peers look for the tracker, ADDRESS:PORT' }),
+    memberGroup: z
+      .string()
+      .nullable()
+      .meta({ description: 'Multicast group in which members find each other, ADDRESS:PORT' }),
+    engine: z.enum(['raft', 'etcd']),
+    transport: z.enum(['lan', 'jms']),
+    key: z
+      .boolean()
+      .meta({ description: 'Whether the cluster has a key. Without one, all members are on this machine' }),
+    expect: z.int().positive().meta({ description: 'Number of instances that form a new cluster together' }),
+    intervalSeconds: z.number().positive().meta({ description: 'How often peers are asked to announce' }),
+    replaceAfterSeconds: z.number().positive().meta({
+      description: 'Time after which a spare instance replaces a dead voter',
+    }),
+    electionTimeoutMs: z.int().positive().meta({
+      description: 'How long this instance waits for a silent master before it helps to elect another one',
+    }),
+    limits: z.object({
+      voters: z.int().positive(),
+      learners: z.int().positive(),
+    }),
+    joinCommand: z.string().meta({ description: 'Command that starts another instance and joins it to the cluster' }),
+    mayWrite: z
+      .boolean()
+      .meta({ description: 'Whether this client may make changes, because it is on this machine or sent the token' }),
+    tokenSet: z.boolean().meta({ description: 'Whether the instance has an admin token' }),
+    peerPages: z.string().nullable().meta({
+      description:
+        'URL of the pages of a peer on this machine; null if there is none, and always for clients on other machines',
+    }),
+  })
+  .meta({ id: 'Settings' });
+export type Settings = z.infer<typeof SettingsSchema>;

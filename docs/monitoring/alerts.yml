@@ -90,6 +90,31 @@ groups:
           summary: Instance {{ $labels.instance }} refuses {{ $value | humanize }} HTTPS connections per second
           description: It gets more handshakes than it can handle. See docs/operating/https.md.
 
+      - alert: SwarmkeeperCertificateExpired
+        expr: swarmkeeper_certificate_expiry_timestamp_seconds < time()
+        labels: { severity: critical }
+        annotations:
+          summary: The certificate of {{ $labels.instance }} has expired, so clients cannot use HTTPS
+          description: Renew it, and check that the new chain reaches the file of --tls-cert.
+
+      # The instance judges `expiring` by the lifetime of its certificate, so this also suits one that lasts only days.
+      - alert: SwarmkeeperCertificateProblem
+        expr: swarmkeeper_certificate_problem{problem!="expired"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate of {{ $labels.instance }} has the problem {{ $labels.problem }}
+          description: "`swarmkeeper status --tracker {{ $labels.instance }}` explains it and says what to do."
+
+      # At least 20 handshakes, and a quarter of all. Scanners cause some failures at every server.
+      - alert: SwarmkeeperHandshakesFail
+        expr: increase(swarmkeeper_https_handshakes_failed_total[10m]) >= clamp_min(increase(swarmkeeper_https_handshakes_completed_total[10m]) / 3, 20)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Many TLS handshakes fail at {{ $labels.instance }}
+          description: Clients may be refusing its certificate. See docs/operating/https.md.
+
       - alert: SwarmkeeperSlowAnswers
         expr: histogram_quantile(0.99, sum by (job, le) (rate(swarmkeeper_answer_seconds_bucket[5m]))) > 0.25
         for: 10m

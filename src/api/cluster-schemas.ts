@@ -58,6 +58,21 @@ export const MemberSchema = z
   .meta({ id: 'Member' });
 export type Member = z.infer<typeof MemberSchema>;
 
+export const HttpsSchema = z
+  .object({
+    validFrom: z.number().meta({ description: 'When the certificate becomes valid, Unix time in milliseconds' }),
+    expiresAt: z.number().meta({
+      description: 'When the certificate or one of its intermediates expires, Unix time in milliseconds',
+    }),
+    problems: z.array(z.string()).meta({
+      description: 'Problems of the certificate: expired, expiring, not-yet-valid, missing-intermediate, reload-failed',
+    }),
+    handshakes: count.meta({ description: 'TLS handshakes in the last ten minutes, including failed ones' }),
+    failedHandshakes: count,
+  })
+  .meta({ id: 'Https' });
+export type Https = z.infer<typeof HttpsSchema>;
+
 export const ClusterSchema = z
   .object({
     cluster: z.string(),
@@ -99,6 +114,9 @@ export const ClusterSchema = z
     awaited: count.default(0).meta({
       description:
         'Number of instances that must still start before they form a cluster with this one; 0 if there is a cluster',
+    }),
+    https: HttpsSchema.optional().meta({
+      description: 'HTTPS at the instance that answered; missing if it has no certificate',
     }),
     members: z.array(MemberSchema),
   })

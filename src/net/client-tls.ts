@@ -28,13 +28,18 @@ export function isUntrusted(code: string): boolean {
   return /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY)/.test(code);
 }
 
+/** Returns the certificates that the system or Node trusts, each as PEM. */
+export function trustedAuthorities(): string[] {
+  const { getCACertificates } = process.getBuiltinModule('node:tls');
+  // Node's own list includes NODE_EXTRA_CA_CERTS, and serves containers that have no store.
+  return [...new Set([...getCACertificates('system'), ...getCACertificates('default')])];
+}
+
 /** Parsing a few hundred authorities is too slow to repeat for each connection. */
 let usual: SecureContext | undefined;
 
 function create({ ca, cert, key }: ClientCertificates): SecureContext {
   // Most runs never need TLS, and so need not load it.
-  const { createSecureContext, getCACertificates } = process.getBuiltinModule('node:tls');
-  // Node's own list includes NODE_EXTRA_CA_CERTS, and serves containers that have no store.
-  const trusted = ca ?? [...new Set([...getCACertificates('system'), ...getCACertificates('default')])];
-  return createSecureContext({ ca: trusted, cert, key });
+  const { createSecureContext } = process.getBuiltinModule('node:tls');
+  return createSecureContext({ ca: ca ?? trustedAuthorities(), cert, key });
 }

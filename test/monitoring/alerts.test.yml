@@ -92,3 +92,45 @@ tests:
             exp_annotations:
               summary: Instance a refuses 50 HTTPS connections per second
               description: It gets more handshakes than it can handle. See docs/operating/https.md.
+
+  - name: an expired or overdue certificate is named, but not a short-lived one or a reload that fails briefly
+    interval: 1m
+    input_series:
+      - { series: 'swarmkeeper_certificate_expiry_timestamp_seconds{instance="a"}', values: "300x20" }
+      - { series: 'swarmkeeper_certificate_problem{instance="a", problem="expired"}', values: "0x4 1x15" }
+      - { series: 'swarmkeeper_certificate_expiry_timestamp_seconds{instance="b"}', values: "36000x20" }
+      - { series: 'swarmkeeper_certificate_problem{instance="b", problem="reload-failed"}', values: "0x9 1 1 0x8" }
+      - { series: 'swarmkeeper_certificate_problem{instance="c", problem="expiring"}', values: "1x20" }
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: SwarmkeeperCertificateExpired
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: a }
+            exp_annotations:
+              summary: The certificate of a has expired, so clients cannot use HTTPS
+              description: Renew it, and check that the new chain reaches the file of --tls-cert.
+      - eval_time: 11m
+        alertname: SwarmkeeperCertificateProblem
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: c, problem: expiring }
+            exp_annotations:
+              summary: The certificate of c has the problem expiring
+              description: "`swarmkeeper status --tracker c` explains it and says what to do."
+
+  - name: failing handshakes are named, but not a small share of them or a few at an idle instance
+    interval: 1m
+    input_series:
+      - { series: 'swarmkeeper_https_handshakes_failed_total{instance="a"}', values: "0+50x30" }
+      - { series: 'swarmkeeper_https_handshakes_completed_total{instance="a"}', values: "0+50x30" }
+      - { series: 'swarmkeeper_https_handshakes_failed_total{instance="b"}', values: "0+50x30" }
+      - { series: 'swarmkeeper_https_handshakes_completed_total{instance="b"}', values: "0+5000x30" }
+      - { series: 'swarmkeeper_https_handshakes_failed_total{instance="c"}', values: "0+1x30" }
+      - { series: 'swarmkeeper_https_handshakes_completed_total{instance="c"}', values: "0x30" }
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: SwarmkeeperHandshakesFail
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a }
+            exp_annotations:
+              summary: Many TLS handshakes fail at a
+              description: Clients may be refusing its certificate. See docs/operating/https.md.

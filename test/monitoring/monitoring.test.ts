@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { announceContents } from '../harness/announce-contents.ts';
+import { newCertificate, writeCertificate } from '../harness/certificate.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { findProgram, missingPrograms } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';
@@ -42,7 +43,9 @@ async function dashboardQueries(): Promise<string[]> {
 test('promtool accepts the metrics of an instance, and they include all that the dashboard and the alerts use', {
   skip,
 }, async () => {
-  await using instance = await startSwarmkeeper();
+  await using folder = await temporaryFolder();
+  const { certFile, keyFile } = writeCertificate(folder.path, newCertificate());
+  await using instance = await startSwarmkeeper({ args: ['--tls-cert', certFile, '--tls-key', keyFile] });
   await announceContents(instance.clientPort, [{ infoHash: new Uint8Array(20).fill(7), name: 'a', size: 1 }]);
   const api = new TrackerApi(instance);
   // The thread that answers clients publishes its numbers several times a second.

@@ -5,6 +5,8 @@ import { visibleText } from '../../runtime/text/visible-text.ts';
 import { COUNTERS, type CounterName, type Tracker, type TrackerMetrics } from '../../tracker/tracker.ts';
 import { safeNumber } from '../safe-number.ts';
 import { RoleSchema } from '../schemas.ts';
+import type { HttpsHealth } from '../tls/https-health.ts';
+import { registerHttps } from './https-metrics.ts';
 import { latencyMetric } from './latency-metric.ts';
 import { registerProcess } from './process-metrics.ts';
 
@@ -12,7 +14,7 @@ import { registerProcess } from './process-metrics.ts';
  * Creates a registry that reads the metrics of one tracker from its existing counters. It is separate from the global registry,
  * so several instances in one process do not mix.
  */
-export function trackerRegistry(tracker: Tracker): Registry {
+export function trackerRegistry(tracker: Tracker, https: HttpsHealth | undefined): Registry {
   const registry = new Registry();
   for (const [name, help] of Object.entries(COUNTERS)) {
     new Counter({
@@ -50,6 +52,7 @@ export function trackerRegistry(tracker: Tracker): Registry {
     registers: [registry],
   }).set({ version: programVersion(), node: process.version }, 1);
   registerProcess(registry);
+  if (https !== undefined) registerHttps(registry, https);
   registerCluster(registry, tracker);
   registerEvents(registry, tracker);
   for (const { name, help, counts } of LATENCIES) {

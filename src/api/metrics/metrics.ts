@@ -1,6 +1,7 @@
 import type { FastifyPluginAsync, FastifyRequest } from 'fastify';
 import type { Registry } from 'prom-client';
 import type { Tracker } from '../../tracker/tracker.ts';
+import type { HttpsHealth } from '../tls/https-health.ts';
 
 /**
  * `GET /metrics` for Prometheus. The library loads with the first request, because a starting instance has more urgent work.
@@ -8,6 +9,7 @@ import type { Tracker } from '../../tracker/tracker.ts';
  */
 export function metricsRoute(
   tracker: Tracker,
+  https: HttpsHealth | undefined,
   mayRead: (request: FastifyRequest) => Promise<void>,
 ): FastifyPluginAsync {
   let registry: Promise<Registry> | undefined;
@@ -18,7 +20,7 @@ export function metricsRoute(
       onRequest: mayRead,
       schema: { hide: true },
       handler: async (_request, reply) => {
-        registry ??= import('./metrics-registry.ts').then(({ trackerRegistry }) => trackerRegistry(tracker));
+        registry ??= import('./metrics-registry.ts').then(({ trackerRegistry }) => trackerRegistry(tracker, https));
         const { contentType } = await registry;
         return reply.type(contentType).send(await (await registry).metrics());
       },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { openSync, readFileSync, writeFileSync } from 'node:fs';
+import { openSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { newCertificate, writeCertificate } from '../../../test/harness/certificate.ts';
@@ -60,7 +60,7 @@ test('says which file is wrong and what to do', async () => {
 test('warns of certificates that have expired or soon will', async () => {
   for (const [days, expected] of [
     [90, []],
-    [3, [/expires on \d{4}-\d\d-\d\d; renew it/]],
+    [3, [/expires on \d{4}-\d\d-\d\d \d\d:\d\d UTC; renew it/]],
     [-3, [/expired on .*, so clients refuse it/]],
   ] as const) {
     const { logger, messages } = recordingLogger();
@@ -87,4 +87,36 @@ test('uses new files once both have been replaced, and keeps the old certificate
   writeFileSync(paths.keyFile, next.key);
   await waitFor('the new certificate', () => used.length === 1);
   assert.deepEqual(used, [next.cert]);
+});
+
+test('calls a certificate expiring only when its renewal is overdue, whatever its lifetime', async () => {
+  const hourMs = 3_600_000;
+  const start = Date.UTC(2030, 0, 1);
+  for (const hours of [12, 160, 45 * 24, 90 * 24, 398 * 24]) {
+    const validity = { validFrom: new Date(start), validTo: new Date(start + hours * hourMs) };
+    const files = await CertificateFiles.open(filesWith(createSelfSigned({ hosts: ['localhost'], ...validity })));
+    const problems = [-0.01, 0, 0.75, 0.99, 1].map((used) => files.state(start + used * hours * hourMs).problems);
+    assert.deepEqual(problems, [['not-yet-valid'], [], [], ['expiring'], ['expired']], `${hours} hours`);
+  }
+});
+
+test('tries a failed reload again although the files look unchanged, and logs the failure once', async (t) => {
+  const paths = filesWith(newCertificate());
+  const files = await CertificateFiles.open(paths);
+  t.after(() => files.close());
+  const { logger, messages } = recordingLogger();
+  const next = newCertificate();
+  const writeKey = (key: string | Buffer) => {
+    writeFileSync(paths.keyFile, key);
+    utimesSync(paths.keyFile, 1, 1);
+  };
+  writeFileSync(paths.certFile, next.cert);
+  writeKey('x'.repeat(next.key.length));
+  files.follow(() => {}, logger, 10);
+  await waitFor('the failure', () => files.state().problems.includes('reload-failed'));
+  files.reload();
+  assert.equal(messages().length, 1);
+  writeKey(next.key);
+  await waitFor('the new certificate', () => String(files.certificate.cert) === next.cert);
+  assert.deepEqual(files.state().problems, []);
 });

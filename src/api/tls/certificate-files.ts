@@ -1,12 +1,16 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
+import { isDeepStrictEqual } from 'node:util';
 import type { FastifyBaseLogger } from 'fastify';
 import { formatIp, parseIp } from '../../net/address.ts';
 import type { Certificate } from '../../net/tls/certificate.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { fileProblem } from '../../runtime/files/file-problem.ts';
 import { readUserText } from '../../runtime/files/user-text.ts';
+import { type CertificateProblem, type CertificateState, explainProblem } from '../warnings/https-warnings.ts';
+import { plainText } from '../warnings/phrase.ts';
+import { type ChainFacts, examineChain } from './certificate-chain.ts';
 
 /** A certificate or its key cannot be used. The message says what to do. */
 export class CertificateError extends CodedError<'BAD_CERTIFICATE'> {
@@ -20,28 +24,39 @@ export class CertificateError extends CodedError<'BAD_CERTIFICATE'> {
 export interface CertificatePaths {
   readonly certFile: string;
   readonly keyFile: string;
+  /** Further certificates that the user has named. A server can use only one. */
+  readonly unusedFiles?: readonly string[];
+}
+
+interface Follower {
+  readonly onChange: (certificate: Certificate) => void;
+  readonly logger: FastifyBaseLogger;
 }
 
 /** How often the files are checked for changes. */
-const CHECK_MS = 1_000;
+const CHECK_MS = 2_000;
 const NONE = new Uint8Array(0);
 const DAY_MS = 24 * 60 * 60 * 1_000;
-/** Renewal programs act weeks earlier, so a certificate that is about to expire needs attention. */
-const EXPIRES_SOON_MS = 7 * DAY_MS;
 
 /** The certificate of a server in two files, which may be replaced at any time. */
 export class CertificateFiles {
   readonly #paths: CertificatePaths;
   #certificate: Certificate;
+  /** Of `#certificate`; undefined until it is needed. */
+  #chain: ChainFacts | undefined;
   /** Identifies the version of the files that was read last, whether or not it could be used. */
   #read: string;
+  /** Why the last reload failed; undefined if it did not. */
+  #failure: string | undefined;
+  #logged: { readonly warnings: readonly string[]; readonly atMs: number } = { warnings: [], atMs: 0 };
+  #follower: Follower | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   /** @throws {CertificateError} */
   static async open(paths: CertificatePaths): Promise<CertificateFiles> {
     // The version is read first, so that a change in between is noticed later.
     const version = await versionOf(paths);
-    return new CertificateFiles(paths, await readCertificate(paths), version);
+    return new CertificateFiles(paths, readCertificate(paths), version);
   }
 
   private constructor(paths: CertificatePaths, certificate: Certificate, version: string) {
@@ -68,45 +83,92 @@ export class CertificateFiles {
     );
   }
 
+  /** @param now Unix time, milliseconds */
+  state(now = Date.now()): CertificateState {
+    this.#chain ??= examineChain(this.#certificate.cert.toString());
+    const { validFrom, expiresAt, renewBy, lacksIntermediate } = this.#chain;
+    const problems: CertificateProblem[] = [];
+    if (now >= expiresAt) problems.push('expired');
+    else if (now < validFrom) problems.push('not-yet-valid');
+    else if (now >= renewBy) problems.push('expiring');
+    if (lacksIntermediate) problems.push('missing-intermediate');
+    if (this.#failure !== undefined) problems.push('reload-failed');
+    return { validFrom, expiresAt, problems };
+  }
+
+  /** Returns what is wrong with the certificate in use, each as a sentence that names the file. */
+  warnings(): string[] {
+    const { certFile, unusedFiles = [] } = this.#paths;
+    const state = this.state();
+    const explained = state.problems
+      .filter((each) => each !== 'reload-failed')
+      .map((each) => explainProblem(each, state));
+    return [
+      ...explained.map(({ cause, advice }) => `the certificate ${certFile} ${cause}; ${plainText(advice)}`),
+      ...unusedFiles.map(
+        (file) =>
+          `the certificate ${file} is ignored, because only the last --tls-cert counts; use one certificate that has all names`,
+      ),
+    ];
+  }
+
   /**
-   * Calls back with each new certificate until `close`. If the new files cannot be used, the old certificate stays. The
-   * log says so, and also once a day if the certificate has expired or soon will.
+   * Calls back with each new certificate until `close`. If the new files cannot be used, the old certificate stays, and they are
+   * tried again at each check. The log says so, and has the `warnings` when they change and once a day.
    */
   follow(onChange: (certificate: Certificate) => void, logger: FastifyBaseLogger, checkMs = CHECK_MS): void {
+    this.#follower = { onChange, logger };
     let seen = this.#read;
-    let warnedAt = Number.NEGATIVE_INFINITY;
-    const warn = () => {
-      warnedAt = performance.now();
-      const problem = expiryProblem(this.#certificate);
-      if (problem !== undefined) logger.warn(`the certificate ${this.#paths.certFile} ${problem}; renew it`);
-    };
     const check = async () => {
       const version = await versionOf(this.#paths);
+      if (this.#follower === undefined) return;
       // The two files are replaced one after the other. Wait until both stay the same.
       const isSettled = version === seen;
       seen = version;
-      if (isSettled && version !== this.#read) {
+      if (isSettled && (version !== this.#read || this.#failure !== undefined)) {
         this.#read = version;
-        try {
-          this.#certificate = await readCertificate(this.#paths);
-          onChange(this.#certificate);
-          logger.info(`using the new certificate ${this.#paths.certFile}`);
-          warn();
-        } catch (error) {
-          logger.error(`still using the old certificate: ${(error as Error).message}`);
-        }
+        this.reload();
       }
-      if (performance.now() - warnedAt >= DAY_MS) warn();
-      if (this.#timer !== undefined) this.#timer = setTimeout(check, checkMs).unref();
+      this.#logWarnings(logger);
+      this.#timer = setTimeout(check, isSettled ? checkMs : checkMs / 2).unref();
     };
-    warn();
+    this.#logWarnings(logger);
     this.#timer = setTimeout(check, checkMs).unref();
+  }
+
+  /** Reads the files now, even if they look unchanged. Does nothing unless they are followed. */
+  reload(): void {
+    if (this.#follower === undefined) return;
+    const { onChange, logger } = this.#follower;
+    try {
+      const next = readCertificate(this.#paths);
+      if (!isDeepStrictEqual(next, this.#certificate)) {
+        const chain = examineChain(next.cert.toString());
+        onChange(next);
+        this.#certificate = next;
+        this.#chain = chain;
+        logger.info(`using the new certificate ${this.#paths.certFile}`);
+      }
+      this.#failure = undefined;
+    } catch (error) {
+      const { message } = error as Error;
+      if (message !== this.#failure) logger.error(`still using the old certificate: ${message}`);
+      this.#failure = message;
+    }
   }
 
   /** Stops following the files. Can be called twice. */
   close(): void {
     clearTimeout(this.#timer);
-    this.#timer = undefined;
+    this.#follower = undefined;
+  }
+
+  #logWarnings(logger: FastifyBaseLogger): void {
+    const warnings = this.warnings();
+    const atMs = performance.now();
+    if (isDeepStrictEqual(warnings, this.#logged.warnings) && atMs - this.#logged.atMs < DAY_MS) return;
+    this.#logged = { warnings, atMs };
+    for (const warning of warnings) logger.warn(warning);
   }
 }
 
@@ -123,7 +185,7 @@ async function versionOf({ certFile, keyFile }: CertificatePaths): Promise<strin
   return versions.join();
 }
 
-async function readCertificate({ certFile, keyFile }: CertificatePaths): Promise<Certificate> {
+function readCertificate({ certFile, keyFile }: CertificatePaths): Certificate {
   const cert = read('certificate', certFile);
   const key = read('private key', keyFile);
   const parsed = parse(certFile, 'certificate', () => new X509Certificate(cert));
@@ -162,16 +224,4 @@ function parse<T>(file: string, what: string, make: () => T): T {
       cause,
     });
   }
-}
-
-/**
- * Returns what is wrong with the validity period of a certificate, such as `has expired on 2026-12-01`, or undefined.
- */
-function expiryProblem({ cert }: Certificate): string | undefined {
-  const { validFromDate: from, validToDate: to } = new X509Certificate(cert);
-  const now = Date.now();
-  const day = (date: Date) => date.toISOString().slice(0, 10);
-  if (now < from.getTime()) return `is not valid before ${day(from)}`;
-  if (now >= to.getTime()) return `expired on ${day(to)}, so clients refuse it`;
-  return to.getTime() - now < EXPIRES_SOON_MS ? `expires on ${day(to)}` : undefined;
 }

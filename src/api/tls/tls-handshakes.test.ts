@@ -7,7 +7,7 @@ import { RawConnection } from '../../../test/harness/raw-connection.ts';
 import { TlsHandshakes } from './tls-handshakes.ts';
 
 test('closes the connection of a client that never finishes its handshake', async (t) => {
-  const tls = new TlsHandshakes(newCertificate(), 50);
+  const tls = new TlsHandshakes(newCertificate(), { handshakeMs: 50 });
   const listener = createServer({ allowHalfOpen: true }, (socket) => {
     tls.start(socket, () => assert.fail('there was no handshake'));
   });

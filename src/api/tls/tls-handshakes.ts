@@ -2,21 +2,29 @@ import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { SilentConnections } from '../../net/tcp/silent-connections.ts';
 import type { Certificate } from '../../net/tls/certificate.ts';
+import { countHandshake, type HandshakeCounts } from '../../net/tls/handshake-counts.ts';
 
 const HANDSHAKE_MS = 10_000;
 /** Maximum number of unfinished handshakes. A further one closes the oldest connection of the source that has the most. */
 const MAX_HANDSHAKES = { total: 1_024, perSource: 256 };
 
+export interface HandshakeOptions {
+  readonly counts?: HandshakeCounts | undefined;
+  /** Time limit for a handshake. */
+  readonly handshakeMs?: number;
+}
+
 /** Encrypts connections that another listener has accepted, so that one port can serve both HTTP and HTTPS. */
 export class TlsHandshakes {
   /** Never listens. */
   readonly #server: Server;
+  readonly #counts: HandshakeCounts | undefined;
   readonly #silent = new SilentConnections<Socket>(MAX_HANDSHAKES, (socket) => socket.destroy());
   /** The unfinished handshakes by the endpoints of their connections, which the encrypted socket shares. */
   readonly #unfinished = new Map<string, { readonly socket: Socket; readonly onSecure: (socket: TLSSocket) => void }>();
 
-  /** @param handshakeMs time limit for a handshake */
-  constructor(certificate: Certificate, handshakeMs = HANDSHAKE_MS) {
+  constructor(certificate: Certificate, { counts, handshakeMs = HANDSHAKE_MS }: HandshakeOptions = {}) {
+    this.#counts = counts;
     this.#server = createServer(
       { ...certificate, ALPNProtocols: ['http/1.1'], handshakeTimeout: handshakeMs, allowHalfOpen: true },
       (secure) => this.#finished(secure),
@@ -37,7 +45,9 @@ export class TlsHandshakes {
     this.#silent.enter(socket, socket.remoteAddress ?? '');
     socket.once('close', () => {
       this.#silent.leave(socket);
-      if (this.#unfinished.get(endpoints)?.socket === socket) this.#unfinished.delete(endpoints);
+      if (this.#unfinished.get(endpoints)?.socket !== socket) return;
+      this.#unfinished.delete(endpoints);
+      countHandshake(this.#counts, 'failed');
     });
     this.#server.emit('connection', socket);
   }
@@ -51,6 +61,7 @@ export class TlsHandshakes {
     }
     this.#unfinished.delete(endpoints);
     this.#silent.leave(started.socket);
+    countHandshake(this.#counts, 'completed');
     started.onSecure(secure);
   }
 }

@@ -77,7 +77,7 @@ declare module 'fastify' {
 export async function buildApp(
   tracker: Tracker,
   options: AppOptions,
-  { events, proxies } = earlyParts(tracker, options),
+  { events, proxies, https } = earlyParts(tracker, options),
 ): Promise<FastifyInstance> {
   const { logger, redirectUrl } = options;
   const parseTarget = targetParser(options.announceUrls);
@@ -146,7 +146,7 @@ export async function buildApp(
   await app.register(statsRoute(tracker, { path: statsPath, hasFullScrape, isAlwaysGzipped, dumps, readers, mayRead }));
   await app.register(healthRoute(tracker));
   await app.register(identityRoute(tracker));
-  await app.register(metricsRoute(tracker, mayRead));
+  await app.register(metricsRoute(tracker, https, mayRead));
   await app.register(async (api) => {
     api.addHook('onRequest', mayRead);
     await api.register(clusterRoutes(tracker, events, mayWrite, isInsider));

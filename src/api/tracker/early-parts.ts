@@ -1,6 +1,7 @@
 import type { FastifyBaseLogger } from 'fastify';
 import { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
+import type { HttpsHealth } from '../tls/https-health.ts';
 import { InstanceEvents } from './instance-events.ts';
 
 export interface EarlyPartsOptions {
@@ -16,9 +17,15 @@ export interface EarlyParts {
   readonly events: InstanceEvents;
   /** WebSockets need no route. */
   readonly proxies: TrustedProxies;
+  /** Undefined without a certificate. */
+  readonly https: HttpsHealth | undefined;
 }
 
-export function earlyParts(tracker: Tracker, { logger, trustedProxies = [] }: EarlyPartsOptions): EarlyParts {
+export function earlyParts(
+  tracker: Tracker,
+  { logger, trustedProxies = [] }: EarlyPartsOptions,
+  https?: HttpsHealth,
+): EarlyParts {
   const proxies = new TrustedProxies(trustedProxies, (message) => logger.warn(message));
-  return { events: new InstanceEvents(tracker), proxies };
+  return { events: new InstanceEvents(tracker, https), proxies, https };
 }

@@ -6,6 +6,7 @@ import { MAX_CLUSTER_MS, MAX_TIMELINE, MIN_CLUSTER_MS, SAMPLE_MS } from '../even
 import type { Snapshot, TimelineEvent } from '../event-schemas.ts';
 import { EventStreams, streamText } from '../event-streams.ts';
 import type { Cluster } from '../schemas.ts';
+import type { HttpsHealth } from '../tls/https-health.ts';
 import { clusterJson, withoutLaunches } from './cluster-json.ts';
 import { joinCommandOf } from './join-command.ts';
 import { KnownMembers } from './known-members.ts';
@@ -14,6 +15,7 @@ import { Samples } from './samples.ts';
 /** Collects the events of the cluster and the activity of this instance, and sends both to connected pages. */
 export class InstanceEvents {
   readonly #tracker: Tracker;
+  readonly #https: HttpsHealth | undefined;
   readonly #members = new KnownMembers();
   /** Newest first, at most MAX_TIMELINE. */
   readonly #timeline: TimelineEvent[] = [];
@@ -28,8 +30,9 @@ export class InstanceEvents {
   #sentAt = Number.NEGATIVE_INFINITY;
   #sent = '';
 
-  constructor(tracker: Tracker) {
+  constructor(tracker: Tracker, https?: HttpsHealth) {
     this.#tracker = tracker;
+    this.#https = https;
     this.#members.update(tracker.status(), Date.now());
     this.#samples = new Samples(tracker);
     this.#unlisten = [
@@ -71,7 +74,8 @@ export class InstanceEvents {
 
   #json(status: ClusterStatus): Cluster {
     const cluster = clusterJson(this.#members.complete(status, Date.now()), this.#members.masterSince);
-    return { ...cluster, joinCommand: joinCommandOf(this.#tracker) };
+    const https = this.#https?.describe();
+    return { ...cluster, joinCommand: joinCommandOf(this.#tracker), ...(https && { https }) };
   }
 
   #changed(status: ClusterStatus): void {

@@ -1,9 +1,11 @@
 import type { FastifyInstance } from 'fastify';
+import { type HandshakeCounts, newHandshakeCounts } from '../../net/tls/handshake-counts.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import type { AccessSettings } from '../access/api-access.ts';
 import { createHttpServer, LIMITS } from '../http-server.ts';
 import { LazyApp } from '../lazy-app.ts';
 import type { CertificateFiles } from '../tls/certificate-files.ts';
+import { HttpsHealth } from '../tls/https-health.ts';
 import { TlsHandshakes } from '../tls/tls-handshakes.ts';
 import type { AppOptions } from './app.ts';
 import { earlyParts } from './early-parts.ts';
@@ -13,6 +15,8 @@ import { passWebSockets } from './websocket-upgrades.ts';
 export interface ApiOptions extends Omit<AppOptions, 'pages'> {
   /** Enables HTTPS on the client port, next to HTTP. */
   readonly certificate?: CertificateFiles | undefined;
+  /** The same as in `HttpsOptions`, so that the API reports the handshakes of all threads. */
+  readonly handshakes?: HandshakeCounts | undefined;
 }
 
 export interface Api {
@@ -27,8 +31,8 @@ export interface Api {
  * hands over those that its serve thread does not answer itself. The routes load with the first request.
  */
 export async function startApi(tracker: Tracker, options: ApiOptions): Promise<Api> {
-  const { logger, certificate } = options;
-  const early = earlyParts(tracker, options);
+  const { logger, certificate, handshakes = newHandshakeCounts() } = options;
+  const early = earlyParts(tracker, options, certificate && new HttpsHealth(certificate, handshakes));
   let access: AccessSettings = options;
   let app: FastifyInstance | undefined;
   const routes = new LazyApp(async () => {
@@ -43,7 +47,7 @@ export async function startApi(tracker: Tracker, options: ApiOptions): Promise<A
   if (!passWebSockets(server, tracker, early.proxies)) {
     logger.warn(`browsers cannot announce with Node ${process.version}; use 24.9 or later`);
   }
-  const tls = certificate && new TlsHandshakes(certificate.certificate);
+  const tls = certificate && new TlsHandshakes(certificate.certificate, { counts: handshakes });
   certificate?.follow((next) => {
     tls?.use(next);
     tracker.useCertificate(next);
@@ -64,6 +68,7 @@ export async function startApi(tracker: Tracker, options: ApiOptions): Promise<A
     close() {
       closed ??= (async () => {
         certificate?.close();
+        early.https?.close();
         early.events.close();
         await Promise.all([connections.close(), routes.close()]);
         // Ends the timer that checks the timeouts.

@@ -10,6 +10,8 @@ export interface ClusterWarning {
     | 'diverged'
     | 'dead'
     | 'problem'
+    | 'certificate'
+    | 'handshakes'
     | 'lagging'
     | 'releases'
     | 'earlier-cluster'

@@ -1,4 +1,6 @@
+import type { Https } from '../../api/cluster-schemas.ts';
 import { type Cluster, ClusterSchema } from '../../api/schemas.ts';
+import { failuresText, utcMinute } from '../../api/warnings/https-warnings.ts';
 import { authority } from '../../net/address.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
 import { printJson, printLine } from '../terminal/output.ts';
@@ -29,10 +31,16 @@ export async function printCluster(
     return;
   }
   for (const line of clusterLines(cluster)) printLine(line);
+  if (cluster.https) for (const line of httpsLines(cluster.https)) printLine(line);
   if (warnings.length > 0) printLine();
   for (const warning of warnings) printLine(`warning: ${warning}`);
   if (why) for (const line of explanation(cluster, change)) printLine(line);
   if (stalls) for (const line of ['', ...adviceLines(stalls)]) printLine(line);
+}
+
+function httpsLines(https: Https): string[] {
+  const lines = ['', `Certificate of the answering instance: valid until ${utcMinute(https.expiresAt)}`];
+  return https.failedHandshakes === 0 ? lines : [...lines, failuresText(https)];
 }
 
 function explanation({ self, members }: Cluster, change: MasterChange | undefined): string[] {

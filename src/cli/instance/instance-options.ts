@@ -46,6 +46,7 @@ import {
 } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
 import { ETCD_LOGIN_VARIABLE } from './etcd-access.ts';
+import { allValuesOf, ownInvocation } from './launch/start-options.ts';
 import { websocketOrigins } from './websocket-options.ts';
 
 /** Help text of `--allow-host`. */
@@ -324,7 +325,9 @@ export function givenArguments(command: CommandUnknownOpts, except: readonly str
   return command.options.flatMap((option) => {
     const name = option.attributeName();
     if (except.includes(name) || command.getOptionValueSource(name) !== 'cli') return [];
-    return [command.getOptionValue(name)].flat().flatMap((value) => [option.long!, formatValue(value)]);
+    // An instance must see every certificate, so that it can warn of those that it ignores.
+    const given = name === 'tlsCert' ? allValuesOf(option.long!, ownInvocation(command)) : command.getOptionValue(name);
+    return [given].flat().flatMap((value) => [option.long!, formatValue(value)]);
   });
 }
 

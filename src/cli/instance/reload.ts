@@ -15,6 +15,7 @@ export interface ChangeableParts {
   readonly logger: Logger;
   readonly tracker: Pick<Tracker, 'limitSources'>;
   readonly api: Pick<Api, 'changeAccess'>;
+  readonly certificate: CheckedFiles['certificate'];
 }
 
 type Tokens = Pick<CheckedFiles, 'adminToken' | 'viewerToken'>;
@@ -77,7 +78,9 @@ export class Reload {
   }
 
   async #perform(parts: ChangeableParts): Promise<void> {
-    const { logger, tracker, api } = parts;
+    const { logger, tracker, api, certificate } = parts;
+    // A mistake elsewhere in the configuration must not hold up a renewal.
+    certificate?.reload();
     try {
       const { options, command } = await currentOptions();
       const files = await checkOptions(options, command);

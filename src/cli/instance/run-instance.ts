@@ -5,8 +5,10 @@ import type { CertificateFiles } from '../../api/tls/certificate-files.ts';
 import type { Api, ApiOptions } from '../../api/tracker/server.ts';
 import { isLoopback, isWildcard } from '../../net/address.ts';
 import { loadNative } from '../../net/platform.ts';
+import { newHandshakeCounts } from '../../net/tls/handshake-counts.ts';
 import { expandWildcards, FOLLOW_MS } from '../../net/wildcard-hosts.ts';
 import type { Logger } from '../../runtime/logger.ts';
+import type { HttpsOptions } from '../../tracker/https/https-options.ts';
 import { startTracker } from '../../tracker/start-tracker.ts';
 import { defaultHttpsThreads, defaultServeThreads } from '../../tracker/threads/thread-count.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
@@ -79,6 +81,11 @@ export async function runInstance(
   const { key, secondKey, certificate, network, etcd } = files;
   (await loadNative(() => import('../../net/linux/malloc-thresholds.ts')))?.fixMallocThresholds();
   logger.info(`starting ${name} of cluster ${cluster} with its data in ${dataDir}`);
+  const https: HttpsOptions | undefined = certificate && {
+    certificate: certificate.certificate,
+    threads: options.serveThreads ?? defaultHttpsThreads(),
+    handshakes: newHandshakeCounts(),
+  };
   const tracker = await startTracker({
     cluster,
     name,
@@ -98,10 +105,7 @@ export async function runInstance(
     dataDir,
     intervalSeconds: options.interval,
     serveThreads: options.serveThreads ?? defaultServeThreads(),
-    https: certificate && {
-      certificate: certificate.certificate,
-      threads: options.serveThreads ?? defaultHttpsThreads(),
-    },
+    https,
     isPrivate: options.private,
     announceUrls: options.announceUrl,
     sourceLimits: sourceLimitsOf(options),
@@ -124,12 +128,13 @@ export async function runInstance(
     statsGzip: options.statsGzip,
     redirectUrl: options.redirectUrl,
     certificate,
+    handshakes: https?.handshakes,
     trustedProxies: options.trustedProxy,
   });
   await operatorFiles.begin(tracker, logger);
   const published = await publishInstance(tracker, group, localToken, logger);
   serves = true;
-  reload.begin({ logger, tracker, api }, files);
+  reload.begin({ logger, tracker, api, certificate }, files);
   show({ tracker, cluster, name, dataDir, certificate, options });
   const reportStop = await reportInstance(tracker, logger);
   const failure = await Promise.race([signalled, tracker.stopped]);

@@ -12,9 +12,10 @@ export function trackerCommand() {
     )
     .action(async (options, command) => {
       if (options.check) {
-        await checkOptions(options, command);
+        const { certificate } = await checkOptions(options, command);
         const { OperatorFiles } = await import('./operator-files.ts');
-        for (const warning of new OperatorFiles(options).warnings) printError(`swarmkeeper: ${warning}`);
+        const warnings = [...new OperatorFiles(options).warnings, ...(certificate?.warnings() ?? [])];
+        for (const warning of warnings) printError(`swarmkeeper: ${warning}`);
         printLine('The configuration is valid.');
         return;
       }

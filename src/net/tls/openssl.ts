@@ -57,6 +57,7 @@ export const SSL_set_bio: (ssl: Pointer, input: Pointer, output: Pointer) => voi
   'void SSL_set_bio(uint64_t ssl, uint64_t input, uint64_t output)',
 );
 export const SSL_set_accept_state: (ssl: Pointer) => void = requiredCall('void SSL_set_accept_state(uint64_t ssl)');
+export const SSL_is_init_finished: (ssl: Pointer) => number = requiredCall('int SSL_is_init_finished(uint64_t ssl)');
 export const SSL_read: (ssl: Pointer, into: Uint8Array, bytes: number) => number = requiredCall(
   'int SSL_read(uint64_t ssl, void *into, int bytes)',
 );

@@ -23,6 +23,11 @@ export class TlsConnection {
     return this.#socketState === 'open' || this.#session.state === 'failed' ? this.#session.state : this.#socketState;
   }
 
+  /** See `TlsSession.isEstablished`. */
+  get isEstablished(): boolean {
+    return this.#session.isEstablished;
+  }
+
   /** Reads from the socket once. @returns the plain text that is complete now; undefined if nothing has arrived */
   receive(): Buffer | undefined {
     const bytes = libc.recv(this.#fd, arrived, arrived.length, libc.MSG_DONTWAIT);

@@ -21,6 +21,11 @@ export class TlsSession {
     this.#handle = handle;
   }
 
+  /** Whether the handshake is complete. False again once the session has failed. */
+  get isEstablished(): boolean {
+    return this.state !== 'failed' && openssl.SSL_is_init_finished(this.#own.ssl) === 1;
+  }
+
   /** Advances the handshake or decrypts. @returns the plain text that is complete now; often none */
   receive(encrypted: Uint8Array): Buffer {
     const { ssl, input } = this.#own;

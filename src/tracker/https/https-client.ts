@@ -2,6 +2,7 @@ import type { TargetParser } from '../../bittorrent/tracker-target.ts';
 import { parseForwardingHeaders } from '../../net/proxies/forwarding-headers.ts';
 import type { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
 import { HEAD_BYTES } from '../../net/tcp/tcp-acceptor.ts';
+import { countHandshake, type HandshakeCounts, type HandshakeOutcome } from '../../net/tls/handshake-counts.ts';
 import { TlsConnection } from '../../net/tls/tls-connection.ts';
 import type { TlsSession } from '../../net/tls/tls-session.ts';
 import type { StallWatch } from '../../runtime/threads/stall-watch.ts';
@@ -16,6 +17,7 @@ export interface ClientContext {
   readonly proxies: TrustedProxies;
   readonly parseTarget: TargetParser;
   readonly stalls: StallWatch;
+  readonly handshakes: HandshakeCounts | undefined;
   /** All clients by their id. A client removes itself when it gives up its connection, and must not be used afterwards. */
   readonly clients: Map<number, HttpsClient>;
   /** See `HttpsLimits`. */
@@ -42,6 +44,7 @@ export class HttpsClient {
   /** The request that has no reply yet. */
   #asked: { readonly closes: boolean } | undefined;
   #hasTicket = false;
+  #isInHandshake = true;
 
   constructor(id: number, [fd, , host, isProxied]: Arrival, session: TlsSession, context: ClientContext) {
     this.#id = id;
@@ -84,6 +87,7 @@ export class HttpsClient {
   }
 
   close(): void {
+    if (this.#isInHandshake) this.#endHandshake('failed');
     this.#leave();
     this.#connection.close();
   }
@@ -103,7 +107,13 @@ export class HttpsClient {
     this.#readAt = performance.now();
   }
 
+  #endHandshake(outcome: HandshakeOutcome): void {
+    this.#isInHandshake = false;
+    countHandshake(this.#context.handshakes, outcome);
+  }
+
   #serve(): void {
+    if (this.#isInHandshake && this.#connection.isEstablished) this.#endHandshake('completed');
     const { parseTarget, stalls } = this.#context;
     const head = this.#received;
     const request = parseRequestHead(head, parseTarget);

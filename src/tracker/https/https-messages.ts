@@ -1,4 +1,5 @@
 import type { MessagePort } from 'node:worker_threads';
+import type { HandshakeCounts } from '../../net/tls/handshake-counts.ts';
 import type { Credentials } from '../../net/tls/tls-context.ts';
 import type { SecureConnection, ServeOptions } from '../serve-messages.ts';
 
@@ -8,6 +9,7 @@ import type { SecureConnection, ServeOptions } from '../serve-messages.ts';
 /** Worker data of an HTTPS thread. */
 export interface HttpsThreadOptions extends Pick<ServeOptions, 'announceUrls' | 'trustedProxies' | 'logging'> {
   readonly credentials: Credentials;
+  readonly handshakes: HandshakeCounts | undefined;
   /** How many of these threads may run. They share the limit on open files. */
   readonly mostThreads: number;
   readonly backlog: Backlog;

@@ -43,6 +43,7 @@ function main(options: HttpsThreadOptions): void {
     proxies: new TrustedProxies(options.trustedProxies, (message) => logger.warn(message)),
     parseTarget: targetParser(options.announceUrls),
     stalls: new StallWatch(),
+    handshakes: options.handshakes,
     clients,
     opening: new WaitingClients(limits.opening, HEAD_MS, () => refused++),
     idle: new WaitingClients(limits.idle, IDLE_MS),

@@ -19,8 +19,10 @@ import {
   type Request,
   SENT,
 } from './https-messages.ts';
+import type { HttpsOptions } from './https-options.ts';
 
 export interface HttpsThreadsOptions extends Pick<ServeOptions, 'announceUrls' | 'trustedProxies' | 'logging'> {
+  readonly https?: HttpsOptions | undefined;
   readonly certificate: Certificate;
   readonly mostThreads: number;
   readonly counters: Counters;
@@ -91,12 +93,12 @@ export class HttpsThreads {
   }
 
   #startThread(): void {
-    const { announceUrls, trustedProxies, logging, mostThreads, serveThreads } = this.#options;
+    const { announceUrls, trustedProxies, logging, mostThreads, serveThreads, https } = this.#options;
     const backlog = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
     const channels = serveThreads.map(() => new MessageChannel());
     const arrivals = channels.map(({ port2 }) => port2);
     const { port1: port, port2: requests } = new MessageChannel();
-    const settings = { announceUrls, trustedProxies, logging, mostThreads };
+    const settings = { announceUrls, trustedProxies, logging, mostThreads, handshakes: https?.handshakes };
     const workerData: HttpsThreadOptions = { ...settings, credentials: this.#credentials, backlog, arrivals, requests };
     const calls = new ThreadCalls<HttpsCalls, HttpsNotice>(workerUrl('./https-thread', import.meta.url), {
       name: `https-${this.#threads.length + 1}`,

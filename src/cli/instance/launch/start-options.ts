@@ -34,6 +34,11 @@ export function startOptions({ command, typed, all }: Invocation, environment = 
   return isConfigImplied ? [[CONFIG_OPTION, resolve(expandHome(config))], ...options] : options;
 }
 
+/** Returns every value that an option was given, also those that a later one has replaced. */
+export function allValuesOf(long: string, { command, all }: Invocation): string[] {
+  return optionsIn(command, all).flatMap(({ option, value }) => (option.long === long ? (value ?? []) : []));
+}
+
 interface GivenOption {
   readonly option: Option;
   readonly value: string | undefined;

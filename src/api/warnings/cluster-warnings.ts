@@ -15,7 +15,7 @@ export const LAGGING_ENTRIES = 1_000;
 
 /**
  * Returns the warnings, the most urgent first.
- * @param tracker how the operator reaches the instance that described the cluster, as HOST:PORT
+ * @param tracker how the operator reaches the instance that described the cluster, as `--tracker` takes it
  */
 export function warningsOf(cluster: KnownCluster, tracker = ownAddress(cluster)): ClusterWarning[] {
   return [

@@ -7,6 +7,7 @@ import { instanceSettings } from '../options/configuration.ts';
 import { expandHome } from '../options/home-paths.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
+import { warnOfClearText } from './clear-text.ts';
 
 /** Error codes of an instance that refuses changes by this user. */
 const REFUSALS = new Set(['UNAUTHORIZED', 'FORBIDDEN']);
@@ -30,6 +31,8 @@ export class AdminAccess {
   #token: string | undefined;
   /** Where to get other tokens if the instance refuses this one. */
   #sources: readonly TokenSource[];
+  /** Undefined until a token is about to be sent. */
+  #warned: Promise<void> | undefined;
 
   /**
    * Finds the instance to ask.
@@ -76,6 +79,8 @@ export class AdminAccess {
     let token = this.#token;
     const sources = [...this.#sources];
     for (;;) {
+      if (token !== undefined) this.#warned ??= warnOfClearText(this.tracker);
+      await this.#warned;
       try {
         const answer = await send(token);
         this.#token = token;

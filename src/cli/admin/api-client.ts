@@ -2,13 +2,13 @@ import type { IncomingMessage } from 'node:http';
 import type { z } from 'zod';
 import { ErrorSchema } from '../../api/schemas.ts';
 import { authority } from '../../net/address.ts';
-import { httpRequest } from '../../net/http/http-client.ts';
+import { type HttpReply, type HttpRequest, httpRequest } from '../../net/http/http-client.ts';
 import { readBody } from '../../net/http/reply-body.ts';
 import { withTimeLimits } from '../../net/http/time-limits.ts';
 import { codeOf } from '../../runtime/coded-error.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { CommandError } from '../command-error.ts';
-import type { TrackerAddress } from '../options/option-values.ts';
+import { formatTracker, type TrackerAddress } from '../options/option-values.ts';
 
 const TIMEOUT_MS = 10_000;
 /** Longest pause while a file arrives. */
@@ -28,7 +28,7 @@ export interface AskOptions {
 
 /**
  * Sends a request to an instance's API and returns the parsed reply.
- * @throws {CommandError} UNREACHABLE; NOT_A_TRACKER if the reply does not match the API; otherwise with the API's own
+ * @throws {CommandError} UNREACHABLE; UNTRUSTED; NOT_A_TRACKER if the reply does not match the API; otherwise with the API's own
  *   code
  */
 export async function askApi<Schema extends z.ZodType>(
@@ -37,7 +37,7 @@ export async function askApi<Schema extends z.ZodType>(
   schema: Schema,
   options: AskOptions = {},
 ): Promise<z.output<Schema>> {
-  const at = authority(address.host, address.port);
+  const at = formatTracker(address);
   const { status, body } = await ask(address, path, options);
   const json = parseJson(body);
   const answer = schema.safeParse(json);
@@ -50,7 +50,7 @@ export async function askApi<Schema extends z.ZodType>(
  * @throws {CommandError} as `askApi`
  */
 export async function askChange(address: TrackerAddress, path: string, options: AskOptions): Promise<void> {
-  const at = authority(address.host, address.port);
+  const at = formatTracker(address);
   const { status, body } = await ask(address, path, options);
   if (status !== 204) throw refusal(at, parseJson(body)) ?? notATracker(at);
 }
@@ -62,7 +62,7 @@ export async function askChange(address: TrackerAddress, path: string, options: 
 export async function askText(address: TrackerAddress, path: string, options: AskOptions = {}): Promise<string> {
   const { status, body } = await ask(address, path, options);
   if (status === 200) return body;
-  throw notATracker(authority(address.host, address.port));
+  throw notATracker(formatTracker(address));
 }
 
 /**
@@ -70,12 +70,7 @@ export async function askText(address: TrackerAddress, path: string, options: As
  * @throws {CommandError} as `askApi`
  */
 export async function* askEvents(address: TrackerAddress): AsyncGenerator<{ event: string; data: unknown }> {
-  const at = authority(address.host, address.port);
-  const response = await openStream(at, '/api/v1/events', { accept: 'text/event-stream' });
-  if (response.statusCode !== 200) {
-    const text = (await response.setEncoding('utf8').toArray()).join('');
-    throw refusal(at, parseJson(text)) ?? notATracker(at);
-  }
+  const response = await openStream(address, '/api/v1/events', { accept: 'text/event-stream' });
   let text = '';
   try {
     for await (const piece of response.setEncoding('utf8')) {
@@ -102,36 +97,40 @@ export async function askFile(
   path: string,
   { adminToken, timeoutMs }: Pick<AskOptions, 'adminToken' | 'timeoutMs'>,
 ): Promise<IncomingMessage> {
-  const at = authority(address.host, address.port);
+  const at = formatTracker(address);
   const headers = adminToken === undefined ? {} : { authorization: `Bearer ${adminToken}` };
-  const response = await openStream(at, path, headers, timeoutMs);
-  if (response.statusCode === 200) {
-    const problem = `the tracker at ${at} has sent nothing for ${SILENCE_MS / 1_000} seconds: ask another instance`;
-    return response.setTimeout(SILENCE_MS, () => response.destroy(new CommandError('UNREACHABLE', problem)));
-  }
-  const text = (await response.setEncoding('utf8').toArray()).join('');
-  throw refusal(at, parseJson(text)) ?? notATracker(at);
+  const response = await openStream(address, path, headers, timeoutMs);
+  const problem = `the tracker at ${at} has sent nothing for ${SILENCE_MS / 1_000} seconds: ask another instance`;
+  return response.setTimeout(SILENCE_MS, () => response.destroy(new CommandError('UNREACHABLE', problem)));
 }
 
+/** Returns a successful reply as soon as it begins. */
 async function openStream(
-  at: string,
+  address: TrackerAddress,
   path: string,
   headers: Readonly<Record<string, string>>,
   timeoutMs = TIMEOUT_MS,
 ): Promise<IncomingMessage> {
-  const url = new URL(`http://${at}${path}`);
-  const { response } = await within(at, timeoutMs, (signal) =>
-    httpRequest({ url }, { signal, headers: { ...headers, host: 'localhost' } }),
-  );
-  return response;
+  const at = formatTracker(address);
+  const { status, response, body } = await within(at, timeoutMs, async (signal) => {
+    const reply = await request(address, path, { signal, headers });
+    const body = reply.status === 200 ? '' : (await readBody(reply.response, MAX_ANSWER_BYTES)).toString();
+    return { ...reply, body };
+  });
+  if (status === 200) return response;
+  if (isUnknownHost({ status, body }) && headers.host === undefined) {
+    return await openStream(address, path, { ...headers, host: KNOWN_HOST }, timeoutMs);
+  }
+  throw refusal(at, parseJson(body)) ?? notATracker(at);
 }
 
 async function ask(address: TrackerAddress, path: string, options: AskOptions): Promise<Answer> {
-  const at = authority(address.host, address.port);
-  const answer = await send(at, path, options);
-  // An instance refuses host names that it does not know, to protect browsers. This is no browser, so any name is fine.
-  return isUnknownHost(answer) ? await send(at, path, options, 'localhost') : answer;
+  const answer = await send(address, path, options);
+  return isUnknownHost(answer) ? await send(address, path, options, KNOWN_HOST) : answer;
 }
+
+/** An instance refuses host names that it does not know, to protect browsers. This is no browser, so it may ask again with this name. */
+const KNOWN_HOST = 'localhost';
 
 interface Answer {
   readonly status: number;
@@ -143,7 +142,7 @@ function isUnknownHost({ status, body }: Answer): boolean {
 }
 
 /** @param host for the header; by default that of the address */
-function send(at: string, path: string, options: AskOptions, host?: string): Promise<Answer> {
+function send(address: TrackerAddress, path: string, options: AskOptions, host?: string): Promise<Answer> {
   const { method, adminToken, timeoutMs = TIMEOUT_MS } = options;
   const body = options.body && Buffer.from(JSON.stringify(options.body));
   const headers = {
@@ -151,14 +150,18 @@ function send(at: string, path: string, options: AskOptions, host?: string): Pro
     ...(host !== undefined && { host }),
     ...(body !== undefined && { 'content-type': 'application/json' }),
   };
-  return within(at, timeoutMs, async (signal) => {
-    const url = new URL(`http://${at}${path}`);
-    const { status, response } = await httpRequest({ url }, { signal, method, headers, body });
+  return within(formatTracker(address), timeoutMs, async (signal) => {
+    const { status, response } = await request(address, path, { signal, method, headers, body });
     return { status, body: (await readBody(response, MAX_ANSWER_BYTES)).toString() };
   });
 }
 
-/** Runs a request under a time limit. @throws {CommandError} UNREACHABLE, NOT_A_TRACKER */
+function request({ host, port, isHttps }: TrackerAddress, path: string, options: HttpRequest): Promise<HttpReply> {
+  const url = new URL(`${isHttps ? 'https' : 'http'}://${authority(host, port)}${path}`);
+  return httpRequest({ url }, { ...options, verifiesUrlHost: true });
+}
+
+/** Runs a request under a time limit. @throws {CommandError} UNREACHABLE, UNTRUSTED, NOT_A_TRACKER */
 async function within<Result>(
   at: string,
   timeoutMs: number,
@@ -168,6 +171,13 @@ async function within<Result>(
     return await withTimeLimits(Scope.root(), { timeoutMs }, work);
   } catch (error) {
     if (codeOf(error) === 'TOO_LARGE' || codeOf(error) === 'NO_REPLY') throw notATracker(at);
+    const problem = `the tracker at ${at} ${(error as Error).message}`;
+    if (codeOf(error) === 'UNTRUSTED') throw new CommandError('UNTRUSTED', problem, { cause: error });
+    if (codeOf(error) === 'MALFORMED' && at.startsWith('https://')) {
+      throw new CommandError('UNREACHABLE', `${problem}; check the port, and that it runs with --tls-cert`, {
+        cause: error,
+      });
+    }
     throw unreachable(at, ((error as Error).cause ?? error) as Error, timeoutMs);
   }
 }

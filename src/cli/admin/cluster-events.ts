@@ -1,8 +1,7 @@
 import { z } from 'zod';
 import { TimelineEventSchema } from '../../api/event-schemas.ts';
-import { authority } from '../../net/address.ts';
 import { CommandError } from '../command-error.ts';
-import type { TrackerAddress } from '../options/option-values.ts';
+import { formatTracker, type TrackerAddress } from '../options/option-values.ts';
 import { askEvents } from './api-client.ts';
 
 /** A newer instance may send kinds that this program does not know. It shows their text. */
@@ -25,9 +24,9 @@ export async function pastEvents(address: TrackerAddress): Promise<readonly Know
   throw streamEnded(address);
 }
 
-export function streamEnded({ host, port }: TrackerAddress): CommandError {
+export function streamEnded(tracker: TrackerAddress): CommandError {
   return new CommandError(
     'STREAM_ENDED',
-    `the instance at ${authority(host, port)} has stopped; run this command again, or name another instance with --tracker`,
+    `the instance at ${formatTracker(tracker)} has stopped; run this command again, or name another instance with --tracker`,
   );
 }

@@ -2,7 +2,7 @@ import type { Https } from '../../api/cluster-schemas.ts';
 import { type Cluster, ClusterSchema } from '../../api/schemas.ts';
 import { failuresText, utcMinute } from '../../api/warnings/https-warnings.ts';
 import { authority } from '../../net/address.ts';
-import type { TrackerAddress } from '../options/option-values.ts';
+import { formatTracker, type TrackerAddress } from '../options/option-values.ts';
 import { printJson, printLine } from '../terminal/output.ts';
 import { askApi } from './api-client.ts';
 import { pastEvents } from './cluster-events.ts';
@@ -17,7 +17,7 @@ export async function printCluster(
   more: object = {},
 ): Promise<void> {
   const cluster = await askApi(tracker, '/api/v1/cluster', ClusterSchema);
-  const warnings = clusterWarnings(cluster, authority(tracker.host, tracker.port));
+  const warnings = clusterWarnings(cluster, formatTracker(tracker));
   const events = why ? await pastEvents(tracker) : [];
   const change = lastMasterChange(events);
   const stalls = stallAdvice(events, Date.now());

@@ -1,9 +1,8 @@
 import { Argument } from '@commander-js/extra-typings';
 import { type Cluster, ClusterSchema } from '../../api/schemas.ts';
 import { nameOf } from '../../api/warnings/phrase.ts';
-import { authority } from '../../net/address.ts';
 import { trackerToAsk } from '../instance/tracker-options.ts';
-import type { TrackerAddress } from '../options/option-values.ts';
+import { formatTracker, type TrackerAddress } from '../options/option-values.ts';
 import { printJson, printLine } from '../terminal/output.ts';
 import { AdminAccess, adminCommand } from './admin-access.ts';
 import { askApi } from './api-client.ts';
@@ -43,9 +42,9 @@ export function membersCommand() {
     });
 }
 
-function printMembers(cluster: Cluster, { host, port }: TrackerAddress): void {
+function printMembers(cluster: Cluster, tracker: TrackerAddress): void {
   for (const line of memberLines(cluster)) printLine(line);
-  const warnings = clusterWarnings(cluster, authority(host, port));
+  const warnings = clusterWarnings(cluster, formatTracker(tracker));
   if (warnings.length > 0) printLine();
   for (const warning of warnings) printLine(`warning: ${warning}`);
 }

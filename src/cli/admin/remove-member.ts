@@ -2,8 +2,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type Cluster, ClusterSchema, type Member } from '../../api/schemas.ts';
 import { warningsOf } from '../../api/warnings/cluster-warnings.ts';
 import { nameOf, plainText } from '../../api/warnings/phrase.ts';
-import { authority } from '../../net/address.ts';
 import { CommandError } from '../command-error.ts';
+import { formatTracker } from '../options/option-values.ts';
 import type { AdminAccess } from './admin-access.ts';
 import { askApi } from './api-client.ts';
 import { SHORT_ID } from './cluster-lines.ts';
@@ -28,7 +28,7 @@ export async function removeMember(access: AdminAccess, name: string): Promise<M
   const askCluster = () => askApi(tracker, '/api/v1/cluster', ClusterSchema);
   const cluster = await askCluster();
   const member = findMember(cluster, name);
-  const lost = warningsOf(cluster, authority(tracker.host, tracker.port)).find(({ kind }) => kind === 'no-quorum');
+  const lost = warningsOf(cluster, formatTracker(tracker)).find(({ kind }) => kind === 'no-quorum');
   if (lost !== undefined) {
     throw new CommandError('NO_MAJORITY', `no member can be removed without a master: ${plainText(lost.advice)}`);
   }

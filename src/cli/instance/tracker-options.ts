@@ -1,6 +1,8 @@
 import { Command, Option } from '@commander-js/extra-typings';
 import { defaultPeerFolder, trackerMemory } from '../../peer/control/peer-folder.ts';
+import type { CommandName } from '../command-names.ts';
 import {
+  apiAddress,
   clusterName,
   DEFAULT_GROUP,
   formatGroup,
@@ -11,13 +13,28 @@ import {
 } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
 
+/** These commands need only the API. The others speak the tracker protocol by UDP, so they cannot use HTTPS. */
+const API_COMMANDS: ReadonlySet<string> = new Set<CommandName>([
+  'status',
+  'events',
+  'contents',
+  'backup',
+  'admission',
+  'site',
+  'users',
+  'members',
+  'step-down',
+]);
+
 /** Creates a command that talks to a tracker, with the options for finding one. */
 export function trackerClientCommand(name: string) {
+  const takesHttps = API_COMMANDS.has(name);
+  const orHttps = takesHttps ? '. For HTTPS, give https://HOST:PORT' : '';
   return new Command(name)
     .option(
       '--tracker <host[:port]>',
-      'Instance to ask, where multicast does not reach; the port is 6969 unless you give one (default: the one that answers by multicast)',
-      trackerHost,
+      `Instance to ask, where multicast does not reach; the port is 6969 unless you give one${orHttps} (default: the one that answers by multicast)`,
+      takesHttps ? apiAddress : trackerHost,
     )
     .addOption(
       new Option('--group <address:port>', 'Multicast group in which to look for the cluster')

@@ -2,9 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { InvalidArgumentError } from 'commander';
 import {
+  apiAddress,
   clusterName,
   expectedInstances,
   formatGroup,
+  formatTracker,
   hostAddresses,
   instanceCount,
   instanceName,
@@ -116,4 +118,17 @@ test('accepts printable instance names and known log levels', () => {
     assert.throws(() => instanceName(bad), /printable/);
   assert.equal(logLevel('warn'), 'warn');
   assert.throws(() => logLevel('loud'), /Give one of silent, /);
+});
+
+test('the address of an API may be an HTTPS URL without further parts', () => {
+  const given = ['a.example', 'https://a.example', 'HTTPS://A.example:443/', 'https://[::1]:6969'];
+  assert.deepEqual(given.map(apiAddress).map(formatTracker), [
+    'a.example:6969',
+    'https://a.example:443',
+    'https://a.example:443',
+    'https://[::1]:6969',
+  ]);
+  for (const bad of ['https://', 'https://a/announce', 'https://ann:pw@a', 'https://a?b', 'https://a:0', 'udp://a:1']) {
+    assert.throws(() => apiAddress(bad), /without a path/, bad);
+  }
 });

@@ -9,7 +9,7 @@ import { parseTrackerTarget } from '../../bittorrent/tracker-target.ts';
 import { isClusterName, MAX_CLUSTER_NAME } from '../../cluster/cluster-name.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, LONGEST_ELECTION_TIMEOUT_MS } from '../../cluster/consensus/config.ts';
 import { parseBroker } from '../../cluster/transport/jms/broker-address.ts';
-import { formatIp, isLoopback, isWildcard, parseIp } from '../../net/address.ts';
+import { authority, formatIp, isLoopback, isWildcard, parseIp, withoutBrackets } from '../../net/address.ts';
 import { isMulticast } from '../../net/discovery/multicast-interface.ts';
 import { isNetwork } from '../../net/proxies/network-list.ts';
 import type { LogLevel } from '../../runtime/logger.ts';
@@ -44,6 +44,8 @@ export { DEFAULT_GROUP };
 export interface TrackerAddress {
   readonly host: string;
   readonly port: number;
+  /** Set if its API must be asked by HTTPS. */
+  readonly isHttps?: true;
 }
 
 export function clusterName(value: string): string {
@@ -246,6 +248,23 @@ export function trackerHost(value: string): TrackerAddress {
       `Give HOST:PORT, such as 127.0.0.1:6969 or [::1]:6969, or only HOST if the port is ${DEFAULT_CLIENT_PORT}.`,
     );
   }
+}
+
+/** Parses `HOST[:PORT]` or `https://HOST[:PORT]` of a tracker's API. */
+export function apiAddress(value: string): TrackerAddress {
+  if (!value.includes('://')) return trackerHost(value);
+  const url = URL.parse(value);
+  if (url?.protocol !== 'https:' || url.href !== `${url.origin}/` || url.port === '0') {
+    throw new InvalidArgumentError('Give HOST:PORT, or https://HOST:PORT without a path or a login.');
+  }
+  return { host: withoutBrackets(url.hostname), port: Number(url.port || HTTPS_PORT), isHttps: true };
+}
+
+const HTTPS_PORT = 443;
+
+/** Returns the address as `--tracker` takes it. */
+export function formatTracker({ host, port, isHttps }: TrackerAddress): string {
+  return `${isHttps ? 'https://' : ''}${authority(host, port)}`;
 }
 
 /** Collects the addresses of other instances, `HOST[:PORT]`. */

@@ -52,6 +52,8 @@ export interface HttpRequest {
   readonly guard?: (target: HttpTarget) => Promise<Route | undefined>;
   /** Trusted CA certificates in PEM format, instead of the system's. */
   readonly ca?: string | undefined;
+  /** The certificate must be for the host of the URL. By default, Node takes the name from a `host` header if there is one. */
+  readonly verifiesUrlHost?: boolean;
   /** Is asked for each request, and told of each reply. */
   readonly cookies?: Cookies | undefined;
   /** Options of Node's parser. */
@@ -147,6 +149,7 @@ function send(url: URL, route: Route | undefined, request: HttpRequest): Promise
     ...(route?.forwarding && { path: route.forwarding.path }),
     ...(route?.addresses.length && connectingTo(route)),
     ...(url.protocol === 'https:' && { secureContext: clientTls({ ca }) }),
+    ...(request.verifiesUrlHost && { servername: serverNameOf(url) }),
   };
   return new Promise((resolve, reject) => {
     signal.throwIfAborted();
@@ -174,6 +177,11 @@ function send(url: URL, route: Route | undefined, request: HttpRequest): Promise
     });
     asked.end(body);
   });
+}
+
+/** An IP address is never sent as a name (RFC 6066 §3). With an empty one, Node verifies the address. */
+function serverNameOf({ hostname }: URL): string {
+  return isIP(withoutBrackets(hostname)) === 0 ? hostname : '';
 }
 
 function connectingTo({ addresses }: Route): Pick<TcpSocketConnectOpts, 'lookup' | 'autoSelectFamilyAttemptTimeout'> {

@@ -9,11 +9,10 @@ import { Population } from './tables/population.ts';
 import { fillTables, type Load, runTrial } from './tables/trial.ts';
 
 const LOADS = {
-  backlog: { text: 'a backlog of changes', kind: 'changes', hasReader: true },
-  signs: { text: 'a backlog of signs of life', kind: 'signsOfLife', hasReader: true },
-  rush: { text: 'a rush of changes', kind: 'changes', hasReader: false },
-  busy: { text: '25,000 changes per second', kind: 'changes', hasReader: true, rate: 25_000 },
-  calm: { text: '5,000 changes per second', kind: 'changes', hasReader: true, rate: 5_000 },
+  backlog: { text: 'a backlog of changes', kind: 'changes' },
+  signs: { text: 'a backlog of signs of life', kind: 'signsOfLife' },
+  busy: { text: '25,000 changes per second', kind: 'changes', rate: 25_000 },
+  calm: { text: '5,000 changes per second', kind: 'changes', rate: 5_000 },
 } as const satisfies Record<string, Load & { text: string; kind: keyof Population }>;
 
 const PEERS_PER_CONTENT = 4;
@@ -23,7 +22,7 @@ await runBenchmark({
   options: {
     loads: selection(namesOf(LOADS), 'the loads'),
     peers: option(POSITIVE_COUNT, 2_000_000, 'in a quarter as many contents'),
-    changes: option(POSITIVE_COUNT, 1_000_000, 'of a backlog or a rush'),
+    changes: option(POSITIVE_COUNT, 1_000_000, 'of a backlog'),
     seconds: option(POSITIVE, 30, 'of the loads with a fixed rate'),
     keep: optional(PATH, 'keep the filled tables in this folder, and use them again'),
   },
@@ -40,7 +39,7 @@ await runBenchmark({
     for (const name of loads) {
       const load = LOADS[name];
       const count = 'rate' in load ? load.rate * seconds : changes;
-      const result = await runTrial(filled, join(scratch, name), populate()[load.kind](count), load);
+      const result = await runTrial(filled, join(scratch, name), populate()[load.kind](count), load as Load);
       rows.push([
         load.text,
         'rate' in load ? '' : format(count / result.seconds, 0),

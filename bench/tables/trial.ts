@@ -23,8 +23,6 @@ import { testNetwork } from '../../test/harness/test-network.ts';
 import { CHANGES_PER_ENTRY } from './population.ts';
 
 export interface Load {
-  /** Whether the tables have just been read. That rules out the long gathering of a rush. */
-  readonly hasReader: boolean;
   /** Changes per second. Without it they come as fast as the log takes them. */
   readonly rate?: number;
 }
@@ -83,7 +81,6 @@ export async function runTrial(
   const client = await LogClient.connect(log.connect());
   // The tables take their first entry once they have been checked.
   while (!client.mayAnswer() || tables.appliedIndex === 0n) await delay(POLL_MS);
-  if (load.hasReader) await tables.flush(0n);
 
   const before = databaseThreadUse();
   const began = performance.now();

@@ -1,4 +1,4 @@
-import { statSync } from 'node:fs';
+import { closeSync, openSync, statSync } from 'node:fs';
 import type { DatabaseSync } from 'node:sqlite';
 import { closeQuietly, corruption, openSqliteFile, StorageError, storageError } from '../runtime/files/sqlite-file.ts';
 import { NEWEST_LEVEL } from './feature-levels.ts';
@@ -28,17 +28,23 @@ const LONG_WAL_BYTES = 4 * WAL_KEPT_BYTES;
 /**
  * The DB Manager: keeps the SQLite tables PEER_INFO, CONTENTS and SWARM up to date from the log.
  *
- * This is the only connection that writes the file. Do not use it after an error. The tables then show the last committed
+ * This is the only connection that writes the file. Do not use it after an error other than IN_USE. The tables then show the last committed
  * transaction, and the log still has all later entries.
  */
 export class TrackerDatabase {
   readonly path: string;
   readonly #db: DatabaseSync;
-  readonly #writer: DatabaseWriter;
+  #writer: DatabaseWriter;
   readonly #saveMeta: Statement;
+  readonly #size: Statement;
   #appliedIndex: bigint;
   #durableIndex: bigint;
   #bytes: number;
+  /**
+   * The file, opened for copies. It stays open, because closing any descriptor of a file drops the POSIX locks of the whole process.
+   * Another program would then take itself for the last user, and delete the WAL (sqlite.org/howtocorrupt.html, section 2.2).
+   */
+  #descriptor: number | undefined;
   #closed = false;
 
   /**
@@ -61,16 +67,20 @@ export class TrackerDatabase {
     this.#db = db;
     this.#writer = new DatabaseWriter(db);
     this.#saveMeta = prepareWithBigInts(db, 'UPDATE META SET applied_index = ?, cluster_time = max(cluster_time, ?)');
+    this.#size = prepareWithBigInts(
+      db,
+      'SELECT (page_count - freelist_count) * page_size AS bytes FROM pragma_page_count, pragma_freelist_count, pragma_page_size',
+    );
     const { applied_index } = db.prepare('SELECT applied_index FROM META').get() as { applied_index: number };
     this.#appliedIndex = BigInt(applied_index);
     // After a crash of the process, data in the WAL may not have been synced. A power failure could still destroy it.
     this.#durableIndex = 0n;
-    this.#bytes = statSync(path).size;
+    this.#bytes = this.#measure();
   }
 
-  /** True once it has written to the tables of a private tracker. */
-  get writesTotals(): boolean {
-    return this.#writer.writesTotals;
+  /** True between the steps of `applyInSteps`. */
+  get isWriting(): boolean {
+    return this.#db.isTransaction;
   }
 
   /** The last log entry included in the tables. */
@@ -83,7 +93,7 @@ export class TrackerDatabase {
     return this.#durableIndex;
   }
 
-  /** The size of the file as of the last checkpoint. */
+  /** The size of the tables, including new pages in the WAL. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -95,21 +105,28 @@ export class TrackerDatabase {
    * @throws {BatchError} if a batch cannot be read; nothing was applied
    */
   applyBatches(batches: readonly IndexedBatch[], through?: bigint): void {
-    const fresh = batches.filter(({ index }) => index > this.#appliedIndex);
-    const index = through ?? fresh.at(-1)?.index ?? this.#appliedIndex;
+    for (const _ of this.applyInSteps(batches, through));
+  }
+
+  /** Does the same in short steps, between which other connections see the former tables. Ending early rolls back. */
+  *applyInSteps(batches: readonly IndexedBatch[], through?: bigint): Generator<void, void> {
+    const index = through ?? batches.at(-1)?.index ?? this.#appliedIndex;
     if (index <= this.#appliedIndex) return;
-    const isLarge = fresh.reduce((bytes, { batch }) => bytes + batch.length, 0) >= LARGE_TRANSACTION_BYTES;
     try {
-      if (isLarge) this.#db.exec(`PRAGMA cache_size = -${LARGE_CACHE_KIB}`);
       this.#db.exec('BEGIN IMMEDIATE');
-      const time = this.#writer.apply(fresh.map(({ batch }) => batch));
+      const fresh = batches.filter((each) => each.index > this.#appliedIndex).map(({ batch }) => batch);
+      const isLarge = fresh.reduce((bytes, batch) => bytes + batch.length, 0) >= LARGE_TRANSACTION_BYTES;
+      if (isLarge) this.#db.exec(`PRAGMA cache_size = -${LARGE_CACHE_KIB}`);
+      const time = yield* this.#writer.applyInSteps(fresh);
       this.#saveMeta.run(Number(index), time ?? 0);
+      this.#bytes = this.#measure();
       this.#db.exec('COMMIT');
       if (isLarge) this.#db.exec(`PRAGMA cache_size = -${CACHE_KIB}`);
     } catch (error) {
-      this.#rollBack();
       if (error instanceof BatchError) throw error;
       throw storageError(this.path, TABLES_FORMAT.what, error);
+    } finally {
+      this.#rollBack();
     }
     this.#appliedIndex = index;
   }
@@ -126,7 +143,7 @@ export class TrackerDatabase {
    */
   checkpoint(): boolean {
     if (!this.#checkpoint('PASSIVE')) return false;
-    // SQLite would shorten the WAL only at the next change. After a rush it is as large as the tables.
+    // SQLite would shorten the WAL only at the next change. After a large transaction it is as large as the tables.
     if (this.walBytes > LONG_WAL_BYTES) this.#checkpoint('TRUNCATE');
     return true;
   }
@@ -139,11 +156,13 @@ export class TrackerDatabase {
    * @throws {StorageError} if the copy fails; the new file does not exist then
    */
   snapshot(path: string, featureLevel = NEWEST_LEVEL): bigint {
-    if (!this.#checkpoint('FULL')) {
+    // Only FULL needs the write lock, which another program may hold.
+    if (!this.#checkpoint('PASSIVE') && !this.#checkpoint('FULL')) {
       const reason = `a reader blocked the copy of ${TABLES_FORMAT.what} at ${this.path}; try again`;
       throw new StorageError('IN_USE', this.path, reason);
     }
-    copyTables(this.path, path, featureLevel);
+    this.#descriptor ??= openSync(this.path, 'r');
+    copyTables(this.#descriptor, path, featureLevel);
     return this.#appliedIndex;
   }
 
@@ -154,6 +173,7 @@ export class TrackerDatabase {
    */
   restore(index: bigint, snapshot: string): void {
     replaceTables(this.#db, this.path, snapshot, index);
+    this.#bytes = this.#measure();
     this.#appliedIndex = index;
   }
 
@@ -176,19 +196,24 @@ export class TrackerDatabase {
     if (this.#closed) return;
     this.#closed = true;
     closeQuietly(this.#db);
+    if (this.#descriptor !== undefined) closeSync(this.#descriptor);
+  }
+
+  #measure(): number {
+    return Number(this.#size.get()!.bytes);
   }
 
   /** @param mode `FULL` waits for readers of an older state */
   #checkpoint(mode: 'PASSIVE' | 'FULL' | 'TRUNCATE'): boolean {
     try {
-      this.#db.exec(`PRAGMA busy_timeout = ${mode === 'FULL' ? READER_WAIT_MS : 0}`);
+      if (mode === 'FULL') this.#db.exec(`PRAGMA busy_timeout = ${READER_WAIT_MS}`);
       const row = this.#db.prepare(`PRAGMA wal_checkpoint(${mode})`).get() as Record<
         'busy' | 'log' | 'checkpointed',
         number
       >;
+      this.#db.exec('PRAGMA busy_timeout = 0');
       const complete = row.busy === 0 && row.log === row.checkpointed;
       if (complete) this.#durableIndex = this.#appliedIndex;
-      this.#bytes = statSync(this.path).size;
       return complete;
     } catch (error) {
       throw storageError(this.path, TABLES_FORMAT.what, error);
@@ -197,7 +222,10 @@ export class TrackerDatabase {
 
   #rollBack(): void {
     try {
-      if (this.#db.isTransaction) this.#db.exec('ROLLBACK');
+      if (!this.#db.isTransaction) return;
+      this.#db.exec(`ROLLBACK; PRAGMA cache_size = -${CACHE_KIB}`);
+      // The writer remembers rows and tables of that transaction.
+      this.#writer = new DatabaseWriter(this.#db);
     } catch {
       // An uncommitted transaction has no effect, so this failure can be ignored. The caller reports the first one.
     }

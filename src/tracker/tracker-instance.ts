@@ -351,12 +351,12 @@ export class TrackerInstance implements Tracker {
     if (client.status.role === 'master') await client.transferMastership().catch(() => {});
     for (const server of [...servers, this.#parts.morePorts]) server.close();
     await serve.close();
-    // The transaction of a rush can take minutes.
-    const endHandingOver = database.progress.isInRush ? keepHandingOver(client) : undefined;
+    // The tables may need seconds to write, or wait for a lock.
+    const endHandingOver = keepHandingOver(client);
     const tablesEnded = await this.#ends(
       Promise.all([this.#listing.close(), this.#dumpThreads.close(), database.close()]),
     );
-    endHandingOver?.();
+    endHandingOver();
     await client.close();
     // The log notifies the other members before it waits for its disk.
     const logEnded = await this.#ends(log.close());
@@ -373,7 +373,7 @@ export class TrackerInstance implements Tracker {
     const { status } = this.#parts.client;
     const own = status.members.find(({ id }) => id === status.self);
     const hangs = own?.problems?.includes('disk-hangs') ?? false;
-    const slowMs = this.#parts.database.progress.isInRush ? RUSH_DISK_MS : SLOW_DISK_MS;
+    const slowMs = this.#parts.database.progress.isWritingLong ? LONG_WRITE_MS : SLOW_DISK_MS;
     const until = performance.now() + (hangs ? HANGING_DISK_MS : slowMs);
     while (!ended && performance.now() < until) await pause(POLL_MS);
     return ended;
@@ -384,6 +384,6 @@ export class TrackerInstance implements Tracker {
 const SLOW_DISK_MS = 15_000;
 /** The same if the disk is known to hang. This leaves the log thread enough time to notify the other members. */
 const HANGING_DISK_MS = 3_000;
-/** The same while the tables may be writing a large transaction. */
-const RUSH_DISK_MS = 300_000;
+/** The same while the tables may be syncing a large transaction. */
+const LONG_WRITE_MS = 300_000;
 const POLL_MS = 10;

@@ -100,27 +100,36 @@ export class DatabaseClient {
   async #inTime(ask: () => Promise<unknown>): Promise<unknown> {
     if (this.#thread.waiting >= MAX_WAITING_QUESTIONS) throw this.#behind();
     const { promise: late, reject } = Promise.withResolvers<never>();
-    const timer = setTimeout(() => reject(this.#behind()), ANSWER_MS);
+    let { steps } = this.progress;
+    let rounds = 0;
+    const timer = setInterval(() => {
+      if (steps === this.progress.steps || ++rounds === ANSWER_ROUNDS) reject(this.#behind());
+      steps = this.progress.steps;
+    }, ANSWER_MS);
     try {
       return await Promise.race([ask(), late]);
     } finally {
-      clearTimeout(timer);
+      clearInterval(timer);
     }
   }
 
   #behind(): DatabaseError {
-    return new DatabaseError('TABLES_BEHIND', this.progress.isInRush ? IN_RUSH : BEHIND);
+    if (this.progress.isLocked) return new DatabaseError('TABLES_BEHIND', LOCKED);
+    return new DatabaseError('TABLES_BEHIND', this.progress.isWritingLong ? WRITING : BEHIND);
   }
 
-  /** Applies the entries received so far, closes the file and ends the thread. Can be called twice. */
+  /** Applies the entries received so far unless that takes long, closes the file and ends the thread. Can be called twice. */
   close(): Promise<void> {
     return this.#thread.end();
   }
 }
 
-/** Time limit for an answer. Under load the tables may need a second or two. */
+/** Time limit for an answer. It is renewed while the tables are being written, up to ANSWER_ROUNDS times in all. */
 export const ANSWER_MS = 10_000;
+const ANSWER_ROUNDS = 12;
 /** Maximum number of questions that wait for the tables, also after their time limit. Further ones are refused. */
 const MAX_WAITING_QUESTIONS = 1_024;
 const BEHIND = 'the tables of this instance are out of date, because its disk is slow or hangs; ask another instance';
-const IN_RUSH = 'the tables of this instance are still storing a rush of announces; try again in a minute';
+const WRITING = 'the tables of this instance are still storing a rush of announces; try again in a minute';
+const LOCKED =
+  'the tables of this instance are out of date, because another program has locked tracker.db; close that program, or ask another instance';

@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { describe, it, type TestContext } from 'node:test';
 import { smallDisk, temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { type IndexedBatch, TrackerDatabase } from '../database.ts';
 import { NEWEST_LEVEL } from '../feature-levels.ts';
-import { BatchWriter } from '../state/operations.ts';
-import { DatabaseFollower, FULL_TRANSACTION, GATHER_MS, LONGEST_GATHER_MS } from './database-follower.ts';
+import { CHECKPOINT_MS } from './checkpoints.ts';
+import { CLOSE_MS, DatabaseFollower, LONG_WRITE_BYTES } from './database-follower.ts';
 import { TablesProgress } from './database-messages.ts';
-import { LARGE_TABLES_BYTES, READER_MS, RUSH_BYTES_PER_SECOND, RUSH_GATHER_MS, RUSH_SAMPLE_MS } from './rush.ts';
+import { LOCK_RETRY_MS, LockWatch, REMINDER_MS } from './lock-watch.ts';
+import { backlogLimit, COSTLY_BYTES, LONGEST_WAIT_MS, QUIET_MS, SHORTEST_WAIT_MS } from './pace.ts';
 import { TABLES_FILE } from './schema.ts';
 import { announces, dump } from './testing/test-tables.ts';
 
@@ -16,7 +18,7 @@ function following(t: TestContext, folder = temporaryFolder()) {
   const path = join(folder, TABLES_FILE);
   const db = TrackerDatabase.open(path);
   const progress = new TablesProgress();
-  const told = { acknowledged: 0n, trimmable: 0n, failures: [] as unknown[] };
+  const told = { acknowledged: 0n, trimmable: 0n, failures: [] as unknown[], warnings: [] as unknown[] };
   const log = {
     featureLevel: () => NEWEST_LEVEL,
     acknowledge: (index: bigint) => {
@@ -26,7 +28,8 @@ function following(t: TestContext, folder = temporaryFolder()) {
       told.trimmable = index;
     },
   };
-  const follower = new DatabaseFollower(db, progress, log, (error) => told.failures.push(error));
+  const locks = new LockWatch(path, progress, { warn: (text: unknown) => void told.warnings.push(text), info() {} });
+  const follower = new DatabaseFollower(db, progress, log, locks, (error) => told.failures.push(error));
   t.after(() => {
     follower.abandon();
     db.close();
@@ -77,24 +80,25 @@ describe('DatabaseFollower', () => {
     deliver(announces(9, 7, 1, 300));
     assert.equal(await flush(9n), 9n);
     assert.equal(dump(path).peers.length, 507);
-    follower.close();
+    await follower.close();
     assert.equal(told.trimmable, 9n);
     assert.equal(progress.durableIndex, 9n);
     assert.deepEqual(told.failures, []);
   });
 
-  it('makes a snapshot of all applied entries, reports them as durable and continues', async (t) => {
+  it('makes a snapshot of all delivered entries, reports them as durable and continues', async (t) => {
     const { path, progress, told, follower, deliver, flush } = following(t);
     deliver(announces(1, 10));
     await flush(1n);
     deliver(announces(2, 10, 1, 100));
     const snapshot = join(temporaryFolder(), 'snapshot');
-    assert.equal(await follower.snapshot(snapshot), 1n);
-    assert.equal(told.trimmable, 1n);
-    assert.equal(progress.durableIndex, 1n);
-    assert.equal(await flush(2n), 2n);
-    assert.equal(dump(snapshot).peers.length, 10);
-    assert.equal(dump(path).peers.length, 20);
+    assert.equal(await follower.snapshot(snapshot), 2n);
+    assert.equal(told.trimmable, 2n);
+    assert.equal(progress.durableIndex, 2n);
+    deliver(announces(3, 10, 1, 200));
+    assert.equal(await flush(3n), 3n);
+    assert.equal(dump(snapshot).peers.length, 20);
+    assert.equal(dump(path).peers.length, 30);
   });
 
   it('continues after a failed snapshot', async (t) => {
@@ -120,132 +124,217 @@ describe('DatabaseFollower', () => {
 
   it('makes no snapshots once it has stopped', async (t) => {
     const { follower } = following(t);
-    follower.close();
+    await follower.close();
     await assert.rejects(follower.snapshot(join(temporaryFolder(), 'snapshot')), /do not follow the log any more/);
   });
 });
 
-describe('DatabaseFollower under load', () => {
-  /** A follower on a controlled clock, with tables that claim to have this size. Only the log entries of its transactions count. */
-  function rushing(t: TestContext, tablesBytes = LARGE_TABLES_BYTES, workMs = 0) {
-    let nowMs = 0;
-    t.mock.timers.enable({ apis: ['setTimeout', 'setInterval'] });
-    t.mock.method(performance, 'now', () => nowMs);
-    const parts = following(t);
-    const { db, progress, deliver } = parts;
-    Object.defineProperty(db, 'bytes', { value: tablesBytes });
-    const applyBatches = db.applyBatches.bind(db);
-    db.applyBatches = (_batches, through) => {
-      applyBatches([], through);
-      nowMs += workMs;
-    };
-    const wait = (ms: number) => {
-      nowMs += ms;
-      t.mock.timers.tick(ms);
-    };
-    let index = 0n;
-    const lag = () => Number(index - progress.appliedIndex);
-    /** Delivers one entry a second. Returns the largest number of them that waited for the tables. */
-    const arrive = (seconds: number, bytes = RUSH_BYTES_PER_SECOND) => {
-      let most = 0;
-      for (let second = 0; second < seconds; second++) {
-        const batch = new Uint8Array(bytes);
-        batch.set(new BatchWriter(1_024).take(nowMs));
-        deliver({ index: ++index, batch });
-        wait(GATHER_MS);
-        most = Math.max(most, lag());
-      }
-      return most;
-    };
-    return { ...parts, wait, arrive, lag, last: () => index };
-  }
-
-  it('does not let small tables gather in a rush', (t) => {
-    assert.equal(rushing(t, LARGE_TABLES_BYTES - 1).arrive(30, 4 * RUSH_BYTES_PER_SECOND), 0);
-  });
-
-  it('does not gather for long under a moderate load', (t) => {
-    assert.equal(rushing(t).arrive(30, RUSH_BYTES_PER_SECOND - 1), 0);
-  });
-
-  for (const bytes of [LARGE_TABLES_BYTES / 2, LARGE_TABLES_BYTES]) {
-    it(`gathers for seconds if transactions take long, but only while entries arrive (${bytes >> 20} MiB)`, (t) => {
-      const { follower, deliver, wait, progress } = rushing(t, bytes, 2 * GATHER_MS);
-      const stepMs = GATHER_MS / 2;
-      const written = new Set<bigint>();
-      for (let index = 1; index <= 45; index++) {
-        deliver(announces(index, 1));
-        wait(stepMs);
-        written.add(progress.appliedIndex);
-      }
-      const entries = BigInt(LONGEST_GATHER_MS / stepMs);
-      assert.deepEqual([...written], [1n, 1n + entries, 1n + 2n * entries]);
+/** A follower on a controlled clock, with tables that claim to have this size. */
+function clocked(t: TestContext, tablesBytes?: number) {
+  let nowMs = 0;
+  t.mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'setImmediate'] });
+  t.mock.method(performance, 'now', () => nowMs);
+  const parts = following(t);
+  if (tablesBytes !== undefined) Object.defineProperty(parts.db, 'bytes', { value: tablesBytes });
+  const transactions = t.mock.method(parts.db, 'applyInSteps').mock;
+  const syncs = t.mock.method(parts.db, 'checkpoint').mock;
+  const wait = (ms: number) => {
+    nowMs += ms;
+    t.mock.timers.tick(ms);
+  };
+  let index = 0;
+  /** Delivers 100 changes per second. */
+  const arrive = (ms: number, stepMs = 1_000) => {
+    for (let passed = 0; passed < ms; passed += stepMs) {
+      parts.deliver(announces(++index, stepMs / 10));
       wait(stepMs);
-      assert.equal(progress.appliedIndex, 45n);
+    }
+  };
+  const counts = () => ({ transactions: transactions.callCount(), syncs: syncs.callCount() });
+  return { ...parts, wait, arrive, counts, lag: () => index - Number(parts.progress.appliedIndex) };
+}
 
-      deliver(announces(46, 1));
-      follower.flush(46n, () => {});
-      wait(1);
-      assert.equal(progress.appliedIndex, 46n, 'a reader waits for no gathering and no rest');
+/** An entry that is only counted, and never written. */
+function filler(index: number, bytes: number): IndexedBatch {
+  const batch = new Uint8Array(bytes);
+  batch.set(announces(index, 0).batch);
+  return { index: BigInt(index), batch };
+}
+
+describe('the pace of the tables', () => {
+  it('keeps small tables fresh, and syncs them seldom', (t) => {
+    const { arrive, counts, lag } = clocked(t, 512 << 10);
+    arrive(1.5 * CHECKPOINT_MS, SHORTEST_WAIT_MS);
+    assert.deepEqual(counts(), { transactions: 300, syncs: 1 });
+    assert.equal(lag(), 0);
+  });
+
+  for (const [mib, transactions] of [
+    [8, 4],
+    [22, 1],
+    [220, 1],
+  ]) {
+    it(`writes and syncs ${mib} MiB ${transactions} times in five minutes`, (t) => {
+      const { arrive, counts, lag, told } = clocked(t, mib << 20);
+      arrive(LONGEST_WAIT_MS);
+      assert.equal(lag(), 0);
+      arrive(CHECKPOINT_MS);
+      assert.deepEqual(counts(), { transactions, syncs: transactions });
+      assert.deepEqual([told.trimmable, told.acknowledged], [300n, 310n]);
     });
   }
 
-  it('writes a backlog in full transactions without a rest, also while a reader waits for its end', (t) => {
-    const { follower, deliver, wait, progress } = rushing(t, LARGE_TABLES_BYTES, GATHER_MS);
-    const batch = new Uint8Array(FULL_TRANSACTION.bytes / 4);
-    batch.set(announces(0, 0).batch);
-    follower.flush(10n, () => {});
-    const written = Array.from({ length: 10 }, (_, i) => {
-      deliver({ index: BigInt(i + 1), batch: batch.slice() });
-      wait(1);
-      return Number(progress.appliedIndex);
-    });
-    assert.deepEqual(written, [0, 0, 0, 4, 4, 4, 4, 8, 8, 10]);
-
-    const last = 10n + BigInt(FULL_TRANSACTION.entries);
-    follower.delivered(last);
-    wait(1);
-    assert.equal(progress.appliedIndex, last, 'many small entries fill a transaction too');
+  it('measures tables that are still in the WAL', (t) => {
+    const { db } = following(t);
+    db.applyBatches([announces(1, 5_000)]);
+    assert.ok(db.bytes > 5_000 * 60);
   });
 
-  it('gathers until the entries stop or become few, and lets the log trim none of them', (t) => {
-    const { arrive, wait, lag, last, told, progress } = rushing(t);
-    assert.ok(arrive(30) > 25);
-    assert.equal(told.acknowledged, last());
-    assert.ok(told.trimmable <= progress.appliedIndex && progress.isInRush);
-    wait(RUSH_SAMPLE_MS);
-    assert.deepEqual([lag(), progress.isInRush], [0, false]);
-    assert.ok(arrive(30) > 20);
-    arrive(5, 100);
-    assert.deepEqual([lag(), progress.isInRush], [0, false]);
+  it('writes a single change soon, even to large tables', (t) => {
+    const { deliver, wait, progress } = clocked(t, 100 * COSTLY_BYTES);
+    deliver(announces(1, 1));
+    wait(200);
+    assert.equal(progress.appliedIndex, 1n);
   });
 
-  it('limits the time and the memory of what it gathers', (t) => {
-    const { arrive, wait } = rushing(t);
-    const seconds = RUSH_GATHER_MS / 1_000;
-    assert.equal(arrive(seconds + 10), seconds - 1);
-    wait(RUSH_SAMPLE_MS);
-    assert.equal(arrive(20, 16 << 20), 7);
+  it('catches up when the changes stop, and then has no timer', (t) => {
+    const { arrive, wait, counts, lag, progress, db } = clocked(t, COSTLY_BYTES);
+    arrive(30_000);
+    assert.equal(progress.behindSinceMs, 1_000);
+    wait(QUIET_MS);
+    assert.deepEqual([lag(), progress.behindSinceMs], [0, undefined]);
+    wait(CHECKPOINT_MS);
+    const looks = t.mock.getter(db, 'appliedIndex').mock;
+    wait(10 * LONGEST_WAIT_MS);
+    assert.equal(looks.callCount(), 0);
+    assert.deepEqual(counts(), { transactions: 1, syncs: 1 });
   });
 
-  it('writes everything for a reader, and keeps up while it may read again', async (t) => {
-    const { arrive, wait, flush, last } = rushing(t);
-    arrive(10);
-    const flushed = flush(last());
-    wait(1);
-    assert.equal(await flushed, last());
-    assert.equal(arrive(10), 0);
-    wait(READER_MS);
-    assert.ok(arrive(10) > 5);
+  it('writes once for a flush, and keeps its pace afterwards', (t) => {
+    const { arrive, follower, counts, lag } = clocked(t, COSTLY_BYTES);
+    const flushed: bigint[] = [];
+    follower.flush(10n, (index) => flushed.push(index));
+    arrive(60_000);
+    assert.deepEqual([flushed, lag(), counts().transactions], [[10n], 50, 1]);
   });
 
-  it('writes everything for a snapshot, but leaves it to the log when it closes', async (t) => {
-    const { arrive, follower, last, lag, told } = rushing(t);
-    arrive(10);
-    const copied = last();
-    assert.equal(await follower.snapshot(join(temporaryFolder(), 'snapshot')), copied);
-    arrive(10);
-    follower.close();
-    assert.deepEqual([lag(), told.trimmable, told.failures], [10, copied, []]);
+  it('takes no more entries when the backlog is full, and writes it immediately', (t) => {
+    const { db, deliver, wait, told } = clocked(t, COSTLY_BYTES);
+    t.mock.method(db, 'applyInSteps', (_: unknown, through: bigint) =>
+      TrackerDatabase.prototype.applyInSteps.call(db, [], through),
+    );
+    for (const index of [1, 2]) deliver(filler(index, backlogLimit(COSTLY_BYTES) / 2));
+    assert.equal(told.acknowledged, 1n);
+    wait(0);
+    assert.deepEqual([db.appliedIndex, told.acknowledged], [2n, 2n]);
+  });
+
+  it('writes an ordinary backlog when it closes', async (t) => {
+    const { arrive, wait, follower, told } = clocked(t, COSTLY_BYTES);
+    arrive(10_000);
+    const closing = follower.close();
+    wait(0);
+    await closing;
+    assert.equal(told.trimmable, 10n);
+  });
+});
+
+describe('a long transaction', () => {
+  /** Returns between two of its steps. */
+  async function writing(t: TestContext) {
+    let nowMs = 0;
+    t.mock.method(performance, 'now', () => (nowMs += 100));
+    const parts = following(t);
+    parts.deliver(announces(1, 3_000));
+    for (let step = 0; step < 3; step++) await new Promise(setImmediate);
+    assert.ok(parts.db.isWriting);
+    return parts;
+  }
+
+  it('leaves later entries to the next one, and makes a copy wait', async (t) => {
+    const { deliver, follower, path } = await writing(t);
+    deliver(announces(2, 10, 1, 5_000));
+    assert.equal(dump(path).peers.length, 0);
+    const copy = join(temporaryFolder(), 'copy');
+    assert.equal(await follower.snapshot(copy), 2n);
+    assert.equal(dump(copy).peers.length, 3_010);
+  });
+
+  it('gives way to a snapshot', async (t) => {
+    const { deliver, follower, flush, path } = await writing(t);
+    follower.restore(8n, snapshotAt(8, 50));
+    deliver(announces(9, 7));
+    await flush(9n);
+    assert.equal(dump(path).peers.length, 57);
+  });
+
+  it('is left to the log by a stop', async (t) => {
+    const { deliver, follower, db, told } = await writing(t);
+    deliver(filler(2, LONG_WRITE_BYTES));
+    await follower.close();
+    assert.deepEqual([db.isWriting, db.appliedIndex, told.trimmable, told.failures], [false, 0n, 0n, []]);
+  });
+});
+
+describe('tables that another connection has locked', () => {
+  function locked(t: TestContext, sql = 'BEGIN IMMEDIATE') {
+    const parts = clocked(t);
+    parts.arrive(1_000);
+    const other = new DatabaseSync(parts.path);
+    other.exec(sql);
+    t.after(() => other.close());
+    const unlock = () => {
+      other.exec('ROLLBACK');
+      parts.wait(LOCK_RETRY_MS);
+    };
+    return { ...parts, unlock };
+  }
+
+  it('wait, warn once per minute, and catch up', (t) => {
+    const { arrive, unlock, lag, told, progress } = locked(t);
+    arrive(1.5 * REMINDER_MS);
+    assert.deepEqual([lag(), told.trimmable, told.warnings.length, progress.isLocked], [90, 1n, 2, true]);
+    assert.match(String(told.warnings[0]), /another program has locked .*tracker\.db/);
+    unlock();
+    assert.deepEqual([lag(), told.failures, progress.isLocked], [0, [], false]);
+  });
+
+  it('install a snapshot afterwards, and then the later entries', (t) => {
+    const { follower, deliver, wait, unlock, path, told } = locked(t);
+    follower.restore(8n, snapshotAt(8, 50));
+    deliver(announces(9, 7));
+    wait(1_000);
+    assert.equal(follower.unwritten, undefined);
+    unlock();
+    wait(SHORTEST_WAIT_MS);
+    assert.deepEqual([dump(path).peers.length, told.warnings.length, told.failures], [57, 1, []]);
+  });
+
+  it('are copied immediately if they are current, and otherwise afterwards', async (t) => {
+    const { follower, arrive, unlock } = locked(t);
+    assert.equal(await follower.snapshot(join(temporaryFolder(), 'copy')), 1n);
+    arrive(1_000);
+    const copying = follower.snapshot(join(temporaryFolder(), 'copy'));
+    unlock();
+    assert.equal(await copying, 2n);
+  });
+
+  it('delay a stop only briefly', async (t) => {
+    const { follower, arrive, wait, told } = locked(t);
+    arrive(1_000);
+    const closing = follower.close();
+    wait(CLOSE_MS);
+    await closing;
+    assert.deepEqual([told.trimmable, told.failures], [1n, []]);
+  });
+
+  it('warn of a reader that prevents checkpoints, and make one when it has left', (t) => {
+    const { arrive, wait, unlock, told } = locked(t, 'BEGIN; SELECT * FROM META');
+    arrive(CHECKPOINT_MS + REMINDER_MS);
+    assert.match(told.warnings.join(), /a reader keeps a transaction open/);
+    assert.equal(told.trimmable, 0n);
+    unlock();
+    wait(CHECKPOINT_MS);
+    assert.equal(told.trimmable, 71n);
   });
 });

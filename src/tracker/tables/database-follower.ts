@@ -1,107 +1,106 @@
 import type { CreditWindow } from '../../cluster/engine/log-messages.ts';
-import { freeBuffer } from '../../runtime/free-buffer.ts';
 import type { IndexedBatch, TrackerDatabase } from '../database.ts';
 import { batchTime } from '../state/operations.ts';
+import { Backlog } from './backlog.ts';
+import { Checkpoints } from './checkpoints.ts';
 import type { TablesProgress } from './database-messages.ts';
+import { LOCK_RETRY_MS, type LockWatch } from './lock-watch.ts';
+import { backlogLimit, QUIET_MS, waitMs } from './pace.ts';
 import { requireSpace } from './require-space.ts';
-import { LARGE_TABLES_BYTES, READER_MS, RUSH_GATHER_BYTES, RUSH_GATHER_MS, RUSH_SAMPLE_MS, Rush } from './rush.ts';
-import { memoryOf } from './tables-lag.ts';
 
-/** Maximum number of entries that wait for the tables, except in a rush. */
-export const FOLLOWER_WINDOW: CreditWindow = { entries: 40_960, bytes: 15 << 20 };
-/** A transaction of this size starts without a rest. It has about 370,000 changes, so a reader waits a few seconds for it. */
-export const FULL_TRANSACTION: CreditWindow = { entries: 32_768, bytes: 12 << 20 };
-
-/** A smaller one starts when its oldest entry has waited this long. Large transactions cost far less per row. */
-export const GATHER_MS = 1_000;
-/** The same in a private tracker, where every announce changes a row. */
-const TOTALS_GATHER_MS = 4_000;
-/** While transactions are this short, there is no need to gather entries. */
-const SHORT_WORK_MS = 5;
-const SHORT_GATHER_MS = 50;
-/**
- * Nearly every change of a small transaction writes pages of its own. So the tables gather this many times as long as the last
- * transaction took, up to a limit, while entries keep arriving.
- */
-const GATHER_PER_WORK = 20;
-export const LONGEST_GATHER_MS = 10_000;
-
-/** A checkpoint follows when a transaction leaves more than this in the WAL. A single transaction may write more. */
-export const CHECKPOINT_WAL_BYTES = 32 << 20;
-/**
- * After this long without entries a smaller WAL is enough for a checkpoint, so that its disk space is freed soon after a rush.
- */
-export const IDLE_WAL_BYTES = 4 << 20;
-const IDLE_MS = 500;
-/** The longest time between checkpoints, since the log can only be trimmed up to the last one. */
-export const CHECKPOINT_MS = 10_000;
+/** What the log may still deliver when the backlog is full. */
+export const FOLLOWER_WINDOW: CreditWindow = { entries: 16_384, bytes: 8 << 20 };
+/** Operations of this length, about 130,000 changes, take seconds to write. A stop leaves them in the log. */
+export const LONG_WRITE_BYTES = 4 << 20;
+/** A stop waits this long for the last transaction, and for the lock that it needs. */
+export const CLOSE_MS = 5_000;
+/** A transaction pauses this often, so that the thread can answer questions and receive entries. */
+const SLICE_MS = 50;
 
 /** The part of the log that the tables need. */
 export interface FollowedLog {
   /** The feature level of the cluster. */
   featureLevel(): number;
-  /** Entries up to `index` are in the tables, or gathered in a rush, so more may be delivered. */
+  /** There is room for the entries after `index`. */
   acknowledge(index: bigint): void;
   /** Entries up to `index` are durable in the tables. */
   trimmable(index: bigint): void;
 }
 
-/**
- * Applies the log to the tables without slowing down the instance: it uses large transactions, and after each one it rests as
- * long as the transaction took. `flush` skips the rest, and so does a backlog. The tables gather for seconds under load, and large ones
- * for minutes in a rush (rush.ts).
- */
+interface Waiter {
+  readonly index: bigint;
+  readonly done: () => void;
+}
+
+/** Applies the log to the tables at the pace of pace.ts, or immediately for `flush`. Waits while another program locks them. */
 export class DatabaseFollower {
   readonly #db: TrackerDatabase;
   readonly #progress: TablesProgress;
   readonly #log: FollowedLog;
-  readonly #fail: (error: unknown) => void;
-  #pending: IndexedBatch[] = [];
-  /** The length of their batches, and all the memory that they take. */
-  #pendingBytes = 0;
-  #pendingMemory = 0;
-  readonly #rush = new Rush();
-  /** Until when somebody is likely to read the tables again; `performance.now()`. */
-  #readUntil = 0;
+  readonly #locks: LockWatch;
+  readonly #onFailure: (error: unknown) => void;
+  readonly #checkpoints: Checkpoints;
+  readonly #backlog = new Backlog();
   /** The last entry that was delivered. */
   #delivered: bigint;
-  #flushes: { index: bigint; done: (index: bigint) => void }[] = [];
+  /** Callers that wait until an entry is delivered, and until a delivered one is in the tables. */
+  #arrivals: Waiter[] = [];
+  #flushes: Waiter[] = [];
+  /** The remaining steps of the open transaction. */
+  #transaction: Generator<void, void> | undefined;
+  /** A snapshot that waits for the lock. The backlog continues after it. */
+  #snapshot: { readonly index: bigint; readonly path: string } | undefined;
   #timer: NodeJS.Timeout | undefined;
-  #idleTimer: NodeJS.Timeout | undefined;
-  readonly #checkpointTimer: NodeJS.Timeout;
-  /** When the oldest waiting entry arrived, and until when to rest; `performance.now()`. */
-  #oldest = 0;
-  #restUntil = 0;
-  /** Duration of the last transaction. */
-  #workMs = 0;
+  #nextSlice: NodeJS.Immediate | undefined;
+  /** When the first and the last entry for the next transaction arrived, and when to ask for the lock again; `performance.now()`. */
+  #firstAt: number | undefined;
+  #lastAt = 0;
+  #retryAt = 0;
   #stopped = false;
 
-  /** @param fail is called once if something fails. The tables are not changed after that. */
-  constructor(db: TrackerDatabase, progress: TablesProgress, log: FollowedLog, fail: (error: unknown) => void) {
+  /** @param onFailure is called once if something fails. The tables are not changed after that. */
+  constructor(
+    db: TrackerDatabase,
+    progress: TablesProgress,
+    log: FollowedLog,
+    locks: LockWatch,
+    onFailure: (error: unknown) => void,
+  ) {
     this.#db = db;
     this.#progress = progress;
     this.#log = log;
-    this.#fail = fail;
+    this.#locks = locks;
+    this.#onFailure = onFailure;
     this.#delivered = db.appliedIndex;
     progress.appliedIndex = db.appliedIndex;
-    this.#checkpointTimer = setInterval(() => this.#guard(() => this.#checkpoint()), CHECKPOINT_MS);
+    this.#checkpoints = new Checkpoints(db, {
+      durable() {
+        progress.durableIndex = db.durableIndex;
+        log.trimmable(db.durableIndex);
+      },
+      blocked: () => locks.warnOfReader(),
+      failed: (error) => this.#fail(error),
+    });
+  }
+
+  /** The delivered batches that the tables lack, valid until the next `await`. Undefined if the tables also lack a snapshot. */
+  get unwritten(): readonly IndexedBatch[] | undefined {
+    return this.#snapshot ? undefined : this.#backlog.batches;
   }
 
   apply(index: bigint, batch: Uint8Array): void {
-    this.#pending.push({ index, batch });
-    this.#pendingBytes += batch.length;
-    this.#pendingMemory += memoryOf(batch);
-    this.#guard(() => this.#rush.add(batchTime(batch), batch.length));
+    this.#backlog.add(index, batch);
+    this.#guard(() => {
+      this.#progress.behindSinceMs ??= batchTime(batch);
+    });
   }
 
   delivered(index: bigint): void {
-    clearTimeout(this.#idleTimer);
-    if (this.#delivered === this.#db.appliedIndex) this.#oldest = performance.now();
     this.#delivered = index;
-    if (this.#gathersLong) {
-      this.#progress.isInRush = true;
-      this.#log.acknowledge(index);
-    }
+    this.#lastAt = performance.now();
+    if (index > this.#db.appliedIndex) this.#firstAt ??= this.#lastAt;
+    this.#arrivals = release(this.#arrivals, index);
+    this.#acknowledge();
     this.#schedule();
   }
 
@@ -112,152 +111,168 @@ export class DatabaseFollower {
    */
   restore(index: bigint, path: string): void {
     if (this.#stopped) return;
-    for (const { batch } of this.#takePending()) freeBuffer(batch);
-    this.#progress.isInRush = false;
-    this.#db.restore(index, path);
+    this.#cancelWork();
+    this.#backlog.drop(index);
+    this.#firstAt = undefined;
     this.#delivered = index;
-    this.#progress.appliedIndex = index;
-    this.#digested(index);
+    this.#snapshot = { index, path };
+    this.#work();
   }
 
   /**
-   * Writes a copy of the tables for another instance into a new file.
+   * Writes a copy of the tables with all delivered entries into a new file.
    * @returns the last log entry in the copy
    * @throws {StorageError} if this fails; the file then does not exist
    */
-  async snapshot(path: string): Promise<bigint> {
+  async snapshot(path: string, purpose: 'snapshot' | 'backup' = 'snapshot'): Promise<bigint> {
     // The receiver needs the log from the copy on, and the log keeps only so much for it.
-    if (this.#progress.isInRush) this.#work();
-    requireSpace(this.#db.path, path, 'snapshot');
-    return this.copy(path);
-  }
-
-  /** Like `snapshot`, for any purpose. Does not check first whether the disk has room for the log, too. */
-  copy(path: string): bigint {
+    if (!this.#stopped) await new Promise((resolve) => this.flush(this.#delivered, resolve));
     if (this.#stopped) throw new Error('the tables do not follow the log any more');
+    requireSpace(this.#db.path, path, purpose);
     const index = this.#db.snapshot(path, this.#log.featureLevel());
-    this.#checkpointed();
+    this.#checkpoints.make();
     return index;
   }
 
-  /** Calls back once entry `index` is in the tables, without resting before. */
-  flush(index: bigint, done: (index: bigint) => void): void {
-    this.#readUntil = performance.now() + READER_MS;
-    if (this.#db.appliedIndex >= index) {
-      done(this.#db.appliedIndex);
-      return;
-    }
-    this.#flushes.push({ index, done });
-    this.#schedule();
+  /** Calls back once entry `index` has been delivered. */
+  whenDelivered(index: bigint, done: () => void): void {
+    if (this.#delivered >= index) done();
+    else this.#arrivals.push({ index, done });
   }
 
-  /** Applies all delivered entries and makes a checkpoint. Those of a rush would take long, and remain in the log. */
-  close(): void {
+  /** Writes the tables as soon as possible. Calls back with their last entry once they include entry `index`. */
+  flush(index: bigint, done: (index: bigint) => void): void {
+    this.whenDelivered(index, () => {
+      this.#flushes.push({ index, done: () => done(this.#db.appliedIndex) });
+      this.#flushes = release(this.#flushes, this.#db.appliedIndex);
+      this.#schedule();
+    });
+  }
+
+  /** Writes the backlog and makes a checkpoint. A backlog that takes too long remains in the log. */
+  async close(): Promise<void> {
+    if (!this.#stopped && this.#backlog.loggedBytes < LONG_WRITE_BYTES) {
+      const { promise, resolve } = Promise.withResolvers<unknown>();
+      const late = setTimeout(resolve, CLOSE_MS);
+      this.flush(this.#delivered, resolve);
+      await promise;
+      clearTimeout(late);
+    }
     if (this.#stopped) return;
-    if (!this.#progress.isInRush) this.#work();
-    this.#guard(() => this.#checkpoint());
-    this.#stop();
+    this.#cancelWork();
+    this.#checkpoints.make();
+    this.abandon();
   }
 
   /** Stops immediately. Entries that were not applied remain in the log. */
   abandon(): void {
-    this.#stop();
-  }
-
-  #stop(): void {
     this.#stopped = true;
+    this.#cancelWork();
+    this.#checkpoints.cancel();
+  }
+
+  #cancelWork(): void {
     clearTimeout(this.#timer);
-    clearTimeout(this.#idleTimer);
-    clearInterval(this.#checkpointTimer);
-  }
-
-  #schedule(): void {
-    if (this.#stopped || this.#delivered <= this.#db.appliedIndex) return;
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#work(), this.#pause());
-  }
-
-  get #gathersLong(): boolean {
-    if (!this.#rush.isOn || this.#flushes.length > 0 || this.#db.bytes < LARGE_TABLES_BYTES) return false;
-    const now = performance.now();
-    return now >= this.#readUntil && now < this.#oldest + RUSH_GATHER_MS && this.#pendingMemory < RUSH_GATHER_BYTES;
-  }
-
-  /** Milliseconds until the next transaction is due. */
-  #pause(): number {
-    const now = performance.now();
-    if (this.#gathersLong) return Math.min(RUSH_SAMPLE_MS, this.#oldest + RUSH_GATHER_MS - now);
-    if (this.#isFull || this.#flushes.some(({ index }) => index <= this.#delivered)) return 0;
-    return Math.max(0, Math.max(this.#gatherUntil(now), this.#restUntil) - now);
+    clearImmediate(this.#nextSlice);
+    this.#transaction?.return();
+    this.#transaction = undefined;
   }
 
   get #isFull(): boolean {
-    const entries = this.#delivered - this.#db.appliedIndex;
-    return this.#pendingBytes >= FULL_TRANSACTION.bytes || entries >= FULL_TRANSACTION.entries;
+    return this.#backlog.memoryBytes >= backlogLimit(this.#db.bytes);
   }
 
-  /** When the waiting entries are due if no other one arrives. */
-  #gatherUntil(now: number): number {
-    if (this.#workMs < SHORT_WORK_MS) return this.#oldest + SHORT_GATHER_MS;
-    const usual = this.#oldest + (this.#db.writesTotals ? TOTALS_GATHER_MS : GATHER_MS);
-    const long = this.#oldest + Math.min(GATHER_PER_WORK * this.#workMs, LONGEST_GATHER_MS);
-    return Math.max(usual, Math.min(long, now + GATHER_MS));
+  #acknowledge(): void {
+    if (!this.#isFull) this.#log.acknowledge(this.#delivered);
+  }
+
+  #schedule(): void {
+    if (this.#stopped || this.#transaction || this.#delivered <= this.#db.appliedIndex) return;
+    const pauseMs = Math.max(this.#dueAt(), this.#retryAt) - performance.now();
+    clearTimeout(this.#timer);
+    clearImmediate(this.#nextSlice);
+    if (pauseMs > 0) this.#timer = setTimeout(() => this.#guard(() => this.#work()), pauseMs);
+    else this.#workSoon();
+  }
+
+  #workSoon(): void {
+    this.#nextSlice = setImmediate(() => this.#guard(() => this.#work()));
+  }
+
+  #dueAt(): number {
+    if (this.#firstAt === undefined || this.#progress.isLocked || this.#isFull || this.#flushes.length > 0) return 0;
+    return Math.min(this.#firstAt + waitMs(this.#db.bytes, this.#backlog.loggedBytes), this.#lastAt + QUIET_MS);
   }
 
   #work(): void {
-    if (this.#stopped) return;
-    const through = this.#delivered;
-    const batches = this.#takePending();
-    const start = performance.now();
-    this.#guard(() => {
-      this.#db.applyBatches(batches, through);
-      this.#progress.appliedIndex = through;
-      if (this.#db.walBytes > CHECKPOINT_WAL_BYTES) this.#checkpoint();
-    });
-    this.#progress.isInRush = false;
-    if (this.#stopped) return;
-    const end = performance.now();
-    this.#workMs = end - start;
-    this.#restUntil = end + this.#workMs;
-    for (const { batch } of batches) freeBuffer(batch);
-    this.#digested(through);
-    if (this.#db.walBytes > IDLE_WAL_BYTES && this.#delivered === through) {
-      this.#idleTimer = setTimeout(() => this.#guard(() => this.#checkpoint()), IDLE_MS);
+    const outcome = this.#locks.attempt(() => this.#installSnapshot() || this.#writeSlice());
+    if (outcome === undefined) {
+      this.#transaction = undefined;
+      this.#progress.isWritingLong = false;
+      this.#retryAt = performance.now() + LOCK_RETRY_MS;
+      this.#schedule();
+      return;
     }
+    this.#progress.countStep();
+    if (outcome.result) this.#written();
+    else this.#workSoon();
   }
 
-  #takePending(): IndexedBatch[] {
-    const batches = this.#pending;
-    this.#pending = [];
-    this.#pendingBytes = 0;
-    this.#pendingMemory = 0;
-    return batches;
+  /** Returns false if there is none. */
+  #installSnapshot(): boolean {
+    if (this.#snapshot === undefined) return false;
+    this.#db.restore(this.#snapshot.index, this.#snapshot.path);
+    this.#snapshot = undefined;
+    return true;
   }
 
-  /** Everything up to `through` is in the tables: tells the log and those who wait for a flush. */
-  #digested(through: bigint): void {
-    this.#log.acknowledge(through);
-    const flushes = this.#flushes;
-    this.#flushes = flushes.filter(({ index }) => index > through);
-    for (const { index, done } of flushes) if (index <= through) done(through);
+  /** Returns true if the transaction is committed. */
+  #writeSlice(): boolean {
+    if (this.#transaction === undefined) {
+      this.#transaction = this.#db.applyInSteps(this.#backlog.batches, this.#delivered);
+      this.#progress.isWritingLong = this.#backlog.loggedBytes >= LONG_WRITE_BYTES;
+      this.#firstAt = undefined;
+    }
+    const until = performance.now() + SLICE_MS;
+    while (!this.#transaction.next().done) {
+      if (performance.now() >= until) return false;
+    }
+    this.#transaction = undefined;
+    return true;
   }
 
-  #checkpoint(): void {
-    if (this.#stopped || this.#db.durableIndex === this.#db.appliedIndex) return;
-    if (this.#db.checkpoint()) this.#checkpointed();
-  }
-
-  #checkpointed(): void {
-    this.#progress.durableIndex = this.#db.durableIndex;
-    this.#log.trimmable(this.#db.durableIndex);
+  #written(): void {
+    const { appliedIndex } = this.#db;
+    this.#backlog.drop(appliedIndex);
+    const oldest = this.#backlog.batches.at(0);
+    this.#progress.appliedIndex = appliedIndex;
+    this.#progress.behindSinceMs = oldest && batchTime(oldest.batch);
+    this.#checkpoints.written();
+    this.#progress.isWritingLong = false;
+    if (this.#stopped) return;
+    // This thread has received nothing during the commit, which does not mean that the changes have stopped.
+    this.#lastAt = performance.now();
+    this.#acknowledge();
+    this.#flushes = release(this.#flushes, appliedIndex);
+    this.#schedule();
   }
 
   #guard(step: () => void): void {
     try {
       step();
     } catch (error) {
-      this.#stop();
       this.#fail(error);
     }
   }
+
+  #fail(error: unknown): void {
+    this.abandon();
+    this.#onFailure(error);
+  }
+}
+
+/** Calls the waiters for entries up to `through`, and returns the others. */
+function release(waiters: readonly Waiter[], through: bigint): Waiter[] {
+  for (const { index, done } of waiters) if (index <= through) done();
+  return waiters.filter(({ index }) => index > through);
 }

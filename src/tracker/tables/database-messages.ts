@@ -39,7 +39,7 @@ export class TablesProgress {
   readonly buffer: SharedArrayBuffer;
   readonly #numbers: BigInt64Array;
 
-  constructor(buffer = new SharedArrayBuffer(4 * BigInt64Array.BYTES_PER_ELEMENT)) {
+  constructor(buffer = new SharedArrayBuffer(7 * BigInt64Array.BYTES_PER_ELEMENT)) {
     this.buffer = buffer;
     this.#numbers = new BigInt64Array(buffer);
   }
@@ -62,13 +62,13 @@ export class TablesProgress {
     Atomics.store(this.#numbers, 1, index);
   }
 
-  /** True while they gather or write a large transaction of a rush (rush.ts). */
-  get isInRush(): boolean {
+  /** True while they write a transaction that takes seconds or more. */
+  get isWritingLong(): boolean {
     return Atomics.load(this.#numbers, 2) === 1n;
   }
 
-  set isInRush(isInRush: boolean) {
-    Atomics.store(this.#numbers, 2, BigInt(isInRush));
+  set isWritingLong(isWritingLong: boolean) {
+    Atomics.store(this.#numbers, 2, BigInt(isWritingLong));
   }
 
   /** The log entry that they showed when they last answered a question, if the tracker was private then; otherwise 0. */
@@ -78,5 +78,32 @@ export class TablesProgress {
 
   set privateIndex(index: bigint) {
     Atomics.store(this.#numbers, 3, index);
+  }
+
+  /** True while they wait for a lock of another program. */
+  get isLocked(): boolean {
+    return Atomics.load(this.#numbers, 4) === 1n;
+  }
+
+  set isLocked(isLocked: boolean) {
+    Atomics.store(this.#numbers, 4, BigInt(isLocked));
+  }
+
+  /** The cluster time of the oldest delivered change that they lack, if there is one. */
+  get behindSinceMs(): number | undefined {
+    return Number(Atomics.load(this.#numbers, 5)) || undefined;
+  }
+
+  set behindSinceMs(ms: number | undefined) {
+    Atomics.store(this.#numbers, 5, BigInt(Math.ceil(ms ?? 0)));
+  }
+
+  /** Grows as long as writing makes progress. */
+  get steps(): bigint {
+    return Atomics.load(this.#numbers, 6);
+  }
+
+  countStep(): void {
+    Atomics.add(this.#numbers, 6, 1n);
   }
 }

@@ -12,7 +12,7 @@ import { removeSecret } from './backup-copy.ts';
 import { ContentsReader } from './contents-reader.ts';
 import { DatabaseFollower, FOLLOWER_WINDOW } from './database-follower.ts';
 import { type DatabaseCalls, type DatabaseThreadOptions, TablesProgress } from './database-messages.ts';
-import { requireSpace } from './require-space.ts';
+import { LockWatch } from './lock-watch.ts';
 import { TABLES_FORMAT } from './schema.ts';
 
 // The thread that writes the tables: follows the log, and gives way to the threads that serve.
@@ -21,12 +21,13 @@ lowerThreadPriority();
 keepCompiledCode();
 const { path, log, progress, logging } = workerData as DatabaseThreadOptions;
 const logger = new Logger(logging, 'tables');
-const db = TrackerDatabase.open(path);
+const shared = new TablesProgress(progress);
+const locks = new LockWatch(path, shared, logger);
+const db = await locks.wait(() => TrackerDatabase.open(path));
 const client = await LogClient.connect(log);
 let subscription: Subscription | undefined;
 let reader: ContentsReader | undefined;
 let privateReader: PrivateReader | undefined;
-const shared = new TablesProgress(progress);
 const follower = new DatabaseFollower(
   db,
   shared,
@@ -35,6 +36,7 @@ const follower = new DatabaseFollower(
     acknowledge: (index) => subscription?.acknowledge(index),
     trimmable: (index) => client.trimmable(index),
   },
+  locks,
   fail,
 );
 client.failed.then(fail);
@@ -55,9 +57,8 @@ answerCalls<DatabaseCalls>(
     },
     flush,
     async backup(index, copy) {
-      await flush(index);
-      requireSpace(path, copy, 'backup');
-      const last = follower.copy(copy);
+      await delivered(index);
+      const last = await follower.snapshot(copy, 'backup');
       removeSecret(copy);
       return last;
     },
@@ -75,11 +76,15 @@ answerCalls<DatabaseCalls>(
     },
   },
   async () => {
-    follower.close();
+    await follower.close();
     await client.close();
     close();
   },
 );
+
+function delivered(index: bigint): Promise<void> {
+  return new Promise((resolve) => follower.whenDelivered(index, resolve));
+}
 
 function flush(index: bigint): Promise<bigint> {
   return new Promise((resolve) => follower.flush(index, resolve));

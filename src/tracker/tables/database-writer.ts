@@ -75,16 +75,19 @@ export class DatabaseWriter {
     this.#private = new PrivateWriter(db);
   }
 
-  /** True once it has written to the tables of a private tracker. */
-  get writesTotals(): boolean {
-    return this.#private.isInUse;
-  }
-
   /**
    * @returns cluster time of the last batch, milliseconds; undefined without batches
    * @throws {BatchError} if a newer program wrote the batch
    */
   apply(batches: readonly Uint8Array[]): number | undefined {
+    for (const steps = this.applyInSteps(batches); ; ) {
+      const step = steps.next();
+      if (step.done) return step.value;
+    }
+  }
+
+  /** Does the same in short steps. Do not use this writer again if they are not all taken. */
+  *applyInSteps(batches: readonly Uint8Array[]): Generator<void, number | undefined> {
     this.#count = 0;
     this.#sortable = 0;
     this.#batches = batches;
@@ -101,11 +104,12 @@ export class DatabaseWriter {
       for (let at = BATCH_HEADER_BYTES; at < batch.length; ) {
         const length = operationLength(batch, at);
         this.#add(batch, number, at);
-        if (this.#count === this.#maxOperations) this.#finishRound();
+        if (this.#count === this.#maxOperations) yield* this.#finishRound();
         at += length;
       }
+      if (number % STEP_BATCHES === 0) yield;
     }
-    this.#finishRound();
+    yield* this.#finishRound();
     this.#private.finish();
     this.#batches = [];
     this.#views = [];
@@ -141,16 +145,19 @@ export class DatabaseWriter {
     this.#keys[this.#sortable++] = sortKey(prefix(batch, hashAt), sequence);
   }
 
-  #finishRound(): void {
+  *#finishRound(): Generator<void, void> {
     if (this.#count === 0) return;
     const keys = this.#keys.subarray(0, this.#sortable).sort();
     for (let from = 0, to = 0; from < keys.length; from = to) {
       to = endOfRun(keys, from);
       if (to - from > SMALL_SWARM) this.#sortByPeer(keys.subarray(from, to));
-      for (let i = from; i < to; i++) this.#applyToSwarm(sequenceOf(keys[i]));
+      for (let i = from; i < to; i++) {
+        this.#applyToSwarm(sequenceOf(keys[i]));
+        if (i % STEP_ROWS === 0) yield;
+      }
     }
     this.#leaveSwarm();
-    this.#writePeers();
+    yield* this.#writePeers();
     this.#count = 0;
     this.#sortable = 0;
   }
@@ -251,7 +258,7 @@ export class DatabaseWriter {
    * Updates PEER_INFO after rows of CONTENTS were added and removed, in the order of the IDs. Each peer is written once, and not at all
    * if it has left as many contents as it has joined.
    */
-  #writePeers(): void {
+  *#writePeers(): Generator<void, void> {
     let changed = 0;
     for (let sequence = 0; sequence < this.#count; sequence++) {
       if (this.#rowsOf[sequence] !== 0) this.#keys[changed++] = sortKey(idHead(this.#peerId(sequence)), sequence);
@@ -261,6 +268,7 @@ export class DatabaseWriter {
       to = endOfRun(keys, from);
       if (to - from > 1) sortBy(keys.subarray(from, to), (sequence) => idTail(this.#peerId(sequence)));
       for (let i = from, rows = 0; i < to; i++) {
+        if (i % STEP_ROWS === 0) yield;
         rows += this.#rowsOf[sequenceOf(keys[i])];
         if (i + 1 < to && sortValue(keys[i + 1]) === sortValue(keys[i])) continue;
         if (rows !== 0) this.#writePeer(sequenceOf(keys[i]), rows);
@@ -306,6 +314,10 @@ export class DatabaseWriter {
     }
   }
 }
+
+/** The size of a step of `applyInSteps`. */
+const STEP_ROWS = 512;
+const STEP_BATCHES = 64;
 
 /** Of those on a swarm: FORGET. */
 const SHORTEST_OPERATION_BYTES = 1 + INFO_HASH_BYTES;

@@ -1,10 +1,10 @@
-import { RUSH_GATHER_BYTES } from './rush.ts';
+import { MAX_BACKLOG_BYTES } from './pace.ts';
 
 /**
  * Admit no new peers while the entries that the tables lack take more memory than this. It leaves room for a large transaction, and for
  * twice as much to arrive while that is written.
  */
-export const MAX_TABLES_LAG_BYTES = 3 * RUSH_GATHER_BYTES;
+export const MAX_TABLES_LAG_BYTES = 3 * MAX_BACKLOG_BYTES;
 
 /** Returns about how much memory a log entry takes while it waits for the tables. */
 export function memoryOf(batch: Uint8Array): number {

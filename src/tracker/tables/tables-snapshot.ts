@@ -1,6 +1,7 @@
-import { constants, copyFileSync, rmSync } from 'node:fs';
+import { closeSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
+import { PRIVATE_FILE } from '../../runtime/files/private-files.ts';
 import {
   closeQuietly,
   corruption,
@@ -17,17 +18,18 @@ import { readMeta } from './table-loader.ts';
 // A snapshot of the tables is sent to an instance that lacks the beginning of the log. It is a copy of the SQLite file, so the
 // receiver can copy the b-trees as they are instead of sorting all rows again.
 
+const COPY_BYTES = 1 << 20;
 const SNAPSHOT_FORMAT: SqliteFormat = { ...TABLES_FORMAT, what: 'the snapshot of the tables' };
 
 /**
  * Copies tables into a single file. The WAL must be empty, and nothing may write to the tables during the copy.
+ * @param from a descriptor of the tables
  * @param featureLevel the level of the cluster. Any program that supports it can read the copy
  * @throws {StorageError} if copying fails; the new file does not exist then
  */
-export function copyTables(from: string, to: string, featureLevel: number): void {
+export function copyTables(from: number, to: string, featureLevel: number): void {
   try {
-    // Share the blocks of both files if the file system supports it.
-    copyFileSync(from, to, constants.COPYFILE_FICLONE);
+    copyBytes(from, to);
     const copy = new DatabaseSync(to);
     try {
       // With a WAL, even reading the copy would create files. Syncing is unnecessary, since the receiver checks every byte.
@@ -39,6 +41,21 @@ export function copyTables(from: string, to: string, featureLevel: number): void
   } catch (error) {
     rmSync(to, { force: true });
     throw storageError(to, SNAPSHOT_FORMAT.what, error);
+  }
+}
+
+function copyBytes(from: number, to: string): void {
+  const buffer = Buffer.allocUnsafe(COPY_BYTES);
+  const target = openSync(to, 'w', PRIVATE_FILE);
+  try {
+    for (let position = 0; ; ) {
+      const length = readSync(from, buffer, 0, buffer.length, position);
+      if (length === 0) return;
+      writeFileSync(target, buffer.subarray(0, length));
+      position += length;
+    }
+  } finally {
+    closeSync(target);
   }
 }
 

@@ -65,11 +65,6 @@ export class PrivateWriter {
     this.#db = db;
   }
 
-  /** True once this writer has applied an operation. */
-  get isInUse(): boolean {
-    return this.#tables !== undefined;
-  }
-
   /** Takes the operation at `at`. @throws {BatchError} */
   add(batch: Uint8Array, at: number): void {
     const kind = batch[at + KIND];

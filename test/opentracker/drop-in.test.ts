@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, open, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
@@ -63,6 +63,11 @@ for (const { name, env } of WAYS) {
     await said(/1 in all, 0 added, 0 removed/);
     await said(/read the configuration again/);
     assert.equal(await asStranger('/secret'), 401);
+
+    await using exported = await open(list, 'w');
+    await said(/nothing is removed until/);
+    assert.equal(await serves(tcpPort, second), true);
+    await exported.write(second.toHex());
     await rm(list);
     await said(/the allow-list stays as it was: .*there is no such file/);
     assert.equal(await serves(tcpPort, second), true);

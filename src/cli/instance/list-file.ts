@@ -1,4 +1,3 @@
-import { statSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileProblem } from '../../runtime/files/file-problem.ts';
 import { readUserText } from '../../runtime/files/user-text.ts';
@@ -8,6 +7,7 @@ import type { AdmissionList, Tracker } from '../../tracker/tracker.ts';
 import { badLinesText, type InfoHashList, MAX_LIST_FILE_BYTES, parseInfoHashList } from '../admin/info-hash-list.ts';
 import { mayPass, RETRY_MS } from '../admin/repeated.ts';
 import { CommandError } from '../command-error.ts';
+import { type ListFileWatch, LOOK_MS, SETTLE_MS, versionOf, type WriteState } from './list-file-watch.ts';
 
 /** The file of `--allow-list` or `--deny-list`, as it was read. */
 export interface ListFile extends InfoHashList {
@@ -17,8 +17,15 @@ export interface ListFile extends InfoHashList {
   readonly version: string;
 }
 
-/** How often the file is looked at. Unlike events of the system, this also notices replaced links and changes on network drives. */
-export const LOOK_MS = 500;
+interface WantedList extends ListFile {
+  readonly state: WriteState;
+}
+
+const UNFINISHED = {
+  open: 'is still being written; nothing is removed until its writer closes it',
+  recent: `may be incomplete; nothing is removed until it has not changed for ${SETTLE_MS / 1000} s, or until SIGHUP`,
+};
+
 /** A list that has waited this long for the master or the tables says so, once. */
 export const QUIET_WAIT_MS = 5_000;
 const HASHES_A_CHANGE = 1_000;
@@ -45,14 +52,16 @@ export function readFollowedList(path: string, list: AdmissionList): ListFile {
 export function problemsOfList(file: ListFile): string[] {
   const { path, list, badLines, infoHashes } = file;
   if (badLines > 0) return [`${path} has ${badLinesText(file)}; all others are used`];
-  return list === 'allow' && infoHashes.size === 0 ? [`${path} has no info-hashes, so no content is served`] : [];
+  if (list === 'deny' || infoHashes.size > 0) return [];
+  return [`${path} has no info-hashes, so no content is served unless a program is still writing it`];
 }
 
 export type ListKeeper = Pick<Tracker, 'admission' | 'changeAdmission'>;
 
 /**
  * Makes a list of the cluster equal to a file, and the mode that of the list: at the start, on request, and when the file changes. It does
- * nothing in between, so instances with different files do not undo each other's work for ever.
+ * nothing in between, so instances with different files do not undo each other's work for ever. A file that is not finished only
+ * adds to the list.
  */
 export class ListFollower {
   /** Resolves once the list is stored for the first time, or must wait for a master. */
@@ -62,11 +71,11 @@ export class ListFollower {
   readonly #path: string;
   readonly #list: AdmissionList;
   readonly #signal: AbortSignal;
-  /** The file's version when it was last read, and at the last look. */
-  #read: string;
-  #seen: string;
+  readonly #watch: ListFileWatch;
+  /** The file when it was last read. */
+  #read: Pick<WantedList, 'version' | 'state'>;
   /** The newest content of the file, until it is stored. */
-  #wanted: ListFile | undefined;
+  #wanted: WantedList | undefined;
   #isStoring = false;
   /** What the storing waits for; undefined while it makes progress. */
   #awaited: string | undefined;
@@ -74,6 +83,7 @@ export class ListFollower {
 
   constructor(
     file: ListFile,
+    watch: ListFileWatch,
     tracker: ListKeeper,
     logger: Pick<Logger, 'answer' | 'warn' | 'error'>,
     signal: AbortSignal,
@@ -83,31 +93,44 @@ export class ListFollower {
     this.#path = file.path;
     this.#list = file.list;
     this.#signal = signal;
-    this.#read = file.version;
-    this.#seen = file.version;
-    this.begun = new Promise((resolve) => void this.#store(file, resolve));
+    this.#watch = watch;
+    const state = watch.stateOf(file.version);
+    this.#read = { version: file.version, state };
+    this.begun = new Promise((resolve) => void this.#store({ ...file, state }, resolve));
     const looks = setInterval(() => this.#look(), LOOK_MS).unref();
-    signal.addEventListener('abort', () => clearInterval(looks));
+    signal.addEventListener('abort', () => {
+      clearInterval(looks);
+      watch.close();
+    });
   }
 
-  /** Reads the file again. If that fails, the list stays as it is. */
+  /** Reads the file again, at the operator's request. If that fails, the list stays as it is. */
   refresh(): void {
-    this.#read = versionOf(this.#path);
-    try {
-      const file = readFollowedList(this.#path, this.#list);
-      for (const problem of problemsOfList(file)) this.#logger.warn(problem);
-      void this.#store(file);
-    } catch (error) {
-      this.#logger.warn(`the ${this.#list}-list stays as it was: ${(error as Error).message}`);
-    }
+    if (this.#signal.aborted) return;
+    this.#watch.confirm();
+    this.#readAgain();
   }
 
   #look(): void {
     this.#countWait();
-    const before = this.#seen;
-    this.#seen = versionOf(this.#path);
-    // A file that is still being written lacks its end.
-    if (this.#seen === before && this.#seen !== this.#read) this.refresh();
+    const version = this.#watch.look();
+    if (version === undefined) return;
+    const hasFinished = this.#read.state !== 'finished' && this.#watch.stateOf(version) === 'finished';
+    if (hasFinished || version !== this.#read.version) this.#readAgain();
+  }
+
+  #readAgain(): void {
+    // A file that cannot be used is read again only after its next change.
+    this.#read = { version: versionOf(this.#path), state: 'finished' };
+    try {
+      const file = readFollowedList(this.#path, this.#list);
+      const state = this.#watch.stateOf(file.version);
+      this.#read = { version: file.version, state };
+      if (state !== 'open') for (const problem of problemsOfList(file)) this.#logger.warn(problem);
+      void this.#store({ ...file, state });
+    } catch (error) {
+      this.#logger.warn(`the ${this.#list}-list stays as it was: ${(error as Error).message}`);
+    }
   }
 
   #countWait(): void {
@@ -117,11 +140,11 @@ export class ListFollower {
     this.#logger.warn(`${this.#path} is not in force yet; still waiting for ${this.#awaited}`);
   }
 
-  async #store(newest: ListFile, onTried = () => {}): Promise<void> {
+  async #store(newest: WantedList, onTried = () => {}): Promise<void> {
     this.#wanted = newest;
     if (this.#isStoring) return;
     this.#isStoring = true;
-    for (let file = this.#wanted as ListFile | undefined; file && !this.#signal.aborted; file = this.#wanted) {
+    for (let file = this.#wanted as WantedList | undefined; file && !this.#signal.aborted; file = this.#wanted) {
       const isOver = await this.#tryToStore(file);
       onTried();
       if (!isOver) await pause(RETRY_MS, undefined, { ref: false });
@@ -133,7 +156,7 @@ export class ListFollower {
   }
 
   /** Returns false if it should be tried again. */
-  async #tryToStore({ path, list, infoHashes }: ListFile): Promise<boolean> {
+  async #tryToStore({ path, list, infoHashes, state }: WantedList): Promise<boolean> {
     const tracker = this.#tracker;
     try {
       this.#awaited = 'the master';
@@ -147,13 +170,22 @@ export class ListFollower {
         for (const sha1 of page.sha1s) present.add(sha1);
         if (page.next === null) break;
       }
-      const [surplus, missing] = [[...present.difference(infoHashes)], [...infoHashes.difference(present)]];
+      const isFinished = state === 'finished';
+      const surplus = [...present.difference(infoHashes)];
+      const missing = [...infoHashes.difference(present)];
+      const removed = isFinished ? surplus : [];
+      const added = missing.slice(0, MAX_LISTED - present.size + removed.length);
       // Removing comes first, since the list may be full.
-      for (const remove of inParts(surplus)) await tracker.changeAdmission({ list, remove });
-      for (const add of inParts(missing)) await tracker.changeAdmission({ list, add });
-      if (page.mode !== list) await tracker.changeAdmission({ mode: list });
-      const counts = `${infoHashes.size} in all, ${missing.length} added, ${surplus.length} removed`;
-      this.#logger.answer(`the ${list}-list has the info-hashes of ${path}: ${counts}`);
+      for (const remove of inParts(removed)) await tracker.changeAdmission({ list, remove });
+      for (const add of inParts(added)) await tracker.changeAdmission({ list, add });
+      const setsMode = isFinished || infoHashes.size > 0;
+      if (setsMode && page.mode !== list) await tracker.changeAdmission({ mode: list });
+      if (isFinished || (setsMode && surplus.length === 0)) {
+        const counts = `${infoHashes.size} in all, ${added.length} added, ${removed.length} removed`;
+        this.#logger.answer(`the ${list}-list has the info-hashes of ${path}: ${counts}`);
+      } else {
+        this.#logger.answer(`${path} ${UNFINISHED[state]} (${added.length} added)`);
+      }
     } catch (error) {
       if (mayPass(error)) return false;
       if (!this.#signal.aborted) {
@@ -166,13 +198,4 @@ export class ListFollower {
 
 function* inParts(sha1s: readonly string[]): Generator<string[]> {
   for (let at = 0; at < sha1s.length; at += HASHES_A_CHANGE) yield sha1s.slice(at, at + HASHES_A_CHANGE);
-}
-
-function versionOf(path: string): string {
-  try {
-    const { ino, size, mtimeNs, ctimeNs } = statSync(path, { bigint: true });
-    return `${ino} ${size} ${mtimeNs} ${ctimeNs}`;
-  } catch {
-    return 'unreadable';
-  }
 }

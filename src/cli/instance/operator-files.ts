@@ -1,7 +1,9 @@
+import { loadNative } from '../../net/platform.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import type { SingleInstanceOptions } from './instance-options.ts';
 import { type ListFile, ListFollower, problemsOfList, readFollowedList } from './list-file.ts';
+import { ListFileWatch } from './list-file-watch.ts';
 import { readOpentrackerConfig } from './opentracker/opentracker-config.ts';
 import { importStateDump, problemsOfDump, readStateDump, type StateDump } from './opentracker/state-dump.ts';
 
@@ -37,8 +39,12 @@ export class OperatorFiles {
     const [list, dump] = [this.#list, this.#dump];
     this.#list = undefined;
     this.#dump = undefined;
-    this.#follower = list && new ListFollower(list, tracker, logger, signal);
-    await this.#follower?.begun;
+    if (list !== undefined) {
+      const native = await loadNative(() => import('./list-file-writers.ts'));
+      const watch = new ListFileWatch(list.path, native && new native.FileWriters(list.path));
+      this.#follower = new ListFollower(list, watch, tracker, logger, signal);
+      await this.#follower.begun;
+    }
     if (dump !== undefined) {
       await new Promise<void>((onWait) => void importStateDump(dump, tracker, { logger, signal, onWait }).then(onWait));
     }

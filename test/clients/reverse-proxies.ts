@@ -1,16 +1,17 @@
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
+import { docExample, type Replacements } from '../harness/doc-examples.ts';
 import { findProgram } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';
 
-/** The proxies with the examples from docs/operating/reverse-proxies.md, in which the texts on the left are replaced. */
-export type Replacements = Readonly<Record<string, string | number>>;
+/** The proxies run with the examples of this page. */
+export const PROXIES_PAGE = 'operating/reverse-proxies.md';
 
 /** Starts nginx as a single process, with the example as its only site, and waits until it listens on `port`. */
 export async function startNginx(folder: string, port: number, replacements: Replacements): Promise<RunningProcess> {
-  return await startNginxWith(folder, port, example('nginx', replacements));
+  return await startNginxWith(folder, port, docExample(PROXIES_PAGE, 'proxy_pass', replacements));
 }
 
 /** The same with these directives in its `http` block. */
@@ -36,7 +37,7 @@ export async function startNginxWith(folder: string, port: number, site: string)
 /** Starts HAProxy with the example, and waits until it listens on `port`. */
 export async function startHaproxy(folder: string, port: number, replacements: Replacements): Promise<RunningProcess> {
   const file = join(folder, 'haproxy.cfg');
-  writeFileSync(file, example('haproxy', replacements));
+  writeFileSync(file, docExample(PROXIES_PAGE, 'frontend tracker', replacements));
   return await started('haproxy', ['-db', '-f', file], port);
 }
 
@@ -59,16 +60,4 @@ async function isOpen(port: number): Promise<boolean> {
   } finally {
     socket.destroy();
   }
-}
-
-/** Returns the only example in this language. */
-function example(language: string, replacements: Replacements): string {
-  const docs = readFileSync(join(import.meta.dirname, '../../docs/operating/reverse-proxies.md'), 'utf8');
-  let text = new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, 'ms').exec(docs)?.[1];
-  if (text === undefined) throw new Error(`docs/operating/reverse-proxies.md has no example in ${language}`);
-  for (const [from, to] of Object.entries(replacements)) {
-    if (!text.includes(from)) throw new Error(`the example in ${language} does not contain ${from}`);
-    text = text.replaceAll(from, String(to));
-  }
-  return `${text}\n`;
 }

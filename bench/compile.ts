@@ -29,7 +29,16 @@ export function compileCopy(): string {
 
 /** @returns the path of the load that fills a tracker. */
 export function compileArrivals(): string {
-  return compile('arrivals', [join(HERE, 'capacity', 'arrivals.c')]);
+  return compile('arrivals', [join(HERE, 'capacity', 'arrivals.c'), join(HERE, 'capacity', 'clients.h')]);
+}
+
+/** @returns the path of the steady load for a tracker that was filled. */
+export function compileChanges(): string {
+  const files = ['cost/changes.c', 'capacity/clients.h', 'load/histogram.h'];
+  return compile(
+    'changes',
+    files.map((file) => join(HERE, file)),
+  );
 }
 
 /** @returns the path of the clients of a public tracker. */

@@ -52,6 +52,8 @@ export interface InstanceOptions {
   directory: string;
   /** The number of instances that found the cluster together. */
   expect: number;
+  /** The program; this checkout's by default. */
+  launcher?: string;
   /** Further options. */
   args?: readonly string[];
   /** The processors that it may use; all by default. */
@@ -128,7 +130,7 @@ function startTracker(options: InstanceOptions, port: number) {
   const { name, names, directory, expect, cpus, host = LOOPBACK, args = [], on = (start) => start() } = options;
   const { cluster, group, memberGroup } = names;
   const command = [
-    LAUNCHER,
+    options.launcher ?? LAUNCHER,
     ...['tracker', '--json', '--cluster', cluster, '--name', name, '--expect', `${expect}`],
     ...['--host', host, '--port', `${port}`, '--data', directory],
     ...['--group', `${group.host}:${group.port}`, '--member-group', `${memberGroup.host}:${memberGroup.port}`],

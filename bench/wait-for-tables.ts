@@ -5,7 +5,7 @@ import type { RunningServer } from './server.ts';
 const TABLES_REST_MS = 700;
 
 /** Waits until Swarmkeeper has written its tables, which it does after it has answered. @returns its CPU time so far, in seconds */
-export async function waitForTables({ pid, port }: RunningServer): Promise<number> {
+export async function waitForTables({ pid, port }: Pick<RunningServer, 'pid' | 'port'>): Promise<number> {
   let lag: string | undefined;
   do {
     await restingSeconds(pid, TABLES_REST_MS);

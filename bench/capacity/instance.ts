@@ -1,14 +1,16 @@
 /** Fills one instance through its client port and restarts it. Measures with `/proc`, so other programs may run meanwhile. */
 
 import { type ChildProcess, execFile } from 'node:child_process';
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { compileArrivals } from '../compile.ts';
 import { processSeconds } from '../cpu-use.ts';
+import { writtenBytes } from '../disk-use.ts';
 import { emptyBytes, memoryBytes } from '../memory-use.ts';
+import { readMetrics } from '../metrics.ts';
 import { addUsers } from '../private-site.ts';
 import { announcedPort, type Program, startProgram } from '../program.ts';
 import { LAUNCHER } from '../runner/install.ts';
@@ -66,7 +68,7 @@ export async function fill(folder: string, { peers, contents, inFlight, named, u
   const args = [program.ready, peers, contents, inFlight, Number(named), users].map(String);
   const { seconds, repeated, longestWaitMs } = JSON.parse((await promisify(execFile)(compileArrivals(), args)).stdout);
   const answeredAt = performance.now();
-  while ((await metrics(program))('tables_lag_entries') > 0) await delay(POLL_MS);
+  while ((await readMetrics(program.ready))('tables_lag_entries') > 0) await delay(POLL_MS);
   const lagSeconds = (performance.now() - answeredAt) / 1000;
   const written = () => writtenBytes(program.pid);
   for (let before = -1; before !== written(); await delay(QUIET_MS)) before = written();
@@ -99,7 +101,7 @@ function start(folder: string, ready: (child: ChildProcess) => Promise<number>):
 async function usageOf(program: Program<number>): Promise<Usage> {
   const { pid, ready: port } = program;
   const processorSeconds = processSeconds(pid);
-  const metric = await metrics(program);
+  const metric = await readMetrics(port);
   const cluster = await (await fetch(`http://127.0.0.1:${port}/api/v1/cluster`)).json();
   return {
     peers: metric('peers'),
@@ -110,15 +112,6 @@ async function usageOf(program: Program<number>): Promise<Usage> {
     privateBytes: memoryBytes(pid, 'private'),
     writtenBytes: writtenBytes(pid),
   };
-}
-
-async function metrics({ ready: port }: Program<number>): Promise<(name: string) => number> {
-  const text = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
-  return (name) => Number(new RegExp(`^swarmkeeper_${name}(?:\\{.*\\})? (\\S+)$`, 'm').exec(text)?.[1]);
-}
-
-function writtenBytes(pid: number): number {
-  return Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))![1]);
 }
 
 function sizeOf(folder: string): number {

@@ -14,7 +14,9 @@ interface Timing {
 }
 
 /** 100 and 1000 are etcd's defaults. */
-export const etcd = etcdWith('etcd', { heartbeatMs: 100, electionMs: 1000 });
+const DEFAULT_TIMING: Timing = { heartbeatMs: 100, electionMs: 1000 };
+
+export const etcd = etcdWith('etcd', DEFAULT_TIMING);
 /** Half of the defaults. Its tuning guide allows that on a fast and even network, with room for a slow sync. */
 export const etcdTuned = etcdWith('etcd tuned', { heartbeatMs: 50, electionMs: 500 });
 
@@ -26,7 +28,11 @@ function etcdWith(name: string, timing: Timing): System {
   return { name, start: (directory) => startEtcd(directory, timing) };
 }
 
-async function startEtcd(directory: string, timing: Timing): Promise<RunningSystem> {
+interface RunningEtcd extends RunningSystem {
+  settled(): Promise<EtcdMember>;
+}
+
+export async function startEtcd(directory: string, timing = DEFAULT_TIMING): Promise<RunningEtcd> {
   mkdirSync(directory, { recursive: true });
   const addresses = await Promise.all(
     Array.from({ length: MEMBERS }, async () => ({ client: await freePort(), peer: await freePort() })),

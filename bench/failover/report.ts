@@ -78,11 +78,11 @@ function judge(report: Report, rows: readonly Row[]): void {
   }
 }
 
-/** Returns one line for each fault, with the steps of the new master's election. */
+/** Returns one line for each fault and system, with the steps of the new master's election. */
 function stepsLines(trials: readonly TrialOf[]): string[] {
   const told = trials.filter(({ steps }) => steps !== undefined);
-  return [...Map.groupBy(told, ({ fault }) => fault)].map(
-    ([fault, those]) => `${fault}: the new master ${stepsLine(those.map(({ steps }) => steps!))}`,
+  return [...Map.groupBy(told, ({ fault, system }) => `${fault}, ${system}`)].map(
+    ([name, those]) => `${name}: the new master ${stepsLine(those.map(({ steps }) => steps!))}`,
   );
 }
 

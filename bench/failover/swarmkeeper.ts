@@ -4,8 +4,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { CLIENT, Lan } from '../../test/network/lan.ts';
-import { openSetup } from '../engines.ts';
+import { LAST_RELEASE } from '../../test/upgrades/releases.ts';
+import { openSetup, type Setup } from '../engines.ts';
 import { Instance, type InstanceOptions, newClusterNames, settled } from '../instances.ts';
+import { installRelease, LAUNCHER } from '../runner/install.ts';
 import { AnnouncingClient } from './announcing-client.ts';
 import { stepsOf } from './steps.ts';
 import { MEMBERS, type RunningSystem, type System } from './system.ts';
@@ -16,17 +18,19 @@ const BETWEEN_SITES_MS = 20;
 /** The instances find each other by multicast. */
 export const swarmkeeper: System = {
   name: 'swarmkeeper',
-  async start(directory, setup) {
-    const network = await openSetup(setup);
-    const system = await run(directory, () => ({ args: network.args }));
-    return {
-      ...system,
-      async close() {
-        await system.close();
-        await network[Symbol.asyncDispose]();
-      },
-    };
-  },
+  start: (directory, setup) => runWithSetup(directory, setup, LAUNCHER),
+};
+
+/** The same with `--commit all`. */
+export const commitAll: System = {
+  name: 'swarmkeeper, commit all',
+  start: (directory, setup) => runWithSetup(directory, setup, LAUNCHER, ['--commit', 'all']),
+};
+
+/** The same with the last release. */
+export const release: System = {
+  name: `swarmkeeper ${LAST_RELEASE.version}`,
+  start: async (directory, setup) => runWithSetup(directory, setup, (await installRelease(LAST_RELEASE)).launcher),
 };
 
 /** On the same machine, but each instance is alone in its multicast group and knows only the first one. */
@@ -70,6 +74,23 @@ export const sites: System = {
     };
   },
 };
+
+async function runWithSetup(
+  directory: string,
+  setup: Setup,
+  launcher: string,
+  args: readonly string[] = [],
+): Promise<RunningSystem> {
+  const network = await openSetup(setup);
+  const system = await run(directory, () => ({ launcher, args: [...network.args, ...args] }));
+  return {
+    ...system,
+    async close() {
+      await system.close();
+      await network[Symbol.asyncDispose]();
+    },
+  };
+}
 
 /** @param place options of the instance with this number @param client address of the clients */
 async function run(

@@ -6,8 +6,7 @@
 import { closeSync, constants, openSync, readSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { requiredCall } from '../../net/linux/native-calls.ts';
-import { hasWriters } from '../../peer/disk/linux-file-calls.ts';
-import { orNothing } from '../../peer/disk/system-errors.ts';
+import { hasWriters } from './list-file-lease.ts';
 
 const inotifyInit: (flags: number) => number = requiredCall('int inotify_init1(int flags)');
 const addWatch: (fd: number, path: string, mask: number) => number = requiredCall(
@@ -124,4 +123,13 @@ function askForLease(path: string): boolean | undefined {
 function stampOf(path: string): string {
   const stats = orNothing(() => statSync(path));
   return stats ? `${stats.ino} ${stats.size} ${stats.mtimeMs}` : 'unreadable';
+}
+
+/** The file may vanish at any time, and reading an empty queue of events fails too. */
+function orNothing<Result>(look: () => Result): Result | undefined {
+  try {
+    return look();
+  } catch {
+    return undefined;
+  }
 }

@@ -12,7 +12,7 @@ import {
   PASSKEY,
   USER_ID,
 } from '../tracker/users/records.ts';
-import { DEFAULT_PAGE, MAX_PAGE, Sha1Schema } from './schemas.ts';
+import { AgeSchema, DEFAULT_PAGE, MAX_PAGE, Sha1Schema, StaleSchema } from './schemas.ts';
 
 export { MAX_CHANGES, MAX_DOWNLOADS, MAX_FACTOR, MAX_PEERS_PER_CONTENT, MAX_REASON_LENGTH };
 
@@ -147,7 +147,7 @@ const SUMMARY = { id: z.string(), hasPasskey: z.boolean(), ...USER, ...TOTALS };
 export const UserSchema = z.object(SUMMARY).meta({ id: 'User', description: 'A user, with sums over all contents' });
 export type User = z.infer<typeof UserSchema>;
 
-export const UsersSchema = z.object({ users: z.array(UserSchema), next }).meta({ id: 'Users' });
+export const UsersSchema = z.object({ users: z.array(UserSchema), next, ageMs: AgeSchema }).meta({ id: 'Users' });
 export type Users = z.infer<typeof UsersSchema>;
 
 export const TotalsSchema = z
@@ -156,7 +156,7 @@ export const TotalsSchema = z
 export type Totals = z.infer<typeof TotalsSchema>;
 
 export const UserDetailSchema = z
-  .object({ ...SUMMARY, totals: z.array(TotalsSchema), next })
+  .object({ ...SUMMARY, totals: z.array(TotalsSchema), next, ageMs: AgeSchema })
   .meta({ id: 'UserDetail' });
 export type UserDetail = z.infer<typeof UserDetailSchema>;
 
@@ -201,7 +201,9 @@ export const ClientSchema = z
   .meta({ id: 'Client', description: 'A client that has neither stopped nor been silent for two intervals' });
 export type Client = z.infer<typeof ClientSchema>;
 
-export const ClientsSchema = z.object({ clients: z.array(ClientSchema), next }).meta({ id: 'Clients' });
+export const ClientsSchema = z
+  .object({ clients: z.array(ClientSchema), next, ageMs: AgeSchema })
+  .meta({ id: 'Clients' });
 export type Clients = z.infer<typeof ClientsSchema>;
 
 const PresenceSchema = z.object({
@@ -234,12 +236,14 @@ export const UsersQuerySchema = z.object({
   prefix: UserIdSchema.optional().meta({ description: 'Only users whose IDs begin with this' }),
   after: UserIdSchema.optional(),
   limit,
+  stale: StaleSchema,
 });
 export const UserParamsSchema = z.object({ id: UserIdSchema });
 export const Sha1PageQuerySchema = z.object({ after: Sha1Schema.optional(), limit });
+export const UserQuerySchema = Sha1PageQuerySchema.extend({ stale: StaleSchema });
 
 const pairLimit = limit.meta({ description: 'Pairs of user and content on a page. Each comes with all its clients' });
-export const UserClientsQuerySchema = z.object({ after: Sha1Schema.optional(), limit: pairLimit });
+export const UserClientsQuerySchema = z.object({ after: Sha1Schema.optional(), limit: pairLimit, stale: StaleSchema });
 export const ContentClientsQuerySchema = z.object({
   after: text(/^\d{1,9}$/, 'must be `next` of the previous page').optional(),
   limit: pairLimit,

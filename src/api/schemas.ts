@@ -59,12 +59,28 @@ export const ContentSchema = z
   })
   .meta({ id: 'Content' });
 
+export const StaleSchema = z
+  .stringbool({ truthy: ['true'], falsy: ['false'], error: 'must be true or false' })
+  .optional()
+  .meta({
+    description:
+      '`true` accepts a reply that may be minutes old on a large tracker, and spares its disk. Use it for polling',
+  });
+export const AgeSchema = count.optional().meta({
+  description: 'Only with `stale`: the age of the data in milliseconds. Missing or 0 if it is current',
+});
+
 export const ContentsSchema = z
   .object({
     contents: z.array(ContentSchema),
     next: z.string().nullable().meta({ description: 'Value of `after` for the next page; null on the last page' }),
     total: count.nullable().meta({ description: 'Total number of matches; null without `search` and `sort`' }),
     appliedIndex: count.meta({ description: 'Log index that this reply reflects' }),
+    ageMs: AgeSchema,
+    isPartial: z
+      .boolean()
+      .optional()
+      .meta({ description: 'Only with `stale`: true while only a part of the contents has been read; ask again' }),
   })
   .meta({ id: 'Contents' });
 export type Contents = z.infer<typeof ContentsSchema>;
@@ -86,6 +102,7 @@ export const ContentDetailSchema = ContentSchema.extend({
   }),
   next: z.string().nullable().meta({ description: 'Value of `after` for more peers; null on the last page' }),
   appliedIndex: count,
+  ageMs: AgeSchema,
 }).meta({ id: 'ContentDetail' });
 export type ContentDetail = z.infer<typeof ContentDetailSchema>;
 
@@ -168,6 +185,7 @@ export const ContentsQuerySchema = z.object({
     .meta({ description: 'Part of the name, ignoring case, or the beginning of the sha1' }),
   sort: ContentsSortSchema.optional().meta({ description: 'Field to sort by; ties are ordered by sha1' }),
   order: OrderSchema.optional().meta({ description: '`asc` by default. Contents without a name or size come last' }),
+  stale: StaleSchema,
 });
-export const PeersQuerySchema = z.object({ after: CursorSchema, limit: limit(MAX_PAGE) });
+export const PeersQuerySchema = z.object({ after: CursorSchema, limit: limit(MAX_PAGE), stale: StaleSchema });
 export const AdmissionQuerySchema = PageQuerySchema.extend({ list: AdmissionListSchema });

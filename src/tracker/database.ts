@@ -7,6 +7,7 @@ import { createNameIndex } from './tables/contents-by-name.ts';
 import { DatabaseWriter } from './tables/database-writer.ts';
 import { CACHE_KIB, TABLES_FORMAT, WAL_KEPT_BYTES } from './tables/schema.ts';
 import { prepareWithBigInts, type Statement } from './tables/statement.ts';
+import { readMeta } from './tables/table-loader.ts';
 import { copyTables, replaceTables } from './tables/tables-snapshot.ts';
 
 /** A committed batch and its log index. */
@@ -33,6 +34,8 @@ const LONG_WAL_BYTES = 4 * WAL_KEPT_BYTES;
  */
 export class TrackerDatabase {
   readonly path: string;
+  /** The cluster time of the last change that the tables had when they were opened. */
+  readonly openedTimeMs: number;
   readonly #db: DatabaseSync;
   #writer: DatabaseWriter;
   readonly #saveMeta: Statement;
@@ -71,8 +74,9 @@ export class TrackerDatabase {
       db,
       'SELECT (page_count - freelist_count) * page_size AS bytes FROM pragma_page_count, pragma_freelist_count, pragma_page_size',
     );
-    const { applied_index } = db.prepare('SELECT applied_index FROM META').get() as { applied_index: number };
-    this.#appliedIndex = BigInt(applied_index);
+    const meta = readMeta(db);
+    this.#appliedIndex = meta.appliedIndex;
+    this.openedTimeMs = meta.clusterTimeMs;
     // After a crash of the process, data in the WAL may not have been synced. A power failure could still destroy it.
     this.#durableIndex = 0n;
     this.#bytes = this.#measure();

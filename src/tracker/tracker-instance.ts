@@ -31,12 +31,11 @@ import type { TcpListener } from './front-ends/tcp-listener.ts';
 import { WebSocketFrontEnd } from './front-ends/websocket/websocket-front-end.ts';
 import { findDelay, findObstacle, NOT_PRIVATE, type Obstacle } from './health.ts';
 import { keepHandingOver } from './keep-handing-over.ts';
+import { ContentsQueries } from './listing/contents-queries.ts';
 import { ListingClient } from './listing/listing-client.ts';
 import type { MorePorts } from './more-ports.ts';
 import type { ServeClient } from './serve-client.ts';
-import type { ContentsReader } from './tables/contents-reader.ts';
 import type { DatabaseClient } from './tables/database-client.ts';
-import type { TablesQuestion } from './tables/database-messages.ts';
 import type {
   Backup,
   ContentsPage,
@@ -49,8 +48,7 @@ import type {
 import type { TrackerOptions } from './tracker-options.ts';
 import type { PrivateApi } from './users/private-api.ts';
 import { ABOUT_CLIENTS, levelProblem } from './users/required-level.ts';
-
-const WHOLE_SHA1 = /^[0-9a-f]{40}$/;
+import type { PageQuery } from './users/tables/private-reader.ts';
 
 /** The instance has stopped, except for threads that wait for a disk. Only the disk can end that wait. */
 export class DiskHangsError extends CodedError<'DISK_HANGS'> {
@@ -92,10 +90,11 @@ export class TrackerInstance implements Tracker {
   readonly stopped: Promise<Error | undefined>;
   readonly #parts: Parts;
   readonly #listing: ListingClient;
+  readonly #queries: ContentsQueries;
   readonly #webSockets: WebSocketFrontEnd;
   readonly #dumpThreads: DumpThreads;
   readonly #dumps = new DumpCache(async (format) => {
-    await this.#askTables('contentsOf', []);
+    await this.#parts.database.catchUp(this.#parts.client.status.commitIndex);
     const dump = await this.#dumpThreads.make(format);
     // The tables may have advanced meanwhile. A question brings `isPrivate` up to date with them.
     await this.#parts.database.ask(0n, 'contentsOf', []);
@@ -127,6 +126,12 @@ export class TrackerInstance implements Tracker {
     this.#listing = new ListingClient(parts.tables, { logging: parts.options.logging });
     const { log, client, database, serve } = parts;
     const { options, counters } = parts;
+    this.#queries = new ContentsQueries({
+      database,
+      listing: this.#listing,
+      commitIndex: () => client.status.commitIndex,
+      clusterTimeMs: () => counters[GAUGE_CLUSTER_TIME_MS],
+    });
     const logger = new Logger(options.logging ?? SILENT, 'websocket');
     this.#webSockets = new WebSocketFrontEnd({ ...options.webSockets, log: client, judge: serve, counters, logger });
     this.stopped = Promise.race([this.#closed.promise, log.failed, client.failed, database.failed, serve.failed]);
@@ -139,7 +144,9 @@ export class TrackerInstance implements Tracker {
   get isPrivate(): boolean {
     const { options, counters, database, serve } = this.#parts;
     // While an instance catches up, its tables can be ahead of the serve thread.
-    const showedPrivate = database.progress.privateIndex > serve.state.index;
+    const showedPrivate = [database.progress, this.#listing].some(
+      ({ privateIndex }) => privateIndex > serve.state.index,
+    );
     return options.isPrivate === true || counters[GAUGE_PRIVATE] === 1 || showedPrivate;
   }
 
@@ -150,7 +157,9 @@ export class TrackerInstance implements Tracker {
       await serve.catchUp();
       const problem = ABOUT_CLIENTS.has(question) && levelProblem(client.status, LEVELS.presentClients);
       if (problem) throw problem;
-      return (await database.askPrivate(client.status.commitIndex, question, parameters)) as never;
+      const isStale = (parameters.at(-1) as PageQuery | undefined)?.stale === true;
+      const answer = await database.askPrivate(client.status.commitIndex, question, parameters, isStale);
+      return (isStale && answer ? { ...answer, ageMs: this.#queries.tablesAgeMs } : answer) as never;
     },
   };
 
@@ -226,29 +235,11 @@ export class TrackerInstance implements Tracker {
   }
 
   async contents(query: Parameters<Tracker['contents']>[0]) {
-    const { search, sort, order, after, limit, name } = query;
-    if (search === undefined && sort === undefined) {
-      return this.#dated({ ...(await this.#askTables('contents', { after, limit, name })), total: null });
-    }
-    await this.#askTables('contentsOf', []);
-    const found = await this.#listing.query({
-      search: search ?? '',
-      sort: sort ?? 'sha1',
-      order: order ?? 'asc',
-      after,
-      limit,
-    });
-    // The index selects and sorts the contents; the tables have their current values.
-    // The index has no older versions, but their sha1 finds them.
-    const whole = search?.trim().toLowerCase() ?? '';
-    const isOlder = found.total === 0 && WHOLE_SHA1.test(whole);
-    const page = await this.#askTables('contentsOf', isOlder ? [whole] : found.sha1s);
-    const total = isOlder ? page.contents.length : found.total;
-    return this.#dated({ ...page, next: found.next, total, appliedIndex: found.appliedIndex });
+    return this.#dated(await this.#queries.list(query));
   }
 
   async content(sha1: string, query: Parameters<Tracker['content']>[1]) {
-    const content = await this.#askTables('content', sha1, query);
+    const content = await this.#queries.one(sha1, query);
     if (content === undefined) return undefined;
     const peers = content.peers.map((peer) => ({ ...peer, lastSeen: this.#unixTimeMs(peer.lastSeen) }));
     return { ...this.#withDate(content), peers };
@@ -263,7 +254,8 @@ export class TrackerInstance implements Tracker {
   }
 
   admission(query: Parameters<Tracker['admission']>[0]) {
-    return this.#askTables('admission', query);
+    const { client, database } = this.#parts;
+    return database.ask(client.status.commitIndex, 'admission', query);
   }
 
   changeAdmission(change: Parameters<Tracker['changeAdmission']>[0]): Promise<void> {
@@ -313,15 +305,6 @@ export class TrackerInstance implements Tracker {
 
   acceptWebSocket(request: WebSocketRequest): void {
     void this.#webSockets.accept(request);
-  }
-
-  /** Queries the tables. The answer includes every change acknowledged before the call. */
-  #askTables<Question extends TablesQuestion>(
-    question: Question,
-    ...parameters: Parameters<ContentsReader[Question]>
-  ): Promise<ReturnType<ContentsReader[Question]>> {
-    const { client, database } = this.#parts;
-    return database.ask(client.status.commitIndex, question, ...parameters);
   }
 
   #dated(page: ContentsPage): ContentsPage {

@@ -153,6 +153,8 @@ export interface ContentsQuery {
   readonly sort?: ContentsSort | undefined;
   /** `asc` by default. Contents without a name or size come last in either order. */
   readonly order?: ContentsOrder | undefined;
+  /** Accepts an older answer instead of waiting until large tables are written. */
+  readonly stale?: boolean | undefined;
 }
 
 export interface ContentsPage {
@@ -164,12 +166,18 @@ export interface ContentsPage {
   readonly total: number | null;
   /** The log index up to which changes are included. */
   readonly appliedIndex: bigint;
+  /** Only with `stale`: changes of this many last milliseconds may be missing. */
+  readonly ageMs?: number;
+  /** Only with `stale`: true while only a part of the contents has been read. */
+  readonly isPartial?: boolean;
 }
 
 export interface PeersQuery {
   /** `next` of the previous page; opaque. */
   readonly after?: string;
   readonly limit: number;
+  /** Accepts an older answer instead of waiting until large tables are written. */
+  readonly stale?: boolean | undefined;
 }
 
 export interface ContentPeer {
@@ -185,6 +193,8 @@ export interface ContentDetail extends Content {
   readonly peers: readonly ContentPeer[];
   readonly next: string | null;
   readonly appliedIndex: bigint;
+  /** Only with `stale`: changes of this many last milliseconds may be missing. */
+  readonly ageMs?: number;
 }
 
 /** A backup on its way to the client who asked for it. */

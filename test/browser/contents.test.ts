@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { after, before, describe, test } from 'node:test';
 import { announceContents } from '../harness/announce-contents.ts';
 import { type SwarmkeeperInstance, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
@@ -34,6 +36,26 @@ describe('the contents', { skip: browserMissing }, () => {
       await page.getByText('too many searches are running').waitFor();
       await table(page).getByRole('link', { name: 'the only one' }).waitFor();
       assert.equal(await page.getByText('too many searches are running').count(), 0);
+    });
+  });
+
+  test('say how old they are while the tables lag, and a new content has its page', async () => {
+    await using instance = await startSwarmkeeper();
+    await announceContents(instance.clientPort, [contentOf('stored')]);
+    await browser.visit(`${instance.url}/contents`, {}, async (page) => {
+      await table(page).getByRole('link', { name: 'stored' }).waitFor();
+      using tool = new DatabaseSync(join(instance.dataDir, 'tracker.db'), { timeout: 10_000 });
+      tool.exec('BEGIN IMMEDIATE');
+      const fresh = contentOf('fresh');
+      await announceContents(instance.clientPort, [fresh]);
+      await page.goto(`${instance.url}/contents/${Buffer.from(fresh.infoHash).toString('hex')}`);
+      await page.getByRole('heading', { name: 'fresh' }).waitFor();
+      await page.goto(`${instance.url}/contents`);
+      await page.getByText(/^As of .* ago/).waitFor();
+      assert.deepEqual(await names(page), ['stored']);
+      tool.exec('ROLLBACK');
+      await table(page).getByRole('link', { name: 'fresh' }).waitFor();
+      await page.getByText(/^As of/).waitFor({ state: 'detached' });
     });
   });
 

@@ -18,14 +18,13 @@ export function clusterContentsRoutes(service: PeerService): FastifyPluginAsyncZ
         response: { 200: ClusterContentsSchema, 400: ErrorSchema, 503: ErrorSchema },
       },
       handler: async ({ query }) => {
-        const { contents, next, total } = await service.search(query).catch(refuse);
+        const { contents, ...rest } = await service.search(query).catch(refuse);
         return {
           contents: contents.map(({ sharedBy, origin: _, ...content }) => ({
             ...content,
             ...(sharedBy && { sharedBy: [...sharedBy] }),
           })),
-          next,
-          total,
+          ...rest,
         };
       },
     });

@@ -35,10 +35,10 @@ export function contentsRoutes(tracker: Tracker, readers: ReadAccess): FastifyPl
             'query: name does not work with search or sort; give only one of them',
           );
         }
-        const { contents, next, total, appliedIndex } = await tracker.contents({ ...query, after: cursorOf(query) });
+        const { contents, appliedIndex, ...rest } = await tracker.contents({ ...query, after: cursorOf(query) });
         // The tracker may have turned out to be private meanwhile.
         await readers.check(request);
-        return { contents: [...contents], next, total, appliedIndex: safeNumber(appliedIndex) };
+        return { contents: [...contents], ...rest, appliedIndex: safeNumber(appliedIndex) };
       },
     });
 
@@ -56,9 +56,9 @@ export function contentsRoutes(tracker: Tracker, readers: ReadAccess): FastifyPl
       handler: async (request) => {
         const {
           params: { sha1 },
-          query: { after, limit },
+          query: { after, ...page },
         } = request;
-        const content = await tracker.content(sha1, after === undefined ? { limit } : { after, limit });
+        const content = await tracker.content(sha1, after === undefined ? page : { after, ...page });
         await readers.check(request);
         if (content === undefined)
           throw new ApiError(

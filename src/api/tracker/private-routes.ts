@@ -17,6 +17,7 @@ import {
   TotalsChangesSchema,
   UserDetailSchema,
   UserParamsSchema,
+  UserQuerySchema,
   UsersChangeSchema,
   UsersQuerySchema,
   UsersSchema,
@@ -160,7 +161,7 @@ export function privateRoutes(
         tags,
         summary: 'Get one user, with the totals for each content',
         params: UserParamsSchema,
-        querystring: Sha1PageQuerySchema,
+        querystring: UserQuerySchema,
         response: { 200: UserDetailSchema, 404: ErrorSchema, ...REFUSALS },
       },
       handler: async ({ params: { id }, query }) => {

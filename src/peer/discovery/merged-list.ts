@@ -79,13 +79,13 @@ export async function mergedPage(
     else if (!added.has(page.contents[ofCluster++].sha1)) contents.push(annotated(listed!));
   }
   const total = page.total === null ? null : page.total + local.length;
-  if (local.length === 0) return { contents, next: page.next, total };
+  if (local.length === 0) return { ...page, contents, next: page.next, total };
   const isAtEnd = ofCluster === page.contents.length && page.next === null;
-  if (isAtEnd && ofLocal >= local.length) return { contents, next: null, total };
-  if (isAtEnd) return { contents, next: `${ofLocal}~${END}`, total };
+  if (isAtEnd && ofLocal >= local.length) return { ...page, contents, next: null, total };
+  if (isAtEnd) return { ...page, contents, next: `${ofLocal}~${END}`, total };
   // Only the cluster can say where a part of its page ends.
   const next = ofCluster === 0 ? cursor : ofCluster === page.contents.length ? page.next : (await ask(ofCluster))?.next;
-  return { contents, next: `${ofLocal}~${next === null ? END : (next ?? '')}`, total };
+  return { ...page, contents, next: `${ofLocal}~${next === null ? END : (next ?? '')}`, total };
 }
 
 /** In place of the cluster's cursor: its list is over. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { ContentsIndex, type IndexQuery } from './contents-index.ts';
+import type { ContentsIndex, IndexQuery } from './contents-index.ts';
 import { IndexKeeper, REST_FACTOR, WAIT_MS } from './index-keeper.ts';
 
 const QUERY: IndexQuery = { search: '', sort: 'sha1', order: 'asc', after: undefined, limit: 10 };
@@ -24,19 +24,17 @@ function stage(tookMs: number) {
     appliedIndex: () => source.applied,
     now: () => source.time,
     cpuMs: () => source.cpuTime,
-    async read() {
+    async read(index: ContentsIndex) {
       const { rows } = source;
       if (source.hold) await new Promise<void>((resolve) => (source.finish = resolve));
       source.time += source.tookMs + source.waitsMs;
       source.cpuTime += source.tookMs;
       source.made++;
       if (source.fails) throw new Error('the tables are gone');
-      const index = new ContentsIndex();
       for (let row = 0; row < rows; row++) {
         const sha1 = row.toString(16).padStart(40, '0');
         index.add([sha1, null]);
       }
-      return index;
     },
   };
   /** Adds a content to the log. */
@@ -116,4 +114,28 @@ test('a failed build is reported, and the next query tries again', async () => {
   await assert.rejects(total(), /the tables are gone/);
   source.fails = false;
   assert.equal(await total(), 1);
+});
+
+test('an impatient query gets the part that is read so far, and others wait for the whole', async () => {
+  const rest = Promise.withResolvers<void>();
+  const keeper = new IndexKeeper({
+    ...stage(0).source,
+    async read(index) {
+      index.add(['1'.repeat(40), null]);
+      await rest.promise;
+      index.add(['2'.repeat(40), null]);
+    },
+  });
+  const patient = keeper.query(QUERY);
+  assert.partialDeepStrictEqual(await keeper.query(QUERY, { patienceMs: 0 }), { total: 1, isPartial: true });
+  rest.resolve();
+  assert.partialDeepStrictEqual(await patient, { total: 2, isPartial: false });
+});
+
+test('an index ages only while the tables differ from it', async () => {
+  const { keeper, add } = stage(5);
+  const timeAt = async (tablesTimeMs: number) => (await keeper.query(QUERY, { tablesTimeMs })).timeMs;
+  assert.deepEqual([await timeAt(100), await timeAt(200)], [100, 200]);
+  add();
+  assert.equal(await timeAt(300), 200);
 });

@@ -1,16 +1,36 @@
-import type { ContentsIndex, IndexPage, IndexQuery } from './contents-index.ts';
+import { ContentsIndex, type IndexPage, type IndexQuery } from './contents-index.ts';
+import { within } from './within.ts';
 
 /** A page of the index, which may be older than the tables. */
 export interface ListedPage extends IndexPage {
   /** The index includes all changes up to this log entry. */
   readonly appliedIndex: bigint;
+  /** The same as a cluster time. */
+  readonly timeMs: number;
+  /** True if the first index is still being built, so that contents are missing. */
+  readonly isPartial: boolean;
+}
+
+export interface QueryTiming {
+  /** The tables include all changes up to this cluster time. */
+  readonly tablesTimeMs?: number;
+  /** The longest wait for a new index; unlimited by default. */
+  readonly patienceMs?: number | undefined;
+}
+
+interface Build {
+  readonly index: ContentsIndex;
+  /** The last log entry in the tables when the build started. */
+  readonly appliedIndex: bigint;
+  timeMs: number;
 }
 
 /** Builds the index. Tests use their own. */
 export interface IndexSource {
   /** The last log entry that is in the tables now. */
   appliedIndex(): bigint;
-  read(): Promise<ContentsIndex>;
+  /** Fills an empty index. */
+  read(index: ContentsIndex): Promise<unknown>;
   /** A monotonic clock, milliseconds. */
   now(): number;
   /** CPU time that this thread has used, milliseconds. It does not grow while the thread waits for a busy processor. */
@@ -28,36 +48,43 @@ export const WAIT_MS = 200;
  */
 export class IndexKeeper {
   readonly #source: IndexSource;
-  #index: ContentsIndex | undefined;
-  /** The last log entry in the tables when the build started. */
-  #appliedIndex = -1n;
+  #finished: Build | undefined;
   /** CPU time that the last build took. */
   #tookMs = 0;
   #madeAt = 0;
-  #making: Promise<void> | undefined;
+  #making: { readonly build: Build; readonly done: Promise<void> } | undefined;
 
   constructor(source: IndexSource) {
     this.#source = source;
   }
 
-  async query(query: IndexQuery): Promise<ListedPage> {
-    if (this.#isDue()) this.#making ??= this.#make();
-    if (this.#index === undefined || (this.#making !== undefined && this.#tookMs <= WAIT_MS)) await this.#making;
-    return { ...this.#index!.query(query), appliedIndex: this.#appliedIndex };
+  async query(query: IndexQuery, { tablesTimeMs = 0, patienceMs }: QueryTiming = {}): Promise<ListedPage> {
+    this.#refresh(tablesTimeMs);
+    const making = this.#making;
+    if (making !== undefined && (this.#finished === undefined || this.#tookMs <= WAIT_MS)) {
+      await (patienceMs === undefined ? making.done : within(patienceMs, making.done));
+    }
+    const { index, appliedIndex, timeMs } = this.#finished ?? making!.build;
+    return { ...index.query(query), appliedIndex, timeMs, isPartial: this.#finished === undefined };
   }
 
-  #isDue(): boolean {
-    if (this.#index === undefined) return true;
-    const rested = this.#source.now() - this.#madeAt >= REST_FACTOR * this.#tookMs;
-    return rested && this.#source.appliedIndex() !== this.#appliedIndex;
+  #refresh(timeMs: number): void {
+    const appliedIndex = this.#source.appliedIndex();
+    if (this.#finished?.appliedIndex === appliedIndex) {
+      this.#finished.timeMs = timeMs;
+      return;
+    }
+    const rests = this.#finished !== undefined && this.#source.now() - this.#madeAt < REST_FACTOR * this.#tookMs;
+    if (rests || this.#making !== undefined) return;
+    const build = { index: new ContentsIndex(), appliedIndex, timeMs };
+    this.#making = { build, done: this.#make(build) };
   }
 
-  async #make(): Promise<void> {
+  async #make(build: Build): Promise<void> {
     const before = this.#source.cpuMs();
     try {
-      const appliedIndex = this.#source.appliedIndex();
-      this.#index = await this.#source.read();
-      this.#appliedIndex = appliedIndex;
+      await this.#source.read(build.index);
+      this.#finished = build;
     } finally {
       this.#making = undefined;
       this.#madeAt = this.#source.now();

@@ -3,9 +3,10 @@ import { type LogSettings, SILENT } from '../../runtime/logger.ts';
 import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 import type { ThrownError } from '../../runtime/threads/thread-messages.ts';
 import { workerUrl } from '../../runtime/threads/worker-url.ts';
+import type { ContentsReader } from '../tables/contents-reader.ts';
 import type { IndexQuery } from './contents-index.ts';
-import type { ListedPage } from './index-keeper.ts';
-import type { ListingCalls, ListingThreadOptions } from './listing-messages.ts';
+import type { ListedPage, QueryTiming } from './index-keeper.ts';
+import type { ListingCalls, ListingQuestion, ListingThreadOptions } from './listing-messages.ts';
 
 /** Contents cannot be searched or sorted (now). `code` says why. */
 export class ListingError extends CodedError {
@@ -27,6 +28,7 @@ export class ListingClient {
   readonly #logging: LogSettings;
   #thread: ThreadCalls<ListingCalls> | undefined;
   #idle: NodeJS.Timeout | undefined;
+  #privateIndex = 0n;
   #closed = false;
 
   /** @param path the tables. Their writer must have opened them before. */
@@ -42,7 +44,26 @@ export class ListingClient {
   }
 
   /** @throws {ListingError} BAD_CURSOR, TOO_MANY_CONTENTS, OVERLOADED, CLOSED or LISTING_FAILED */
-  async query(query: IndexQuery): Promise<ListedPage> {
+  query(query: IndexQuery, timing: QueryTiming = {}): Promise<ListedPage> {
+    return this.#use((thread) => thread.call('query', query, timing));
+  }
+
+  /** Reads the tables as they are, without their backlog. @throws {ListingError} */
+  async read<Question extends ListingQuestion>(
+    question: Question,
+    ...parameters: Parameters<ContentsReader[Question]>
+  ): Promise<ReturnType<ContentsReader[Question]>> {
+    const { answer, privateIndex } = await this.#use((thread) => thread.call('read', question, parameters));
+    this.#privateIndex = privateIndex;
+    return answer as ReturnType<ContentsReader[Question]>;
+  }
+
+  /** Like `TablesProgress.privateIndex`, as of the last `read`. */
+  get privateIndex(): bigint {
+    return this.#privateIndex;
+  }
+
+  async #use<Answer>(call: (thread: ThreadCalls<ListingCalls>) => Promise<Answer>): Promise<Answer> {
     if (this.#closed) throw new ListingError('CLOSED', 'this instance is stopping');
     this.#thread ??= this.#start();
     const thread = this.#thread;
@@ -51,7 +72,7 @@ export class ListingClient {
     }
     clearTimeout(this.#idle);
     try {
-      return await thread.call('query', query);
+      return await call(thread);
     } finally {
       clearTimeout(this.#idle);
       if (thread === this.#thread && thread.waiting === 0)

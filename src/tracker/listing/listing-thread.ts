@@ -3,6 +3,7 @@ import { closeQuietly, storageError } from '../../runtime/files/sqlite-file.ts';
 import { Logger } from '../../runtime/logger.ts';
 import { answerCalls } from '../../runtime/threads/answer-calls.ts';
 import { lowerThreadPriority } from '../../runtime/threads/thread-priority.ts';
+import { ContentsReader } from '../tables/contents-reader.ts';
 import { TABLES_FORMAT } from '../tables/schema.ts';
 import { openForContents } from '../tables/select-contents.ts';
 import { readMeta } from '../tables/table-loader.ts';
@@ -19,14 +20,14 @@ lowerThreadPriority();
 
 const logger = new Logger(logging, 'listing');
 const db = openForContents(path);
+const reader = ContentsReader.open(path, Number);
 const keeper = new IndexKeeper({
   appliedIndex: () => readMeta(db).appliedIndex,
-  read: async () => {
+  read: async (index) => {
     const beganAt = performance.now();
-    const index = await readContents(db);
+    await readContents(db, index);
     const ms = Math.round(performance.now() - beganAt);
     logger.debug({ ms }, `read all contents in ${ms} ms to search and sort them`);
-    return index;
   },
   now: () => performance.now(),
   cpuMs: () => {
@@ -37,13 +38,20 @@ const keeper = new IndexKeeper({
 
 answerCalls<ListingCalls>(
   {
-    async query(query) {
+    async query(query, timing) {
       try {
-        return await keeper.query(query);
+        return await keeper.query(query, timing);
       } catch (error) {
         throw error instanceof Error && 'errcode' in error ? storageError(path, TABLES_FORMAT.what, error) : error;
       }
     },
+    read(question, parameters) {
+      const answer: unknown = Reflect.apply(reader[question], reader, parameters);
+      return { answer, privateIndex: reader.isPrivate() ? readMeta(db).appliedIndex : 0n };
+    },
   },
-  () => closeQuietly(db),
+  () => {
+    reader.close();
+    closeQuietly(db);
+  },
 );

@@ -3,17 +3,17 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { preparePages } from '../tables/select-contents.ts';
 import { type ContentRow, ContentsIndex } from './contents-index.ts';
 
-/** Contents to read in one transaction. A longer one would delay the writer's checkpoints. */
-const CONTENTS_AT_ONCE = 10_000;
+/** Contents to read in one transaction. A longer one would delay the writer's checkpoints, and the answers meanwhile. */
+const CONTENTS_AT_ONCE = 2_000;
 
 /**
  * Builds an index of all contents in the tables, each in its newest version. The tables change meanwhile, so each content is read at
  * a different moment.
  * @param db from `openForContents`
+ * @param index an empty one. It can be queried while it is filled
  * @throws {TooManyContentsError}
  */
-export async function readContents(db: DatabaseSync): Promise<ContentsIndex> {
-  const index = new ContentsIndex();
+export async function readContents(db: DatabaseSync, index = new ContentsIndex()): Promise<ContentsIndex> {
   const contents = preparePages(db, true);
   for (let after = ''; ; await turn()) {
     db.exec('BEGIN');

@@ -40,11 +40,15 @@ export class TooManyMatchesError extends CodedError<'TOO_MANY_MATCHES'> {
  */
 export class ContentsByName {
   readonly #starting: StatementSync;
+  readonly #equal: StatementSync;
+  readonly #longer: StatementSync;
   readonly #named: ReadPage;
 
   /** @param readPage from `preparePages` for the same connection */
   constructor(db: DatabaseSync, readPage: ReadPage) {
     this.#starting = db.prepare('SELECT name FROM SWARM WHERE name >= ? AND name < ? LIMIT ?');
+    this.#equal = db.prepare('SELECT sha1 FROM SWARM WHERE name = ? LIMIT ?');
+    this.#longer = db.prepare('SELECT sha1 FROM SWARM WHERE name > ? AND name < ? LIMIT ?');
     this.#named = readPage;
   }
 
@@ -60,6 +64,16 @@ export class ContentsByName {
       .flatMap((each) => this.#named(after, limit, each) as Content[])
       .sort((a, b) => (a.sha1 < b.sha1 ? -1 : 1))
       .slice(0, limit);
+  }
+
+  /** Returns contents that have this name, and contents whose names start with it, whether they are listed or not. */
+  sha1sOf(name: string, maxEqual: number, maxLonger: number): string[] {
+    return this.#spellingsOf(name)
+      .flatMap((each) => [
+        ...this.#equal.all(each, maxEqual),
+        ...this.#longer.all(each, each + LAST_CHARACTER, maxLonger),
+      ])
+      .map(({ sha1 }) => sha1 as string);
   }
 
   /**

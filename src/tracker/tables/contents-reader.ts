@@ -1,6 +1,7 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { closeQuietly, storageError } from '../../runtime/files/sqlite-file.ts';
 import type { Content } from '../content.ts';
+import type { IndexedBatch } from '../database.ts';
 import { ADMISSION_ALLOW, ADMISSION_DENY } from '../state/operations.ts';
 import type {
   AdmissionMode,
@@ -12,6 +13,7 @@ import type {
   PeersQuery,
 } from '../tracker.ts';
 import { readSite } from '../users/tables/private-tables.ts';
+import { Candidates, type Selection } from './candidates.ts';
 import { ContentsByName, TooManyMatchesError } from './contents-by-name.ts';
 import { TABLES_FORMAT } from './schema.ts';
 import { openForContents, preparePages, type ReadPage, selectContents } from './select-contents.ts';
@@ -27,6 +29,7 @@ export class ContentsReader {
   readonly #unixTimeMs: (clusterSeconds: number) => number;
   readonly #contents: ReadPage;
   readonly #byName: ContentsByName;
+  readonly #candidates: Candidates;
   readonly #content: StatementSync;
   readonly #publisher: StatementSync;
   readonly #peers: StatementSync;
@@ -41,12 +44,14 @@ export class ContentsReader {
     return new ContentsReader(path, openForContents(path), unixTimeMs);
   }
 
-  private constructor(path: string, db: DatabaseSync, unixTimeMs: (clusterSeconds: number) => number) {
+  /** Takes ownership of a connection to the tables at `path`, or to a preview of them. */
+  constructor(path: string, db: DatabaseSync, unixTimeMs: (clusterSeconds: number) => number) {
     this.#path = path;
     this.#db = db;
     this.#unixTimeMs = unixTimeMs;
     this.#contents = preparePages(db);
     this.#byName = new ContentsByName(db, this.#contents);
+    this.#candidates = new Candidates(db, this.#byName);
     this.#content = db.prepare(selectContents('= ?'));
     this.#publisher = db.prepare(
       'SELECT lower(hex(place)) AS publisher FROM SHARED WHERE sha1 = ? AND place IS NOT NULL',
@@ -73,6 +78,11 @@ export class ContentsReader {
       const { page, next } = cut(rows, limit, (row) => row.sha1);
       return { contents: page, next, appliedIndex: this.#appliedIndex() };
     });
+  }
+
+  /** Returns the contents on which the answer of `contents` will depend once these batches are written. */
+  candidates(query: ContentsQuery, unwritten: readonly IndexedBatch[]): Selection {
+    return this.#atOneMoment(() => this.#candidates.select(query, unwritten));
   }
 
   /** Returns those of these contents that exist. */

@@ -67,6 +67,11 @@ export class DatabaseClient {
     return this.#thread.call('flush', index);
   }
 
+  /** Like `flush`, with a time limit. @throws {DatabaseError} TABLES_BEHIND */
+  async catchUp(index: bigint): Promise<void> {
+    await this.#inTime(() => this.flush(index));
+  }
+
   /**
    * Writes a copy of the tables to a new file as soon as they include entry `index`.
    * @returns the last log entry in the copy
@@ -77,7 +82,7 @@ export class DatabaseClient {
   }
 
   /**
-   * Reads the tables as soon as they include entry `index`. The database thread reads them, so no other thread waits
+   * Returns an answer that includes entry `index`. The database thread reads the tables, so no other thread waits
    * for the disk.
    * @param question a method of ContentsReader; its times are seconds of cluster time
    * @throws {DatabaseError} TABLES_BEHIND if this takes too long
@@ -92,9 +97,14 @@ export class DatabaseClient {
     return answer as ReturnType<ContentsReader[Question]>;
   }
 
-  /** The same for a method of PrivateReader. */
-  askPrivate(index: bigint, question: PrivateQuestion, parameters: readonly unknown[]): Promise<unknown> {
-    return this.#inTime(() => this.#thread.call('askPrivate', index, question, parameters));
+  /** The same for a method of PrivateReader. @param isStale whether the answer may lack announces */
+  askPrivate(
+    index: bigint,
+    question: PrivateQuestion,
+    parameters: readonly unknown[],
+    isStale = false,
+  ): Promise<unknown> {
+    return this.#inTime(() => this.#thread.call('askPrivate', index, question, parameters, isStale));
   }
 
   async #inTime(ask: () => Promise<unknown>): Promise<unknown> {

@@ -319,6 +319,17 @@ describe('tables that another connection has locked', () => {
     assert.equal(await copying, 2n);
   });
 
+  it('are opened when even an exclusive lock has ended', async () => {
+    const path = join(temporaryFolder(), TABLES_FILE);
+    TrackerDatabase.open(path).close();
+    const other = new DatabaseSync(path);
+    other.exec('PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE');
+    const locks = new LockWatch(path, new TablesProgress(), { warn: () => other.close(), info() {} });
+    const db = await locks.wait(() => TrackerDatabase.open(path));
+    assert.equal(other.isOpen, false);
+    db.close();
+  });
+
   it('delay a stop only briefly', async (t) => {
     const { follower, arrive, wait, told } = locked(t);
     arrive(1_000);

@@ -30,6 +30,8 @@ export interface FollowedLog {
 interface Waiter {
   readonly index: bigint;
   readonly done: () => void;
+  /** Whether it gives up when the tables are locked. */
+  readonly isOptional?: true;
 }
 
 /** Applies the log to the tables at the pace of pace.ts, or immediately for `flush`. Waits while another program locks them. */
@@ -73,6 +75,7 @@ export class DatabaseFollower {
     this.#onFailure = onFailure;
     this.#delivered = db.appliedIndex;
     progress.appliedIndex = db.appliedIndex;
+    progress.behindSinceMs = db.openedTimeMs;
     this.#checkpoints = new Checkpoints(db, {
       durable() {
         progress.durableIndex = db.durableIndex;
@@ -88,10 +91,15 @@ export class DatabaseFollower {
     return this.#snapshot ? undefined : this.#backlog.batches;
   }
 
+  get deliveredIndex(): bigint {
+    return this.#delivered;
+  }
+
   apply(index: bigint, batch: Uint8Array): void {
     this.#backlog.add(index, batch);
+    if (this.unwritten?.length !== 1) return;
     this.#guard(() => {
-      this.#progress.behindSinceMs ??= batchTime(batch);
+      this.#progress.behindSinceMs = batchTime(batch);
     });
   }
 
@@ -142,11 +150,12 @@ export class DatabaseFollower {
 
   /** Writes the tables as soon as possible. Calls back with their last entry once they include entry `index`. */
   flush(index: bigint, done: (index: bigint) => void): void {
-    this.whenDelivered(index, () => {
-      this.#flushes.push({ index, done: () => done(this.#db.appliedIndex) });
-      this.#flushes = release(this.#flushes, this.#db.appliedIndex);
-      this.#schedule();
-    });
+    this.#flush({ index, done: () => done(this.#db.appliedIndex) });
+  }
+
+  /** Like `flush`, but also calls back if the tables turn out to be locked. */
+  flushUnlessLocked(index: bigint, done: () => void): void {
+    this.#flush({ index, done, isOptional: true });
   }
 
   /** Writes the backlog and makes a checkpoint. A backlog that takes too long remains in the log. */
@@ -169,6 +178,13 @@ export class DatabaseFollower {
     this.#stopped = true;
     this.#cancelWork();
     this.#checkpoints.cancel();
+  }
+
+  #flush(waiter: Waiter): void {
+    this.whenDelivered(waiter.index, () => {
+      this.#flushes.push(...release([waiter], this.#db.appliedIndex));
+      this.#schedule();
+    });
   }
 
   #cancelWork(): void {
@@ -207,15 +223,21 @@ export class DatabaseFollower {
   #work(): void {
     const outcome = this.#locks.attempt(() => this.#installSnapshot() || this.#writeSlice());
     if (outcome === undefined) {
-      this.#transaction = undefined;
-      this.#progress.isWritingLong = false;
-      this.#retryAt = performance.now() + LOCK_RETRY_MS;
-      this.#schedule();
+      this.#waitForLock();
       return;
     }
     this.#progress.countStep();
     if (outcome.result) this.#written();
     else this.#workSoon();
+  }
+
+  #waitForLock(): void {
+    this.#transaction = undefined;
+    this.#progress.isWritingLong = false;
+    this.#retryAt = performance.now() + LOCK_RETRY_MS;
+    for (const { isOptional, done } of this.#flushes) if (isOptional) done();
+    this.#flushes = this.#flushes.filter(({ isOptional }) => !isOptional);
+    this.#schedule();
   }
 
   /** Returns false if there is none. */

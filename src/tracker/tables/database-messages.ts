@@ -28,10 +28,10 @@ export interface DatabaseCalls {
    * entry that the copy includes.
    */
   backup(index: bigint, path: string): bigint;
-  /** Reads the tables as soon as they include entry `index`. */
+  /** Returns an answer that includes entry `index` (tables-answers.ts). */
   ask(index: bigint, question: TablesQuestion, parameters: readonly unknown[]): unknown;
   /** The same for the tables of a private tracker. */
-  askPrivate(index: bigint, question: PrivateQuestion, parameters: readonly unknown[]): unknown;
+  askPrivate(index: bigint, question: PrivateQuestion, parameters: readonly unknown[], isStale: boolean): unknown;
 }
 
 /** How far the tables are, for every thread to read without a message. */
@@ -89,7 +89,7 @@ export class TablesProgress {
     Atomics.store(this.#numbers, 4, BigInt(isLocked));
   }
 
-  /** The cluster time of the oldest delivered change that they lack, if there is one. */
+  /** The cluster time of the oldest delivered change that they lack, if any. At the start, that of their last change. */
   get behindSinceMs(): number | undefined {
     return Number(Atomics.load(this.#numbers, 5)) || undefined;
   }

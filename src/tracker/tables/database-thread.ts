@@ -2,18 +2,15 @@ import { workerData } from 'node:worker_threads';
 import { LogClient } from '../../cluster/engine/log-client.ts';
 import type { Subscription } from '../../cluster/engine/subscription.ts';
 import { keepCompiledCode } from '../../runtime/compiled-code.ts';
-import { openSqliteReader } from '../../runtime/files/sqlite-file.ts';
 import { Logger } from '../../runtime/logger.ts';
 import { answerCalls, reportFailure } from '../../runtime/threads/answer-calls.ts';
 import { lowerThreadPriority } from '../../runtime/threads/thread-priority.ts';
 import { TrackerDatabase } from '../database.ts';
-import { PrivateReader } from '../users/tables/private-reader.ts';
 import { removeSecret } from './backup-copy.ts';
-import { ContentsReader } from './contents-reader.ts';
 import { DatabaseFollower, FOLLOWER_WINDOW } from './database-follower.ts';
 import { type DatabaseCalls, type DatabaseThreadOptions, TablesProgress } from './database-messages.ts';
 import { LockWatch } from './lock-watch.ts';
-import { TABLES_FORMAT } from './schema.ts';
+import { TablesAnswers } from './tables-answers.ts';
 
 // The thread that writes the tables: follows the log, and gives way to the threads that serve.
 
@@ -26,8 +23,6 @@ const locks = new LockWatch(path, shared, logger);
 const db = await locks.wait(() => TrackerDatabase.open(path));
 const client = await LogClient.connect(log);
 let subscription: Subscription | undefined;
-let reader: ContentsReader | undefined;
-let privateReader: PrivateReader | undefined;
 const follower = new DatabaseFollower(
   db,
   shared,
@@ -39,6 +34,7 @@ const follower = new DatabaseFollower(
   locks,
   fail,
 );
+const answers = new TablesAnswers(db, follower, shared);
 client.failed.then(fail);
 
 answerCalls<DatabaseCalls>(
@@ -62,18 +58,8 @@ answerCalls<DatabaseCalls>(
       removeSecret(copy);
       return last;
     },
-    async ask(index, question, parameters) {
-      await flush(index);
-      reader ??= ContentsReader.open(path, Number);
-      shared.privateIndex = reader.isPrivate() ? db.appliedIndex : 0n;
-      const read = reader[question] as (...parameters: readonly unknown[]) => unknown;
-      return read.apply(reader, parameters as unknown[]);
-    },
-    async askPrivate(index, question, parameters) {
-      await flush(index);
-      privateReader ??= new PrivateReader(openSqliteReader(path, TABLES_FORMAT));
-      return Reflect.apply(privateReader[question], privateReader, parameters);
-    },
+    ask: (...question) => answers.ask(...question),
+    askPrivate: (...question) => answers.askPrivate(...question),
   },
   async () => {
     await follower.close();
@@ -98,7 +84,6 @@ function fail(error: unknown): void {
 }
 
 function close(): void {
-  reader?.close();
-  privateReader?.close();
+  answers.close();
   db.close();
 }

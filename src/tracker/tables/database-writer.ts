@@ -347,14 +347,14 @@ class CurrentSwarm {
 }
 
 /** The offset of the info-hash in an operation on a swarm; -1 for other operations. */
-function infoHashAt(batch: Uint8Array, at: number): number {
+export function infoHashAt(batch: Uint8Array, at: number): number {
   const code = batch[at];
   if (code <= OP_EXPIRE) return at + PEER_INFO_HASH;
   return code <= OP_FORGET || code === OP_SHARED || code === OP_DOWNLOADS ? at + 1 : -1;
 }
 
 /** Returns the first 31 bits of an info-hash. */
-function prefix(bytes: Uint8Array, at: number): number {
+export function prefix(bytes: Uint8Array, at: number): number {
   return ((bytes[at] << 24) | (bytes[at + 1] << 16) | (bytes[at + 2] << 8) | bytes[at + 3]) >>> 1;
 }
 

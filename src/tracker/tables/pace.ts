@@ -19,6 +19,11 @@ export function waitMs(tablesBytes: number, loggedBytes: number): number {
   return Math.max(SHORTEST_WAIT_MS, LONGEST_WAIT_MS * size * rewritten);
 }
 
+/** Whether these tables are written so often anyway that a write for a reader adds little. */
+export function isCheapToWrite(tablesBytes: number): boolean {
+  return waitMs(tablesBytes, Number.POSITIVE_INFINITY) <= QUIET_MS;
+}
+
 export const MAX_BACKLOG_BYTES = 128 << 20;
 
 /** Returns how much memory the waiting changes may take. This also bounds what a restart must replay from the log. */

@@ -21,7 +21,8 @@ export interface PrivateApi {
    */
   change(change: PrivateChange): Promise<void>;
   /**
-   * Calls a method of `PrivateReader`. The answer includes every announce and change that was acknowledged before.
+   * Calls a method of `PrivateReader`. The answer includes every announce and change that was acknowledged before,
+   * unless the query has `stale`.
    * Rejects with the codes NOT_MASTER, TABLES_BEHIND and OLD_MEMBERS, or as the method throws.
    */
   ask<Question extends PrivateQuestion>(

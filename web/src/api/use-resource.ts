@@ -39,6 +39,8 @@ export function useResource<T>(
   current.current = { load, isOutdated };
   const abort = useRef<AbortController>(undefined);
   const lastLoad = useRef(0);
+  /** The load in progress, and whether `version` has changed since it began. */
+  const loading = useRef<{ isOutdated: boolean }>(undefined);
 
   const start = useCallback(async () => {
     if (key === undefined) return;
@@ -46,6 +48,8 @@ export function useResource<T>(
     const own = new AbortController();
     abort.current = own;
     lastLoad.current = Date.now();
+    const attempt = { isOutdated: false };
+    loading.current = attempt;
     const loadAgainIn = (delayMs: number) => {
       const timer = setTimeout(() => void latest.current(), delayMs);
       own.signal.addEventListener('abort', () => clearTimeout(timer));
@@ -55,11 +59,13 @@ export function useResource<T>(
       if (own.signal.aborted) return;
       setLoaded({ key, data });
       setError(undefined);
-      if (current.current.isOutdated?.(data)) loadAgainIn(REFRESH_MS);
+      if (attempt.isOutdated || current.current.isOutdated?.(data)) loadAgainIn(REFRESH_MS);
     } catch (failure) {
       if (own.signal.aborted) return;
       setError(failure instanceof Error ? failure : new Error(String(failure)));
-      if (canPass(failure)) loadAgainIn(RETRY_MS);
+      if (attempt.isOutdated || canPass(failure)) loadAgainIn(RETRY_MS);
+    } finally {
+      if (loading.current === attempt) loading.current = undefined;
     }
   }, [key]);
 
@@ -81,7 +87,12 @@ export function useResource<T>(
     if (value === seen.current) return;
     seen.current = value;
     // A load in progress may return data from before the change, so load again afterwards.
-    const timer = setTimeout(() => void latest.current(), Math.max(0, lastLoad.current + REFRESH_MS - Date.now()));
+    const refresh = () => {
+      // Starting over would keep a slow reply from ever arriving.
+      if (loading.current !== undefined) loading.current.isOutdated = true;
+      else void latest.current();
+    };
+    const timer = setTimeout(refresh, Math.max(0, lastLoad.current + REFRESH_MS - Date.now()));
     return () => clearTimeout(timer);
   });
 
@@ -92,6 +103,11 @@ export function useResource<T>(
     reload: start,
     cancel: () => abort.current?.abort(),
   };
+}
+
+/** An `isOutdated` for replies to a query with `stale`. */
+export function isAged({ ageMs = 0 }: { readonly ageMs?: number | undefined }): boolean {
+  return ageMs > 0;
 }
 
 /** Whether another attempt can succeed although nothing else has changed. */

@@ -82,6 +82,8 @@ export interface ContentsQuery {
   readonly after?: string | undefined;
   /** At most PAGE. */
   readonly limit: number;
+  /** Accepts an older list from a large tracker. Releases up to 0.6.0 ignore it. */
+  readonly stale?: boolean | undefined;
 }
 
 export interface ContentsPage {
@@ -90,6 +92,9 @@ export interface ContentsPage {
   readonly next: string | null;
   /** Total number of matches; null if they were not counted. */
   readonly total: number | null;
+  /** Only with `stale`: the age of the list, and whether the instance has read only a part of it so far. */
+  readonly ageMs?: number | undefined;
+  readonly isPartial?: boolean | undefined;
 }
 
 /**
@@ -102,7 +107,7 @@ export function findContents(finder: InstanceFinder, query: ContentsQuery): Prom
 
 function pathOf({ limit, ...parts }: ContentsQuery): string {
   const query = new URLSearchParams({ limit: String(limit) });
-  for (const [name, value] of Object.entries(parts)) if (value !== undefined) query.set(name, value);
+  for (const [name, value] of Object.entries(parts)) if (value !== undefined) query.set(name, String(value));
   return `/api/v1/contents?${query}`;
 }
 
@@ -138,6 +143,8 @@ async function ask<Answer>(finder: InstanceFinder, path: string, schema: z.ZodTy
     if (reply.status === 200 && answer.success) return answer.data;
     const tooMany = TOO_MANY_SCHEMA.safeParse(json).data;
     if (tooMany) throw new TrackerError('AMBIGUOUS_NAME', tooMany.error.message);
+    const behind = BEHIND_SCHEMA.safeParse(json).data;
+    if (behind) throw new TrackerError('NO_ANSWER', `${at}: ${behind.error.message}`);
     throw new TrackerError(
       'MALFORMED_REPLY',
       `the server at ${at} is not Swarmkeeper, or an incompatible version of it (HTTP status ${reply.status})`,
@@ -178,10 +185,19 @@ const PAGE_SCHEMA = z.object({
   next: sha1.nullable(),
 });
 
-const FOUND_SCHEMA = PAGE_SCHEMA.extend({ next: z.string().nullable(), total: count.nullable() });
+const FOUND_SCHEMA = PAGE_SCHEMA.extend({
+  next: z.string().nullable(),
+  total: count.nullable(),
+  ageMs: count.optional(),
+  isPartial: z.boolean().optional(),
+});
 
 const TOO_MANY_SCHEMA = z.object({
   error: z.object({ code: z.literal('TOO_MANY_MATCHES'), message: z.string().max(1_000) }),
+});
+
+const BEHIND_SCHEMA = z.object({
+  error: z.object({ code: z.literal('TABLES_BEHIND'), message: z.string().max(1_000) }),
 });
 
 const CLUSTER_SCHEMA = z.object({

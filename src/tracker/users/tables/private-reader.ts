@@ -20,6 +20,8 @@ export interface PageQuery {
   /** `next` of the previous page. */
   readonly after?: string | undefined;
   readonly limit: number;
+  /** For `PrivateApi.ask`: the answer may lack the latest announces, and has `ageMs`. */
+  readonly stale?: boolean | undefined;
 }
 
 export interface UsersQuery extends PageQuery {

@@ -3,12 +3,13 @@ import { knownLeft } from '../../../../src/bittorrent/known-left.ts';
 import { authority } from '../../../../src/net/address.ts';
 import { ApiFailure, getJson } from '../../api/api-client.ts';
 import { useCursors } from '../../api/use-cursors.ts';
-import { useResource } from '../../api/use-resource.ts';
+import { isAged, useResource } from '../../api/use-resource.ts';
 import { Badge } from '../../components/badge.tsx';
 import { Banner } from '../../components/banner.tsx';
 import { Card, Fact, Facts, StatTile, StatTiles } from '../../components/card.tsx';
 import { DataTable, Pager, type TableColumn } from '../../components/data-table.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
+import { ListAge } from '../../components/list-age.tsx';
 import { Page } from '../../components/page.tsx';
 import { ProgressBar } from '../../components/progress-bar.tsx';
 import { CopyButton, Name, RelativeTime, Sha1 } from '../../components/text.tsx';
@@ -28,8 +29,13 @@ const BACK = { href: '/contents', label: 'Contents' };
 export function ContentPage({ sha1 }: { sha1: string }) {
   const cursors = useCursors(sha1, PAGE_SIZE);
   const { after, before, first, previous } = cursors;
-  const path = `/api/v1/contents/${encodeURIComponent(sha1)}?limit=${PAGE_SIZE}${after === undefined ? '' : `&after=${encodeURIComponent(after)}`}`;
-  const { data, error, busy } = useResource(path, (signal) => getJson<ContentDetail>(path, signal), commitIndex);
+  const path = `/api/v1/contents/${encodeURIComponent(sha1)}?limit=${PAGE_SIZE}&stale=true${after === undefined ? '' : `&after=${encodeURIComponent(after)}`}`;
+  const { data, error, busy } = useResource(
+    path,
+    (signal) => getJson<ContentDetail>(path, signal),
+    commitIndex,
+    isAged,
+  );
 
   if (data === undefined) {
     const missing = error instanceof ApiFailure && (error.status === 404 || error.status === 400);
@@ -54,6 +60,7 @@ export function ContentPage({ sha1 }: { sha1: string }) {
       actions={<PeerPagesButton label="Download" icon="download" primary path={`/contents?search=${sha1}`} />}
     >
       {error !== undefined && <Banner tone="danger" title={error.message} />}
+      <ListAge of={data} />
       <StatTiles label="Content statistics">
         <StatTile
           label="Size"

@@ -9,6 +9,7 @@ import { Card } from '../../components/card.tsx';
 import { ContentSearch } from '../../components/content-search.tsx';
 import { DataTable, Pager, type TableColumn, type TableSort } from '../../components/data-table.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
+import { ListAge } from '../../components/list-age.tsx';
 import { Page } from '../../components/page.tsx';
 import { Name, RelativeTime, Sha1 } from '../../components/text.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
@@ -88,7 +89,7 @@ export function ContentsPage() {
   const list = `search=${encodeURIComponent(search)}&sort=${sort.by}&order=${sort.order}`;
   const cursors = useCursors(list, PAGE_SIZE);
   const { after, before, first, previous } = cursors;
-  const path = `/api/v1/contents?limit=${PAGE_SIZE}&${list}${after === undefined ? '' : `&after=${encodeURIComponent(after)}`}`;
+  const path = `/api/v1/contents?limit=${PAGE_SIZE}&stale=true&${list}${after === undefined ? '' : `&after=${encodeURIComponent(after)}`}`;
   const load = (signal: AbortSignal) => getJson<Contents>(path, signal);
   const { data, error, busy } = useResource(path, load, commitIndex, isOutdated);
 
@@ -103,6 +104,7 @@ export function ContentsPage() {
       <Card flush>
         <div class="toolbar">
           <ContentSearch />
+          <ListAge of={data} />
         </div>
         <DataTable
           caption="Contents of the cluster"
@@ -114,7 +116,7 @@ export function ContentsPage() {
           totalRows={data?.total ?? undefined}
           rowsBefore={before}
           busy={busy}
-          empty={data === undefined ? undefined : <NoContents search={search} />}
+          empty={data === undefined || data.isPartial ? undefined : <NoContents search={search} />}
         />
         {rows.length > 0 && (
           <Pager
@@ -133,8 +135,8 @@ export function ContentsPage() {
 }
 
 /** The server searches and sorts a copy of the list, which it renews less often the more contents there are. */
-function isOutdated({ appliedIndex }: Contents): boolean {
-  return appliedIndex < (commitIndex.peek() ?? 0);
+function isOutdated({ appliedIndex, isPartial }: Contents): boolean {
+  return isPartial === true || appliedIndex < (commitIndex.peek() ?? 0);
 }
 
 function NoContents({ search }: { search: string }) {

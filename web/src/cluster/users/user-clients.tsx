@@ -2,7 +2,7 @@ import type { Client, Clients } from '../../../../src/api/private-schemas.ts';
 import { knownLeft } from '../../../../src/bittorrent/known-left.ts';
 import { ApiFailure, getJson } from '../../api/api-client.ts';
 import { useCursors } from '../../api/use-cursors.ts';
-import { useResource } from '../../api/use-resource.ts';
+import { isAged, useResource } from '../../api/use-resource.ts';
 import { Card } from '../../components/card.tsx';
 import { DataTable, Pager, type TableColumn } from '../../components/data-table.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
@@ -65,8 +65,8 @@ export function UserClients({ id, isAdmin }: { id: string; isAdmin: boolean }) {
 function ClientTable({ id }: { id: string }) {
   const cursors = useCursors(id, PAGE_SIZE);
   const { after, before, first, previous } = cursors;
-  const path = `/api/v1/users/${id}/clients?limit=${PAGE_SIZE}${after === undefined ? '' : `&after=${after}`}`;
-  const { data, error, busy } = useResource(path, (signal) => getJson<Clients>(path, signal), commitIndex);
+  const path = `/api/v1/users/${id}/clients?limit=${PAGE_SIZE}&stale=true${after === undefined ? '' : `&after=${after}`}`;
+  const { data, error, busy } = useResource(path, (signal) => getJson<Clients>(path, signal), commitIndex, isAged);
   if (error !== undefined) {
     // Release 0.3.0 lacks the route.
     const isOld = error instanceof ApiFailure && (error.status === 404 || error.code === 'OLD_MEMBERS');

@@ -2,12 +2,13 @@ import type { Totals, User, UserChange, UserDetail } from '../../../../src/api/p
 import type { Settings } from '../../../../src/api/schemas.ts';
 import { ApiFailure, adminToken, getJson, send } from '../../api/api-client.ts';
 import { useCursors } from '../../api/use-cursors.ts';
-import { useResource } from '../../api/use-resource.ts';
+import { isAged, useResource } from '../../api/use-resource.ts';
 import { Banner } from '../../components/banner.tsx';
 import { Card, Fact, Facts, StatTile, StatTiles } from '../../components/card.tsx';
 import { DataTable, Pager, type TableColumn } from '../../components/data-table.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
 import { CheckBox } from '../../components/field.tsx';
+import { ListAge } from '../../components/list-age.tsx';
 import { Page } from '../../components/page.tsx';
 import { toast, toastError } from '../../components/toasts.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
@@ -43,9 +44,9 @@ const COLUMNS: readonly TableColumn<Totals>[] = [
 export function UserPage({ id }: { id: string }) {
   const cursors = useCursors(id, PAGE_SIZE);
   const { after, before, first, previous } = cursors;
-  const path = `/api/v1/users/${id}?limit=${PAGE_SIZE}${after === undefined ? '' : `&after=${after}`}`;
+  const path = `/api/v1/users/${id}?limit=${PAGE_SIZE}&stale=true${after === undefined ? '' : `&after=${after}`}`;
   const load = (signal: AbortSignal) => getJson<UserDetail>(path, signal);
-  const { data: user, error, busy, reload } = useResource(`${path} ${adminToken.value}`, load, commitIndex);
+  const { data: user, error, busy, reload } = useResource(`${path} ${adminToken.value}`, load, commitIndex, isAged);
   const { data: settings } = useResource(`${connection.value.origin} ${adminToken.value}`, (signal) =>
     getJson<Settings>('/api/v1/settings', signal),
   );
@@ -62,6 +63,7 @@ export function UserPage({ id }: { id: string }) {
     <Page title={user.id} note={<UserBadge user={user} />} back={BACK}>
       <UsersRefusal error={error} />
       <Implausible user={user} />
+      <ListAge of={user} />
       <StatTiles label="Totals of the user">
         <StatTile
           label="Uploaded"

@@ -1,12 +1,13 @@
 import type { Site, User, Users } from '../../../../src/api/private-schemas.ts';
 import { adminToken, getJson } from '../../api/api-client.ts';
 import { useCursors } from '../../api/use-cursors.ts';
-import { useResource } from '../../api/use-resource.ts';
+import { isAged, useResource } from '../../api/use-resource.ts';
 import { Banner } from '../../components/banner.tsx';
 import { Card, StatTile, StatTiles } from '../../components/card.tsx';
 import { ContentSearch } from '../../components/content-search.tsx';
 import { DataTable, Pager, type TableColumn } from '../../components/data-table.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
+import { ListAge } from '../../components/list-age.tsx';
 import { Page } from '../../components/page.tsx';
 import { formatCount } from '../../formatting/numbers.ts';
 import { commitIndex } from '../../live/cluster-live.ts';
@@ -82,11 +83,12 @@ function UsersCard({ total }: { total: number }) {
   const { after, before, first, previous } = cursors;
   const fields = new URLSearchParams({
     limit: `${PAGE_SIZE}`,
+    stale: 'true',
     ...(search && { prefix: search }),
     ...(after && { after }),
   });
   const path = `/api/v1/users?${fields}`;
-  const { data, error, busy } = useResource(path, (signal) => getJson<Users>(path, signal), commitIndex);
+  const { data, error, busy } = useResource(path, (signal) => getJson<Users>(path, signal), commitIndex, isAged);
   const rows = data?.users ?? [];
   const known = search === '' ? total : undefined;
   return (
@@ -95,6 +97,7 @@ function UsersCard({ total }: { total: number }) {
       <Card flush>
         <div class="toolbar">
           <ContentSearch label="Search the users" placeholder="Start of a user's ID" maxLength={64} />
+          <ListAge of={data} />
         </div>
         <DataTable
           caption="Users of the tracker"

@@ -10,6 +10,7 @@ import { Card } from '../../components/card.tsx';
 import { ContentSearch } from '../../components/content-search.tsx';
 import { DataTable, Pager, type TableColumn, type TableSort } from '../../components/data-table.tsx';
 import { EmptyState } from '../../components/empty-state.tsx';
+import { ListAge } from '../../components/list-age.tsx';
 import { Page } from '../../components/page.tsx';
 import { Name, RelativeTime, Sha1 } from '../../components/text.tsx';
 import { toast, toastError } from '../../components/toasts.tsx';
@@ -99,7 +100,7 @@ export function ContentsPage() {
   const list = `search=${encodeURIComponent(search)}&sort=${sort.by}&order=${sort.order}`;
   const cursors = useCursors(list, PAGE_SIZE);
   const { after, before, first, previous } = cursors;
-  const path = `/api/v1/cluster/contents?limit=${PAGE_SIZE}&${list}${after === undefined ? '' : `&after=${encodeURIComponent(after)}`}`;
+  const path = `/api/v1/cluster/contents?limit=${PAGE_SIZE}&stale=true&${list}${after === undefined ? '' : `&after=${encodeURIComponent(after)}`}`;
   const load = (signal: AbortSignal) => getJson<ClusterContentsView>(path, signal);
   const { data, error, busy } = useResource(path, load, useTick(REFRESH_MS));
 
@@ -115,6 +116,7 @@ export function ContentsPage() {
       <Card flush>
         <div class="toolbar">
           <ContentSearch label="Search files and folders" placeholder="Name or start of an info hash" />
+          <ListAge of={data} />
         </div>
         <DataTable
           caption="Files and folders that this peer can find"
@@ -126,7 +128,7 @@ export function ContentsPage() {
           totalRows={data?.total ?? undefined}
           rowsBefore={before}
           busy={busy}
-          empty={data === undefined ? undefined : <NoContents search={search} />}
+          empty={data === undefined || data.isPartial ? undefined : <NoContents search={search} />}
         />
         <Pager
           what="items"

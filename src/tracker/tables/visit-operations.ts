@@ -1,0 +1,12 @@
+import type { IndexedBatch } from '../database.ts';
+import { BATCH_HEADER_BYTES, operationLength } from '../state/operations.ts';
+
+/** Calls `visit` for each operation in the order of the log. @throws {BatchError} */
+export function visitOperations(
+  batches: readonly IndexedBatch[],
+  visit: (batch: Uint8Array, at: number, index: bigint) => void,
+): void {
+  for (const { batch, index } of batches) {
+    for (let at = BATCH_HEADER_BYTES; at < batch.length; at += operationLength(batch, at)) visit(batch, at, index);
+  }
+}

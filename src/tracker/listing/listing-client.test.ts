@@ -62,7 +62,14 @@ describe('the listing', () => {
     db.applyBatches(toBatches([[0, [(w) => w.content(new Uint8Array(20).fill(7), 0, 5, Buffer.from('a film'))]]]));
     assert.equal(client.isAwake, false);
     const found = await client.query({ ...QUERY, search: 'FILM' });
-    assert.deepEqual(found, { sha1s: ['07'.repeat(20)], next: null, total: 1, appliedIndex: db.appliedIndex });
+    assert.deepEqual(found, {
+      sha1s: ['07'.repeat(20)],
+      next: null,
+      total: 1,
+      appliedIndex: db.appliedIndex,
+      timeMs: 0,
+      isPartial: false,
+    });
     while (client.isAwake) await new Promise((resolve) => setTimeout(resolve, 10));
     assert.equal((await client.query(QUERY)).total, 1, 'the thread starts again');
   });

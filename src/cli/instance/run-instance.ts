@@ -13,7 +13,7 @@ import { startTracker } from '../../tracker/start-tracker.ts';
 import { defaultHttpsThreads, defaultServeThreads } from '../../tracker/threads/thread-count.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { CommandError, EXIT_DONE, EXIT_FAILED } from '../command-error.ts';
-import { exitNow } from '../exit-now.ts';
+import { exitNow, guardExit } from '../exit-now.ts';
 import { accessOf, checkOptions } from '../options/checked-options.ts';
 import { stopSignal } from '../stop-signal.ts';
 import { openLog } from '../terminal/log.ts';
@@ -80,6 +80,7 @@ export async function runInstance(
   await waitForNetwork(options, logger);
   const { key, secondKey, certificate, network, etcd } = files;
   (await loadNative(() => import('../../net/linux/malloc-thresholds.ts')))?.fixMallocThresholds();
+  await guardExit();
   logger.info(`starting ${name} of cluster ${cluster} with its data in ${dataDir}`);
   const https: HttpsOptions | undefined = certificate && {
     certificate: certificate.certificate,

@@ -205,17 +205,30 @@ export function pollReadable(fd: number, onReadable: () => void): Poll {
   return {
     pause: () => handle.stop(),
     resume: () => handle.start({ readable: true }, onReadable),
-    close: () => handle.close(),
+    close: closeBeforeExit(() => handle.close()),
   };
 }
 
 const nothing = () => {};
 
-/** Ends the polls of `pollWithErrors`, which may be open when the process exits because they need not keep it alive. */
 const openPolls = new Set<() => void>();
 const stopPolls = () => {
   for (const stop of openPolls) stop();
 };
+
+/**
+ * Stops a poll when its thread exits, because an event after the end of JavaScript would crash the process.
+ * @returns a function that stops it earlier; can be called twice
+ */
+function closeBeforeExit(stop: () => void): () => void {
+  if (openPolls.size === 0) process.on('exit', stopPolls);
+  openPolls.add(stop);
+  return () => {
+    if (!openPolls.delete(stop)) return;
+    stop();
+    if (openPolls.size === 0) process.off('exit', stopPolls);
+  };
+}
 
 /**
  * Calls back in the event loop while the descriptor is readable or has an error. `pollReadable` would stop at the first error. The
@@ -235,15 +248,8 @@ export function pollWithErrors(fd: number, onReady: () => void): { close(): void
     isClosed = true;
     handle.close();
   };
-  // An event after the end of JavaScript would crash the process.
-  if (openPolls.size === 0) process.on('exit', stopPolls);
-  openPolls.add(stop);
   return {
-    close: () => {
-      if (!openPolls.delete(stop)) return;
-      stop();
-      if (openPolls.size === 0) process.off('exit', stopPolls);
-    },
+    close: closeBeforeExit(stop),
     ref: () => handle.ref(),
     unref: () => handle.unref(),
   };

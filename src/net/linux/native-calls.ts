@@ -1,9 +1,12 @@
 import { getSystemErrorName } from 'node:util';
 import koffi from 'koffi';
+import { markAsNative } from '../../runtime/threads/native-threads.ts';
 
 // The only way to the functions of the C library. A function may be missing there (musl, old releases), or in the kernel (old
 // releases, the filters of containers). Both look the same to callers: the call fails with ENOSYS, and they take another way.
 // Importing this file fails if koffi has no binary for this system.
+
+markAsNative();
 
 const library = koffi.load(null);
 const { ENOSYS, EPERM } = koffi.os.errno as Record<string, number>;

@@ -1,4 +1,5 @@
 import { parentPort } from 'node:worker_threads';
+import { blockForever, hasNativeChildren } from './native-threads.ts';
 import { type Answers, type CallMessage, END, movedWith, type ThreadMessage, toSent } from './thread-messages.ts';
 
 /**
@@ -17,6 +18,8 @@ export function answerCalls<Offered>(answers: Answers<Offered>, end: () => Promi
   // The `error` event of a thread can arrive before messages that the thread sent earlier. This message cannot.
   process.once('uncaughtException', (error) => {
     reportFailure(error);
+    // The caller's grace period ends its wait for this thread.
+    if (hasNativeChildren()) blockForever();
     process.exit(1);
   });
 }

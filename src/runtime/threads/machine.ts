@@ -2,6 +2,7 @@ import { availableParallelism } from 'node:os';
 import type { Transferable, WorkerOptions } from 'node:worker_threads';
 import { type Clock, SYSTEM_CLOCK } from '../clock.ts';
 import { boundByAddressSpace } from './address-space.ts';
+import { startMarked } from './native-threads.ts';
 import { startThread } from './start-thread.ts';
 
 /** What `ThreadCalls` needs of a `Worker`. */
@@ -30,7 +31,7 @@ export interface Machine {
 export const THIS_MACHINE: Machine = {
   clock: SYSTEM_CLOCK,
   processors: boundByAddressSpace(availableParallelism()),
-  startThread,
+  startThread: (module, options) => startMarked(() => startThread(module, options)),
 };
 
 export function machineOf(scope: { readonly environment: { readonly machine?: Machine | undefined } }): Machine {

@@ -1,6 +1,7 @@
 import { MessagePort } from 'node:worker_threads';
 import { namingAddressSpace } from './address-space.ts';
 import { type Machine, type StartedThread, THIS_MACHINE } from './machine.ts';
+import { terminateIfSafe } from './native-threads.ts';
 import {
   type CallMessage,
   END,
@@ -117,7 +118,8 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
 
   /**
    * Ends the thread after the calls made so far. Later calls fail. May be called more than once.
-   * @param graceMs after this time, the thread is stopped wherever it is; by default it may take any time
+   * @param graceMs after this time, the thread is stopped wherever it is; by default it may take any time. A thread that uses
+   *   a native module is left running instead, and no longer keeps the process alive (native-threads.ts)
    */
   end(graceMs?: number): Promise<void> {
     this.#ending ??= this.#end(graceMs);
@@ -129,9 +131,20 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
     if (!worker) return;
     // Let the thread exit by itself if possible. Stopping it while it loads a native module would crash the process.
     worker.postMessage(END);
-    const late = graceMs === undefined ? undefined : this.#machine.clock.after(graceMs, () => worker.terminate());
+    const late = graceMs === undefined ? undefined : this.#machine.clock.after(graceMs, () => this.#giveUp(worker));
     await this.#exited.promise;
     late?.cancel();
+  }
+
+  #giveUp(worker: StartedThread): void {
+    if (terminateIfSafe(worker)) return;
+    worker.unref();
+    this.#finish();
+  }
+
+  #finish(): void {
+    this.#stop(this.#options.toError(undefined));
+    this.#exited.resolve();
   }
 
   #post(message: CallMessage): void {
@@ -141,7 +154,7 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
 
   #thread(): StartedThread {
     if (this.#worker) return this.#worker;
-    const { name, workerData, transfer = [], toError, isBusy = false } = this.#options;
+    const { name, workerData, transfer = [], isBusy = false } = this.#options;
     const worker = this.#machine.startThread(this.#entry, {
       ...(name !== undefined && { name: systemName(name) }),
       workerData,
@@ -150,10 +163,7 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
     });
     worker.on('message', (message: ThreadMessage<Notice>) => this.#receive(message));
     worker.on('error', (error: ThrownError) => this.#stop(this.#toError(error)));
-    worker.on('exit', () => {
-      this.#stop(toError(undefined));
-      this.#exited.resolve();
-    });
+    worker.on('exit', () => this.#finish());
     this.#worker = worker;
     return worker;
   }

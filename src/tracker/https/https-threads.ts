@@ -86,10 +86,9 @@ export class HttpsThreads {
 
   /** Sends the last replies, and ends the threads with their connections. */
   async close(): Promise<void> {
-    // Stopping a thread while it loads its native module would crash the process.
     await this.#starting;
     for (const thread of this.#threads) sendReplies(thread);
-    await Promise.all(this.#threads.map(({ calls }) => calls.end(CLOSE_GRACE_MS)));
+    await Promise.all(this.#threads.map(({ calls }) => calls.end()));
   }
 
   #startThread(): void {
@@ -157,4 +156,3 @@ function credentialsOf({ cert, key }: Certificate): Credentials {
 
 /** A thread is busy with more arrivals than this in a turn. They take less than a tenth of a core with ECDSA, and half with RSA-4096. */
 const BUSY_ARRIVALS = 15;
-const CLOSE_GRACE_MS = 500;

@@ -131,7 +131,7 @@ export class Readers implements SocketSharing, Senders {
     for (const acceptor of this.#acceptors.values()) acceptor.flush();
     this.#isClosing = true;
     this.#service.delegateForwarded(undefined);
-    await Promise.all(this.#threads.map(({ calls }) => calls.end(CLOSE_GRACE_MS)));
+    await Promise.all(this.#threads.map(({ calls }) => calls.end()));
     this.#taking.takeAll();
   }
 
@@ -208,5 +208,3 @@ function backlogOf({ given, progress }: ReaderThread): number {
 const MOST_SENDING = 16;
 const MOST_FORWARDED = 4_096;
 const LEASE_MARGIN_NS = 100_000_000n;
-/** Less than the serve thread has to end. */
-const CLOSE_GRACE_MS = 1_000;

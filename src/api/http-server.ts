@@ -1,5 +1,5 @@
 import { createServer, type Server } from 'node:http';
-import { limitIdleConnections } from './access/request-limits.ts';
+import { limitIdleConnections, limitPipelining } from './access/request-limits.ts';
 import { answerUnreadable } from './api-errors.ts';
 
 /** Limits on the memory that a client can make a server use. */
@@ -9,7 +9,6 @@ export const LIMITS = {
   /** Request line and headers together. */
   headerBytes: 16 * 1024,
   headerCount: 100,
-  requestsPerConnection: 1_000,
 } as const;
 
 export const TIMEOUTS = {
@@ -37,5 +36,6 @@ export function createHttpServer(timeouts = TIMEOUTS): Server {
   server.setTimeout(timeouts.silenceMs);
   server.on('clientError', answerUnreadable);
   limitIdleConnections(server);
+  limitPipelining(server);
   return server;
 }

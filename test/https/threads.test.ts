@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
 import { descriptorLimit } from '../../src/net/descriptor-limit.ts';
 import { hasBatchedCalls } from '../../src/net/platform.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { STALL_TURN_MS } from '../../src/runtime/threads/stall-watch.ts';
 import { RUN_LENGTH } from '../../src/tracker/https/https-entrances.ts';
 import { httpsLimits } from '../../src/tracker/https/https-limits.ts';
 import { newCertificate, writeCertificate } from '../harness/certificate.ts';
@@ -158,6 +160,19 @@ describe('The HTTPS threads', { skip: !hasBatchedCalls }, () => {
       assert.equal(connection.tls.isSessionReused(), true);
     }
     assert.deepEqual(https().toSorted(), ['sk-https-1', 'sk-https-2']);
+  });
+
+  test('sleep while they have no connections', async () => {
+    const wakeUps = () =>
+      readdirSync(`/proc/${tracker.pid}/task`)
+        .map((task) => readFileSync(`/proc/${tracker.pid}/task/${task}/status`, 'utf8'))
+        .filter((status) => status.includes('sk-https'))
+        .reduce((sum, status) => sum + Number(/^voluntary_ctxt_switches:\s*(\d+)/m.exec(status)![1]), 0);
+    await waitFor('three turns without a wake-up', async () => {
+      const before = wakeUps();
+      await pause(3 * STALL_TURN_MS);
+      return before > 0 && wakeUps() === before;
+    });
   });
 
   test('end with the instance, whatever their connections are doing', async () => {

@@ -12,6 +12,10 @@ import type { AddressOf } from './client-address.ts';
 export const MAX_REQUESTS_PER_SOURCE = 64;
 /** The same for this machine, where a proxy may connect for many users. */
 const MAX_LOCAL_REQUESTS = 1_024;
+/** The same for announces, which count apart. A client that shuts down sends one for each torrent, and never repeats them. */
+export const MAX_ANNOUNCES_PER_SOURCE = 8_192;
+/** A connection is not read while this many of its requests have no reply. Those that were read together with them are still served. */
+export const MAX_PIPELINED = 256;
 /** Maximum number of idle connections. A further one closes the oldest connection of the source that has the most. */
 export const MAX_IDLE = { total: 2_048, perSource: 512 };
 
@@ -25,24 +29,57 @@ export const LOCAL = 'this machine';
 
 /** @returns a function to call for each request; it throws {ApiError} TOO_MANY */
 export function limitRequests(addressOf: AddressOf): (request: FastifyRequest, reply: FastifyReply) => void {
-  const counts = new Map<string, number>();
+  const requests = new RequestCounts();
   return (request, reply) => {
     const source = sourceOf(addressOf(request));
-    const count = counts.get(source) ?? 0;
-    if (count >= (source === LOCAL ? MAX_LOCAL_REQUESTS : MAX_REQUESTS_PER_SOURCE)) {
+    requests.enter(source, source === LOCAL ? MAX_LOCAL_REQUESTS : MAX_REQUESTS_PER_SOURCE);
+    finished(reply.raw, () => requests.leave(source));
+  };
+}
+
+/** How many requests each source has in progress. */
+export class RequestCounts {
+  readonly #counts = new Map<string, number>();
+
+  /** @throws {ApiError} TOO_MANY */
+  enter(source: string, limit: number): void {
+    const count = this.#counts.get(source) ?? 0;
+    if (count >= limit) {
       throw new ApiError(
         429,
         'TOO_MANY',
         `${count} requests from your address are still in progress; wait until one is finished`,
       );
     }
-    counts.set(source, count + 1);
-    finished(reply.raw, () => {
-      const left = (counts.get(source) as number) - 1;
-      if (left === 0) counts.delete(source);
-      else counts.set(source, left);
-    });
+    this.#counts.set(source, count + 1);
+  }
+
+  leave(source: string): void {
+    const left = this.#counts.get(source)! - 1;
+    if (left === 0) this.#counts.delete(source);
+    else this.#counts.set(source, left);
+  }
+}
+
+/** Slows down a client that sends requests faster than they are answered. Node does that only if the client leaves replies unread. */
+export function limitPipelining(server: Server): void {
+  const unanswered = new WeakMap<Socket, number>();
+  const add = (socket: Socket, change: number) => {
+    const count = (unanswered.get(socket) ?? 0) + change;
+    unanswered.set(socket, count);
+    return count;
   };
+  server.on('request', ({ socket }, response) => {
+    // Node resumes the socket after each request that it has parsed.
+    if (add(socket, 1) === MAX_PIPELINED) socket.on('resume', pauseAgain).pause();
+    response.once('close', () => {
+      if (add(socket, -1) === MAX_PIPELINED - 1) socket.off('resume', pauseAgain).resume();
+    });
+  });
+}
+
+function pauseAgain(this: Socket): void {
+  this.pause();
 }
 
 /** The event of a server when a connection has become a WebSocket. The limits of the server then no longer count it. */

@@ -26,7 +26,7 @@ export class TlsHandshakes {
   constructor(certificate: Certificate, { counts, handshakeMs = HANDSHAKE_MS }: HandshakeOptions = {}) {
     this.#counts = counts;
     this.#server = createServer(
-      { ...certificate, ALPNProtocols: ['http/1.1'], handshakeTimeout: handshakeMs, allowHalfOpen: true },
+      { ...certificate, ALPNProtocols: ['http/1.1'], handshakeTimeout: handshakeMs },
       (secure) => this.#finished(secure),
     );
     // Node leaves the connection open, for example after a timeout.
@@ -49,6 +49,8 @@ export class TlsHandshakes {
       this.#unfinished.delete(endpoints);
       countHandshake(this.#counts, 'failed');
     });
+    // A client that closes its side now can never finish. The encrypted socket inherits this setting.
+    socket.allowHalfOpen = false;
     this.#server.emit('connection', socket);
   }
 
@@ -62,6 +64,7 @@ export class TlsHandshakes {
     this.#unfinished.delete(endpoints);
     this.#silent.leave(started.socket);
     countHandshake(this.#counts, 'completed');
+    secure.allowHalfOpen = true;
     started.onSecure(secure);
   }
 }

@@ -6,6 +6,7 @@ import type { TargetParser } from '../../bittorrent/tracker-target.ts';
 import type { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { senderOf } from '../access/client-address.ts';
+import { MAX_ANNOUNCES_PER_SOURCE, RequestCounts, sourceOf } from '../access/request-limits.ts';
 import { ApiError } from '../api-errors.ts';
 import type { DumpSender } from './stats/send-dump.ts';
 
@@ -20,6 +21,7 @@ export function announceRoutes(
   proxies: TrustedProxies,
   fullScrapes?: DumpSender,
 ): FastifyPluginAsync {
+  const inProgress = new RequestCounts();
   return async (app) => {
     for (const path of ['/announce', '/scrape'] as const) {
       app.route({
@@ -40,9 +42,11 @@ export function announceRoutes(
           if (client === undefined) {
             throw new ApiError(400, 'UNKNOWN_CLIENT', 'the reverse proxy does not say clearly who sent this request');
           }
-          const { status, body } = await tracker.answerHttp({ path, query, remoteAddress: client }, () =>
-            isOpen(request.raw.socket),
-          );
+          const source = sourceOf(client);
+          inProgress.enter(source, MAX_ANNOUNCES_PER_SOURCE);
+          const { status, body } = await tracker
+            .answerHttp({ path, query, remoteAddress: client }, () => isOpen(request.raw.socket))
+            .finally(() => inProgress.leave(source));
           return reply.status(status).header('content-type', 'text/plain').send(body);
         },
       });

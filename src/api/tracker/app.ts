@@ -116,7 +116,10 @@ export async function buildApp(
   });
   app.addHook('onClose', async () => stopWatching());
   const countRequest = limitRequests(addressOf);
-  app.addHook('onRequest', async (request, reply) => countRequest(request, reply));
+  app.addHook('onRequest', async (request, reply) => {
+    // That route has a limit of its own.
+    if (request.routeOptions.url !== '/announce') countRequest(request, reply);
+  });
   app.addHook('onRequest', async ({ method, url, headers: { origin } }, reply) => {
     // Pages of other members may read. OPTIONS is never answered, so pages of another origin can never write.
     if (origin === undefined || method !== 'GET' || !url.startsWith('/api/v1/')) return;

@@ -7,6 +7,7 @@ import { acceptDescriptors } from '../../../test/harness/accept-descriptors.ts';
 import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
+import { MAX_PIPELINED } from '../access/request-limits.ts';
 import { createHttpServer, type TIMEOUTS } from '../http-server.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { buildApp } from './app.ts';
@@ -132,6 +133,24 @@ test('answers pipelined requests in order', linuxOnly, async (t) => {
   socket.write(all.slice(0, 1_000));
   await new Promise(setImmediate);
   socket.write(all.slice(1_000));
+  await waitFor('all answers', () => bodies(got()).length === expected.length);
+  assert.deepEqual(bodies(got()), expected);
+});
+
+test('reads a long pipeline only as fast as it is answered', linuxOnly, async (t) => {
+  const { port, tracker } = await stage(t);
+  const released = Promise.withResolvers<void>();
+  tracker.answer = async ({ query }) => {
+    await released.promise;
+    return { status: 200, body: Buffer.from(`<${query}>`) };
+  };
+  const { socket, got } = await connect(t, port);
+  const expected = Array.from({ length: 5 * MAX_PIPELINED }, (_, n) => String(n));
+  socket.write(expected.map((query) => get(query, `X-Filler: ${'x'.repeat(500)}\r\n`)).join(''));
+  await waitFor('the first requests', () => tracker.asked.length >= MAX_PIPELINED);
+  for (let turn = 0; turn < 100; turn++) await new Promise(setImmediate);
+  assert.ok(tracker.asked.length < 2 * MAX_PIPELINED, `${tracker.asked.length} were read`);
+  released.resolve();
   await waitFor('all answers', () => bodies(got()).length === expected.length);
   assert.deepEqual(bodies(got()), expected);
 });

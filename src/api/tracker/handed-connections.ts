@@ -42,17 +42,25 @@ export function handedConnections(server: Server, options: HandedConnectionsOpti
   const carriers = new WeakMap<Socket, Socket>();
   let closed: Promise<void> | undefined;
 
-  // The server starts to check its header and request timeouts at the `listening` event, which otherwise never occurs here.
-  server.emit('listening');
   // A client may close its sending side after the request. By default Node would then drop a reply that is not finished yet.
   Object.assign(server, { httpAllowHalfOpen: true });
-  server.on(TAKEN_OVER, (served: Socket) => sockets.delete(carriers.get(served)!));
+  server.on(TAKEN_OVER, (served: Socket) => forget(carriers.get(served)!));
+
+  /** The server checks its header and request timeouts with a timer, from `listening` to `close`. It needs none without connections. */
+  function remember(socket: Socket): void {
+    if (sockets.size === 0) server.emit('listening');
+    sockets.add(socket);
+  }
+
+  function forget(socket: Socket): void {
+    if (sockets.delete(socket) && sockets.size === 0) server.close();
+  }
 
   function accept(connection: HandedConnection): void {
     const socket = socketOf(connection);
     if (socket === undefined) return;
-    sockets.add(socket);
-    socket.once('close', () => sockets.delete(socket));
+    remember(socket);
+    socket.once('close', () => forget(socket));
     socket.setNoDelay(true);
     if (connection.head.length > 0) socket.unshift(connection.head);
     const serve = (served: Socket) => {

@@ -115,8 +115,10 @@ export class InstanceEvents {
   }
 
   #sample(): void {
-    this.#streams.send(streamText('sample', this.#samples.take()));
-    if (this.#streams.size > 0) this.#scheduleCluster();
+    const sample = this.#samples.take();
+    if (this.#streams.size === 0) return;
+    this.#streams.send(streamText('sample', sample));
+    this.#scheduleCluster();
   }
 }
 

@@ -43,7 +43,6 @@ export async function startApi(tracker: Tracker, options: ApiOptions): Promise<A
   }, logger);
   const server = createHttpServer().on('request', routes.answer);
   server.maxHeadersCount = LIMITS.headerCount;
-  server.maxRequestsPerSocket = LIMITS.requestsPerConnection;
   if (!passWebSockets(server, tracker, early.proxies)) {
     logger.warn(`browsers cannot announce with Node ${process.version}; use 24.9 or later`);
   }
@@ -71,8 +70,6 @@ export async function startApi(tracker: Tracker, options: ApiOptions): Promise<A
         early.https?.close();
         early.events.close();
         await Promise.all([connections.close(), routes.close()]);
-        // Ends the timer that checks the timeouts.
-        server.close();
         logger.info('API stopped');
       })();
       return closed;

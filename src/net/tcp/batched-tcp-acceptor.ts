@@ -74,6 +74,10 @@ class BatchedTcpAcceptor implements TcpAcceptor {
     libc.close(fd);
   }
 
+  reply(fd: number, reply: Uint8Array, bytes: number): boolean {
+    return libc.send(fd, reply, bytes, libc.MSG_DONTWAIT | libc.MSG_NOSIGNAL) === bytes;
+  }
+
   receive(fd: number, into: Uint8Array): number {
     const bytes = libc.recv(fd, into, into.length, libc.MSG_DONTWAIT);
     return bytes < 0 && libc.errno() !== libc.EAGAIN ? 0 : bytes;

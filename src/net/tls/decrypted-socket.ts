@@ -31,6 +31,11 @@ export class DecryptedSocket extends Socket {
     return onTimeout === undefined ? this : this.once('timeout', onTimeout);
   }
 
+  override setNoDelay(noDelay?: boolean): this {
+    this.carrier.setNoDelay(noDelay);
+    return this;
+  }
+
   override _read(): void {
     if (this.#isReading) {
       this.carrier.resume();

@@ -79,6 +79,7 @@ export const SSL_CTRL_SET_SESS_CACHE_MODE = 44;
 export const SSL_CTRL_SET_TLSEXT_TICKET_KEYS = 59;
 export const SSL_CTRL_CHAIN_CERT = 89;
 export const SSL_CTRL_SET_MIN_PROTO_VERSION = 123;
+export const SSL_CTRL_SET_MAX_PROTO_VERSION = 124;
 export const SSL_MODE_NO_AUTO_CHAIN = 0x08;
 export const SSL_MODE_RELEASE_BUFFERS = 0x10;
 export const SSL_SESS_CACHE_OFF = 0;

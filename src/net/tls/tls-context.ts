@@ -52,12 +52,16 @@ export class TlsContext {
 
   #choosePolicy(): void {
     const context = this.#context;
-    const oldest = VERSIONS[tls.DEFAULT_MIN_VERSION];
-    check('the oldest version', openssl.SSL_CTX_ctrl(context, openssl.SSL_CTRL_SET_MIN_PROTO_VERSION, oldest, 0));
-    const ciphers = tls.DEFAULT_CIPHERS.split(':');
-    const suites = ciphers.filter((name) => name.startsWith('TLS_'));
+    const ciphers = tls.DEFAULT_CIPHERS.split(':').filter((name) => name !== '');
+    const suites = ciphers.filter((name) => /^!?TLS_/.test(name));
     const older = ciphers.filter((name) => !suites.includes(name));
-    suites.sort((a, b) => Number(b === CHEAPEST_SUITE) - Number(a === CHEAPEST_SUITE));
+    // Without a list of its own, OpenSSL would accept its default ciphers in older versions.
+    const oldest = VERSIONS[older.length === 0 ? 'TLSv1.3' : tls.DEFAULT_MIN_VERSION];
+    const newest = VERSIONS[tls.DEFAULT_MAX_VERSION];
+    check('the oldest version', openssl.SSL_CTX_ctrl(context, openssl.SSL_CTRL_SET_MIN_PROTO_VERSION, oldest, 0));
+    check('the newest version', openssl.SSL_CTX_ctrl(context, openssl.SSL_CTRL_SET_MAX_PROTO_VERSION, newest, 0));
+    const isUsualOrder = tls.DEFAULT_CIPHERS === constants.defaultCoreCipherList;
+    if (isUsualOrder) suites.sort((a, b) => Number(b === CHEAPEST_SUITE) - Number(a === CHEAPEST_SUITE));
     if (suites.length > 0) check('the ciphers', openssl.SSL_CTX_set_ciphersuites(context, suites.join(':')));
     if (older.length > 0) check('the ciphers', openssl.SSL_CTX_set_cipher_list(context, older.join(':')));
     // A renegotiation would be a handshake that nobody has admitted.

@@ -5,11 +5,11 @@ import { parseRequestHead } from './http-request-head.ts';
 const parse = (text: string) => parseRequestHead(Buffer.from(text, 'latin1'));
 
 test('recognises a request in one packet', () => {
-  const expected = { path: '/announce', query: 'left=1', httpVersion: '1.1', proxied: '' };
+  const expected = { path: '/announce', query: 'left=1', httpVersion: '1.1', isKeepAlive: true, proxied: '' };
   assert.deepEqual(parse('GET /announce?left=1 HTTP/1.1\r\nHost: x\r\n\r\n'), expected);
   assert.deepEqual(parse('GET /announce.php?left=1 HTTP/1.1\r\nAccept-Language: en,*\r\n\r\n'), expected);
   const old = parse('GET /announce?left=1 HTTP/1.0\r\n\r\n');
-  assert.deepEqual({ ...old, proxied: '' }, { ...expected, httpVersion: '1.0' });
+  assert.deepEqual({ ...old, proxied: '' }, { ...expected, httpVersion: '1.0', isKeepAlive: false });
   assert.notEqual(old?.proxied, '', 'only proxies use HTTP/1.0');
 });
 

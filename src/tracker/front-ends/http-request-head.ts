@@ -4,6 +4,8 @@ import { HEAD_BYTES } from '../../net/tcp/tcp-acceptor.ts';
 /** A request that the fast path serves: a complete GET for an announce or a scrape, with no data after it. */
 export interface TrackerRequestHead extends TrackerTarget {
   readonly httpVersion: '1.0' | '1.1';
+  /** Whether the client may send further requests on its connection. */
+  readonly isKeepAlive: boolean;
   /** The header lines, each after a line break, if something suggests that a proxy sent the request; otherwise ''. */
   readonly proxied: string;
 }
@@ -40,6 +42,7 @@ export function parseRequestHead(
     path: target.path,
     query: target.query,
     httpVersion: isOld ? '1.0' : '1.1',
+    isKeepAlive: !isOld && !CLOSE.test(headers),
     proxied: isNotable || isOld ? headers : '',
   };
 }
@@ -55,6 +58,7 @@ export function mayBeUnfinished(head: Uint8Array): boolean {
 }
 
 const REQUEST_START = /^(?:[A-Z]{0,16}$|[A-Z]{1,16} )/;
+const CLOSE = /\r\nconnection:[^\r]*\bclose\b/i;
 const EMPTY_LINE = /\n\r?\n/;
 /** Headers that require more than a single reply, and headers that suggest a browser, whose announces are refused. */
 const UNUSUAL_HEADER =

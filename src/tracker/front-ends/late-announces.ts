@@ -22,7 +22,11 @@ const DATAGRAM_STALL_MS = { open: 5_000, private: 2_000 } as const;
 
 /** Returns true if an announce by HTTP with this query and age is processed even without its client. */
 export function isKeptStop(query: string, ageMs: number): boolean {
-  return ageMs <= LONGEST_WAIT_MS && STOPPED.test(query);
+  return ageMs <= LONGEST_WAIT_MS && isStop(query);
+}
+
+export function isStop(query: string): boolean {
+  return STOPPED.test(query);
 }
 
 const STOPPED = /(?:^|&)event=stopped(?:&|$)/;

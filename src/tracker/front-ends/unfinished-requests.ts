@@ -10,6 +10,8 @@ export const MAX_UNFINISHED = boundByDescriptors(4_096, 1 / 4);
 export const MAX_UNFINISHED_PER_SOURCE = Math.ceil(MAX_UNFINISHED / 2);
 /** Time allowed from accepting a connection until its request head is complete. */
 export const HEAD_MS = 10_000;
+/** The same from a reply until the next request, on a connection that stays open. */
+export const NEXT_HEAD_MS = 3_000;
 
 /** A client's connection before its request is complete. */
 export interface UnservedClient {
@@ -51,6 +53,7 @@ export class UnfinishedRequests<Client extends UnservedClient> {
     { total: MAX_UNFINISHED, perSource: MAX_UNFINISHED_PER_SOURCE },
     (client) => this.#end(client, ''),
   );
+  #isClosed = false;
 
   /** @param onRequest called with a client and all its data once the head is complete, or cannot become one */
   constructor(proxies: TrustedProxies, onRequest: OnRequest<Client>) {
@@ -68,19 +71,30 @@ export class UnfinishedRequests<Client extends UnservedClient> {
    */
   take(client: Client, head: Uint8Array): void {
     const arrived = this.#read(client, { head, reported: undefined, isFirst: true });
+    this.#await(client, arrived, HEAD_MS, TIMED_OUT);
+  }
+
+  /** Does the same for a client that has had a reply, and may send another request. @param reported as with its last request */
+  takeAgain(client: Client, head: Uint8Array, reported: string | undefined): void {
+    if (this.#isClosed) client.end('');
+    else this.#await(client, { head, reported, isFirst: false }, NEXT_HEAD_MS, '');
+  }
+
+  /** Closes all held connections. Can be called twice. */
+  close(): void {
+    this.#isClosed = true;
+    for (const client of [...this.#clients.keys()]) this.#end(client, '');
+  }
+
+  #await(client: Client, arrived: Arrived, timeoutMs: number, timeoutReply: string): void {
     if (!isUnfinished(arrived)) {
       this.#onRequest(client, arrived.head, arrived.reported);
       return;
     }
     this.#silent.enter(client, client.host);
-    const timer = setTimeout(() => this.#end(client, TIMED_OUT), HEAD_MS);
+    const timer = setTimeout(() => this.#end(client, timeoutReply), timeoutMs);
     this.#clients.set(client, { arrived: { ...arrived, head: Uint8Array.from(arrived.head) }, timer });
     client.watch(() => this.#receive(client));
-  }
-
-  /** Closes all held connections. Can be called twice. */
-  close(): void {
-    for (const client of [...this.#clients.keys()]) this.#end(client, '');
   }
 
   #receive(client: Client): void {

@@ -16,7 +16,8 @@ import type { WaitingClients } from './waiting-clients.ts';
 export interface ClientContext {
   readonly proxies: TrustedProxies;
   readonly parseTarget: TargetParser;
-  readonly stalls: StallWatch;
+  /** Replaced when the thread goes to sleep, which it does only without clients. */
+  stalls: StallWatch;
   readonly handshakes: HandshakeCounts | undefined;
   /** All clients by their id. A client removes itself when it gives up its connection, and must not be used afterwards. */
   readonly clients: Map<number, HttpsClient>;
@@ -72,7 +73,7 @@ export class HttpsClient {
 
   reply(status: 200 | 503, body: string): void {
     const { closes } = this.#asked!;
-    const bytes = Buffer.from(replyHead(status, body.length, closes) + body, 'latin1');
+    const bytes = Buffer.from(replyHead(status, body.length, closes, HEADERS) + body, 'latin1');
     if (closes) {
       this.#connection.end(bytes);
       this.close();
@@ -130,7 +131,7 @@ export class HttpsClient {
     this.#stopWaiting();
     this.#received = NOTHING;
     // A client that has left may have sent a `stopped`, which still counts.
-    const closes = state !== 'open' || request.httpVersion === '1.0' || CLOSE.test(head.toString('latin1'));
+    const closes = state !== 'open' || !request.isKeepAlive;
     this.#asked = { closes };
     const delayMs = stalls.delayMs(this.#readAt);
     this.#context.ask([this.#id, request.path, request.query, client, delayMs]);
@@ -166,4 +167,5 @@ export class HttpsClient {
 }
 
 const NOTHING = Buffer.alloc(0);
-const CLOSE = /\r\nconnection:[^\r]*\bclose\b/i;
+/** The same as at the general server. A CDN must not answer an announce from its cache. */
+const HEADERS = 'Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n';

@@ -38,6 +38,8 @@ function main(options: HttpsThreadOptions): void {
   /** Those of this turn of the event loop. */
   const requests: Request[] = [];
   let endOfTurn: NodeJS.Immediate | undefined;
+  /** Undefined while the thread has no connections. */
+  let ticks: NodeJS.Timeout | undefined;
 
   const context: ClientContext = {
     proxies: new TrustedProxies(options.trustedProxies, (message) => logger.warn(message)),
@@ -56,8 +58,6 @@ function main(options: HttpsThreadOptions): void {
 
   for (const port of options.arrivals) port.on('message', arrive);
   options.requests.on('message', sendReplies);
-  context.stalls.turn();
-  setInterval(tick, STALL_TURN_MS);
 
   answerCalls<HttpsCalls>(
     {
@@ -79,6 +79,7 @@ function main(options: HttpsThreadOptions): void {
   );
 
   function arrive(arrival: Arrival): void {
+    if (ticks === undefined) wake();
     queue.add(arrival);
     finishTurnSoon();
   }
@@ -119,6 +120,19 @@ function main(options: HttpsThreadOptions): void {
     if (context.stalls.delayMs() > 0) return;
     context.opening.closeLate();
     context.idle.closeLate();
+    if (clients.size === 0 && queue.isEmpty) sleep();
+  }
+
+  function wake(): void {
+    context.stalls.turn();
+    ticks = setInterval(tick, STALL_TURN_MS);
+  }
+
+  /** A stall during the sleep delays no request, because a client can send one only after its handshake. */
+  function sleep(): void {
+    clearInterval(ticks);
+    ticks = undefined;
+    context.stalls = new StallWatch();
   }
 }
 

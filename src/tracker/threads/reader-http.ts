@@ -10,7 +10,7 @@ import { wantsTls } from '../../net/tls/wants-tls.ts';
 import { ENDPOINT_ADDRESS } from '../../net/udp/datagram-slots.ts';
 import { LOG, TOUCH } from '../answering/peer-lookup.ts';
 import { COUNTER, countLatency, LATENCY_HTTP } from '../counters.ts';
-import { replyAndClose } from '../front-ends/http-fast-path.ts';
+import { mayBeginPipeline, replyAndClose } from '../front-ends/http-fast-path.ts';
 import { HttpReplies, OVERLOADED } from '../front-ends/http-replies.ts';
 import { parseRequestHead, type TrackerRequestHead } from '../front-ends/http-request-head.ts';
 import type { HttpsEntrances } from '../https/https-entrances.ts';
@@ -60,7 +60,9 @@ export class ReaderHttp {
     const ip = request && this.#clientOf(request, acceptor, endpoint);
     if (request === undefined || ip === undefined) return undefined;
     try {
-      if (request.path === '/announce') return this.#announce(request.query, ip, mayAnswer);
+      // Only the writer keeps connections open.
+      if (request.path === '/announce')
+        return this.#announce(request.query, ip, mayAnswer && !mayBeginPipeline(request));
       return mayAnswer ? this.#scrape(request.query) : undefined;
     } catch (error) {
       if (error instanceof TrackerRequestError) return undefined;

@@ -164,6 +164,10 @@ export class WriterTcpAcceptor implements TcpAcceptor {
     this.#count = 0;
   }
 
+  reply(fd: number, reply: Uint8Array, bytes: number): boolean {
+    return this.#own.reply(fd, reply, bytes);
+  }
+
   receive(fd: number, into: Uint8Array): number {
     return this.#own.receive(fd, into);
   }

@@ -27,6 +27,10 @@ export class OtherInstance {
     this.#send = send;
   }
 
+  get hasBrowsers(): boolean {
+    return this.#swarms.size > 0;
+  }
+
   countsOf(infoHash: Id): SwarmCounts {
     return this.#swarms.get(infoHash) ?? NOBODY;
   }

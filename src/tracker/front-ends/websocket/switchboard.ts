@@ -103,7 +103,12 @@ export class Switchboard {
     }
   }
 
-  /** Call this once a second. */
+  /** Only `follow` and `hear` can make this true. */
+  get needsTurns(): boolean {
+    return this.#others.values().some((other) => !other.hasGreeted || other.hasBrowsers);
+  }
+
+  /** Call this once a second while `needsTurns` is true. */
   turn(): void {
     for (const other of this.#others.values()) {
       if (!other.hasGreeted) other.greet(true, this.#swarms);

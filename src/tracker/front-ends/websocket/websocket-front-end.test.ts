@@ -10,6 +10,7 @@ import { COUNTER, newCounters } from '../../counters.ts';
 import type { Judge } from './admission.ts';
 import { PING_MS, SILENCE_MS } from './browser-socket.ts';
 import { MAX_MESSAGE_BYTES } from './client-messages.ts';
+import { Switchboard } from './switchboard.ts';
 import { announceOf, FILM, idOf } from './testing/test-browsers.ts';
 import { TestSocket } from './testing/test-socket.ts';
 import { WebSocketFrontEnd, type WebSocketSettings } from './websocket-front-end.ts';
@@ -196,4 +197,18 @@ test('if the library cannot be loaded, browsers are refused and the log says why
   await assert.rejects(open(), /503/);
   assert.equal(errors.length, 1);
   assert.match(errors[0], /^cannot serve WebSocket: .*missing-ws/);
+});
+
+test('the timer runs only while there are browsers', async (t) => {
+  const { mock: turns } = t.mock.method(Switchboard.prototype, 'turn');
+  const { open, pass, frontEnd } = await serve(t);
+  pass(1_000);
+  assert.equal(turns.callCount(), 0);
+  const browser = await open();
+  pass(1_000);
+  assert.equal(turns.callCount(), 1);
+  browser.socket.terminate();
+  await waitFor('the end of the socket', () => frontEnd.sockets === 0);
+  for (let i = 0; i < 5; i++) pass(60_000);
+  assert.equal(turns.callCount(), 2, 'one more turn forgets the source');
 });

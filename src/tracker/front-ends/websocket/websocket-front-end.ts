@@ -43,9 +43,10 @@ export class WebSocketFrontEnd {
   readonly #queue: AdmissionQueue;
   readonly #browsers = new Set<BrowserSocket>();
   readonly #sources = new Map<string, Allowance>();
-  readonly #turns: NodeJS.Timeout;
   readonly #stopFollowing: () => void;
   #server: Promise<WebSocketServer | undefined> | undefined;
+  /** Undefined while a turn would have nothing to do. */
+  #turns: NodeJS.Timeout | undefined;
   #isClosed = false;
 
   constructor({ log, judge, counters, logger, origins, socketsPerSource }: WebSocketFrontEndOptions) {
@@ -56,10 +57,16 @@ export class WebSocketFrontEnd {
     const switchboard = new Switchboard((to, message) => log.send(to, message), counters);
     this.#switchboard = switchboard;
     this.#queue = new AdmissionQueue(judge, switchboard);
-    log.claimMessages(KIND_BROWSERS, (from, message) => switchboard.hear(from, message));
-    this.#stopFollowing = log.on('members', (status) => switchboard.follow(status));
+    log.claimMessages(KIND_BROWSERS, (from, message) => {
+      switchboard.hear(from, message);
+      this.#scheduleTurns();
+    });
+    this.#stopFollowing = log.on('members', (status) => {
+      switchboard.follow(status);
+      this.#scheduleTurns();
+    });
     switchboard.follow(log.status);
-    this.#turns = setInterval(() => this.#turn(), TURN_MS).unref();
+    this.#scheduleTurns();
   }
 
   get sockets(): number {
@@ -93,7 +100,7 @@ export class WebSocketFrontEnd {
   /** Closes all sockets. Can be called twice. */
   close(): void {
     this.#isClosed = true;
-    clearInterval(this.#turns);
+    this.#scheduleTurns();
     this.#stopFollowing();
     this.#switchboard.close();
     for (const browser of this.#browsers) {
@@ -122,6 +129,7 @@ export class WebSocketFrontEnd {
     const source = sourceNetwork(client);
     const allowance = this.#sources.get(source) ?? new Allowance(this.#socketsPerSource);
     this.#sources.set(source, allowance);
+    this.#scheduleTurns();
     return allowance;
   }
 
@@ -162,6 +170,17 @@ export class WebSocketFrontEnd {
       for (const browser of this.#browsers) if (browser.heldBytes > fairShare) browser.terminate();
     }
     for (const [source, allowance] of this.#sources) if (allowance.isUnused) this.#sources.delete(source);
+    this.#scheduleTurns();
+  }
+
+  /** Starts or stops the timer. Each browser has a source, which outlasts it. */
+  #scheduleTurns(): void {
+    if (!this.#isClosed && (this.#sources.size > 0 || this.#switchboard.needsTurns)) {
+      this.#turns ??= setInterval(() => this.#turn(), TURN_MS).unref();
+    } else {
+      clearInterval(this.#turns);
+      this.#turns = undefined;
+    }
   }
 }
 

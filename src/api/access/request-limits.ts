@@ -12,8 +12,6 @@ import type { AddressOf } from './client-address.ts';
 export const MAX_REQUESTS_PER_SOURCE = 64;
 /** The same for this machine, where a proxy may connect for many users. */
 const MAX_LOCAL_REQUESTS = 1_024;
-/** The same for announces, which count apart. A client that shuts down sends one for each torrent, and never repeats them. */
-export const MAX_ANNOUNCES_PER_SOURCE = 8_192;
 /** A connection is not read while this many of its requests have no reply. Those that were read together with them are still served. */
 export const MAX_PIPELINED = 256;
 /** Maximum number of idle connections. A further one closes the oldest connection of the source that has the most. */
@@ -29,36 +27,24 @@ export const LOCAL = 'this machine';
 
 /** @returns a function to call for each request; it throws {ApiError} TOO_MANY */
 export function limitRequests(addressOf: AddressOf): (request: FastifyRequest, reply: FastifyReply) => void {
-  const requests = new RequestCounts();
+  const counts = new Map<string, number>();
   return (request, reply) => {
     const source = sourceOf(addressOf(request));
-    requests.enter(source, source === LOCAL ? MAX_LOCAL_REQUESTS : MAX_REQUESTS_PER_SOURCE);
-    finished(reply.raw, () => requests.leave(source));
-  };
-}
-
-/** How many requests each source has in progress. */
-export class RequestCounts {
-  readonly #counts = new Map<string, number>();
-
-  /** @throws {ApiError} TOO_MANY */
-  enter(source: string, limit: number): void {
-    const count = this.#counts.get(source) ?? 0;
-    if (count >= limit) {
+    const count = counts.get(source) ?? 0;
+    if (count >= (source === LOCAL ? MAX_LOCAL_REQUESTS : MAX_REQUESTS_PER_SOURCE)) {
       throw new ApiError(
         429,
         'TOO_MANY',
         `${count} requests from your address are still in progress; wait until one is finished`,
       );
     }
-    this.#counts.set(source, count + 1);
-  }
-
-  leave(source: string): void {
-    const left = this.#counts.get(source)! - 1;
-    if (left === 0) this.#counts.delete(source);
-    else this.#counts.set(source, left);
-  }
+    counts.set(source, count + 1);
+    finished(reply.raw, () => {
+      const left = (counts.get(source) as number) - 1;
+      if (left === 0) counts.delete(source);
+      else counts.set(source, left);
+    });
+  };
 }
 
 /** Slows down a client that sends requests faster than they are answered. Node does that only if the client leaves replies unread. */

@@ -4,9 +4,11 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { FastifyPluginAsync } from 'fastify';
 import type { TargetParser } from '../../bittorrent/tracker-target.ts';
 import type { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
+import { DOUBT_MS, isKeptStop } from '../../tracker/front-ends/late-announces.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
+import { AnnounceQueues } from '../access/announce-queues.ts';
 import { senderOf } from '../access/client-address.ts';
-import { MAX_ANNOUNCES_PER_SOURCE, RequestCounts, sourceOf } from '../access/request-limits.ts';
+import { sourceOf } from '../access/request-limits.ts';
 import { ApiError } from '../api-errors.ts';
 import type { DumpSender } from './stats/send-dump.ts';
 
@@ -21,7 +23,7 @@ export function announceRoutes(
   proxies: TrustedProxies,
   fullScrapes?: DumpSender,
 ): FastifyPluginAsync {
-  const inProgress = new RequestCounts();
+  const queues = new AnnounceQueues();
   return async (app) => {
     for (const path of ['/announce', '/scrape'] as const) {
       app.route({
@@ -42,11 +44,12 @@ export function announceRoutes(
           if (client === undefined) {
             throw new ApiError(400, 'UNKNOWN_CLIENT', 'the reverse proxy does not say clearly who sent this request');
           }
-          const source = sourceOf(client);
-          inProgress.enter(source, MAX_ANNOUNCES_PER_SOURCE);
-          const { status, body } = await tracker
-            .answerHttp({ path, query, remoteAddress: client }, () => isOpen(request.raw.socket))
-            .finally(() => inProgress.leave(source));
+          const { socket } = request.raw;
+          const queuedAt = performance.now();
+          const { status, body } = await queues.run(sourceOf(client), async () => {
+            refuseAbandoned(query, socket, performance.now() - queuedAt);
+            return await tracker.answerHttp({ path, query, remoteAddress: client }, () => isOpen(socket));
+          });
           return reply.status(status).header('content-type', 'text/plain').send(body);
         },
       });
@@ -67,6 +70,14 @@ export function routedUrl({ url = '/' }: IncomingMessage, parseTarget: TargetPar
 export function isBrowser(headers: IncomingHttpHeaders): boolean {
   if ('origin' in headers || 'sec-fetch-site' in headers || 'sec-fetch-dest' in headers) return true;
   return 'accept-language' in headers && (headers['user-agent']?.startsWith('Mozilla/5.0 (') ?? false);
+}
+
+/** A client that gave up may have announced again elsewhere, and its old announce would undo that. @throws {ApiError} TOO_MANY */
+function refuseAbandoned(query: string, socket: Socket, waitedMs: number): void {
+  const hasLeft = socket.readableEnded || socket.destroyed;
+  if (hasLeft && waitedMs > DOUBT_MS && !isKeptStop(query, waitedMs)) {
+    throw new ApiError(429, 'TOO_MANY', 'this request has waited too long behind others from your address; try again');
+  }
 }
 
 /** Returns false if the client has closed its side of the connection. */

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { closeSync, openSync, readdirSync } from 'node:fs';
+import type { Server } from 'node:http';
 import { createConnection, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { acceptDescriptors } from '../../../test/harness/accept-descriptors.ts';
 import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
+import { ANNOUNCES_PER_SOURCE } from '../access/announce-queues.ts';
 import { MAX_PIPELINED } from '../access/request-limits.ts';
 import { createHttpServer, type TIMEOUTS } from '../http-server.ts';
 import { ErrorSchema } from '../schemas.ts';
@@ -19,6 +21,7 @@ const linuxOnly = { skip: process.platform !== 'linux' && 'descriptors are hande
 interface Stage {
   readonly tracker: MemoryTracker;
   readonly connections: HandedConnections;
+  readonly server: Server;
   readonly port: number;
   readonly errors: unknown[];
 }
@@ -43,7 +46,7 @@ async function stage(
     await Promise.all([listener[Symbol.asyncDispose](), connections.close(), app.close()]);
     server.close();
   });
-  return { tracker, connections, port: listener.port, errors };
+  return { tracker, connections, server, port: listener.port, errors };
 }
 
 /** Connects a client that records what it receives. */
@@ -138,7 +141,9 @@ test('answers pipelined requests in order', linuxOnly, async (t) => {
 });
 
 test('reads a long pipeline only as fast as it is answered', linuxOnly, async (t) => {
-  const { port, tracker } = await stage(t);
+  const { port, tracker, server } = await stage(t);
+  let read = 0;
+  server.on('request', () => read++);
   const released = Promise.withResolvers<void>();
   tracker.answer = async ({ query }) => {
     await released.promise;
@@ -149,10 +154,32 @@ test('reads a long pipeline only as fast as it is answered', linuxOnly, async (t
   socket.write(expected.map((query) => get(query, `X-Filler: ${'x'.repeat(500)}\r\n`)).join(''));
   await waitFor('the first requests', () => tracker.asked.length >= MAX_PIPELINED);
   for (let turn = 0; turn < 100; turn++) await new Promise(setImmediate);
-  assert.ok(tracker.asked.length < 2 * MAX_PIPELINED, `${tracker.asked.length} were read`);
+  assert.ok(read < 2 * MAX_PIPELINED, `${read} were read`);
+  assert.equal(tracker.asked.length, ANNOUNCES_PER_SOURCE.running);
   released.resolve();
   await waitFor('all answers', () => bodies(got()).length === expected.length);
   assert.deepEqual(bodies(got()), expected);
+});
+
+test('of the announces that have waited long for a client that left, only `stopped` counts', linuxOnly, async (t) => {
+  const { port, tracker, server } = await stage(t);
+  const released = Promise.withResolvers<void>();
+  tracker.answer = () => released.promise.then(() => ({ status: 200, body: Buffer.from('de') }));
+  const { running } = ANNOUNCES_PER_SOURCE;
+  (await connect(t, port)).socket.write(get('first').repeat(running));
+  await waitFor('the first announces', () => tracker.asked.length === running);
+  const hasLeft = once(server, 'connection').then(([served]) => once(served, 'end'));
+  const { socket } = await connect(t, port);
+  socket.end(get('event=started') + get('event=stopped'));
+  await hasLeft;
+  const later = performance.now() + 5_000;
+  t.mock.method(performance, 'now', () => later);
+  released.resolve();
+  await ended(socket);
+  assert.deepEqual(
+    tracker.asked.slice(running).map(({ query }) => query),
+    ['event=stopped'],
+  );
 });
 
 test('delivers all pipelined replies to a client that reads late', linuxOnly, async (t) => {

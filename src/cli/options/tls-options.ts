@@ -1,7 +1,6 @@
 import { resolve } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { CertificateFiles } from '../../api/tls/certificate-files.ts';
-import { allValuesOf, ownInvocation } from '../instance/launch/start-options.ts';
 import { expandHome } from './home-paths.ts';
 
 interface TlsOptions {
@@ -24,6 +23,7 @@ export async function certificateOf(
   }
   // This loads Node's TLS, which most starts do not need.
   const { CertificateFiles } = await import('../../api/tls/certificate-files.ts');
+  const { allValuesOf, ownInvocation } = await import('../instance/launch/start-options.ts');
   const given = allValuesOf('--tls-cert', ownInvocation(command));
   const unusedFiles = given.filter((file) => resolve(expandHome(file)) !== resolve(certFile));
   return await CertificateFiles.open({ certFile, keyFile, unusedFiles });

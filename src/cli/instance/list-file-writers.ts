@@ -5,8 +5,8 @@
 
 import { closeSync, constants, openSync, readSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { hasWriters } from '../../net/linux/file-lease.ts';
 import { requiredCall } from '../../net/linux/native-calls.ts';
-import { hasWriters } from './list-file-lease.ts';
 
 const inotifyInit: (flags: number) => number = requiredCall('int inotify_init1(int flags)');
 const addWatch: (fd: number, path: string, mask: number) => number = requiredCall(

@@ -1,6 +1,8 @@
 import { fstatSync, statfsSync } from 'node:fs';
-import { constants, release } from 'node:os';
+import { release } from 'node:os';
 import { callError, isMissingCall, nativeCall } from '../../net/linux/native-calls.ts';
+
+export { fcntl, hasWriters } from '../../net/linux/file-lease.ts';
 
 // System calls for files that Node does not offer. Load them with `loadNative`.
 
@@ -18,15 +20,7 @@ const lseek: (fd: number, offset: number, whence: number) => number = nativeCall
 const renameat2: (fromFolder: number, from: string, toFolder: number, to: string, flags: number) => number = nativeCall(
   'int renameat2(int olddirfd, const char *oldpath, int newdirfd, const char *newpath, unsigned int flags)',
 );
-export const fcntl: (fd: number, command: number, value: number) => number = nativeCall(
-  'int fcntl(int fd, int command, intptr_t value)',
-);
 
-const F_SETSIG = 10;
-const F_SETLEASE = 1024;
-const F_RDLCK = 0;
-/** NFS, CIFS and SMB2 also refuse a lease if their server has not granted one. */
-const LEASED_BY_SERVER: ReadonlySet<number> = new Set([0x6969, 0xff534d42, 0xfe534d42]);
 const AT_FDCWD = -100;
 const RENAME_NOREPLACE = 1;
 const RENAME_EXCHANGE = 2;
@@ -103,15 +97,6 @@ export function exchange(one: string, other: string): boolean {
  */
 export function startWriting(fd: number, offset: number, bytes: number): void {
   syncFileRange(fd, offset, bytes, SYNC_FILE_RANGE_WRITE);
-}
-
-/** See `SwitchCalls`. The kernel grants a read lease only for a file without writers. It ends when `fd` is closed. */
-export function hasWriters(fd: number, path: string): boolean | undefined {
-  // A program that opens the file during the lease sends us a signal. The usual SIGIO would end this process.
-  if (fcntl(fd, F_SETSIG, constants.signals.SIGURG) !== 0) return undefined;
-  if (fcntl(fd, F_SETLEASE, F_RDLCK) === 0) return false;
-  const isRefused = callError('fcntl').code === 'EAGAIN';
-  return isRefused && !LEASED_BY_SERVER.has(statfsSync(path).type) ? true : undefined;
 }
 
 /** Returns false if the call that has just returned `result` is not supported. */

@@ -34,6 +34,7 @@ export class ClientService {
   #facts: SharedFacts | undefined;
   readonly #httpFrontEnd: HttpFrontEnd;
   readonly #gate: LeaseGate;
+  readonly #touchWaitMs: number;
   readonly #stalls = new StallWatch();
   readonly #udp: Omit<UdpFrontEndOptions, 'socket' | 'hold'>;
 
@@ -43,6 +44,9 @@ export class ClientService {
     groups.onSettled((group, error) => {
       if (!error) countLatency(counters, LATENCY_COMMIT, performance.now() - groups.proposedAt(group), 1);
     });
+    this.#touchWaitMs = Math.min(LONGEST_TOUCH_WAIT_MS, options.intervalSeconds * 1000 * TOUCH_WAIT_SHARE);
+    // Touches must not wait for a later mastership. The log refuses them now.
+    log.on('role', () => groups.sendOldTouches(0));
     const localPeers = new LocalPeers(options.publicAddresses);
     localPeers.follow(log.status);
     log.on('members', (status) => localPeers.follow(status));
@@ -128,6 +132,7 @@ export class ClientService {
     this.#stalls.turn();
     this.#httpFrontEnd.refuseLate();
     this.#udp.privateGate.turn();
+    this.groups.sendOldTouches(this.#touchWaitMs);
     this.#publish();
   }
 
@@ -177,3 +182,8 @@ export interface ClientServiceOptions extends Omit<PeerInfoSenderOptions, 'group
   readonly log: ReplicatedLog;
   readonly applied: AppliedIndex;
 }
+
+/** How long a touch waits for a change to share a sync with: this share of the announce interval, up to a limit. */
+const TOUCH_WAIT_SHARE = 0.01;
+/** After a pause of two seconds, the tables would take the changes to have stopped, and write each batch by itself. */
+const LONGEST_TOUCH_WAIT_MS = 1_000;

@@ -32,6 +32,9 @@ export class LogGroups {
   #open: number;
   #willSend = false;
   #hasNews = false;
+  /** How many operations of the open group are touches, and when the first was written, in milliseconds of `performance.now`. */
+  #touches = 0;
+  #firstTouchAt = 0;
   /** When each group was first ready to be proposed, in milliseconds of `performance.now`; 0 if it is not ready yet. */
   readonly #waitingSince = new Float64Array(GROUPS);
   /** When each group was last proposed; same clock. */
@@ -96,20 +99,33 @@ export class LogGroups {
     this.#listeners[this.#open].push(listener);
   }
 
+  /** Marks the last operation as one that no reply waits for. It travels with the next change, or with `sendOldTouches`. */
+  noteTouch(): void {
+    if (this.#touches++ === 0) this.#firstTouchAt = performance.now();
+  }
+
+  /** Proposes the open group if a touch has waited in it for at least `ageMs`. */
+  sendOldTouches(ageMs: number): void {
+    if (this.#touches === 0 || performance.now() - this.#firstTouchAt < ageMs) return;
+    this.#touches = 0;
+    this.send();
+  }
+
   /** Lets the open group gather longer, see `BatchPace`. */
   noteBacklog(): void {
     this.#pace.noteBacklog(performance.now());
   }
 
-  /** Proposes the open group, unless it is empty, too many are in flight, or it should gather more. Call this after each batch of requests. */
+  /** Proposes the open group, unless it has nothing but a few touches, too many are in flight, or it should gather more. Call this after each batch of requests. */
   send(): void {
     const group = this.#open;
     const writer = this.#writers[group];
-    if (writer.operations === 0) return;
+    if (writer.operations === this.#touches && this.#touches < ENOUGH_TOUCHES) return;
     const now = performance.now();
     if (this.#waitingSince[group] === 0) this.#waitingSince[group] = now;
     if (this.#free.length === 0 || !this.#pace.admits(writer.operations, now)) return;
     this.#open = this.#free.pop() as number;
+    this.#touches = 0;
     this.#inFlight.push(group);
     this.#proposedAt[group] = now;
     this.proposed++;
@@ -160,5 +176,7 @@ export const MAX_BATCHES_UNDER_WAY = 2;
 /** One more, which is being filled. */
 export const GROUPS = MAX_BATCHES_UNDER_WAY + 1;
 export const MAX_BATCH_BYTES = 256 << 10;
+/** This many touches are worth a sync, and leave most of the batch to changes. */
+export const ENOUGH_TOUCHES = 512;
 const MAX_GATHERING_TURNS = 4;
 const STUCK_MS = 500;

@@ -159,6 +159,7 @@ export class PeerInfoSender extends PeerLookup {
     const flags = (announce.family === 6 ? FLAG_IPV6 : 0) | completed;
     writer.peer(code, flags, announce.infoHash, 0, announce.address, 0, announce.left);
     if (code === OP_TOUCH) {
+      this.#groups.noteTouch();
       this.#counters[COUNTER.touchesLogged]++;
       return;
     }

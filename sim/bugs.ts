@@ -1,4 +1,5 @@
 import { Admission } from '../src/cluster/consensus/admission.ts';
+import { AllReady } from '../src/cluster/consensus/all-ready.ts';
 import type { Concerns } from '../src/cluster/consensus/concerns.ts';
 import { Debt } from '../src/cluster/consensus/debt.ts';
 import { Durability } from '../src/cluster/consensus/durability.ts';
@@ -323,6 +324,28 @@ export const BUGS: Readonly<Record<string, Bug>> = {
         override lost() {
           for (const { requestId } of this.pending) this.refuse(requestId, null);
           this.pending = [];
+        }
+      },
+    },
+  },
+  'all-not-awaited': {
+    rule: 12,
+    what: 'a majority commits although the rule is `all`',
+    concerns: {
+      AllReady: class extends AllReady {
+        override limit(majorityHas: number) {
+          return majorityHas;
+        }
+      },
+    },
+  },
+  'left-out-early': {
+    rule: 12,
+    what: 'a voter is left out before the stated time',
+    concerns: {
+      AllReady: class extends AllReady {
+        protected override get patienceMs() {
+          return super.patienceMs / 2;
         }
       },
     },

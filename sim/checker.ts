@@ -181,15 +181,17 @@ export class Checker {
       this.fail('one-history', `${seen.label} commits another entry at ${index} (terms ${mine.term}, ${known.term})`);
   }
 
+  /** Whether a disk of the member has the entry. Nothing is known about a wiped disk, so it counts. */
+  hasStored(member: MemberId, entry: Entry): boolean {
+    const disks = this.disksOf(member);
+    const holds = (disk: Disk) => disk.base.index >= entry.index || disk.termAt(entry.index) === entry.term;
+    return disks.length === 0 || disks.some(holds);
+  }
+
   /** Whatever is committed is on the disks of a majority of voters, whatever the members believe. */
   private onQuorumOfDisks(seen: Observed, entry: Entry): void {
     const { voters } = seen.core.membership.membership;
-    let holders = 0;
-    for (const id of voters) {
-      const disks = this.disksOf(id);
-      const holds = (disk: Disk) => disk.base.index >= entry.index || disk.termAt(entry.index) === entry.term;
-      if (disks.length === 0 || disks.some(holds)) holders++;
-    }
+    const holders = voters.filter((id) => this.hasStored(id, entry)).length;
     if (holders < majority(voters.length)) {
       this.fail(
         'durable-quorum',

@@ -1,3 +1,4 @@
+import type { CommitRule } from '../src/cluster/consensus/commit-rule.ts';
 import type { Random } from '../src/runtime/testing/random.ts';
 
 /** The cluster and the faults of one seed. Times are virtual milliseconds; rates are between 0 and 1. */
@@ -28,6 +29,8 @@ export interface Scenario {
   readonly replaceAfterMs: number;
   /** Members have different ones of these, and each restart takes the next. */
   readonly electionTimeoutsMs: readonly number[];
+  /** The same for the commit rule. */
+  readonly commitRules: readonly CommitRule[];
   /** Mean time between two faults. */
   readonly faultEveryMs: number;
   readonly faults: readonly Fault[];
@@ -104,6 +107,7 @@ export function drawScenario(random: Random, seed: number): Scenario {
     // Much longer than an election.
     replaceAfterMs: Math.max(random.pick([1_000, 3_000, 60_000]), 20 * distanceMs),
     electionTimeoutsMs: ELECTION_TIMEOUTS_MS[seed % ELECTION_TIMEOUTS_MS.length],
+    commitRules: random.pick<CommitRule[]>([['majority'], ['majority'], ['all'], ['all', 'majority']]),
     faultEveryMs: random.pick([100, 300, 800]),
     faults: KINDS.filter(() => random.chance(0.4)),
     noticed: random.pick([0, 0.5, 1]),

@@ -1,3 +1,5 @@
+import { LATEST_CHORES_MS } from '../src/cluster/chores.ts';
+import type { CommitRule } from '../src/cluster/consensus/commit-rule.ts';
 import type { Concerns } from '../src/cluster/consensus/concerns.ts';
 import { graceOf } from '../src/cluster/consensus/config.ts';
 import { Core } from '../src/cluster/consensus/core.ts';
@@ -6,6 +8,7 @@ import type { Event } from '../src/cluster/consensus/events.ts';
 import type { ClusterId, MemberId } from '../src/cluster/consensus/identity.ts';
 import type { Message } from '../src/cluster/consensus/messages.ts';
 import type { Random } from '../src/runtime/testing/random.ts';
+import { AllStored } from './all-stored.ts';
 import type { Checker, Observed } from './checker.ts';
 import type { Disk } from './disk.ts';
 import type { Scenario } from './faults.ts';
@@ -32,7 +35,6 @@ export interface World {
   readonly frozenDisks: Map<number, number>;
 }
 
-const TICK_MS = 10;
 const CHUNK_BYTES = 64;
 /** How often a hanging write checks whether the disk works again. */
 const THAW_MS = 20;
@@ -46,6 +48,7 @@ export class Member implements Observed {
   readonly boot: number;
   readonly nonce: number;
   readonly graceMs: number;
+  readonly commit: CommitRule;
   /** Virtual time. */
   readonly startedAt: number;
   /** The tables in memory, which answer clients. */
@@ -59,7 +62,10 @@ export class Member implements Observed {
   /** The proposal of each request. */
   private readonly requests = new Map<number, number>();
   private nextRequest = 1;
+  /** The next tick, on the clock of this member. */
+  private alarm: { readonly at: number } | null = null;
   private readonly world: World;
+  private readonly allStored: AllStored | null;
   private readonly rate: number;
   private readonly clockOffset: number;
 
@@ -79,7 +85,9 @@ export class Member implements Observed {
     const { scenario } = world;
     const timeouts = scenario.electionTimeoutsMs;
     this.graceMs = graceOf(timeouts[(slot + this.boot) % timeouts.length]);
+    this.commit = scenario.commitRules[(slot + this.boot) % scenario.commitRules.length];
     this.core = new Core({
+      commit: this.commit,
       cluster: world.cluster,
       self: { member: disk.member, boot: this.boot, nonce: this.nonce },
       stored: disk.stored(),
@@ -97,6 +105,7 @@ export class Member implements Observed {
       },
       concerns: world.concerns,
     });
+    this.allStored = this.commit === 'all' ? new AllStored(this, this.graceMs, world.checker) : null;
     this.planTick();
     this.planCheckpoint();
   }
@@ -126,9 +135,11 @@ export class Member implements Observed {
     }
     const before = { commit: this.core.commitIndex, applied: this.core.appliedIndex };
     const effects = this.core.step(event, this.clock());
+    this.allStored?.stepped(event, before.commit);
     this.world.checker.stepped(this, effects, before);
     for (const effect of effects) this.perform(effect);
     this.world.afterStep(this, event);
+    this.planTick();
   }
 
   pause(): void {
@@ -142,6 +153,7 @@ export class Member implements Observed {
     // In half of the cases the timer fires first.
     if (this.world.random.chance(0.5)) this.take({ type: 'tick' });
     for (const event of missed) this.take(event);
+    this.planTick();
   }
 
   /** Kills the process. The disk keeps a random part of the current write. */
@@ -260,12 +272,17 @@ export class Member implements Observed {
     this.world.timeline.after(1, () => this.take({ type: 'chunk-staged', index: meta.index, next, outcome }));
   }
 
+  /** Like the real host, this sleeps until the core wants a tick or the chores are due. */
   private planTick(): void {
     const { timeline, random, scenario } = this.world;
-    timeline.after(TICK_MS / this.rate + random.between(0, scenario.tickJitterMs), () => {
-      if (!this.running) return;
+    const alarm = { at: Math.min(this.core.tickAt, this.clock() + LATEST_CHORES_MS) };
+    if (this.alarm !== null && this.alarm.at <= alarm.at) return;
+    this.alarm = alarm;
+    const delayMs = Math.max(1, Math.ceil(alarm.at - this.clock()));
+    timeline.after(delayMs / this.rate + random.between(0, scenario.tickJitterMs), () => {
+      if (this.alarm !== alarm) return;
+      this.alarm = null;
       this.take({ type: 'tick' });
-      this.planTick();
     });
   }
 

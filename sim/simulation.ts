@@ -239,7 +239,7 @@ class Simulation implements World {
     const { voters, learners } = master.core.membership.membership;
     // Wiped members are listed until they are replaced. All running members must be listed and nearly up to date.
     return processes.every(({ member, core }) => {
-      if (core.muted) return false;
+      if (core.muted || master.core.leftOut.includes(member)) return false;
       if (!voters.includes(member) && !learners.includes(member)) return learners.length >= 16;
       return core.term === master.core.term && core.commitIndex + 40 >= master.core.commitIndex;
     });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { decodeContacts, encodeContacts } from '../../src/cluster/engine/member-contacts.ts';
 import { decodeProblems, encodeProblems } from '../../src/cluster/engine/member-health.ts';
 import { decodeKeepalive, encodeKeepalive } from '../../src/cluster/fault-tolerance/keepalive.ts';
+import { decodeCommitReport, encodeCommitReport } from '../../src/cluster/raft/commit-reports.ts';
 import { decodeLevels, encodeLevels } from '../../src/cluster/raft/feature-levels.ts';
 import { decodeGenesisMessage, encodeGenesisMessage } from '../../src/cluster/raft/genesis-codec.ts';
 import type { Card } from '../../src/cluster/transport/card.ts';
@@ -82,6 +83,14 @@ const CODECS: readonly Codec[] = [
   {
     sample: (random) => encodeContacts(Array(random.integer(0, 3)).fill('01234567-89ab-4def-8123-456789abcdef')),
     rewrite: (bytes) => encodeContacts(decodeContacts(bytes)),
+  },
+  {
+    sample: (random) =>
+      encodeCommitReport({
+        rule: 'all',
+        leftOut: Array(random.integer(0, 3)).fill('01234567-89ab-4def-8123-456789abcdef'),
+      }),
+    rewrite: (bytes) => encodeCommitReport(decodeCommitReport(bytes)),
   },
   {
     sample: (random) => encodeLevels({ supported: random.integer(0, 0xffff), cluster: 1 }),

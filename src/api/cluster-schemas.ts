@@ -12,6 +12,8 @@ export const HealthSchema = z
 
 export const RoleSchema = z.enum(['master', 'slave', 'candidate', 'learner']);
 
+const CommitRuleSchema = z.enum(['majority', 'all']);
+
 export const MemberSchema = z
   .object({
     id: z.string(),
@@ -46,6 +48,12 @@ export const MemberSchema = z
       .nullable()
       .default(null)
       .meta({ description: 'The highest feature level that its program supports; null while unknown' }),
+    commit: CommitRuleSchema.optional().meta({
+      description: 'Its `--commit`, which applies while it is the master. Missing if it is dead, or etcd keeps the log',
+    }),
+    isLeftOut: z.boolean().optional().meta({
+      description: 'With the commit rule `all`: true while changes do not wait for this voter, until it has caught up',
+    }),
     connection: z.string().nullable().default(null).meta({
       description:
         'How the instance that answered is connected to it: multicast, unicast, broker or etcd; null if it is not, or is the same instance',
@@ -107,6 +115,10 @@ export const ClusterSchema = z
     }),
     quorum: count.optional().meta({
       description: 'Number of voters that must be alive so that there can be a master. Missing in release 0.1.0',
+    }),
+    commit: CommitRuleSchema.optional().meta({
+      description:
+        'Whether changes wait for a majority or for all living voters: the rule of the master, or of this instance if there is none. Since release 0.7.0',
     }),
     tooOld: z.array(z.string()).default([]).meta({
       description: 'Addresses of instances that cannot join, because their programs do not support the feature level',

@@ -85,6 +85,8 @@ export const TimelineKindSchema = z.enum([
   'no-quorum',
   'quorum',
   'diverged',
+  'left-out',
+  'caught-up',
 ]);
 export type TimelineKind = z.infer<typeof TimelineKindSchema>;
 

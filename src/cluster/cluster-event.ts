@@ -77,10 +77,12 @@ export type Happening =
     }
   | { readonly kind: 'joined'; readonly member: EventMember; readonly cause: 'learner' | 'voter' }
   | { readonly kind: 'promoted'; readonly member: EventMember }
-  | { readonly kind: 'demoted'; readonly member: EventMember }
-  | { readonly kind: 'removed'; readonly member: EventMember }
-  /** `member` reported a problem, such as a disk that hangs. */
-  | { readonly kind: 'problem'; readonly member: EventMember; readonly cause: MemberProblem }
+  /** `hasSuccessor`: a living member has the same name, as after the replacement of a disk. */
+  | { readonly kind: 'demoted' | 'removed'; readonly member: EventMember; readonly hasSuccessor?: true }
+  /** With the commit rule `all`: changes no longer wait for `member`, or they do so again. */
+  | { readonly kind: 'left-out' | 'caught-up'; readonly member: EventMember }
+  /** `member` reported a problem, such as a disk that hangs. `handsOver`: it is the master, and there are other voters. */
+  | { readonly kind: 'problem'; readonly member: EventMember; readonly cause: MemberProblem; readonly handsOver?: true }
   /** The problem is over after `ms`. */
   | { readonly kind: 'recovered'; readonly member: EventMember; readonly cause: MemberProblem; readonly ms: number }
   /** This instance sent `member` a copy of all data, because the log no longer has the entries that the member needs. */
@@ -96,7 +98,7 @@ export type ClusterEventKind = Happening['kind'];
 
 /** Returns the text of an event for people, without a full stop. The log, the command line and the pages all use it. */
 export function eventText(event: ClusterEvent): string {
-  const who = event.member === null ? '' : event.member.name || event.member.id.slice(0, SHORT_ID);
+  const who = subjectOf(event);
   switch (event.kind) {
     case 'started':
       return `${who} has started`;
@@ -134,8 +136,12 @@ export function eventText(event: ClusterEvent): string {
       return `${who} no longer votes, but still receives all changes`;
     case 'removed':
       return `${who} was removed from the cluster`;
+    case 'left-out':
+      return `${who} is left out: changes do not wait for it until it has caught up`;
+    case 'caught-up':
+      return `${who} has caught up: changes wait for it again`;
     case 'problem':
-      return `${who} ${PROBLEMS[event.cause]}`;
+      return `${who} ${PROBLEMS[event.cause]}${event.handsOver ? '; if this lasts, it hands over to another instance' : ''}`;
     case 'recovered':
       return `${who} ${RECOVERIES[event.cause]} after ${shownMs(event.ms)}`;
     case 'snapshot-sent':
@@ -149,6 +155,13 @@ export function eventText(event: ClusterEvent): string {
     case 'diverged':
       return `${who} has different data than the master at log entry ${event.index}: \`swarmkeeper status\` says how to give it a new copy`;
   }
+}
+
+function subjectOf(event: ClusterEvent): string {
+  if (event.member === null) return '';
+  const { name, id } = event.member;
+  const shortId = id.slice(0, SHORT_ID);
+  return 'hasSuccessor' in event ? `the earlier ${name} (${shortId})` : name || shortId;
 }
 
 /** Hexadecimal digits of a member's id that stand for a missing name. */
@@ -165,8 +178,7 @@ const FAILED_HANDOVERS = {
 
 const PROBLEMS: Readonly<Record<MemberProblem, string>> = {
   'disk-hangs': 'is waiting for its disk: check the disk; the other instances continue',
-  'not-serving':
-    'does not answer clients because its serving thread hangs: another one becomes the master; if this one does not recover, restart it',
+  'not-serving': 'does not answer clients because its serving thread hangs: restart it if it does not recover',
   'older-data':
     'started with outdated data: it copies the missing changes from the others; if you did not restore a backup, its disk loses data: replace the disk',
   'old-program': 'cannot join the cluster, because its program is too old: upgrade the program',

@@ -1,4 +1,5 @@
 import { CodedError } from '../runtime/coded-error.ts';
+import type { CommitRule } from './consensus/commit-rule.ts';
 
 /**
  * The only interface between the tracker and the cluster: a log of opaque batches. Each batch is committed once, in one
@@ -32,6 +33,8 @@ export interface ReplicatedLog {
    * called for every batch.
    */
   mayAnswer(): boolean;
+  /** Somebody waits until the state machine has this entry, so an engine that delivers entries in groups must not hold it back. */
+  hurry?(index: bigint): void;
   /** Hands mastership to the voter that has caught up the most. */
   transferMastership(): Promise<void>;
   /**
@@ -106,6 +109,8 @@ export interface MemberStatus {
    * How this instance is connected to the member; undefined for this instance itself and while there is no connection.
    */
   readonly connection?: MemberConnection | undefined;
+  /** The rule by which it commits when it is the master. Undefined if it is not alive, or if etcd keeps the log. */
+  readonly commit?: CommitRule | undefined;
   /** The term in the last keepalive of another member. */
   readonly term?: bigint | undefined;
   /** Changes with each new connection to the member. Messages that were under way on the last one may be lost. */
@@ -186,6 +191,8 @@ export interface ClusterStatus {
    * committed.
    */
   readonly isJoining?: boolean;
+  /** The voters that a master with the commit rule `all` has left out, until they have caught up. */
+  readonly leftOut?: readonly MemberId[];
   readonly members: readonly MemberStatus[];
 }
 

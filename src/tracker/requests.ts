@@ -47,7 +47,9 @@ export class Requests {
       const outcome = await this.#forwarder.ask(request);
       if ('change' in request && outcome.status === STATUS_DONE) {
         // A client that reads from this instance next must see its own change.
-        await this.#applied.reached(BigInt(JSON.parse(new TextDecoder().decode(outcome.body)).index));
+        const index = BigInt(JSON.parse(new TextDecoder().decode(outcome.body)).index);
+        this.#log.hurry?.(index);
+        await this.#applied.reached(index);
       }
       return outcome;
     } catch (error) {

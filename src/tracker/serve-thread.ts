@@ -2,6 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { workerData } from 'node:worker_threads';
 import { targetParser } from '../bittorrent/announce-shapes.ts';
 import { LogClient } from '../cluster/engine/log-client.ts';
+import type { Subscriber } from '../cluster/engine/subscription.ts';
 import { loadNative } from '../net/platform.ts';
 import { TrustedProxies } from '../net/proxies/trusted-proxies.ts';
 import { keepCompiledCode } from '../runtime/compiled-code.ts';
@@ -81,6 +82,8 @@ async function main(options: ServeOptions): Promise<void> {
 
   /** True from a restore, which pauses the beat, until the next turn. */
   let isRestored = false;
+  /** Does nothing until this thread serves clients. */
+  let beat = () => {};
   let publishedIndex = -1n;
   let publishedAt = performance.now();
 
@@ -101,7 +104,7 @@ async function main(options: ServeOptions): Promise<void> {
   const duties = new MasterDuties(log, state, new Expiry(state.table, groups, counters, intervalSeconds));
   const askForPrivacy = becomePrivate(users, (request) => requests.ask(request), logger);
 
-  log.subscribe(applied.value, {
+  const subscriber: Subscriber = {
     apply(index, batch) {
       state.apply(index, batch);
       lag.add(index, batch);
@@ -118,9 +121,13 @@ async function main(options: ServeOptions): Promise<void> {
       applied.advance(index);
       duties.giveSecret();
       service.answerHeld();
-      if (performance.now() - publishedAt > PUBLISH_MS) publishState();
+      if (performance.now() - publishedAt < PUBLISH_MS) return;
+      // While this thread catches up, its timers get no turn. It does not hang, though.
+      beat();
+      publishState();
     },
-  });
+  };
+  log.subscribe(applied.value, subscriber, { inGroups: 'as-slave' });
 
   const readers = await startReaders(options, service, log, logger);
   /** The addresses of the client port, and those of other ports. */
@@ -150,9 +157,12 @@ async function main(options: ServeOptions): Promise<void> {
 
   log.beat();
   service.turn();
-  const turns = setInterval(() => {
+  beat = () => {
     // The log must also notice a reader that hangs.
     if (readers?.areRunning() !== false || isRestored) log.beat();
+  };
+  const turns = setInterval(() => {
+    beat();
     isRestored = false;
     duties.turn();
     service.turn();
@@ -237,6 +247,8 @@ async function main(options: ServeOptions): Promise<void> {
 
   async function stop(): Promise<void> {
     clearInterval(turns);
+    beat = () => {};
+    groups.sendOldTouches(0);
     log.pauseBeat();
     await readers?.close();
     sockets.close();
@@ -289,8 +301,8 @@ async function tuneMemory(state: TrackerState): Promise<() => void> {
   return libc.releaseFreedMemory;
 }
 
-/** How often progress is reported while log entries are applied. A member that has caught up may become a voter. */
-const PUBLISH_MS = 50;
+/** Progress is reported with each turn, and with any entry that is applied this long after the last report. */
+const PUBLISH_MS = EXPIRY_TURN_MS + 50;
 /** How often a starting instance checks for a master. */
 const POLL_MS = 10;
 

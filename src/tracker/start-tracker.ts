@@ -117,7 +117,12 @@ export async function startTracker(options: TrackerOptions): Promise<Tracker> {
 }
 
 /** Starts the log with the engine that the options ask for. */
-function startLog({ etcd, expect, ...options }: TrackerOptions): Promise<RunningLog> {
+function startLog({ etcd, expect, commit, ...options }: TrackerOptions): Promise<RunningLog> {
+  if (etcd !== undefined && commit === 'all') {
+    throw new RangeError(
+      'the commit rule "all" does not work with etcd, which commits by a majority of its own members',
+    );
+  }
   const common = {
     folder: options.dataDir,
     cluster: options.cluster,
@@ -133,7 +138,7 @@ function startLog({ etcd, expect, ...options }: TrackerOptions): Promise<Running
     ...(options.electionTimeoutMs !== undefined && { electionTimeoutMs: options.electionTimeoutMs }),
     ...(options.replaceAfterMs !== undefined && { replaceAfterMs: options.replaceAfterMs }),
   };
-  return etcd === undefined ? startRaftLog({ ...common, expect }) : startEtcdLog({ ...common, etcd });
+  return etcd === undefined ? startRaftLog({ ...common, expect, commit }) : startEtcdLog({ ...common, etcd });
 }
 
 /** How long a starting instance waits for a master. */

@@ -1,3 +1,4 @@
+import type { CommitRule } from '../cluster/consensus/commit-rule.ts';
 import type { EtcdAccess } from '../cluster/etcd/etcd.ts';
 import type { MemberKeys } from '../cluster/transport/member-key.ts';
 import type { MemberNetwork } from '../cluster/transport/open-transport.ts';
@@ -31,6 +32,8 @@ export interface TrackerOptions extends MemberKeys {
   readonly etcd?: EtcdAccess | undefined;
   /** A stall that is shorter than this causes no election, in milliseconds: 300 (the default) to 60,000. */
   readonly electionTimeoutMs?: number | undefined;
+  /** Applies while this instance is the master. Default: `majority`. With `etcd`, `all` is refused. */
+  readonly commit?: CommitRule | undefined;
   /** How long a voter must be dead before a learner that has caught up replaces it, in milliseconds. */
   readonly replaceAfterMs?: number | undefined;
   /** How much of the log is kept for members that were offline, in memory and on disk, in bytes. */

@@ -4,9 +4,10 @@ import { isMainThread, workerData } from 'node:worker_threads';
 // Loaded with `--import` into every thread of an instance. While the file SWARMKEEPER_TEST_STALL exists, the thread that answers
 // clients is blocked. All other threads keep running. It removes the file SWARMKEEPER_TEST_END when that appears, and
 // then throws an error or, with SWARMKEEPER_TEST_HANGS, hangs forever. With SWARMKEEPER_TEST_READER, all this happens to the further serve
-// threads instead.
+// threads instead. While the file SWARMKEEPER_TEST_SLOW exists, the thread applies log entries more slowly than they arrive.
 
 const LOOK_MS = 20;
+const SLOW_MS = 150;
 
 const { SWARMKEEPER_TEST_STALL: file, SWARMKEEPER_TEST_END: end, SWARMKEEPER_TEST_HANGS: hangs } = process.env;
 const own = process.env.SWARMKEEPER_TEST_READER === undefined ? 'hosts' : 'shared';
@@ -22,6 +23,17 @@ if (answersClients && end !== undefined) {
     rmSync(end);
     if (hangs !== undefined) block(Number.POSITIVE_INFINITY);
     throw new Error('a planted bug');
+  }, LOOK_MS).unref();
+}
+const slow = process.env.SWARMKEEPER_TEST_SLOW;
+if (answersClients && slow !== undefined) {
+  // An earlier listener would take the first messages of the log away.
+  const looks = setInterval(() => {
+    if (!existsSync(slow)) return;
+    clearInterval(looks);
+    workerData.log.on('message', ({ type }: { type: string }) => {
+      if (type === 'published' && existsSync(slow)) block(SLOW_MS);
+    });
   }, LOOK_MS).unref();
 }
 

@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
+import { STALLED_MS } from '../../src/cluster/engine/serving-watch.ts';
 import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
@@ -77,3 +79,18 @@ for (const [thread, chosen] of Object.entries(THREADS)) {
     assert.deepEqual([code, signal], [0, null]);
   });
 }
+
+test('a slave that is busy catching up is not reported as hanging', async (t) => {
+  const folder = temporaryFolder();
+  const env = (name: string) => ({
+    env: { NODE_OPTIONS: `--import=${STALL}`, SWARMKEEPER_TEST_SLOW: join(folder, name) },
+  });
+  await underLoad(t, { members: { a: env('a'), b: env('b'), c: env('c') } }, async (stage) => {
+    const slave = await stage.slave();
+    const before = slave.instance.process.stderr.length;
+    writeFileSync(join(folder, slave.name), '');
+    await sleep(3 * STALLED_MS);
+    rmSync(join(folder, slave.name));
+    assert.doesNotMatch(slave.instance.process.stderr.slice(before), /serving thread hangs/);
+  });
+});

@@ -83,6 +83,11 @@ function registerCluster(registry: Registry, tracker: Tracker): void {
       value: ({ awaited }) => awaited ?? 0,
     },
     {
+      name: 'voters_left_out',
+      help: 'voters that changes do not wait for, although the commit rule is all',
+      value: ({ leftOut = [] }) => leftOut.length,
+    },
+    {
       name: 'members_alive',
       help: 'members that are alive, including this one',
       value: ({ members }) => members.filter(({ alive }) => alive).length,

@@ -8,6 +8,7 @@ import type { Cluster } from '../schemas.ts';
  * @param masterSince Unix time, milliseconds
  */
 export function clusterJson(status: ClusterStatus, masterSince: number | null = null): Cluster {
+  const ruleOf = (member: string | undefined) => status.members.find(({ id }) => id === member)?.commit;
   return {
     cluster: status.cluster,
     term: safeNumber(status.term),
@@ -19,6 +20,7 @@ export function clusterJson(status: ClusterStatus, masterSince: number | null = 
     otherCluster: status.otherCluster ?? null,
     featureLevel: status.featureLevel,
     ...(status.quorum !== undefined && { quorum: status.quorum }),
+    commit: ruleOf(status.master) ?? ruleOf(status.self) ?? 'majority',
     tooOld: [...(status.tooOld ?? [])],
     awaited: status.awaited ?? 0,
     members: status.members.map(({ connectionNumber: _number, term: _term, ...member }) => ({
@@ -26,6 +28,7 @@ export function clusterJson(status: ClusterStatus, masterSince: number | null = 
       memberPort: member.memberPort ?? 0,
       launch: parseLaunch(member.launch),
       problems: [...(member.problems ?? [])],
+      ...(status.leftOut?.includes(member.id) && { isLeftOut: true }),
       supportedLevel: member.supportedLevel ?? null,
       connection: member.connection ?? null,
       roundTripMs: member.roundTripMs === undefined ? null : Math.round(member.roundTripMs * 10) / 10,

@@ -1,4 +1,5 @@
 import { formatAnnounceShape, parseAnnounceShape } from '../../bittorrent/announce-shapes.ts';
+import type { CommitRule } from '../../cluster/consensus/commit-rule.ts';
 import type { EtcdAccess } from '../../cluster/etcd/etcd.ts';
 import type { MemberNetwork } from '../../cluster/transport/open-transport.ts';
 import { authority, isLoopback } from '../../net/address.ts';
@@ -24,6 +25,7 @@ export interface JoinOptions {
   readonly expect: number;
   readonly replaceAfterSeconds: number | undefined;
   readonly electionTimeoutMs?: number | undefined;
+  readonly commit?: CommitRule | undefined;
   readonly intervalSeconds: number;
   readonly announceUrls?: readonly string[] | undefined;
   /** How the instance that creates the command was started. */
@@ -40,12 +42,14 @@ export function joinCommandOf(tracker: Tracker): string {
   const { settings, clientHosts: hosts } = tracker;
   const { cluster, group, network, etcd, expect, intervalSeconds, electionTimeoutMs, announceUrls } = settings;
   const { self, members } = tracker.status();
+  const own = members.find(({ id }) => id === self);
   const options = {
     ...{ cluster, group, network, etcd, expect, intervalSeconds, electionTimeoutMs, announceUrls, hosts },
     key: settings.hasKey,
     replaceAfterSeconds: settings.replaceAfterMs === undefined ? undefined : settings.replaceAfterMs / 1_000,
     member: memberAddress(tracker),
-    launch: parseLaunch(members.find(({ id }) => id === self)?.launch),
+    launch: parseLaunch(own?.launch),
+    commit: own?.commit,
   };
   return joinCommand(options, members.length + 1);
 }
@@ -83,6 +87,7 @@ export function joinCommand(options: JoinOptions, number: number): string {
   if (expect > 1) words.push('--expect', String(expect));
   if (replaceAfterSeconds !== undefined) words.push('--replace-after', String(replaceAfterSeconds));
   if (options.electionTimeoutMs !== undefined) words.push('--election-timeout', String(options.electionTimeoutMs));
+  if (options.commit === 'all') words.push('--commit', 'all');
   for (const url of options.announceUrls ?? []) {
     // Every shell understands double quotes, and a shape has no character that is special inside them.
     words.push('--announce-url', `"${formatAnnounceShape(parseAnnounceShape(url))}"`);

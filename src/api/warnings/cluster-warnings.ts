@@ -3,6 +3,7 @@
 import { waitingText } from '../../cluster/waiting-text.ts';
 import { authority } from '../../net/address.ts';
 import type { Member } from '../schemas.ts';
+import { aboutCommitRule } from './commit-warnings.ts';
 import { aboutHttps } from './https-warnings.ts';
 import { howToRestart } from './launch-advice.ts';
 import { adviceForBadData, adviceForDead, adviceWithoutMajority, howToAdd, quorumOf } from './member-advice.ts';
@@ -24,6 +25,7 @@ export function warningsOf(cluster: KnownCluster, tracker = ownAddress(cluster))
     ...aboutData(cluster, tracker),
     ...aboutDead(cluster, tracker),
     ...aboutProblems(cluster, tracker),
+    ...aboutCommitRule(cluster),
     ...aboutHttps(cluster),
     ...aboutReleases(cluster),
     ...aboutSize(cluster),

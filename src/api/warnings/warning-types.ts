@@ -13,6 +13,8 @@ export interface ClusterWarning {
     | 'certificate'
     | 'handshakes'
     | 'lagging'
+    | 'left-out'
+    | 'commit-rules'
     | 'releases'
     | 'earlier-cluster'
     | 'other-cluster'

@@ -45,6 +45,8 @@ test('lists the members by name, each with its last reported state', () => {
     'id-1     learner  no     DEAD   -                 0  -',
     'one      master   yes    yes    127.0.0.1:6969    0  -',
     'ten      slave    yes    yes    127.0.0.1:6970    3  unicast 41 ms',
+    '',
+    'commit rule: majority',
   ]);
 });
 
@@ -173,4 +175,18 @@ test('every warning names a command or an option', () => {
   const warnings = clusters.flatMap((cluster) => clusterWarnings(cluster));
   assert.equal(warnings.length, 19);
   for (const warning of warnings) assert.match(warning, /`(--member|swarmkeeper|systemctl|apt|etcd|etcdctl) [^`]+`/);
+});
+
+test('warns of a living voter that is left out, and of different commit rules', () => {
+  const base = clusterJson(new MemoryTracker().status());
+  const [own] = base.members;
+  const members = [
+    { ...own, commit: 'all' as const },
+    { ...own, id: 'b', name: 'two', commit: 'all' as const, isLeftOut: true },
+    { ...own, id: 'c', name: 'three', commit: 'majority' as const },
+  ];
+  const [leftOut, rules, ...rest] = clusterWarnings({ ...base, commit: 'all', members });
+  assert.match(leftOut, /^two is left out/);
+  assert.match(rules, /start three with .?--commit all/);
+  assert.deepEqual(rest, []);
 });

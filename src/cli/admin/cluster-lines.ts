@@ -28,6 +28,7 @@ export function clusterLines<Row extends Member>(
       [...MEMBER_COLUMNS, ...PROGRESS_COLUMNS, { ...LINK, isSpare: extraColumns.length > 0 }, ...extraColumns],
       cluster.members.toSorted(byName),
     ),
+    ...commitRule(cluster),
   ];
 }
 
@@ -42,6 +43,13 @@ export function clusterWarnings(cluster: KnownCluster, tracker?: string): string
     const since = dead === undefined ? '' : ` (${lastHeard(dead)})`;
     return `${plainText(cause)}${since}: ${plainText(advice)}`;
   });
+}
+
+/** Releases before 0.7.0 name no rule. */
+function commitRule({ commit, members }: KnownCluster): string[] {
+  if (commit === undefined) return [];
+  const leftOut = members.filter(({ isLeftOut }) => isLeftOut).map(nameOf);
+  return ['', `commit rule: ${commit}${leftOut.length === 0 ? '' : ` (left out: ${leftOut.join(', ')})`}`];
 }
 
 const MEMBER_COLUMNS: readonly Column<Member>[] = [

@@ -56,6 +56,7 @@ test('leaves compaction to etcd unless asked', () => {
 });
 
 test('refuses options that do not fit together, and passwords in URLs', () => {
+  assert.throws(() => accessFor('--engine', 'etcd', '--etcd', 'http://a', '--commit', 'all'), /by a majority/);
   assert.throws(() => accessFor('--engine', 'etcd'), /needs the addresses of etcd/);
   assert.throws(() => accessFor('--etcd', 'http://a:2379'), /need --engine etcd/);
   assert.throws(() => accessFor('--engine', 'etcd', '--etcd', 'http://a', '--etcd-cert', 'c'), /belong together/);

@@ -9,6 +9,7 @@ export const ETCD_LOGIN_VARIABLE = 'SWARMKEEPER_ETCD_LOGIN';
 /** The options of an instance that concern etcd. */
 interface EtcdOptions {
   readonly engine: string;
+  readonly commit?: string | undefined;
   readonly etcd?: readonly string[] | undefined;
   readonly etcdCa?: string | undefined;
   readonly etcdCert?: string | undefined;
@@ -39,6 +40,11 @@ export function checkEtcd(options: EtcdOptions, command: CommandUnknownOpts): vo
   const { engine, etcd, etcdCa, etcdCert, etcdKey, etcdLoginFile, etcdCompact } = options;
   const given = [etcd, etcdCa, etcdCert, etcdKey, etcdLoginFile, etcdCompact].some((value) => value !== undefined);
   if (engine !== 'etcd' && given) command.error('error: the options --etcd... need --engine etcd');
+  if (engine === 'etcd' && options.commit === 'all') {
+    command.error(
+      'error: --commit all does not work with --engine etcd, because etcd commits by a majority of its own members: leave out one of the two',
+    );
+  }
   if (engine === 'etcd' && etcd === undefined) {
     command.error('error: --engine etcd needs the addresses of etcd: --etcd http://HOST:2379,...');
   }

@@ -1,6 +1,7 @@
 import { homedir, networkInterfaces } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
 import { Command, type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
+import { COMMIT_RULES, type CommitRule } from '../../cluster/consensus/commit-rule.ts';
 import { LOGIN_VARIABLE } from '../../cluster/transport/jms/broker-address.ts';
 import {
   KEY_VARIABLE,
@@ -192,6 +193,12 @@ export function instanceCommand(name: string) {
     'Number of threads that answer clients, on Linux (default: two fewer than the cores, from 1 to 12, and at most one per 128 MiB of memory). It also limits the threads for HTTPS (default: one per core)',
     serveThreads,
   );
+  command.addOption(
+    new Option(
+      '--commit <rule>',
+      'Reply to a change once a majority of the voting instances has stored it, or only once all living ones have. Give every instance the same rule (default: majority)',
+    ).choices(COMMIT_RULES),
+  );
   return command;
 }
 
@@ -274,6 +281,7 @@ export function singleInstanceCommand(name: string) {
 export type InstanceOptions = OptionsOf<typeof instanceCommand> & {
   readonly secondKeyFile?: string;
   readonly serveThreads?: number;
+  readonly commit?: CommitRule;
 };
 
 /** The parsed options of a command that runs a single instance. */

@@ -100,6 +100,7 @@ export async function runInstance(
     key,
     secondKey,
     etcd,
+    commit: options.commit,
     electionTimeoutMs: options.electionTimeout,
     replaceAfterMs: replaceAfter === undefined ? undefined : replaceAfter * 1_000,
     keepLogBytes: keepLog === undefined ? undefined : keepLog * BYTES_PER_MIB,

@@ -33,7 +33,7 @@ import { type ClusterPlan, type PeerPlan, runCluster } from './run-cluster.ts';
 /** Options of `up` that `tracker` does not have, or that differ for each instance. */
 const NOT_PASSED_ON = ['name', 'port', 'data', 'instances', 'lan', 'member', 'peer', 'peerPort', 'json', 'config'];
 /** Options that another machine needs too, to join the cluster. */
-const SAME_EVERYWHERE = ['cluster', 'group', 'memberGroup', 'interval', 'electionTimeout', 'replaceAfter'];
+const SAME_EVERYWHERE = ['cluster', 'group', 'memberGroup', 'interval', 'electionTimeout', 'replaceAfter', 'commit'];
 const HIGHEST_PORT = 65_535;
 /** The highest value of `tracker --expect`. */
 const MOST_FOUNDERS = 7;

@@ -84,6 +84,16 @@ export class Admission {
     return this.known.get(member)?.dead === false;
   }
 
+  /** Whether the last process of this member was reported dead. */
+  isDead(member: MemberId): boolean {
+    return this.known.get(member)?.dead ?? this.absent.has(member);
+  }
+
+  /** When any message or keepalive of the member last arrived. The start of this run counts too. */
+  heardAt(member: MemberId): number {
+    return this.known.get(member)?.heardAt ?? this.state.startedAt;
+  }
+
   tick(): void {
     const { state } = this;
     if (!this.muted || state.now < this.askAt) return;

@@ -160,6 +160,7 @@ function encodeBody(out: Writer, message: Message): void {
 }
 
 function decodeBody(from: Reader, type: Message['type'], envelope: Envelope): Message {
+  const { cluster, from: sender, to, boot, nonce, term } = envelope;
   switch (type) {
     case 'pre-vote':
       return { type, ...envelope, lastIndex: from.number(), lastTerm: from.number() };
@@ -169,19 +170,22 @@ function decodeBody(from: Reader, type: Message['type'], envelope: Envelope): Me
       return { type, ...envelope, granted: from.flag(), asked: from.number() };
     case 'vote-reply':
       return { type, ...envelope, granted: from.flag() };
+    // These two are frequent, so they avoid the slow spread of an object.
     case 'append': {
-      const head = { stamp: from.number(), prevIndex: from.number(), prevTerm: from.number(), commit: from.number() };
+      const stamp = from.number();
+      const prevIndex = from.number();
+      const prevTerm = from.number();
+      const commit = from.number();
       const entries: Entry[] = [];
       for (let count = from.u32(); count > 0; count--) {
         const entry = readEntry(from);
-        if (entry.index !== head.prevIndex + entries.length + 1)
-          throw new CodecError('its entries are not consecutive');
+        if (entry.index !== prevIndex + entries.length + 1) throw new CodecError('its entries are not consecutive');
         entries.push(entry);
       }
-      return { type, ...envelope, ...head, entries };
+      return { type, cluster, from: sender, to, boot, nonce, term, stamp, prevIndex, prevTerm, commit, entries };
     }
     case 'append-ack':
-      return { type, ...envelope, stamp: from.number(), match: from.number() };
+      return { type, cluster, from: sender, to, boot, nonce, term, stamp: from.number(), match: from.number() };
     case 'append-reject': {
       const stamp = from.number();
       return { type, ...envelope, stamp, prevIndex: from.number(), hintIndex: from.number(), hintTerm: from.number() };
@@ -266,11 +270,13 @@ function readMembership(from: Reader): Membership {
   return membershipOf(voters, list(from.u16()), level);
 }
 
+/** For one UTF-16 code unit. */
+const MOST_UTF8_BYTES = 3;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
 class Writer {
-  private bytes = new Uint8Array(256);
+  private bytes = new Uint8Array(512);
   private view = new DataView(this.bytes.buffer);
   private at = 0;
 
@@ -294,10 +300,10 @@ class Writer {
     this.u8(value ? 1 : 0);
   }
   text(value: string): void {
-    const bytes = encoder.encode(value);
-    this.u16(bytes.length);
-    const at = this.room(bytes.length);
-    this.bytes.set(bytes, at);
+    this.expect(2 + MOST_UTF8_BYTES * value.length);
+    const { written } = encoder.encodeInto(value, this.bytes.subarray(this.at + 2));
+    this.u16(written);
+    this.room(written);
   }
   data(value: Uint8Array): void {
     this.u32(value.length);

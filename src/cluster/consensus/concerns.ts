@@ -1,4 +1,5 @@
 import { Admission } from './admission.ts';
+import { AllReady } from './all-ready.ts';
 import { Debt } from './debt.ts';
 import { Durability } from './durability.ts';
 import { Election } from './election.ts';
@@ -29,6 +30,7 @@ export const CONCERNS = {
   Fitness,
   Following,
   Replication,
+  AllReady,
   SnapshotReceiver,
   Lease,
   Proposals,

@@ -54,6 +54,8 @@ export interface Timing {
   readonly handOverPauseMs: number;
   /** If the number of voters is even for this long and no learner can make it odd, one voter is demoted. */
   readonly evenVotersMs: number;
+  /** With the commit rule `all`: how long the master waits for a voter that is silent or lacks an entry, see `AllReady`. */
+  readonly leaveOutMs: number;
 }
 
 /** Limits for everything that could grow. */
@@ -101,7 +103,11 @@ export const DEFAULT_TIMING: Timing = {
   evenVotersMs: 5_000,
   diskOverdueMs: 2_000,
   handOverPauseMs: 5_000,
+  leaveOutMs: 1_000,
 };
+
+/** How often a member wants a tick while it waits for something that has no deadline. */
+export const BUSY_TICK_MS = 10;
 
 /** The default election timeout is also the shortest, because the lease of any master depends on it. */
 export const DEFAULT_ELECTION_TIMEOUT_MS = DEFAULT_TIMING.electionMinMs;

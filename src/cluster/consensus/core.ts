@@ -1,7 +1,9 @@
 import { AcknowledgedByMembers } from './acknowledged.ts';
 import type { Admission } from './admission.ts';
+import type { AllReady } from './all-ready.ts';
+import type { CommitRule } from './commit-rule.ts';
 import { CONCERNS, type Concerns } from './concerns.ts';
-import { checkTiming, DEFAULT_LIMITS, DEFAULT_TIMING, type Limits, type Timing } from './config.ts';
+import { BUSY_TICK_MS, checkTiming, DEFAULT_LIMITS, DEFAULT_TIMING, type Limits, type Timing } from './config.ts';
 import type { Debt } from './debt.ts';
 import type { Effect, Role, Stored } from './effects.ts';
 import type { Election } from './election.ts';
@@ -36,6 +38,8 @@ export interface CoreOptions {
   readonly now: number;
   /** Uniform in [0, 1). It spreads elections and is the only source of randomness. */
   readonly random: () => number;
+  /** Applies while this member is the master. Default: `majority`. */
+  readonly commit?: CommitRule | undefined;
   readonly timing?: Partial<Timing>;
   readonly limits?: Partial<Limits>;
   /** Tests and the simulation pass faulty concerns, to check that the fault is found. */
@@ -61,6 +65,8 @@ export class Core {
   private readonly election: Election;
   private readonly following: Following;
   private readonly replication: Replication;
+  /** Null with the commit rule `majority`. */
+  private readonly allReady: AllReady | null;
   private readonly snapshotSender: SnapshotSender;
   private readonly snapshotReceiver: SnapshotReceiver;
   private readonly lease: Lease;
@@ -68,6 +74,7 @@ export class Core {
   private readonly transfer: Transfer;
   private readonly reconfiguration: Reconfiguration;
   private halted = false;
+  private tickedAt = Number.NEGATIVE_INFINITY;
   private reported: { role: Role; term: number; master: MemberId | null; membershipIndex: number };
 
   /** @throws {TimingError} if the times contradict each other. */
@@ -109,6 +116,7 @@ export class Core {
     this.snapshotSender = new SnapshotSender(state);
     this.snapshotReceiver = new concerns.SnapshotReceiver(state, this.following);
     this.replication = new concerns.Replication(state, this.snapshotSender, this.acknowledged);
+    this.allReady = options.commit === 'all' ? new concerns.AllReady(state, this.admission) : null;
     this.lease = new concerns.Lease(state);
     this.proposals = new concerns.Proposals(state);
     this.transfer = new concerns.Transfer(state, this.replication, this.lease, this.admission);
@@ -125,7 +133,7 @@ export class Core {
    */
   step(event: Event, now: number): Effect[] {
     if (this.halted) return [];
-    this.state.now = Math.max(this.state.now, now);
+    this.state.advanceTo(now);
     this.take(event);
     this.settle();
     return this.state.takeEffects();
@@ -143,6 +151,23 @@ export class Core {
    */
   leaseUntil(now: number): number {
     return this.halted ? Number.NEGATIVE_INFINITY : this.lease.until(now);
+  }
+
+  /** When the core needs its next tick, on the clock of `step`. Any step may change it. */
+  get tickAt(): number {
+    const soon = this.tickedAt + BUSY_TICK_MS;
+    if (this.admission.muted) return soon;
+    if (this.state.role === 'master') {
+      return this.transfer.underWay || this.reconfiguration.isBusy ? soon : this.replication.dueAt;
+    }
+    const dueAt = Math.min(this.election.dueAt, this.joining.dueAt);
+    // The last tick could not do what was due, for example because the disk was writing.
+    return dueAt <= this.tickedAt ? soon : dueAt;
+  }
+
+  /** At a master with the commit rule `all`: the voters that may lack committed entries. Each change creates a new array. */
+  get leftOut(): readonly MemberId[] {
+    return this.allReady?.leftOut ?? NOBODY;
   }
 
   get role(): Role {
@@ -255,6 +280,7 @@ export class Core {
 
   private tick(): void {
     const { state } = this;
+    this.tickedAt = state.now;
     this.admission.tick();
     if (this.admission.hopeless) {
       this.halt();
@@ -416,6 +442,7 @@ export class Core {
     this.adaptPace();
     this.election.stop(false);
     this.replication.start();
+    this.allReady?.start();
     this.reconfiguration.start();
     this.fitness.start();
     // Rule 3: entries of earlier terms can only be committed together with one of this term.
@@ -437,8 +464,10 @@ export class Core {
   private settle(): void {
     const { state } = this;
     if (state.role === 'master') {
-      this.replication.advanceCommit();
-      this.fitness.observe();
+      const majorityHas = this.replication.majorityHas();
+      const allHave = this.allReady?.limit(majorityHas, (voter) => this.replication.matchOf(voter));
+      this.replication.commitTo(allHave ?? majorityHas);
+      this.fitness.observe(majorityHas);
       this.replication.sendEntries();
     }
     this.apply();
@@ -480,6 +509,8 @@ export class Core {
     this.halted = true;
   }
 }
+
+const NOBODY: readonly MemberId[] = [];
 
 /** Whether the message shows that its sender is not the master of `term`: it has restarted, or it is looking for a master itself. */
 function showsNoMaster(message: Message, term: number): boolean {

@@ -70,6 +70,11 @@ export class Election {
     return this.orderedTerm === this.state.term;
   }
 
+  /** When a member that is not the master needs its next tick. */
+  get dueAt(): number {
+    return this.state.isVoter ? this.campaignAt : Number.POSITIVE_INFINITY;
+  }
+
   tick(): void {
     const { state } = this;
     if (state.role === 'master' || !state.isVoter || state.now < this.campaignAt) return;

@@ -3,7 +3,7 @@ import type { Message, SnapshotMeta } from './messages.ts';
 
 /** Input of the core. Each event comes with the monotonic time, see `Core.step`. */
 export type Event =
-  /** Time has passed. Send one about every 10 ms. */
+  /** Time has passed. Send one at `Core.tickAt`, and at least about every 100 ms. */
   | { readonly type: 'tick' }
   | { readonly type: 'message'; readonly message: Message }
   /** The `persist` effect with this number is durable. There is no event for a failure, which stops the instance. */

@@ -47,14 +47,14 @@ export class Fitness {
     return this.alone || (this.serves && !hangs);
   }
 
-  /** Call this at the master after each event, once the commit index is up to date. */
-  observe(): void {
-    const { durability, log, commit, now } = this.state;
+  /** Call this at the master after each event. @param majorityHas the last entry on the disks of a majority */
+  observe(majorityHas: number): void {
+    const { durability, log, now } = this.state;
     if (durability.writingSince !== this.write) {
       this.write = durability.writingSince;
       this.majorityAt = null;
     }
-    if (this.write !== null && this.majorityAt === null && commit >= log.handedOver) this.majorityAt = now;
+    if (this.write !== null && this.majorityAt === null && majorityHas >= log.handedOver) this.majorityAt = now;
   }
 
   /** Call this at the master with each tick. @returns whether to hand over now */

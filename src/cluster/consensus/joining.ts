@@ -25,6 +25,10 @@ export class Joining {
     return silent || !isMember(state.membership.current, state.self.member);
   }
 
+  get dueAt(): number {
+    return this.needed ? this.askAt : Number.POSITIVE_INFINITY;
+  }
+
   meet(members: readonly MemberId[]): void {
     const { voters, learners } = this.state.limits;
     this.state.contacts = members.slice(0, voters + learners);

@@ -98,6 +98,7 @@ function extended(near: Timing, roundTripMs: number): Timing {
     helloWaitMs: near.helloWaitMs + 2 * roundTripMs,
     duplicateStopMs: near.duplicateStopMs + 4 * roundTripMs,
     establishedStopMs: near.establishedStopMs + 4 * roundTripMs,
+    leaveOutMs: near.leaveOutMs + 2 * roundTripMs,
     resendMs: near.resendMs + 2 * roundTripMs,
   };
 }

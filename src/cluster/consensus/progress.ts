@@ -22,10 +22,12 @@ export interface Progress {
   next: number;
   /** In `probe`: the probe was sent. Only a reply or a heartbeat triggers another one. */
   probed: boolean;
-  /** Last index and size of each append in flight, oldest first. Indexes increase. Empty except in `replicate`. */
-  inflight: { readonly last: number; readonly bytes: number }[];
+  /** Last index, size and time of each append in flight, oldest first. Indexes increase. Empty except in `replicate`. */
+  inflight: { readonly last: number; readonly bytes: number; readonly sentAt: number }[];
   /** Total size of `inflight`. */
   inflightBytes: number;
+  /** When the newest append was sent whose entries the member has acknowledged. */
+  confirmedAt: number;
   /** When the last message of the member arrived, in this term. */
   heardAt: number;
   /** Not null only in state `snapshot`. */
@@ -61,6 +63,7 @@ export function newProgress(member: MemberId, next: number, now: number): Progre
     probed: false,
     inflight: [],
     inflightBytes: 0,
+    confirmedAt: Number.NEGATIVE_INFINITY,
     heardAt: now,
     transfer: null,
   };
@@ -86,6 +89,7 @@ export function freeInflight(progress: Progress, match: number): void {
   let done = 0;
   while (done < progress.inflight.length && progress.inflight[done].last <= match) {
     progress.inflightBytes -= progress.inflight[done].bytes;
+    progress.confirmedAt = progress.inflight[done].sentAt;
     done++;
   }
   if (done > 0) progress.inflight.splice(0, done);

@@ -30,6 +30,8 @@ export class Reconfiguration {
   private readonly unwanted = new Set<MemberId>();
   /** Since when the number of voters has been even. */
   private evenSince: number | null = null;
+  /** A change may follow at any moment, so `advance` should not wait for the next heartbeat. */
+  isBusy = false;
 
   constructor(state: State, replication: Replication) {
     this.state = state;
@@ -40,6 +42,7 @@ export class Reconfiguration {
     this.asking.clear();
     this.unwanted.clear();
     this.evenSince = null;
+    this.isBusy = true;
   }
 
   /** An instance asks to join. It repeats that until it is a member, so requests beyond the limit are dropped. */
@@ -47,6 +50,7 @@ export class Reconfiguration {
     const { current } = this.state.membership;
     if (isMember(current, member) || this.levelOf(member) < current.level) return;
     if (this.asking.size < this.state.limits.learners) this.asking.add(member);
+    this.isBusy = true;
   }
 
   /** An administrator wants to remove the member. */
@@ -69,6 +73,7 @@ export class Reconfiguration {
     else this.evenSince ??= state.now;
     if (this.changePending() || !this.committedInOwnTerm()) return false;
     const change = this.next() ?? this.raise();
+    this.isBusy = change !== null;
     if (change === null) return false;
     const membership = changed(state.membership.current, change);
     const index = state.log.last + 1;

@@ -59,8 +59,15 @@ export class Replication {
     }
   }
 
+  /** When the next heartbeats are due. Entries that all members have acknowledged did the work of a heartbeat. */
+  get dueAt(): number {
+    let confirmedAt = Number.POSITIVE_INFINITY;
+    for (const progress of this.progress.values()) confirmedAt = Math.min(confirmedAt, progress.confirmedAt);
+    return Math.max(this.heartbeatAt, confirmedAt + this.state.timing.heartbeatMs);
+  }
+
   tick(): void {
-    if (this.state.now < this.heartbeatAt) return;
+    if (this.state.now < this.dueAt) return;
     this.heartbeatAt = this.state.now + this.state.timing.heartbeatMs;
     for (const progress of this.progress.values()) this.heartbeat(progress);
   }
@@ -131,16 +138,19 @@ export class Replication {
     return needed;
   }
 
-  /** Commits entries that a quorum of disks has, including this one. @returns whether there were any */
-  advanceCommit(): boolean {
-    const { state } = this;
-    const self = state.self.member;
-    const reached = reachedByMajority(
-      state.membership.counted().map((id) => (id === self ? this.ownMatch() : (this.progress.get(id)?.match ?? 0))),
-    );
-    if (reached <= state.commit || !this.countsForCommit(reached)) return false;
-    state.commit = reached;
-    return true;
+  /** Returns the last entry that a member is known to have on its disk. */
+  matchOf(member: MemberId): number {
+    return member === this.state.self.member ? this.ownMatch() : (this.progress.get(member)?.match ?? 0);
+  }
+
+  /** Returns the last entry that a quorum of disks has, with or without this one. */
+  majorityHas(): number {
+    return reachedByMajority(this.state.membership.counted().map((id) => this.matchOf(id)));
+  }
+
+  /** @param index at most `majorityHas` */
+  commitTo(index: number): void {
+    if (index > this.state.commit && this.countsForCommit(index)) this.state.commit = index;
   }
 
   /**
@@ -206,7 +216,7 @@ export class Replication {
       this.append(progress.member, progress.next - 1, entries);
       progress.next += entries.length;
       const bytes = entries.reduce((sum, entry) => sum + entryBytes(entry), 0);
-      progress.inflight.push({ last: progress.next - 1, bytes });
+      progress.inflight.push({ last: progress.next - 1, bytes, sentAt: this.state.now });
       progress.inflightBytes += bytes;
     }
   }

@@ -32,6 +32,8 @@ export class State {
   now: number;
   /** When this run started. */
   readonly startedAt: number;
+  /** The end of the last stall of this member, or the start of its run. */
+  awakeSince: number;
 
   /** The latest known term. Never decreases. It may be newer than on disk, but no message is sent before the disk has it. */
   term: number;
@@ -92,6 +94,7 @@ export class State {
     this.durability = init.durability;
     this.now = init.now;
     this.startedAt = init.now;
+    this.awakeSince = init.now;
     this.masterHeardAt = init.now;
     this.shortestPromiseMs = init.timing.electionMinMs;
     this.promiseLimitMs = Math.max(init.promiseMs, init.timing.electionMinMs);
@@ -116,6 +119,12 @@ export class State {
     const known = new Set([...voters, ...learners, ...this.contacts]);
     known.delete(this.self.member);
     return known;
+  }
+
+  /** Sets the time of the current event. */
+  advanceTo(now: number): void {
+    if (now - this.now > this.timing.electionMinMs) this.awakeSince = now;
+    this.now = Math.max(this.now, now);
   }
 
   emit(effect: Effect): void {
@@ -156,8 +165,9 @@ export class State {
     return min + (max - min) * this.random();
   }
 
+  /** Completes the message in place. */
   private addressed(to: MemberId, message: Outgoing): Message {
     const { member, boot, nonce } = this.self;
-    return { ...message, cluster: this.cluster, from: member, to, boot, nonce } as Message;
+    return Object.assign(message, { cluster: this.cluster, from: member, to, boot, nonce }) as Message;
   }
 }

@@ -13,7 +13,7 @@ function recorder({ silentMs = 0 } = {}) {
   const events: ClusterEvent[] = [];
   const recorder = new EventRecorder({
     self: 'a',
-    nameOf: (member) => member.toUpperCase(),
+    nameOf: (member) => member.replace('new-', '').toUpperCase(),
     silentMs: () => silentMs,
     emit: (event) => events.push(event),
     unixTime: () => UNIX,
@@ -43,6 +43,44 @@ function roleOf(master: string | null): Role {
 const kinds = (events: readonly ClusterEvent[]) => events.map(({ kind }) => kind);
 
 describe('the recorder of events', () => {
+  it('speaks of a handover only if the master hangs', () => {
+    const { recorder: events, news } = recorder();
+    news();
+    for (const member of ['a', 'b', 'c']) events.problems(member, ['not-serving'], 1);
+    assert.deepEqual(
+      news().map((event) => /hands over|master/.test(eventText(event))),
+      [false, true, false],
+    );
+  });
+
+  it('tells a replaced member from its successor with the same name', () => {
+    const { recorder: events, news } = recorder();
+    events.committed(membershipOf(['a', 'b', 'c'], ['new-c', 'd']), 1);
+    news();
+    events.committed(membershipOf(['a', 'b', 'c', 'new-c'], ['d']), 2);
+    events.committed(membershipOf(['a', 'b', 'new-c'], ['d']), 3);
+    events.committed(membershipOf(['a', 'b', 'new-c']), 4);
+    assert.deepEqual(news().map(eventText), [
+      'C has caught up and now votes',
+      'the earlier C (c) was removed from the cluster',
+      'D was removed from the cluster',
+    ]);
+  });
+
+  it('does not report the members in a snapshot as new ones', () => {
+    const { recorder: events, core, news } = recorder();
+    events.belongs(membershipOf([]));
+    news();
+    const meta = { index: 5, term: 1, membership: membershipOf(['b', 'c', 'd'], ['a']) };
+    events.stepped([{ type: 'restore', meta }], core, 1);
+    events.committed(membershipOf(['a', 'b', 'c', 'd']), 2);
+    assert.deepEqual(news().map(eventText), [
+      'A has received a copy of all data',
+      'A has joined and is copying the data',
+      'A has caught up and now votes',
+    ]);
+  });
+
   it('names a stall of this instance only with the election that follows it', () => {
     const { recorder: events, role, news } = recorder();
     news();

@@ -45,6 +45,7 @@ export class EventRecorder {
   readonly #boots = new Map<MemberId, number>();
   readonly #problems = new Map<MemberId, ReadonlyMap<MemberProblem, number>>();
   readonly #diverged = new Set<MemberId>();
+  readonly #leftOut = new Set<MemberId>();
   #quorum = true;
   /** The current master, or the last one while there is none. */
   #master: MemberId | undefined;
@@ -122,7 +123,7 @@ export class EventRecorder {
     for (const effect of effects) {
       if (effect.type === 'send') this.#sent(effect.message, now);
       else if (effect.type === 'role') this.#masterIs(effect.master ?? undefined, core, now);
-      else if (effect.type === 'restore') this.restored(now);
+      else if (effect.type === 'restore') this.#installed(effect.meta.membership, now);
       else if (effect.type === 'transfer-ended') this.#transferEnded(effect.outcome, effects, core, now);
     }
     const mastership = this.#mastership;
@@ -142,10 +143,11 @@ export class EventRecorder {
       const votes = isVoter(membership, id);
       const member = this.#named(id);
       if (!isMember(before, id)) this.#emit({ kind: 'joined', member, cause: votes ? 'voter' : 'learner' }, now);
-      else if (votes !== isVoter(before, id)) this.#emit({ kind: votes ? 'promoted' : 'demoted', member }, now);
+      else if (votes && !isVoter(before, id)) this.#emit({ kind: 'promoted', member }, now);
+      else if (!votes && isVoter(before, id)) this.#emit({ kind: 'demoted', ...this.#outgoing(id) }, now);
     }
     for (const id of [...before.voters, ...before.learners]) {
-      if (!isMember(membership, id)) this.#emit({ kind: 'removed', member: this.#named(id) }, now);
+      if (!isMember(membership, id)) this.#emit({ kind: 'removed', ...this.#outgoing(id) }, now);
     }
     this.#countQuorum(now);
   }
@@ -168,7 +170,9 @@ export class EventRecorder {
     if (problems.length === 0 && before.size === 0) return;
     this.#problems.set(member, new Map(problems.map((problem) => [problem, before.get(problem) ?? now])));
     for (const cause of problems) {
-      if (!before.has(cause)) this.#emit({ kind: 'problem', member: this.#named(member), cause }, now);
+      if (before.has(cause)) continue;
+      const handsOver = cause === 'not-serving' && member === this.#master && this.#membership.voters.length > 1;
+      this.#emit({ kind: 'problem', member: this.#named(member), cause, ...(handsOver && { handsOver }) }, now);
     }
     for (const [cause, since] of before) {
       if (problems.includes(cause)) continue;
@@ -197,6 +201,41 @@ export class EventRecorder {
         this.#emit({ kind: 'diverged', member: this.#named(id), index: Number(appliedIndex) }, now);
       }
     }
+  }
+
+  /** Records the voters that the master has left out, or waits for again. */
+  awaited({ master, members, leftOut = [] }: ClusterStatus, now: number): void {
+    const isInForce = members.some(({ id, commit }) => id === master && commit === 'all');
+    if (!isInForce) return;
+    for (const { id, voter } of members) {
+      if (!voter) this.#leftOut.delete(id);
+      else if (leftOut.includes(id) && !this.#leftOut.has(id)) {
+        this.#leftOut.add(id);
+        this.#emit({ kind: 'left-out', member: this.#named(id) }, now);
+      } else if (!leftOut.includes(id) && this.#leftOut.delete(id)) {
+        this.#emit({ kind: 'caught-up', member: this.#named(id) }, now);
+      }
+    }
+  }
+
+  /** A snapshot brings its membership. For an instance that is joining, the others in it are no news. */
+  #installed(membership: Membership, now: number): void {
+    this.restored(now);
+    if (!isMember(this.#membership, this.#options.self)) {
+      const isOther = (id: MemberId) => id !== this.#options.self;
+      const voters = membership.voters.filter(isOther);
+      this.belongs({ ...membership, voters, learners: membership.learners.filter(isOther) });
+    }
+    this.committed(membership, now);
+  }
+
+  /** Names a member that loses its place, so that nobody takes it for a living one with the same name. */
+  #outgoing(id: MemberId): { readonly member: EventMember; readonly hasSuccessor?: true } {
+    const member = this.#named(id);
+    const { voters, learners } = this.#membership;
+    const living = [...voters, ...learners].filter((other) => other !== id && !this.#gone.has(other));
+    const hasSuccessor = member.name !== '' && living.some((other) => this.#named(other).name === member.name);
+    return { member, ...(hasSuccessor && { hasSuccessor }) };
   }
 
   #sent(message: Message, now: number): void {
@@ -263,6 +302,8 @@ export class EventRecorder {
     this.#emit({ kind: 'master', member: this.#named(master), cause, ...this.#sinceLoss(now), ...stalled }, now);
     this.#master = master;
     this.#masterTerm = term;
+    // A new master decides for itself whom to leave out.
+    this.#leftOut.clear();
     this.#asked = false;
     if (master === self) this.#mastership = { firstIndex: core.lastIndex, byOrder, committed: false };
     else this.#lostAt = undefined;

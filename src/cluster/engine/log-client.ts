@@ -235,8 +235,14 @@ export class LogClient implements ReplicatedLog {
       window,
       snapshots: subscriber.snapshot !== undefined,
       onDisk: options.onDisk === true,
+      inGroups: options.inGroups ?? 'never',
     });
     return subscription;
+  }
+
+  /** Tells the log that somebody waits for the entries up to `index`, so they must not wait for their group. */
+  hurry(index: bigint): void {
+    if (!this.#end) this.#post({ type: 'hurry', index: Number(index) });
   }
 
   /**

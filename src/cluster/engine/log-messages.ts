@@ -30,6 +30,9 @@ export const MINIMUM_TAIL_ENTRIES = 1_024;
 /** How many entries are trimmed in one step. Small enough not to delay proposals noticeably. */
 export const TRIM_SLICE_ENTRIES = 256;
 
+/** When a subscriber gets entries in groups. `as-slave` suits one that answers clients as the master. */
+export type Grouping = 'never' | 'always' | 'as-slave';
+
 export type ClientMessage =
   | { readonly type: 'propose'; readonly id: number; readonly batch: Uint8Array }
   | {
@@ -39,7 +42,10 @@ export type ClientMessage =
       readonly snapshots: boolean;
       /** Deliver only entries that are also on this instance's disk. */
       readonly onDisk: boolean;
+      /** See `SubscribeOptions.inGroups`. */
+      readonly inGroups: Grouping;
     }
+  | { readonly type: 'hurry'; readonly index: number }
   | { readonly type: 'acknowledge'; readonly index: number }
   | { readonly type: 'trimmable'; readonly index: number }
   | { readonly type: 'transfer'; readonly id: number }
@@ -78,7 +84,7 @@ export type ServerMessage =
       readonly type: 'published';
       /** Index of the first entry. */
       readonly first: number;
-      readonly kinds: Uint8Array;
+      readonly kinds: readonly number[];
       readonly batches: readonly Uint8Array[];
       /** Pairs of a proposal's ID and the index at which it was committed. */
       readonly proposals: readonly number[];

@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MessageChannel } from 'node:worker_threads';
+import { chores } from '../chores.ts';
 import type { ClusterStatus } from '../replicated-log.ts';
 import { LogClient } from './log-client.ts';
 import type { LogEngine, RestoredSnapshot } from './log-engine.ts';
+import { KIND_BATCH } from './log-messages.ts';
 import { LogServer } from './log-server.ts';
+
+const entry = (index: number) => ({ index, term: 1, kind: KIND_BATCH, batch: Uint8Array.of(index) });
 
 /** Starts a server with an engine whose state the test sets, and the log of a slave with `commitIndex` committed entries. */
 async function setting(t: TestContext, commitIndex: number) {
@@ -13,7 +18,7 @@ async function setting(t: TestContext, commitIndex: number) {
     firstIndex: 1,
     lastIndex: commitIndex,
     restored: undefined as RestoredSnapshot | undefined,
-    read: () => assert.fail('there are no entries to read'),
+    read: (from: number, _bytes: number, count: number) => Array.from({ length: count }, (_, i) => entry(from + i)),
     obtain: () => false,
     trimTo: () => {},
     propose: () => {},
@@ -95,4 +100,33 @@ describe('a subscriber to the log of a new member', () => {
     client.subscribe(0n, { apply: () => {}, restore: () => {} });
     assert.equal(((await client.failed) as Error & { code?: string }).code, 'LOG_GAP');
   });
+});
+
+it('wakes a subscriber once per group, unless somebody waits, the log was quiet, or it may have to answer clients', async (t) => {
+  const added = t.mock.method(chores, 'add', () => () => {});
+  const { server, client } = await setting(t, 0);
+  const [doChores] = added.mock.calls[0].arguments;
+  const deliveries: bigint[] = [];
+  client.subscribe(0n, { apply() {}, delivered: (index) => deliveries.push(index) }, { inGroups: 'as-slave' });
+  const news = async () => {
+    server.drain();
+    await nextTurn();
+    await client.transferMastership();
+    return deliveries.splice(0);
+  };
+  const commit = (...indexes: number[]) => {
+    for (const index of indexes) server.publish([entry(index)]);
+    return news();
+  };
+  await news();
+  doChores();
+  assert.deepEqual(await commit(1, 2, 3, 4), [1n]);
+  doChores();
+  assert.deepEqual(await news(), [4n]);
+  client.hurry(6n);
+  await news();
+  assert.deepEqual(await commit(5, 6, 7, 8), [5n, 6n]);
+  server.setStatus({ ...client.status, role: 'candidate' });
+  assert.deepEqual(await news(), [8n]);
+  assert.deepEqual(await commit(9, 10), [9n, 10n]);
 });

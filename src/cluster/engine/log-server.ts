@@ -1,5 +1,6 @@
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { newLatencies, type SharedLatencies } from '../../runtime/latency.ts';
+import { chores } from '../chores.ts';
 import { type ClusterEvent, MAX_EVENTS } from '../cluster-event.ts';
 import type { ClusterStatus, LogFailedError, MemberId } from '../replicated-log.ts';
 import type { LogEntry } from '../storage/log-entry.ts';
@@ -39,11 +40,15 @@ export class LogServer {
   #turn: NodeJS.Immediate | undefined;
   #commitIndex: number;
   #trimmable = 0;
+  #isTrimDue = false;
+  /** The commit index at the last attempt to trim. */
+  #trimmedAt = 0;
   #status: ClusterStatus;
   /** Oldest first, at most MAX_EVENTS. */
   readonly #events: ClusterEvent[] = [];
   #state: { readonly index: number; readonly hash: string } | undefined;
   #ended = false;
+  readonly #stopChores = chores.add(() => this.#doChores());
 
   /** @param diskLatencies durations of the writes to the log on this instance's disk, if there are any */
   constructor(engine: LogEngine, status: ClusterStatus, diskLatencies = newLatencies()) {
@@ -93,6 +98,7 @@ export class LogServer {
     this.#status = status;
     this.#shared.firstIndex = BigInt(this.#engine.firstIndex);
     for (const connection of this.#connections) this.#post(connection, { type: 'status', status });
+    this.#wakeIfLagging();
   }
 
   /** Records an event and sends it to the clients that want events. */
@@ -135,14 +141,12 @@ export class LogServer {
       else proposals.set(proposal.client, [proposal.id, index]);
     }
     this.#handOut(first, entries, bytes, proposals);
-    this.#wake();
+    this.#wakeIfLagging();
   }
 
   /** Reports that this instance's disk has more entries than before. */
   saved(): void {
-    for (const { subscriber } of this.#connections) {
-      if (subscriber?.onDisk && subscriber.sent < this.#availableTo(subscriber)) this.#wake();
-    }
+    this.#wakeIfLagging();
   }
 
   /**
@@ -235,6 +239,7 @@ export class LogServer {
     this.#shared.answerUntil = 0n;
     this.#proposals = [];
     clearImmediate(this.#turn);
+    this.#stopChores();
     for (const connection of this.#connections) {
       this.#post(connection, message);
       connection.port.close();
@@ -253,9 +258,14 @@ export class LogServer {
         break;
       case 'acknowledge':
         connection.subscriber?.acknowledge(message.index);
+        this.#wakeIfLagging();
+        return;
+      case 'hurry':
+        connection.subscriber?.release(message.index);
         break;
       case 'trimmable':
         this.#trimmable = Math.max(this.#trimmable, message.index);
+        this.#isTrimDue = true;
         break;
       case 'transfer':
         this.#engine.transferMastership().then(
@@ -270,7 +280,7 @@ export class LogServer {
         break;
       case 'state':
         this.#state = { index: message.index, hash: message.hash };
-        break;
+        return;
       case 'snapshot-made': {
         const request = this.#snapshots.get(message.id);
         this.#snapshots.delete(message.id);
@@ -306,7 +316,8 @@ export class LogServer {
     }
   }
 
-  #subscribe(connection: Connection, { after, window, onDisk }: Extract<ClientMessage, { type: 'subscribe' }>): void {
+  #subscribe(connection: Connection, request: Extract<ClientMessage, { type: 'subscribe' }>): void {
+    const { after } = request;
     // The tables never run ahead of the disk, but after a restart they may be ahead of the known commit index.
     const last = Math.max(this.#commitIndex, this.#engine.lastIndex);
     const isMissing = after < this.#engine.firstIndex - 1 && !this.#isInstalling && !this.#canRestore(after);
@@ -315,7 +326,22 @@ export class LogServer {
       this.#post(connection, { type: 'failed', code: 'LOG_GAP', reason });
       return;
     }
-    connection.subscriber = new SubscriberProgress(after, window, onDisk);
+    connection.subscriber = new SubscriberProgress(request);
+    connection.subscriber.release(last);
+  }
+
+  #doChores(): void {
+    for (const { subscriber } of this.#connections) subscriber?.releaseGroup(this.#commitIndex);
+    // The engine may keep more than the tables need, so new entries can let it trim old ones.
+    this.#isTrimDue ||= this.#commitIndex - this.#trimmedAt >= TRIM_SLICE_ENTRIES;
+    if (this.#isTrimDue) this.#wake();
+    else this.#wakeIfLagging();
+  }
+
+  #wakeIfLagging(): void {
+    for (const { subscriber } of this.#connections) {
+      if (subscriber?.hasCredit && subscriber.sent < this.#availableTo(subscriber)) this.#wake();
+    }
   }
 
   /** Does the work of one turn of the event loop, after all the messages that had arrived. */
@@ -326,7 +352,8 @@ export class LogServer {
       this.#proposeWaiting();
       if (this.#ended) return;
       const more = this.#feed();
-      if (this.#trim() || more) this.#wake();
+      if (this.#isTrimDue) this.#isTrimDue = this.#trim();
+      if (this.#isTrimDue || more) this.#wake();
     });
   }
 
@@ -338,8 +365,9 @@ export class LogServer {
   }
 
   /** Returns the last entry that may be delivered to the subscriber. */
-  #availableTo({ onDisk }: SubscriberProgress): number {
-    return onDisk ? Math.min(this.#commitIndex, this.#engine.lastIndex) : this.#commitIndex;
+  #availableTo(subscriber: SubscriberProgress): number {
+    const last = Math.min(this.#commitIndex, subscriber.releasedTo(this.#status.role));
+    return subscriber.onDisk ? Math.min(last, this.#engine.lastIndex) : last;
   }
 
   #handOut(first: number, entries: readonly CommittedEntry[], bytes: number, proposals: Map<object, number[]>): void {
@@ -367,6 +395,8 @@ export class LogServer {
       const available = this.#availableTo(subscriber);
       if (subscriber.sent >= available) continue;
       const first = subscriber.sent + 1;
+      // This subscriber may have kept the log from being trimmed.
+      this.#isTrimDue ||= first <= this.#trimmable;
       const { credit } = subscriber;
       const entries = this.#engine.read(
         first,
@@ -413,6 +443,7 @@ export class LogServer {
 
   /** Trims a slice of the log. Returns true if another one is due. */
   #trim(): boolean {
+    this.#trimmedAt = this.#commitIndex;
     let target = Math.min(this.#trimmable, this.#commitIndex - MINIMUM_TAIL_ENTRIES);
     for (const { subscriber } of this.#connections) if (subscriber) target = Math.min(target, subscriber.sent);
     const { firstIndex } = this.#engine;
@@ -430,7 +461,7 @@ export class LogServer {
   ): void {
     // Copy views into larger buffers, because posting a view would copy the whole buffer.
     const batches = entries.map(({ batch }) => ownBytes(batch));
-    const kinds = Uint8Array.from(entries, (entry) => entry.kind);
+    const kinds = entries.map((entry) => entry.kind);
     this.#post(connection, { type: 'published', first, kinds, batches, proposals });
   }
 

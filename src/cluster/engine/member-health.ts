@@ -18,8 +18,13 @@ export class MemberHealth {
     this.#transport = transport;
   }
 
+  /** A newly connected instance has not received the report yet. */
+  connected(): void {
+    this.#saidAt = Number.NEGATIVE_INFINITY;
+  }
+
   /**
-   * Sends this instance's problems to the others. Call it every few milliseconds.
+   * Sends this instance's problems to the others. Call it in each round of chores.
    * @returns true if the problems have changed
    */
   say(problems: readonly MemberProblem[], now: number): boolean {
@@ -71,5 +76,5 @@ const PROBLEMS: readonly MemberProblem[] = [
   'etcd-full',
   'etcd-filling',
 ];
-/** Repeat the report, because newly connected instances have not received it yet. */
-const REPEAT_MS = 1_000;
+/** Repeat the report, in case a full queue has dropped it. */
+const REPEAT_MS = 5_000;

@@ -1,3 +1,4 @@
+import type { CommitRule } from '../consensus/commit-rule.ts';
 import type { Role } from '../consensus/effects.ts';
 import type { MemberId } from '../consensus/identity.ts';
 import { isVoter, type Membership } from '../consensus/membership.ts';
@@ -29,6 +30,10 @@ export interface SelfView {
   readonly featureLevel: number;
   readonly supportedLevel: number;
   readonly problems: readonly MemberProblem[];
+  /** See `MemberStatus.commit`. */
+  readonly commit?: CommitRule;
+  /** See `ClusterStatus.leftOut`. */
+  readonly leftOut?: readonly MemberId[];
   /** See `ClusterStatus.quorum`. Default: a majority. */
   readonly quorum?: number;
   /** See `ClusterStatus.tooOld`. */
@@ -43,6 +48,7 @@ export interface SelfView {
 export interface MemberReport {
   readonly problems: readonly MemberProblem[];
   readonly supportedLevel: number | undefined;
+  readonly commit?: CommitRule;
   readonly connection: MemberConnection;
   readonly roundTripMs: number | undefined;
 }
@@ -78,6 +84,7 @@ export function clusterStatus(
     tooOld: self.tooOld ?? [],
     awaited: self.awaited ?? 0,
     isJoining: self.isJoining ?? false,
+    leftOut: self.leftOut ?? [],
     members: ids.map((id) =>
       id === self.id
         ? ownStatus(self, isVoter(membership, id))
@@ -102,6 +109,7 @@ function ownStatus(self: SelfView, voter: boolean): MemberStatus {
     lag: BigInt(Math.max(0, self.commitIndex - self.appliedIndex)),
     stateHash: self.stateHash,
     problems: self.problems,
+    commit: self.commit,
     supportedLevel: self.supportedLevel,
   };
 }

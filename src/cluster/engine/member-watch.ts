@@ -1,5 +1,6 @@
 import { authority } from '../../net/address.ts';
 import type { Logger } from '../../runtime/logger.ts';
+import { chores } from '../chores.ts';
 import { CodecError, decodeMessage } from '../consensus/codec.ts';
 import type { Event } from '../consensus/events.ts';
 import type { ClusterId, MemberId } from '../consensus/identity.ts';
@@ -16,6 +17,7 @@ import { MemberContacts } from './member-contacts.ts';
 import { MemberProfiles } from './member-profiles.ts';
 import {
   KIND_CLIENT,
+  KIND_COMMIT_RULE,
   KIND_CONSENSUS,
   KIND_CONTACTS,
   KIND_ECHO,
@@ -52,6 +54,8 @@ export interface MemberWatchOptions {
   readonly onSpoke?: (from: Peer) => void;
   /** @throws {MalformedError} */
   readonly onLevels: (from: Peer, body: Uint8Array) => void;
+  /** @throws {MalformedError} */
+  readonly onCommitRule?: (from: Peer, body: Uint8Array) => void;
   readonly events: EventRecorder;
   /** A member may be silent for this much longer before it is suspected, see `graceOf`. Default: 0. */
   readonly graceMs?: number;
@@ -168,7 +172,7 @@ export class MemberWatch {
     return this.#profileFile.saved();
   }
 
-  /** Measures the round trips to the other instances. Call it every few milliseconds. */
+  /** Measures the round trips to the other instances. Call it in each round of chores. */
   measure(): void {
     this.#roundTrips.measure(this.#options.now());
   }
@@ -249,6 +253,9 @@ export class MemberWatch {
         case KIND_LEVELS:
           this.#options.onLevels(from, body);
           return;
+        case KIND_COMMIT_RULE:
+          this.#options.onCommitRule?.(from, body);
+          return;
         case KIND_CONTACTS:
           this.contacts.heard(from, body);
           return;
@@ -272,6 +279,7 @@ export class MemberWatch {
     }
     this.#options.onSpoke?.(from);
     this.#tell({ type: 'message', message: message.type === 'append' ? detached(message) : message });
+    if (message.type === 'append') chores.runIfNearlyDue();
   }
 }
 
@@ -281,5 +289,6 @@ function isSentBy({ from, boot, nonce }: Message, { incarnation }: Peer): boolea
 
 /** Copies the entries. They stay in memory for long and must not keep the network's buffers alive. */
 function detached(message: Extract<Message, { type: 'append' }>): Message {
+  if (message.entries.length === 0) return message;
   return { ...message, entries: message.entries.map((entry) => ({ ...entry, data: entry.data.slice() })) };
 }

@@ -17,6 +17,8 @@ export const KIND_ECHO = 7;
 export const KIND_CONTACTS = 8;
 /** The names of the members and how they were started, see member-profiles.ts. */
 export const KIND_PROFILES = 9;
+/** See ../raft/commit-reports.ts. */
+export const KIND_COMMIT_RULE = 10;
 
 export function kindOf({ type }: Message): number {
   return type === 'reminder' ? KIND_REMINDER : KIND_CONSENSUS;

@@ -15,7 +15,7 @@ export class RoundTrips {
     this.#transport = transport;
   }
 
-  /** Starts due measurements. Call it every few milliseconds. @param now monotonic time, in milliseconds */
+  /** Starts due measurements. Call it in each round of chores. @param now monotonic time, in milliseconds */
   measure(now: number): void {
     for (const peer of this.#transport.peers()) {
       const measured = this.#of(peer);
@@ -78,4 +78,4 @@ const PER_MS = 1_000;
 /** How many round trips are remembered. */
 const KEPT = 8;
 const FIRST_PAUSE_MS = 50;
-const PAUSE_MS = 500;
+const PAUSE_MS = 1_000;

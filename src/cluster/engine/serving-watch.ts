@@ -1,3 +1,5 @@
+import { LATEST_CHORES_MS } from '../chores.ts';
+
 /**
  * Notices when the thread that answers clients stalls while the log thread runs. Such a master would keep its lease but answer no
  * clients.
@@ -20,13 +22,13 @@ export class ServingWatch {
   }
 
   /**
-   * Call it on every tick.
+   * Call it in each round of chores.
    * @param beats see `SharedLogNumbers`
-   * @param tickMs the time between calls, if it is more than a few milliseconds
    * @returns false if clients get no answers from this instance
    */
-  look(beats: bigint, now: number, tickMs = 0): boolean {
-    const passedMs = Math.min(now - this.#lookedAt, Math.max(tickMs, LONGEST_TURN_MS));
+  look(beats: bigint, now: number): boolean {
+    // A longer time means that the log thread was not running either.
+    const passedMs = Math.min(now - this.#lookedAt, LATEST_CHORES_MS);
     this.#lookedAt = now;
     if (beats === 0n || beats !== this.#beats) this.#silentMs = 0;
     else this.#silentMs += passedMs;
@@ -37,5 +39,3 @@ export class ServingWatch {
 
 /** The serving thread counts several times a second. */
 export const STALLED_MS = 1_000;
-/** A longer turn means that the log thread was not running either. */
-const LONGEST_TURN_MS = 50;

@@ -1,4 +1,5 @@
-import type { CreditWindow } from './log-messages.ts';
+import type { Role } from '../replicated-log.ts';
+import type { ClientMessage, CreditWindow, Grouping } from './log-messages.ts';
 
 /** How far the log thread has fed a subscriber, and how much more it may send before the subscriber acknowledges. */
 export class SubscriberProgress {
@@ -6,6 +7,9 @@ export class SubscriberProgress {
   readonly onDisk: boolean;
   /** Index of the last entry sent. */
   sent: number;
+  readonly #inGroups: Grouping;
+  /** Later entries wait for the next group. */
+  #released: number;
   readonly #window: CreditWindow;
   /** Messages in flight or being processed, oldest first. The window limits their entries, and so their number. */
   readonly #unacknowledged: { readonly last: number; readonly entries: number; readonly bytes: number }[] = [];
@@ -13,11 +17,28 @@ export class SubscriberProgress {
   #entries = 0;
   #bytes = 0;
 
-  /** @param after the last entry that the subscriber already has */
-  constructor(after: number, window: CreditWindow, onDisk: boolean) {
+  constructor({ after, window, onDisk, inGroups }: Extract<ClientMessage, { type: 'subscribe' }>) {
     this.sent = after;
     this.#window = window;
     this.onDisk = onDisk;
+    this.#inGroups = inGroups;
+    this.#released = after;
+  }
+
+  /** Returns the last entry that need not wait for its group, while this instance has the given role. */
+  releasedTo(role: Role): number {
+    const isGrouped = this.#inGroups === 'always' || (this.#inGroups === 'as-slave' && role === 'slave');
+    return isGrouped ? this.#released : Number.POSITIVE_INFINITY;
+  }
+
+  /** Lets the entries up to `index` pass without waiting for a group. */
+  release(index: number): void {
+    this.#released = Math.max(this.#released, index);
+  }
+
+  /** Ends the current group. If it is empty, the next entry need not wait: a single change gains nothing from it. */
+  releaseGroup(commitIndex: number): void {
+    this.release(this.sent >= commitIndex ? commitIndex + 1 : commitIndex);
   }
 
   /** What the window still has room for. Negative after an entry that exceeded it. */

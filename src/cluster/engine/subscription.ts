@@ -1,6 +1,6 @@
 import { LogFailedError, type StateMachine } from '../replicated-log.ts';
 import { LogGapError } from './log-errors.ts';
-import { type CreditWindow, KIND_BATCH } from './log-messages.ts';
+import { type CreditWindow, type Grouping, KIND_BATCH } from './log-messages.ts';
 
 /** A state machine that can also receive progress reports, restore snapshots and make them. */
 export interface Subscriber extends StateMachine {
@@ -34,6 +34,8 @@ export interface SubscribeOptions {
    * slow local disk.
    */
   readonly onDisk?: true;
+  /** Delivers entries about ten times per second, so that the thread does not wake for each one. See `LogClient.hurry`. */
+  readonly inGroups?: Grouping;
 }
 
 /** A subscriber's position in the log. */
@@ -74,7 +76,7 @@ export class Subscription {
   }
 
   /** For LogClient: delivers the entries from `first` on. */
-  deliver(first: number, kinds: Uint8Array, batches: readonly Uint8Array[]): void {
+  deliver(first: number, kinds: readonly number[], batches: readonly Uint8Array[]): void {
     if (first !== this.#position + 1) throw new LogFailedError(`entry ${first} came after entry ${this.#position}`);
     for (let i = 0; i < batches.length; i++) {
       // Read the length first, because the subscriber may free the batch.

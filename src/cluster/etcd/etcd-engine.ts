@@ -133,7 +133,7 @@ export class EtcdEngine implements LogEngine {
       onGenesis: () => {},
       onClientMessage: (from, body) => this.#hand(from, body),
       onHealth: (from, body) => this.#events.problems(from.incarnation.member, this.#health.heard(from, body), now()),
-      onConnected: () => {},
+      onConnected: () => this.#health.connected(),
       onLevels: () => {},
       events: this.#events,
       now,

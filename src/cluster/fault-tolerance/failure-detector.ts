@@ -15,13 +15,13 @@ import { Rhythm } from './rhythm.ts';
  * An instance whose own event loop stalled was not listening, so that time does not count as silence of the others.
  */
 export class FailureDetector {
-  readonly #watched = new Map<string, Watched>();
+  readonly #watched = new Set<Watched>();
   readonly #tickMs: number;
   readonly #graceMs: number;
   #now: number;
 
   /**
-   * @param tickMs how often `tick` is called
+   * @param tickMs `tick` is called at least this often
    * @param graceMs a member may be silent for this much longer than its rhythm explains
    */
   constructor({ now, tickMs, graceMs = 0 }: { now: number; tickMs: number; graceMs?: number }) {
@@ -32,12 +32,11 @@ export class FailureDetector {
 
   connected(member: Incarnation, now: number): readonly Verdict[] {
     this.#advance(now);
-    const key = keyOf(member);
-    let watched = this.#watched.get(key);
+    let watched = this.#find(member);
     if (watched === undefined) {
       if (this.#watched.size >= MAX_WATCHED) this.#forgetOne();
       watched = { member, rhythm: new Rhythm(), state: 'dead', connected: true, signAt: now, beatAt: null };
-      this.#watched.set(key, watched);
+      this.#watched.add(watched);
     }
     watched.connected = true;
     watched.signAt = now;
@@ -49,7 +48,7 @@ export class FailureDetector {
   /** Records that a keepalive arrived. */
   heard(member: Incarnation, now: number): readonly Verdict[] {
     this.#advance(now);
-    const watched = this.#watched.get(keyOf(member));
+    const watched = this.#find(member);
     if (watched === undefined || !watched.connected) return NOTHING;
     // A stall that only the grace excuses is not part of the rhythm.
     const excused = this.#graceMs > 0 && now - (watched.beatAt ?? now) > watched.rhythm.patienceMs;
@@ -62,7 +61,7 @@ export class FailureDetector {
   /** Records any other message that only a living process sends. */
   signed(member: Incarnation, now: number): readonly Verdict[] {
     this.#advance(now);
-    const watched = this.#watched.get(keyOf(member));
+    const watched = this.#find(member);
     if (watched === undefined || !watched.connected) return NOTHING;
     watched.signAt = now;
     return judge(watched, 'alive', 'heard', now);
@@ -71,7 +70,7 @@ export class FailureDetector {
   /** @param byProcess true if the other system closed the connection, which it does on its own only when the process has ended */
   disconnected(member: Incarnation, byProcess: boolean, now: number): readonly Verdict[] {
     this.#advance(now);
-    const watched = this.#watched.get(keyOf(member));
+    const watched = this.#find(member);
     if (watched === undefined || !watched.connected) return NOTHING;
     watched.connected = false;
     return judge(watched, 'suspected', byProcess ? 'closed' : 'cut', now);
@@ -79,7 +78,7 @@ export class FailureDetector {
 
   died(member: Incarnation, now: number): readonly Verdict[] {
     this.#advance(now);
-    const watched = this.#watched.get(keyOf(member));
+    const watched = this.#find(member);
     if (watched === undefined) return NOTHING;
     watched.connected = false;
     return judge(watched, 'dead', 'proven', now);
@@ -88,15 +87,24 @@ export class FailureDetector {
   tick(now: number): readonly Verdict[] {
     this.#advance(now);
     const verdicts: Verdict[] = [];
-    for (const [key, watched] of this.#watched) {
+    for (const watched of this.#watched) {
       const silentMs = now - watched.signAt;
       if (watched.state === 'alive' && silentMs > watched.rhythm.patienceMs + this.#graceMs) {
         // An outage is not part of the rhythm.
         watched.beatAt = null;
         verdicts.push(...judge(watched, 'suspected', 'silent', now));
-      } else if (!watched.connected && silentMs > FORGET_MS) this.#watched.delete(key);
+      } else if (!watched.connected && silentMs > FORGET_MS) this.#watched.delete(watched);
     }
     return verdicts;
+  }
+
+  /** When `tick` will suspect a member, unless that member is heard before. */
+  get nextSuspicionAt(): number {
+    let earliest = Number.POSITIVE_INFINITY;
+    for (const { state, signAt, rhythm } of this.#watched.values()) {
+      if (state === 'alive') earliest = Math.min(earliest, signAt + rhythm.patienceMs + this.#graceMs);
+    }
+    return earliest;
   }
 
   get size(): number {
@@ -126,11 +134,19 @@ export class FailureDetector {
   }
 
   #forgetOne(): void {
-    let longest: [string, Watched] | undefined;
-    for (const entry of this.#watched) {
-      if (!entry[1].connected && (longest === undefined || entry[1].signAt < longest[1].signAt)) longest = entry;
+    let longest: Watched | undefined;
+    for (const watched of this.#watched) {
+      if (!watched.connected && (longest === undefined || watched.signAt < longest.signAt)) longest = watched;
     }
-    if (longest !== undefined) this.#watched.delete(longest[0]);
+    if (longest !== undefined) this.#watched.delete(longest);
+  }
+
+  #find({ member, boot, nonce }: Incarnation): Watched | undefined {
+    for (const watched of this.#watched) {
+      const run = watched.member;
+      if (run.nonce === nonce && run.boot === boot && run.member === member) return watched;
+    }
+    return undefined;
   }
 }
 
@@ -177,8 +193,4 @@ function judge(watched: Watched, state: MemberState, because: Verdict['because']
   if (watched.state === state) return NOTHING;
   watched.state = state;
   return [{ member: watched.member, state, because, silentMs: Math.max(0, now - watched.signAt) }];
-}
-
-function keyOf({ member, boot, nonce }: Incarnation): string {
-  return `${member}/${boot}/${nonce}`;
 }

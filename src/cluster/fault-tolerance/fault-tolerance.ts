@@ -1,4 +1,5 @@
-import { Ticker } from '../ticker.ts';
+import { Alarm } from '../alarm.ts';
+import { CHORES_MS, chores } from '../chores.ts';
 import {
   type MemberTransport,
   type Peer,
@@ -8,7 +9,6 @@ import {
 import { MalformedError } from '../transport/wire.ts';
 import { FailureDetector, type MemberState, type Verdict } from './failure-detector.ts';
 import { decodeKeepalive, encodeKeepalive, type Keepalive } from './keepalive.ts';
-import { EXPECTED_BEAT_MS } from './rhythm.ts';
 
 export interface FaultToleranceOptions {
   readonly transport: MemberTransport;
@@ -53,21 +53,20 @@ export class FaultTolerance {
   readonly #left = new WeakSet<Peer>();
   readonly #connectionNumbers = new WeakMap<Peer, number>();
   #connectionCount = 0;
-  readonly #ticker: Ticker;
-  #keepaliveAt: number;
+  readonly #alarm = new Alarm(() => this.#judge());
+  readonly #stopChores: () => void;
 
   constructor({ transport, describe, onVerdict, graceMs = 0 }: FaultToleranceOptions) {
     this.#transport = transport;
     this.#describe = describe;
     this.#onVerdict = onVerdict;
     const now = performance.now();
-    this.#detector = new FailureDetector({ now, tickMs: TICK_MS, graceMs });
-    this.#keepaliveAt = now;
-    this.#ticker = new Ticker(
-      TICK_MS,
-      () => this.#tick(),
-      () => this.#detector.size === 0,
-    );
+    this.#detector = new FailureDetector({ now, tickMs: CHORES_MS, graceMs });
+    this.#stopChores = chores.add(() => {
+      this.#judge();
+      this.#send();
+      this.#forget();
+    });
   }
 
   /** Wraps a listener. Every event except keepalives is passed on, after the verdicts that follow from it. */
@@ -120,7 +119,8 @@ export class FaultTolerance {
 
   /** Stops sending keepalives. The transport stays open; its owner closes it. */
   close(): void {
-    this.#ticker.close();
+    this.#stopChores();
+    this.#alarm.close();
   }
 
   #hear(from: Peer, body: Uint8Array): void {
@@ -135,14 +135,10 @@ export class FaultTolerance {
     }
   }
 
-  #tick(): void {
+  #judge(): void {
     const now = performance.now();
     this.#say(this.#detector.tick(now));
-    if (now < this.#keepaliveAt) return;
-    this.#send();
-    // Follow the clock rather than the delays of the timer. Do not catch up on beats missed during a pause.
-    this.#keepaliveAt = Math.max(this.#keepaliveAt + EXPECTED_BEAT_MS, now + EXPECTED_BEAT_MS / 2);
-    this.#forget();
+    this.#alarm.setFor(this.#detector.nextSuspicionAt, now);
   }
 
   #send(): void {
@@ -159,6 +155,3 @@ export class FaultTolerance {
     for (const peer of this.#keepalives.keys()) if (!watched.has(peer.incarnation)) this.#keepalives.delete(peer);
   }
 }
-
-/** How often silence is judged. Every fourth tick sends a keepalive, or every tick of a resting ticker. */
-const TICK_MS = 25;

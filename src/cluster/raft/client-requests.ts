@@ -50,8 +50,9 @@ export class ClientRequests {
   publish(applied: readonly Entry[]): void {
     if (applied.length > 0) {
       const entries: CommittedEntry[] = applied.map((entry) => {
+        const stored = toStored(entry);
         const proposal = this.#committed.get(entry.index);
-        return proposal === undefined ? toStored(entry) : { ...toStored(entry), proposal };
+        return proposal === undefined ? stored : Object.assign(stored, { proposal });
       });
       this.#committed.clear();
       this.#server.publish(entries);

@@ -36,7 +36,7 @@ export class FeatureLevels {
     this.#tell(peer);
   }
 
-  /** Tells the others a new level of the cluster, and repeats it in case a message was lost. Call it every few milliseconds. */
+  /** Tells the others a new level of the cluster, and repeats it in case a message was lost. Call it in each round of chores. */
   say(cluster: number, now: number): void {
     if (cluster === this.#own.cluster && now < this.#saidAt + REPEAT_MS) return;
     this.#own = { ...this.#own, cluster };
@@ -103,7 +103,7 @@ export function decodeLevels(body: Uint8Array): Levels {
   return { supported: reader.u16(), cluster: reader.u16() };
 }
 
-const REPEAT_MS = 1_000;
+const REPEAT_MS = 5_000;
 /** An instance that has not named its level after this long runs release 0.1.0. */
 const SILENT_MS = 1_000;
 const SILENT_LEVEL = 1;

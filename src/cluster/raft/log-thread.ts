@@ -46,6 +46,7 @@ async function run(options: RaftLogOptions): Promise<void> {
     expect,
     level,
     electionTimeoutMs: options.electionTimeoutMs,
+    commit: options.commit,
     disk,
     snapshots,
     transport,

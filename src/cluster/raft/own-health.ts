@@ -22,11 +22,11 @@ export class OwnHealth {
   }
 
   /**
-   * Returns the current problems. Call it on every tick.
+   * Returns the current problems. Call it in each round of chores.
    * @param beats see `SharedLogNumbers`
    */
-  look(core: Core, beats: bigint, now: number, tickMs: number): MemberProblem[] {
-    const serves = this.#serving.look(beats, now, tickMs);
+  look(core: Core, beats: bigint, now: number): MemberProblem[] {
+    const serves = this.#serving.look(beats, now);
     if (serves !== this.#serves) {
       this.#serves = serves;
       this.#onServing(serves);

@@ -8,6 +8,7 @@ import type { MemberView } from '../fault-tolerance/fault-tolerance.ts';
 import type { Keepalive } from '../fault-tolerance/keepalive.ts';
 import type { ClusterStatus, MemberId } from '../replicated-log.ts';
 import type { MemberTransport } from '../transport/member-transport.ts';
+import type { CommitReport, CommitReports } from './commit-reports.ts';
 import type { DiskContent } from './disk-messages.ts';
 import type { FeatureLevels } from './feature-levels.ts';
 import { type MasterView, OwnPlace } from './own-place.ts';
@@ -22,6 +23,7 @@ export interface OwnStatusOptions {
   readonly members: MemberWatch;
   readonly health: MemberHealth;
   readonly levels: FeatureLevels;
+  readonly commits: CommitReports;
   /** The core and its cluster; undefined while this instance belongs to none. */
   readonly core: () => Core | undefined;
   readonly clusterId: () => ClusterId | undefined;
@@ -38,6 +40,7 @@ export class OwnStatus {
   clientPort: number;
   readonly #options: OwnStatusOptions;
   readonly #place: OwnPlace;
+  #keepalives = '';
 
   constructor(options: OwnStatusOptions) {
     this.#options = options;
@@ -69,7 +72,7 @@ export class OwnStatus {
 
   /** Returns the cluster as this instance sees it. */
   ofCluster(): ClusterStatus {
-    const { cluster, stored, transport, members, health, levels, clusterId, awaited, now } = this.#options;
+    const { cluster, stored, transport, members, health, levels, commits, clusterId, awaited, now } = this.#options;
     const core = this.#options.core();
     const id = clusterId();
     const self = {
@@ -87,6 +90,8 @@ export class OwnStatus {
       featureLevel: core?.level ?? FIRST_LEVEL,
       supportedLevel: levels.supported,
       problems: health.own,
+      commit: commits.own.rule,
+      leftOut: this.#masterReport(core)?.leftOut ?? [],
       awaited: awaited(),
       isJoining: this.#place.isJoining,
       tooOld:
@@ -96,9 +101,19 @@ export class OwnStatus {
     return clusterStatus(self, core?.membership.membership ?? NO_MEMBERS, members.view(), profileOf, (peer) => ({
       problems: health.of(peer),
       supportedLevel: levels.of(peer, now()),
+      commit: commits.of(peer).rule,
       connection: peer.connection,
       roundTripMs: members.roundTripMs(peer),
     }));
+  }
+
+  /** Returns true if there is a master, all instances are alive, and the keepalives say the same as at the last call. */
+  isAtRest(): boolean {
+    const views = this.#options.members.view();
+    const before = this.#keepalives;
+    this.#keepalives = JSON.stringify([this.keepalive(), ...views.map(({ keepalive }) => keepalive)]);
+    const hasMaster = Boolean(this.#options.core()?.master);
+    return hasMaster && this.#keepalives === before && views.every(({ state }) => state === 'alive');
   }
 
   /** Returns the name of a member, or an empty text if it is unknown. */
@@ -113,6 +128,13 @@ export class OwnStatus {
   silentMs(member: MemberId): number {
     const views = this.#viewsOf(member);
     return views.length === 0 ? 0 : Math.min(...views.map(({ silentMs }) => silentMs));
+  }
+
+  #masterReport(core: Core | undefined): CommitReport | undefined {
+    const { commits } = this.#options;
+    if (core?.role === 'master') return commits.own;
+    const master = core?.master ? this.#viewsOf(core.master).find(({ state }) => state === 'alive') : undefined;
+    return master && commits.of(master.peer);
   }
 
   #masterView({ role, master, commitIndex }: Core): MasterView | undefined {

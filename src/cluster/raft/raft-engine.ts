@@ -1,7 +1,8 @@
 import type { Logger } from '../../runtime/logger.ts';
 import type { ClusterEvent } from '../cluster-event.ts';
 import { encodeMessage } from '../consensus/codec.ts';
-import { DEFAULT_LIMITS, DEFAULT_TIMING, graceOf } from '../consensus/config.ts';
+import type { CommitRule } from '../consensus/commit-rule.ts';
+import { BUSY_TICK_MS, DEFAULT_LIMITS, DEFAULT_TIMING, graceOf } from '../consensus/config.ts';
 import { Core } from '../consensus/core.ts';
 import type { Effect, Persist } from '../consensus/effects.ts';
 import type { Entry } from '../consensus/entry.ts';
@@ -21,11 +22,12 @@ import type { SnapshotFiles } from '../engine/snapshot-files.ts';
 import { type ClusterStatus, LogFailedError, type MemberId } from '../replicated-log.ts';
 import type { LogEntry } from '../storage/log-entry.ts';
 import type { Identity } from '../storage/log-store.ts';
-import { Ticker } from '../ticker.ts';
 import { type MemberTransport, type Peer, refusedCount } from '../transport/member-transport.ts';
 import { AwaitedFounders } from './awaited-founders.ts';
 import { ClientRequests } from './client-requests.ts';
+import { CommitReports } from './commit-reports.ts';
 import { freeTrimmed, readEntries } from './core-log.ts';
+import { CoreTicks } from './core-ticks.ts';
 import { FeatureLevels } from './feature-levels.ts';
 import { Founding, ownCluster } from './founding.ts';
 import { LevelGuard } from './level-guard.ts';
@@ -50,6 +52,7 @@ export interface RaftEngineOptions {
   readonly keepLogBytes?: number;
   readonly replaceAfterMs?: number;
   readonly electionTimeoutMs?: number | undefined;
+  readonly commit?: CommitRule | undefined;
   readonly disk: RaftDisk;
   readonly snapshots: SnapshotFiles;
   readonly transport: MemberTransport;
@@ -80,6 +83,7 @@ export class RaftEngine implements LogEngine {
   readonly #ownHealth: OwnHealth;
   readonly #levels: FeatureLevels;
   readonly #levelGuard: LevelGuard;
+  readonly #commits: CommitReports;
   readonly #status: OwnStatus;
   /** Entries up to this index were on disk when this run began, and are still in the log. */
   #storedTo: number;
@@ -88,11 +92,9 @@ export class RaftEngine implements LogEngine {
   #requests!: ClientRequests;
   #cluster: ClusterId | undefined;
   #core: Core | undefined;
-  #ticker: Ticker | undefined;
-  #tickedAt = 0;
-  #ranAt = now();
+  #ticks: CoreTicks | undefined;
+  #reviewAt = 0;
   #statusAt = 0;
-  #contactsAt = 0;
   #statusChanged = false;
   #shownLevel = FIRST_LEVEL;
   #votes = false;
@@ -111,6 +113,7 @@ export class RaftEngine implements LogEngine {
       unixTime: Date.now,
     });
     this.#health = new MemberHealth(transport);
+    this.#commits = new CommitReports(transport, options.commit);
     this.#ownHealth = new OwnHealth(now(), (serves) => this.#step({ type: 'serving', serves }));
     this.#levels = new FeatureLevels(transport, { supported: options.level, cluster: FIRST_LEVEL });
     this.#levelGuard = new LevelGuard({
@@ -131,9 +134,20 @@ export class RaftEngine implements LogEngine {
       onGenesis: (from, body) => this.#founding.message(from, body),
       onClientMessage: (from, body) => this.#hand(from, body),
       onHealth: (from, body) => this.#events.problems(from.incarnation.member, this.#health.heard(from, body), now()),
-      onConnected: (peer) => this.#levels.connected(peer, now()),
+      onConnected: (peer) => {
+        this.#levels.connected(peer, now());
+        this.#health.connected();
+        this.#commits.connected(peer);
+      },
+      onCommitRule: (from, body) => {
+        this.#commits.heard(from, body);
+        this.#statusChanged = true;
+      },
       onSpoke: (from) => this.#levels.spoke(from),
-      onLevels: (from, body) => this.#levels.heard(from, body, now()),
+      onLevels: (from, body) => {
+        this.#levels.heard(from, body, now());
+        this.#describeOthers();
+      },
       events: this.#events,
       graceMs: graceOf(options.electionTimeoutMs),
       now,
@@ -148,6 +162,7 @@ export class RaftEngine implements LogEngine {
       members: this.#members,
       health: this.#health,
       levels: this.#levels,
+      commits: this.#commits,
       core: () => this.#core,
       clusterId: () => this.#cluster,
       awaited: () => this.#founding.awaited,
@@ -191,12 +206,13 @@ export class RaftEngine implements LogEngine {
     this.#events.started(disk.content.hardState.term, now());
     this.#members.start();
     if (own !== null) this.#begin(own.cluster, parseMembership(own.membership));
-    this.#tickedAt = now();
-    this.#ticker = new Ticker(
-      TICK_MS,
-      () => this.#timer(),
-      () => this.#core?.leaseUntil(now()) === Number.POSITIVE_INFINITY && transport.peers().length === 0,
-    );
+    this.#ticks = new CoreTicks({
+      tick: () => this.#tick(),
+      doChores: () => this.#doChores(),
+      onStall: (ms, at) => this.#events.stalled(ms, at),
+      now,
+    });
+    this.#ticks.planFor(now(), now());
   }
 
   /** Sets the port that clients use to reach this instance. */
@@ -293,7 +309,7 @@ export class RaftEngine implements LogEngine {
 
   #stop(): void {
     this.#over = true;
-    this.#ticker?.close();
+    this.#ticks?.close();
     this.#members.close();
     this.#server.answerUntil(0n);
     this.#requests.stop();
@@ -320,11 +336,12 @@ export class RaftEngine implements LogEngine {
       },
       now: now(),
       random: Math.random,
+      commit: this.#options.commit,
       limits: { keepLogBytes },
       timing: { replaceAfterMs, graceMs: graceOf(this.#options.electionTimeoutMs) },
     });
     this.#events.belongs(membership);
-    this.#members.meet();
+    this.#describeOthers();
     this.#heedVote();
     this.#server.setStatus(this.status());
   }
@@ -335,53 +352,46 @@ export class RaftEngine implements LogEngine {
     this.#options.onVoter();
   }
 
-  /**
-   * After a stall, read queued messages before the tick. Otherwise living members look silent, or this instance looks like a
-   * duplicate.
-   */
-  #timer(): void {
-    this.#noticeStall(now());
-    const stoodStill = now() - this.#tickedAt > STALL_MS;
-    this.#tickedAt = now();
-    if (stoodStill) setImmediate(() => this.#tick());
-    else this.#tick();
-  }
-
-  /** After a stall, either the timer or a message may come first. */
-  #noticeStall(at: number): void {
-    if (at - this.#ranAt > STALL_MS) this.#events.stalled(at - this.#ranAt, at);
-    this.#ranAt = at;
-  }
-
   #tick(): void {
+    if (this.#over) return;
+    if (this.#core !== undefined) {
+      this.#step({ type: 'tick' });
+      return;
+    }
+    const at = now();
+    this.#founding.tick();
+    if (this.#founders.look(this.#founding.awaited, at)) this.#statusChanged = true;
+    if (this.#statusChanged) this.#showStatus();
+    this.#ticks?.planFor(at + BUSY_TICK_MS, at);
+  }
+
+  #doChores(): void {
     if (this.#over) return;
     this.#server.refused(refusedCount(this.#options.transport.counters));
     this.#members.measure();
     const at = now();
     this.#reportProblems(at);
-    if (this.#core === undefined) {
-      this.#founding.tick();
-      if (this.#founders.look(this.#founding.awaited, at)) this.#statusChanged = true;
-      if (this.#statusChanged) this.#showStatus();
-      return;
-    }
-    this.#step({ type: 'tick' });
+    if (this.#core === undefined) return;
     this.#levels.say(this.#core.level, at);
-    if (at >= this.#contactsAt) {
-      this.#contactsAt = at + CONTACTS_MS;
-      this.#members.meet();
-      this.#step({ type: 'levels', levels: this.#levels.all(at) });
-      this.#step({ type: 'round-trips', roundTrips: this.#members.roundTrips() });
-      if (this.#core.role === 'master' && this.#cluster !== undefined) {
-        this.#levelGuard.warnOfOldInstances(this.#cluster, this.#core.level);
-      }
+    if (at < this.#reviewAt) return;
+    this.#reviewAt = at + REVIEW_MS;
+    this.#describeOthers();
+    if (this.#core.role === 'master' && this.#cluster !== undefined) {
+      this.#levelGuard.warnOfOldInstances(this.#cluster, this.#core.level);
     }
-    if (at >= this.#statusAt) this.#showStatus();
+    if (!this.#status.isAtRest() || at - this.#statusAt >= RESTING_STATUS_MS) this.#showStatus();
+  }
+
+  /** Tells the core which instances are connected, which levels they support, and how far away they are. */
+  #describeOthers(): void {
+    this.#members.meet();
+    this.#step({ type: 'levels', levels: this.#levels.all(now()) });
+    this.#step({ type: 'round-trips', roundTrips: this.#members.roundTrips() });
   }
 
   #reportProblems(at: number): void {
     const core = this.#core;
-    const problems = core ? this.#ownHealth.look(core, this.#server.beats, at, this.#ticker!.intervalMs) : [];
+    const problems = core ? this.#ownHealth.look(core, this.#server.beats, at) : [];
     if (this.#options.transport.peers().some((peer) => this.#levels.isTooNew(peer))) problems.push('old-program');
     if (!this.#health.say(problems, at)) return;
     this.#statusChanged = true;
@@ -389,13 +399,14 @@ export class RaftEngine implements LogEngine {
   }
 
   #showStatus(): void {
-    this.#statusAt = now() + STATUS_MS;
+    this.#statusAt = now();
     this.#statusChanged = false;
     this.#shownLevel = this.#core?.level ?? FIRST_LEVEL;
     this.#members.update(this.#core?.membership.membership ?? NO_MEMBERS);
     const status = this.status();
     this.#server.setStatus(status);
     this.#events.compared(status, now());
+    this.#events.awaited(status, now());
   }
 
   /**
@@ -409,30 +420,37 @@ export class RaftEngine implements LogEngine {
   #step(event: Event): void {
     const core = this.#core;
     if (core === undefined || this.#over) return;
+    const at = now();
     let effects: Effect[];
     try {
-      effects = core.step(event, now());
+      effects = core.step(event, at);
     } catch (cause) {
       this.#fail(new LogFailedError(`the consensus core stopped: ${(cause as Error).message}`, { cause }));
       return;
     }
-    this.#showLease(core);
-    this.#perform(effects);
-    const at = now();
-    this.#noticeStall(at);
+    this.#showLease(core, at);
+    // This comes before the effects, so that the list of a new master arrives before its first heartbeat.
+    const isNewList = this.#commits.say(core.leftOut, at);
+    if (isNewList) this.#statusChanged = true;
+    this.#ticks?.planFor(core.tickAt, at);
+    const applied = this.#perform(effects, at);
+    // A voter shows as left out before the first reply that did not wait for it.
+    if (isNewList && applied.length > 0) this.#showStatus();
+    this.#requests.publish(applied);
     this.#events.stepped(effects, core, at);
     this.#removals.look(core, at);
     if (this.#status.stepped(core)) this.#statusChanged = true;
     if (this.#statusChanged || core.level !== this.#shownLevel) this.#showStatus();
   }
 
-  #showLease(core: Core): void {
-    const until = core.leaseUntil(now());
+  #showLease(core: Core, at: number): void {
+    const until = core.leaseUntil(at);
     if (until === Number.POSITIVE_INFINITY) this.#server.answerUntil(ANSWER_FOREVER);
     else this.#server.answerUntil(until > 0 ? BigInt(Math.floor(until * NANOSECONDS_PER_MS)) : 0n);
   }
 
-  #perform(effects: readonly Effect[]): void {
+  /** @returns the committed entries for the clients */
+  #perform(effects: readonly Effect[], at: number): Entry[] {
     const applied: Entry[] = [];
     for (const effect of effects) {
       switch (effect.type) {
@@ -446,7 +464,7 @@ export class RaftEngine implements LogEngine {
             logDecision(this.#options.logger, effect.message, (member) => this.#status.nameOf(member) || member);
           break;
         case 'apply':
-          this.#apply(effect.entries, applied);
+          this.#apply(effect.entries, applied, at);
           break;
         case 'restore':
           this.#server.restore(this.#options.snapshots.installed(effect.meta.index));
@@ -492,14 +510,14 @@ export class RaftEngine implements LogEngine {
           break;
       }
     }
-    this.#requests.publish(applied);
+    return applied;
   }
 
   /**
    * Sorts committed entries. Those from before this run may be the whole log, so the server only learns their index and reads
    * them for subscribers that need them. The others are added to `applied`.
    */
-  #apply(entries: readonly Entry[], applied: Entry[]): void {
+  #apply(entries: readonly Entry[], applied: Entry[], at: number): void {
     const { index: first } = entries[0];
     const old = Math.min(Math.max(this.#storedTo - first + 1, 0), entries.length);
     if (old > 0) this.#server.committed(first + old - 1);
@@ -508,7 +526,7 @@ export class RaftEngine implements LogEngine {
       if (i >= old) applied.push(entries[i]);
       if (membership === null) continue;
       if (i < old) this.#events.belongs(membership);
-      else this.#events.committed(membership, now());
+      else this.#events.committed(membership, at);
     }
   }
 
@@ -524,6 +542,7 @@ export class RaftEngine implements LogEngine {
   }
 
   #happened(event: ClusterEvent): void {
+    this.#statusChanged = true;
     this.#server.happened(event);
     logEvent(this.#options.logger, event, this.identity.member);
   }
@@ -537,17 +556,16 @@ export class RaftEngine implements LogEngine {
   }
 }
 
-const TICK_MS = 10;
-/** A tick this late means that the thread was stalled. */
-const STALL_MS = 5 * TICK_MS;
 const NANOSECONDS_PER_MS = 1e6;
-/** How often clients learn the content of keepalives. Changes of roles and members are reported immediately. */
-const STATUS_MS = 250;
-const CONTACTS_MS = DEFAULT_TIMING.askMs;
+/** How often the core learns the round trips, and clients the content of keepalives. Changes of roles and members are reported immediately. */
+const REVIEW_MS = 250;
+/** How often clients get the status while only its times change. Each status wakes every thread. */
+const RESTING_STATUS_MS = 1_000;
 /** The longest time for each of two steps of stopping: handing mastership over, and settling proposals. */
 const FINISH_MS = 1_000;
 
 /** The process's clock in milliseconds. All its threads share it, so the lease ends at the same time for all. */
 function now(): number {
-  return Number(process.hrtime.bigint()) / NANOSECONDS_PER_MS;
+  const [seconds, nanoseconds] = process.hrtime();
+  return seconds * 1_000 + nanoseconds / NANOSECONDS_PER_MS;
 }

@@ -1,5 +1,6 @@
 import type { LogSettings } from '../../runtime/logger.ts';
 import { workerUrl } from '../../runtime/threads/worker-url.ts';
+import type { CommitRule } from '../consensus/commit-rule.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, LONGEST_ELECTION_TIMEOUT_MS } from '../consensus/config.ts';
 import { RunningLog } from '../engine/running-log.ts';
 import type { MemberKey } from '../transport/member-key.ts';
@@ -41,6 +42,8 @@ export interface RaftLogOptions {
   readonly replaceAfterMs?: number;
   /** A stall that is shorter than this causes no election: 300 (the default) to 60,000. A dead master is replaced immediately. */
   readonly electionTimeoutMs?: number;
+  /** Applies while this instance is the master. Default: `majority`. */
+  readonly commit?: CommitRule | undefined;
   /** By default nothing is logged. */
   readonly logging?: LogSettings;
 }

@@ -42,7 +42,11 @@ export function fromStored({ index, term, kind, batch }: LogEntry): Entry {
 
 /** Returns the change for the disk thread to write. */
 export function toChange({ hardState, truncateFrom, snapshot, entries }: Persist): LogChange {
+  const usual = { entries: entries.map(toStored), level: levelOf({ snapshot, entries }) };
+  // Each field takes time to copy to the other thread.
+  if (hardState === null && truncateFrom === null && snapshot === null) return usual;
   return {
+    ...usual,
     hardState: hardState === null ? null : { ...hardState, vote: hardState.vote ?? undefined },
     truncateFrom,
     reset:
@@ -52,8 +56,6 @@ export function toChange({ hardState, truncateFrom, snapshot, entries }: Persist
             base: { ...snapshot.meta, membership: formatMembership(snapshot.meta.membership) },
             keepLater: snapshot.keepLater,
           },
-    entries: entries.map(toStored),
-    level: levelOf({ snapshot, entries }),
   };
 }
 

@@ -72,6 +72,8 @@ export class LogStore {
   readonly #path: string;
   #identity: Identity;
   readonly #db: DatabaseSync;
+  readonly #begin: StatementSync;
+  readonly #commit: StatementSync;
   readonly #insert: StatementSync;
   readonly #packed: PackedReader;
   readonly #trim: StatementSync;
@@ -141,6 +143,8 @@ export class LogStore {
           'move the whole data folder away and start again with an empty one, or restore a copy',
       );
     }
+    this.#begin = db.prepare('BEGIN IMMEDIATE');
+    this.#commit = db.prepare('COMMIT');
     // Node 24.0 can bind an empty array as NULL.
     this.#insert = db.prepare("INSERT INTO ENTRY (idx, term, kind, crc, batch) VALUES (?, ?, ?, ?, ifnull(?, x''))");
     this.#packed = new PackedReader(db);
@@ -320,9 +324,9 @@ export class LogStore {
   #transaction(body: () => void): void {
     this.#refuseUnlessOpen();
     try {
-      this.#db.exec('BEGIN IMMEDIATE');
+      this.#begin.run();
       body();
-      this.#db.exec('COMMIT');
+      this.#commit.run();
     } catch (error) {
       throw this.#fail(error);
     }

@@ -23,6 +23,7 @@ export class DatagramSeal {
   readonly salt: Uint8Array = randomBytes(SALT_BYTES);
   /** The last counter used. */
   counter = 0;
+  readonly #ownSalt = Buffer.from(this.salt).toString('latin1');
   readonly #secrets: readonly Buffer[];
   readonly #ownKey: Buffer | null;
   /** Keys of senders by salt, newest last. */
@@ -48,16 +49,16 @@ export class DatagramSeal {
   open(datagram: Uint8Array): Opened | Unopened {
     if (datagram.length < HEAD_BYTES || datagram.length > MAX_DATAGRAM_BYTES) return 'malformed';
     const head = Buffer.from(datagram.buffer, datagram.byteOffset, HEAD_BYTES);
-    if (!MAGIC.every((byte, i) => head[i] === byte)) return 'malformed';
-    const salt = head.subarray(SALT_AT, COUNTER_AT);
-    if (salt.equals(this.salt)) return 'own';
+    if (head.readUInt32BE() !== MAGIC.readUInt32BE()) return 'malformed';
+    const from = head.toString('latin1', SALT_AT, COUNTER_AT);
+    if (from === this.#ownSalt) return 'own';
     if (head[SEALED_AT] !== (this.#ownKey === null ? 0 : 1)) return 'forged';
     const counter = Number(head.readBigUInt64BE(COUNTER_AT));
     if (!Number.isSafeInteger(counter)) return 'malformed';
-    const from = salt.toString('latin1');
     const body = datagram.subarray(HEAD_BYTES);
-    if (this.#ownKey === null) return { salt: from, counter, content: Uint8Array.from(body) };
+    if (this.#ownKey === null) return { salt: from, counter, content: new Uint8Array(body) };
     if (body.length < TAG_BYTES) return 'malformed';
+    const salt = head.subarray(SALT_AT, COUNTER_AT);
     const known = this.#keys.get(from);
     const candidates = known === undefined ? this.#secrets.map((secret) => senderKey(secret, salt)) : [known];
     for (const key of candidates) {

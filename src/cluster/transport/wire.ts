@@ -34,29 +34,25 @@ export class WireReader {
 
   /** Returns a view of the next bytes, not a copy. */
   bytes(count: number): Uint8Array {
-    if (count > this.rest) throw new MalformedError(`message is truncated: ${count} bytes expected, ${this.rest} left`);
-    this.#at += count;
-    return this.#bytes.subarray(this.#at - count, this.#at);
+    const start = this.#pass(count);
+    return this.#bytes.subarray(start, start + count);
   }
 
   u8(): number {
-    return this.bytes(1)[0];
+    return this.#bytes[this.#pass(1)];
   }
 
   u16(): number {
-    this.bytes(2);
-    return this.#view.getUint16(this.#at - 2);
+    return this.#view.getUint16(this.#pass(2));
   }
 
   u32(): number {
-    this.bytes(4);
-    return this.#view.getUint32(this.#at - 4);
+    return this.#view.getUint32(this.#pass(4));
   }
 
   /** An integer from 0 to 2^53 - 1. */
   integer(): number {
-    this.bytes(8);
-    const value = Number(this.#view.getBigUint64(this.#at - 8));
+    const value = this.u32() * 2 ** 32 + this.u32();
     if (!Number.isSafeInteger(value)) throw new MalformedError('integer is greater than 2^53 - 1');
     return value;
   }
@@ -100,6 +96,13 @@ export class WireReader {
   end(): void {
     if (this.rest > 0) throw new MalformedError(`${this.rest} bytes after the end of the message`);
   }
+
+  /** Skips the next bytes. @returns where they begin */
+  #pass(count: number): number {
+    if (count > this.rest) throw new MalformedError(`message is truncated: ${count} bytes expected, ${this.rest} left`);
+    this.#at += count;
+    return this.#at - count;
+  }
 }
 
 /** Writes into a buffer of fixed size. Writing more than fits is the caller's mistake and throws a RangeError. */
@@ -140,8 +143,7 @@ export class WireWriter {
   integer(value: number): this {
     if (!Number.isSafeInteger(value) || value < 0)
       throw new RangeError(`${value} is not an integer from 0 to 2^53 - 1`);
-    this.#at = this.#bytes.writeBigUInt64BE(BigInt(value), this.#at);
-    return this;
+    return this.u32(Math.floor(value / 2 ** 32)).u32(value % 2 ** 32);
   }
 
   text(value: string, maxBytes: number): this {

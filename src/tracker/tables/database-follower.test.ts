@@ -21,6 +21,7 @@ function following(t: TestContext, folder = temporaryFolder()) {
   const told = { acknowledged: 0n, trimmable: 0n, failures: [] as unknown[], warnings: [] as unknown[] };
   const log = {
     featureLevel: () => NEWEST_LEVEL,
+    hurry() {},
     acknowledge: (index: bigint) => {
       told.acknowledged = index;
     },

@@ -21,6 +21,8 @@ const SLICE_MS = 50;
 export interface FollowedLog {
   /** The feature level of the cluster. */
   featureLevel(): number;
+  /** Somebody waits for entry `index`. */
+  hurry(index: bigint): void;
   /** There is room for the entries after `index`. */
   acknowledge(index: bigint): void;
   /** Entries up to `index` are durable in the tables. */
@@ -144,8 +146,12 @@ export class DatabaseFollower {
 
   /** Calls back once entry `index` has been delivered. */
   whenDelivered(index: bigint, done: () => void): void {
-    if (this.#delivered >= index) done();
-    else this.#arrivals.push({ index, done });
+    if (this.#delivered >= index) {
+      done();
+      return;
+    }
+    this.#arrivals.push({ index, done });
+    this.#log.hurry(index);
   }
 
   /** Writes the tables as soon as possible. Calls back with their last entry once they include entry `index`. */
@@ -158,12 +164,15 @@ export class DatabaseFollower {
     this.#flush({ index, done, isOptional: true });
   }
 
-  /** Writes the backlog and makes a checkpoint. A backlog that takes too long remains in the log. */
-  async close(): Promise<void> {
+  /**
+   * Writes the backlog and makes a checkpoint. A backlog that takes too long remains in the log.
+   * @param through the last committed entry, which may still wait for its group
+   */
+  async close(through = this.#delivered): Promise<void> {
     if (!this.#stopped && this.#backlog.loggedBytes < LONG_WRITE_BYTES) {
       const { promise, resolve } = Promise.withResolvers<unknown>();
       const late = setTimeout(resolve, CLOSE_MS);
-      this.flush(this.#delivered, resolve);
+      this.flush(through, resolve);
       await promise;
       clearTimeout(late);
     }

@@ -28,6 +28,7 @@ const follower = new DatabaseFollower(
   shared,
   {
     featureLevel: () => client.status.featureLevel,
+    hurry: (index) => client.hurry(index),
     acknowledge: (index) => subscription?.acknowledge(index),
     trimmable: (index) => client.trimmable(index),
   },
@@ -49,6 +50,7 @@ answerCalls<DatabaseCalls>(
         window: FOLLOWER_WINDOW,
         acknowledge: 'manual',
         onDisk: true,
+        inGroups: 'always',
       });
     },
     flush,
@@ -62,7 +64,7 @@ answerCalls<DatabaseCalls>(
     askPrivate: (...question) => answers.askPrivate(...question),
   },
   async () => {
-    await follower.close();
+    await follower.close(client.status.commitIndex);
     await client.close();
     close();
   },

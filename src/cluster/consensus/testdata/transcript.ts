@@ -33,6 +33,8 @@ export class Stage {
   private readonly members = new Map<string, Member>();
   /** The election timeout of each member that has its own, from its next start. */
   private readonly timeouts = new Map<string, number>();
+  /** Members with the commit rule `all`, from their next start. */
+  private readonly waitingForAll = new Set<string>();
   /** Members that get no ticks. Their messages wait. */
   private readonly stalled = new Set<string>();
   private wire: Message[] = [];
@@ -111,6 +113,9 @@ export class Stage {
       case 'timeouts':
         // Such as `a=5000 b=300`.
         for (const word of words) this.timeouts.set(word.split('=')[0], Number(word.split('=')[1]));
+        return;
+      case 'commit-all':
+        for (const id of words) this.waitingForAll.add(id);
         return;
       case 'stall':
         for (const id of words) this.stalled.add(id);
@@ -286,6 +291,7 @@ export class Stage {
       // The first member always has the shortest election timeout.
       random: () => Math.min(0.99, rank * 0.3),
       timing: { graceMs: graceOf(this.timeouts.get(member.id)), ...this.timing },
+      commit: this.waitingForAll.has(member.id) ? 'all' : 'majority',
       limits: this.limits,
       concerns: this.concerns,
     });

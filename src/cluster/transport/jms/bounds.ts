@@ -58,7 +58,5 @@ export const ASK_MS = 250;
 /** Messages that the broker may send before this process has read earlier ones. */
 export const CREDIT = 200;
 
-/** Interval of the transport's timer. */
-export const TICK_MS = 50;
 /** After a stall of this length, the event loop does not judge the silence of others. */
 export const STALL_MS = 200;

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { CHORES_MS, chores } from '../../chores.ts';
 import type { ClusterId, Incarnation, MemberId } from '../../consensus/identity.ts';
 import { type Card, incarnationKey, isForeign, requireClusterName } from '../card.ts';
 import { DatagramSeal } from '../datagram-seal.ts';
@@ -30,7 +31,6 @@ import {
   GOODBYE_MS,
   SILENT_MS,
   STALL_MS,
-  TICK_MS,
 } from './bounds.ts';
 import { type BrokerLogin, isLocalBroker, parseBroker } from './broker-address.ts';
 import type { BrokerConnection } from './broker-connection.ts';
@@ -99,7 +99,7 @@ class JmsTransport implements MemberTransport {
   /** Null while there is no broker. */
   #presence: Presence | null = null;
   #listener: TransportListener | undefined;
-  #ticker: NodeJS.Timeout | undefined;
+  #stopTicks: (() => void) | undefined;
   #tickedAt = 0;
   #broadcastAt = 0;
   /** Links with frames to send at the end of this turn of the event loop. */
@@ -129,7 +129,7 @@ class JmsTransport implements MemberTransport {
   start(listener: TransportListener): void {
     this.#listener = listener;
     this.#tickedAt = performance.now();
-    this.#ticker = setInterval(() => this.#tick(), TICK_MS);
+    this.#stopTicks = chores.add(() => this.#tick());
     void this.#keeper.run();
   }
 
@@ -176,7 +176,7 @@ class JmsTransport implements MemberTransport {
   }
 
   async #close(): Promise<void> {
-    clearInterval(this.#ticker);
+    this.#stopTicks?.();
     const links = this.#peers.linked.map(({ link }) => link!);
     this.#peers.linked.length = 0;
     for (const link of links) {
@@ -476,7 +476,7 @@ class JmsTransport implements MemberTransport {
 
   #tick(): void {
     const now = performance.now();
-    const stalled = now - this.#tickedAt > TICK_MS + STALL_MS;
+    const stalled = now - this.#tickedAt > CHORES_MS + STALL_MS;
     this.#tickedAt = now;
     const presence = this.#presence;
     if (stalled) {

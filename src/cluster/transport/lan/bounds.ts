@@ -20,8 +20,8 @@ export const DIAL_GRACE_MS = 250;
  * retransmit a lost SYN only after a second.
  */
 export const STUCK_DIAL_MS = 200;
-/** A connection that has sent nothing else for this long sends a pulse. */
-export const PULSE_MS = 100;
+/** A connection that has sent nothing else for this long sends a pulse with the next round of chores. */
+export const PULSE_MS = 150;
 /**
  * A connection that is silent for this long while its peer's datagrams arrive is stuck in a TCP retransmission with growing
  * backoff. It is replaced when datagrams have arrived between STRANDED_TICKS different ticks, which is faster than waiting. A process
@@ -67,5 +67,3 @@ export const MAX_WARN_MS = 3_600_000;
 export const ANNOUNCE_MS = 200;
 /** After a stall of this length, the event loop does not judge the silence of others. */
 export const STALL_MS = 200;
-/** Interval of the transport's timer. */
-export const TICK_MS = 50;

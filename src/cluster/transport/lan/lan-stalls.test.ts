@@ -4,10 +4,11 @@ import { type TestContext, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../../../../test/harness/free-ports.ts';
 import { StallingProxy } from '../../../../test/harness/stalling-proxy.ts';
+import { CHORES_MS } from '../../chores.ts';
 import { generateMemberKey } from '../member-key.ts';
 import { ELECTION_TIMEOUT_MS, hearing, incarnation, until } from '../member-transport.conformance.ts';
 import { TestClock } from '../testing/test-clock.ts';
-import { HANDSHAKE_MS, SILENT_MS, STALL_MS, STALLED_MS, STRANDED_TICKS, TICK_MS } from './bounds.ts';
+import { HANDSHAKE_MS, SILENT_MS, STALL_MS, STALLED_MS, STRANDED_TICKS } from './bounds.ts';
 import { type LanOptions, openLanTransport } from './lan-transport.ts';
 import { newGroup } from './testing/test-network.ts';
 
@@ -80,7 +81,7 @@ test('replaces a silent connection if datagrams keep arriving, but not if its pe
   // A real stall of this thread starts the count again.
   for (let i = 0; i < 5 * STRANDED_TICKS && a.events.length === 1; i++) {
     await wake();
-    await clock.pass(2 * TICK_MS);
+    await clock.pass(CHORES_MS);
   }
   assert.equal(a.events[1], 'disconnected peer/1: silent');
 });

@@ -1,4 +1,5 @@
 import { isLoopback } from '../../../net/address.ts';
+import { CHORES_MS, chores } from '../../chores.ts';
 import type { ClusterId, Incarnation, MemberId } from '../../consensus/identity.ts';
 import { type Card, incarnationKey, isForeign, requireClusterName } from '../card.ts';
 import { DatagramSeal, type Opened } from '../datagram-seal.ts';
@@ -37,7 +38,6 @@ import {
   STALL_MS,
   STALLED_MS,
   STRANDED_TICKS,
-  TICK_MS,
 } from './bounds.ts';
 import { Connector, type LinkedAs, redialPauseMs } from './connector.ts';
 import { DatagramSockets } from './datagram-sockets.ts';
@@ -115,7 +115,7 @@ class LanTransport implements MemberTransport, IntroductionsHost {
   /** Set by `open`. */
   #datagrams!: DatagramSockets;
   #listener: TransportListener | undefined;
-  #ticker: NodeJS.Timeout | undefined;
+  #stopTicks: (() => void) | undefined;
   #tickedAt = 0;
   #announcement: NodeJS.Timeout | undefined;
   #broadcastAt = Number.NEGATIVE_INFINITY;
@@ -169,7 +169,7 @@ class LanTransport implements MemberTransport, IntroductionsHost {
   start(listener: TransportListener): void {
     this.#listener = listener;
     this.#tickedAt = performance.now();
-    this.#ticker = setInterval(() => this.#tick(), TICK_MS);
+    this.#stopTicks = chores.add(() => this.#tick());
     this.#announce();
   }
 
@@ -238,7 +238,7 @@ class LanTransport implements MemberTransport, IntroductionsHost {
   }
 
   async #close(): Promise<void> {
-    clearInterval(this.#ticker);
+    this.#stopTicks?.();
     clearTimeout(this.#announcement);
     this.#datagrams.close();
     this.#introductions.close();
@@ -513,7 +513,7 @@ class LanTransport implements MemberTransport, IntroductionsHost {
 
   #tick(): void {
     const now = performance.now();
-    const stalledMs = now - this.#tickedAt - TICK_MS;
+    const stalledMs = now - this.#tickedAt - CHORES_MS;
     this.#tickedAt = now;
     for (const peer of [...this.book.all]) {
       const { link } = peer;

@@ -63,7 +63,7 @@ export class OwnAddress {
   }
 
   /**
-   * Call it every few milliseconds.
+   * Call it in each round of chores.
    * @param isAlone whether no member is connected
    * @returns whether the address has changed
    */

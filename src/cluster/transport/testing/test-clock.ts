@@ -1,8 +1,9 @@
 import type { TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { chores } from '../../chores.ts';
 import type { MemberTransport, TransportListener } from '../member-transport.ts';
 
-/** The interval of the timers of both transports. */
+/** Short enough that no transport takes a step for a stall. */
 const STEP_MS = 50;
 
 /** Lets a test move the clock of transports ahead, and stall single ones, so that it need not wait for their time limits. */
@@ -22,13 +23,13 @@ export class TestClock {
 
   /** Starts a transport, and takes control of its timer. */
   start(transport: MemberTransport, listener: TransportListener): void {
-    const { setInterval } = globalThis;
-    const { mock } = this.#t.mock.method(globalThis, 'setInterval', (tick: () => void, ms: number) => {
+    const add = chores.add.bind(chores);
+    const { mock } = this.#t.mock.method(chores, 'add', (tick: () => void) => {
       const unlessStalled = () => {
         if (!this.#stalled.has(transport)) tick();
       };
       this.#ticks.set(transport, unlessStalled);
-      return setInterval(unlessStalled, ms);
+      return add(unlessStalled);
     });
     transport.start(listener);
     mock.restore();

@@ -32,6 +32,16 @@ export function healthOf(cluster: Cluster): ClusterHealth {
   };
 }
 
+/** Says which rule is in force, and how many voters must store a change now. */
+export function commitRuleText(cluster: Cluster): string {
+  const voters = cluster.members.filter(({ voter }) => voter);
+  const leftOut = voters.filter(({ isLeftOut }) => isLeftOut).length;
+  const awaited = cluster.commit === 'all' ? voters.length - leftOut : 0;
+  const needed = Math.max(awaited, quorumOf(cluster));
+  const text = `Commit rule ${cluster.commit ?? 'majority'}: ${needed} of ${voters.length} must agree`;
+  return leftOut === 0 ? text : `${text}, ${leftOut} left out`;
+}
+
 /** Returns whether the member's state differs from the master's at the same log index. */
 export function differs(member: Member, master: Member): boolean {
   if (member.stateHash === '' || master.stateHash === '') return false;

@@ -29,6 +29,8 @@ const LOOKS: Record<TimelineKind, { icon: IconName; tone: Tone }> = {
   'snapshot-received': { icon: 'copy', tone: 'neutral' },
   'no-quorum': { icon: 'error', tone: 'danger' },
   quorum: { icon: 'check', tone: 'ok' },
+  'left-out': { icon: 'clock', tone: 'warning' },
+  'caught-up': { icon: 'check', tone: 'ok' },
   diverged: { icon: 'error', tone: 'danger' },
 };
 

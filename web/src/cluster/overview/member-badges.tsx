@@ -44,6 +44,13 @@ export function StateBadge({ member, master }: { member: Member; master: Member 
       </Badge>
     );
   }
+  if (member.isLeftOut) {
+    return (
+      <Badge tone="warning" icon="clock" title="Changes do not wait for it until it has caught up">
+        Left out
+      </Badge>
+    );
+  }
   if (role === 'learner' && lag > 0) {
     return (
       <Badge tone="info" icon="clock">

@@ -6,7 +6,7 @@ import { Name, RelativeTime } from '../../components/text.tsx';
 import { formatCompact, formatCount } from '../../formatting/numbers.ts';
 import { cluster, connection, localTime, masterSample, ownSamples, samples } from '../../live/cluster-live.ts';
 import { PeerPagesButton } from '../peer-pages.tsx';
-import { healthOf } from './cluster-health.ts';
+import { commitRuleText, healthOf } from './cluster-health.ts';
 import { ClusterTimeLine } from './cluster-time-line.tsx';
 import { HealthBanners } from './health-banners.tsx';
 import { MembersTable } from './members-table.tsx';
@@ -152,7 +152,7 @@ function told(value: number | undefined): string {
 
 /** Draws a honeycomb cell for each voter, filled if it is alive. */
 function QuorumNote() {
-  const { quorum, voters, votersAlive } = health.value;
+  const { voters, votersAlive } = health.value;
   return (
     <span class="quorum">
       <span class="quorum-cells">
@@ -169,7 +169,7 @@ function QuorumNote() {
           </svg>
         ))}
       </span>
-      {quorum} of {voters} must agree
+      {commitRuleText(cluster.value!)}
     </span>
   );
 }

@@ -1,0 +1,75 @@
+import { COMMIT_RULES, type CommitRule } from '../consensus/commit-rule.ts';
+import { KIND_COMMIT_RULE } from '../engine/message-kinds.ts';
+import type { MemberId } from '../replicated-log.ts';
+import type { MemberTransport, Peer } from '../transport/member-transport.ts';
+import { MalformedError, WireReader, WireWriter } from '../transport/wire.ts';
+
+/** How an instance commits while it is the master. */
+export interface CommitReport {
+  readonly rule: CommitRule;
+  /** The voters that it does not wait for now. Means nothing unless it is the master. */
+  readonly leftOut: readonly MemberId[];
+}
+
+/**
+ * The instances with the commit rule `all` say so, and whom they have left out, so that every instance can show it. The others say
+ * nothing, like releases before 0.7.0.
+ */
+export class CommitReports {
+  readonly #transport: MemberTransport;
+  readonly #heard = new WeakMap<Peer, CommitReport>();
+  own: CommitReport;
+  #saidAt = 0;
+
+  constructor(transport: MemberTransport, rule: CommitRule = 'majority') {
+    this.#transport = transport;
+    this.own = { rule, leftOut: [] };
+  }
+
+  connected(peer: Peer): void {
+    this.#tell(peer);
+  }
+
+  /** Sends a new list, or repeats the last one in case a message was lost. @returns whether the list is new */
+  say(leftOut: readonly MemberId[], now: number): boolean {
+    const isNew = leftOut !== this.own.leftOut;
+    if (!isNew && now < this.#saidAt + REPEAT_MS) return false;
+    this.own = { ...this.own, leftOut };
+    this.#saidAt = now;
+    for (const peer of this.#transport.peers()) this.#tell(peer);
+    return isNew;
+  }
+
+  /** @throws {MalformedError} */
+  heard(from: Peer, body: Uint8Array): void {
+    this.#heard.set(from, decodeCommitReport(body));
+  }
+
+  of(peer: Peer): CommitReport {
+    return this.#heard.get(peer) ?? BY_MAJORITY;
+  }
+
+  #tell({ incarnation }: Peer): void {
+    if (this.own.rule !== 'majority') this.#transport.send(incarnation, KIND_COMMIT_RULE, encodeCommitReport(this.own));
+  }
+}
+
+/** Rule u8, count u8, then the UUIDs. Later releases may append fields. */
+export function encodeCommitReport({ rule, leftOut }: CommitReport): Uint8Array {
+  const writer = new WireWriter(2 + leftOut.length * UUID_BYTES);
+  writer.u8(COMMIT_RULES.indexOf(rule)).u8(leftOut.length);
+  for (const id of leftOut) writer.uuid(id);
+  return writer.written;
+}
+
+/** @throws {MalformedError} */
+export function decodeCommitReport(body: Uint8Array): CommitReport {
+  const reader = new WireReader(body);
+  const rule = COMMIT_RULES[reader.u8()];
+  if (rule === undefined) throw new MalformedError('unknown commit rule');
+  return { rule, leftOut: Array.from({ length: reader.u8() }, () => reader.uuid()) };
+}
+
+const BY_MAJORITY: CommitReport = { rule: 'majority', leftOut: [] };
+const REPEAT_MS = 1_000;
+const UUID_BYTES = 16;

@@ -32,7 +32,7 @@ const TICKS_PER_SECOND = 100;
 let otherTicks = 0;
 
 function readStat(path: string): { name: string; ticks: number } | undefined {
-  const stat = unlessGone(() => readFileSync(path, 'latin1'));
+  const stat = unlessGone(() => readFileSync(path, 'utf8'));
   if (stat === undefined) return undefined;
   const nameEnd = stat.lastIndexOf(')');
   // Fields 14 and 15 of proc_pid_stat(5).

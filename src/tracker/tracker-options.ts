@@ -2,10 +2,10 @@ import type { CommitRule } from '../cluster/consensus/commit-rule.ts';
 import type { EtcdAccess } from '../cluster/etcd/etcd.ts';
 import type { MemberKeys } from '../cluster/transport/member-key.ts';
 import type { MemberNetwork } from '../cluster/transport/open-transport.ts';
-import type { Certificate } from '../net/tls/certificate.ts';
 import type { LogSettings } from '../runtime/logger.ts';
 import type { SourceLimits } from './answering/source-quota.ts';
 import type { WebSocketSettings } from './front-ends/websocket/websocket-front-end.ts';
+import type { HttpsOptions } from './https/https-options.ts';
 import type { ListenAddress } from './listen-address.ts';
 import type { MulticastGroup } from './tracker.ts';
 
@@ -45,7 +45,7 @@ export interface TrackerOptions extends MemberKeys {
   /** How many threads answer clients; 1 by default, and without the native calls of Linux. */
   readonly serveThreads?: number | undefined;
   /** Lets up to this many threads serve HTTPS. Without the native calls of Linux, such connections are handed over undecrypted. */
-  readonly https?: { readonly certificate: Certificate; readonly threads: number } | undefined;
+  readonly https?: HttpsOptions | undefined;
   /** Makes the cluster private, and serves no clients until it is. A private cluster stays private without this option. */
   readonly isPrivate?: boolean | undefined;
   /** Further shapes of announce URL, such as `/sq/KEY/announce`. Each must pass `parseAnnounceShape`. */

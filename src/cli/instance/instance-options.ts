@@ -14,6 +14,7 @@ import type { SourceLimits } from '../../tracker/answering/source-quota.ts';
 import type { MulticastGroup } from '../../tracker/tracker.ts';
 import { ADMIN_TOKEN_VARIABLE, VIEWER_TOKEN_VARIABLE } from '../options/access-tokens.ts';
 import {
+  ALLOW_HOST,
   brokerUrls,
   clusterName,
   compactSeconds,
@@ -51,9 +52,6 @@ import { allValuesOf, ownInvocation } from './launch/start-options.ts';
 import { websocketOrigins } from './websocket-options.ts';
 
 /** Help text of `--allow-host`. */
-export const ALLOW_HOST =
-  'Additional host name under which browsers may open the pages, such as tracker.example.org; may be repeated. IP addresses, localhost and the name of this machine always work';
-
 /** Creates a command that runs instances, with the options that all of them have. */
 export function instanceCommand(name: string) {
   const command = new Command(name)

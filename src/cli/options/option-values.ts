@@ -41,6 +41,10 @@ export const DEFAULT_CLIENT_PORT = 6969;
 
 export { DEFAULT_GROUP };
 
+/** The help of `--allow-host`, for instances and peers. */
+export const ALLOW_HOST =
+  'Additional host name under which browsers may open the pages, such as tracker.example.org; may be repeated. IP addresses, localhost and the name of this machine always work';
+
 export interface TrackerAddress {
   readonly host: string;
   readonly port: number;

@@ -12,11 +12,17 @@ import { PeerError } from '../../../peer/control/peer-error.ts';
 import { lastingFolder, reserveMachineFolder, settingsFolder } from '../../../peer/control/peer-folder.ts';
 import type { Logger } from '../../../runtime/logger.ts';
 import { CommandError } from '../../command-error.ts';
-import { ALLOW_HOST } from '../../instance/instance-options.ts';
 import type { PeerListening } from '../../instance/peer-process.ts';
 import { serviceReporter } from '../../instance/service-report.ts';
 import { isTyped } from '../../options/configuration.ts';
-import { folderList, hostNames, listeningAddresses, machineNames, port } from '../../options/option-values.ts';
+import {
+  ALLOW_HOST,
+  folderList,
+  hostNames,
+  listeningAddresses,
+  machineNames,
+  port,
+} from '../../options/option-values.ts';
 import type { OptionsOf } from '../../options/options-of.ts';
 import { stopSignal } from '../../stop-signal.ts';
 import { openLog } from '../../terminal/log.ts';

@@ -20,7 +20,8 @@ export class Alarm {
     if (this.#isClosed || deadline >= this.#ringsAt || deadline > now + LATEST_CHORES_MS) return;
     clearTimeout(this.#timer);
     this.#ringsAt = deadline;
-    const delayMs = Math.max(1, Math.ceil(deadline - now));
+    // Timers count whole milliseconds, so one could fire just before the deadline, and cost a second wake-up.
+    const delayMs = Math.max(0, Math.ceil(deadline - now)) + 1;
     this.#timer = setTimeout(() => {
       this.#ringsAt = Number.POSITIVE_INFINITY;
       this.#ring();

@@ -27,7 +27,7 @@ test('all chores share one wake-up, until they are removed', (t) => {
   assert.deepEqual(times, [LATEST_CHORES_MS, LATEST_CHORES_MS, 2 * LATEST_CHORES_MS]);
 });
 
-test('chores fall into step with heartbeats, and then need no wake-up of their own', (t) => {
+test('chores fall into step with heartbeats', (t) => {
   const pass = controlClock(t);
   for (let offsetMs = 0; offsetMs < 50; offsetMs += 7) {
     const chores = new Chores();
@@ -59,5 +59,5 @@ test('an alarm rings for the earliest deadline, and leaves distant ones to the c
   alarm.close();
   alarm.setFor(505, 500);
   pass(100);
-  assert.deepEqual(times, [15]);
+  assert.deepEqual(times, [16]);
 });

@@ -50,6 +50,8 @@ export class FaultTolerance {
   readonly #detector: FailureDetector;
   /** The last keepalive of each member that the detector knows, by peer object. */
   readonly #keepalives = new Map<Peer, Keepalive | null>();
+  /** The bytes of those keepalives. A transport may hand over the same object again if nothing has changed. */
+  readonly #bodies = new WeakMap<Peer, Uint8Array>();
   readonly #left = new WeakSet<Peer>();
   readonly #connectionNumbers = new WeakMap<Peer, number>();
   #connectionCount = 0;
@@ -74,6 +76,7 @@ export class FaultTolerance {
     return {
       connected: (peer) => {
         this.#keepalives.set(peer, null);
+        this.#bodies.delete(peer);
         this.#left.delete(peer);
         this.#connectionNumbers.set(peer, ++this.#connectionCount);
         this.#say(this.#detector.connected(peer.incarnation, performance.now()));
@@ -126,7 +129,8 @@ export class FaultTolerance {
   #hear(from: Peer, body: Uint8Array): void {
     const now = performance.now();
     try {
-      this.#keepalives.set(from, decodeKeepalive(body));
+      if (body !== this.#bodies.get(from)) this.#keepalives.set(from, decodeKeepalive(body));
+      this.#bodies.set(from, body);
       this.#say(this.#detector.heard(from.incarnation, now));
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;

@@ -43,7 +43,7 @@ export interface MemberTransport {
   /** Bytes accepted by `send` that have not left yet; 0 for a member that is not connected. */
   queuedBytes(to: MemberId | Incarnation): number;
   /**
-   * Sends a datagram of at most MAX_BROADCAST_BYTES to every connected peer.
+   * Sends a datagram of at most MAX_BROADCAST_BYTES to every connected peer. Do not change the bytes afterwards.
    * @throws RangeError if it is longer
    */
   broadcast(body: Uint8Array): void;

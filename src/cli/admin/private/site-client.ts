@@ -3,7 +3,10 @@ import { MAX_PAGE } from '../../../api/schemas.ts';
 import type { CommandError } from '../../command-error.ts';
 import type { AdminAccess } from '../admin-access.ts';
 import { askApi, askChange } from '../api-client.ts';
-import { PATIENCE_MS, repeated } from '../repeated.ts';
+import { repeated } from '../repeated.ts';
+
+/** A large tracker first writes its tables, which it allows two minutes. */
+const READ_MS = 130_000;
 
 /** Sends requests to the routes of a private tracker, and waits for a master if there is none. Paths follow `/api/v1/`. */
 export class SiteClient {
@@ -15,7 +18,7 @@ export class SiteClient {
 
   read<Schema extends z.ZodType>(path: string, schema: Schema): Promise<z.output<Schema>> {
     return this.#ask((adminToken) =>
-      askApi(this.#access.tracker, `/api/v1/${path}`, schema, { adminToken, timeoutMs: PATIENCE_MS }),
+      askApi(this.#access.tracker, `/api/v1/${path}`, schema, { adminToken, timeoutMs: READ_MS }),
     );
   }
 

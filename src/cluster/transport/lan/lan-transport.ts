@@ -60,9 +60,9 @@ import {
 } from './handshake.ts';
 import { Introductions, type IntroductionsHost, type MemberAddress } from './introductions.ts';
 import { type DatagramWay, type KnownPeer, type Link, PeerBook } from './known-peer.ts';
-import { decodeDatagram, encodeDatagram } from './member-datagram.ts';
 import { MemberStreams } from './member-streams.ts';
 import { OwnAddress } from './own-address.ts';
+import { RepeatedDatagrams } from './repeated-datagrams.ts';
 
 export interface LanOptions extends TransportOptions {
   /** An address of this machine that the other members can reach. Without a key it must be a loopback address. */
@@ -106,6 +106,7 @@ class LanTransport implements MemberTransport, IntroductionsHost {
   readonly #silentMs: number;
   readonly #sealed: boolean;
   readonly #seal: DatagramSeal;
+  readonly #codec = new RepeatedDatagrams();
   readonly #connector: Connector;
   readonly #introductions: Introductions;
   readonly #options: LanOptions;
@@ -423,7 +424,7 @@ class LanTransport implements MemberTransport, IntroductionsHost {
       return;
     }
     try {
-      const { card, body } = decodeDatagram(opened.content);
+      const { card, body } = this.#codec.decode(opened.salt, opened.content);
       if (this.isReachable(card.host)) this.#receive(card, opened, body, way);
       else this.counters.datagramsForged++;
     } catch (error) {
@@ -482,7 +483,7 @@ class LanTransport implements MemberTransport, IntroductionsHost {
   #copied(peer: KnownPeer, link: Link, datagram: Uint8Array): void {
     const opened = this.#seal.open(datagram);
     if (typeof opened === 'string' || opened.salt !== link.salt) throw new MalformedError('a copy of no datagram');
-    const { card, body } = decodeDatagram(opened.content);
+    const { card, body } = this.#codec.decode(opened.salt, opened.content);
     raiseWindows(link, opened.counter);
     if (link.window.accept(opened.counter)) this.#accept(peer, card, body);
     else this.#listener?.pulse(peer);
@@ -568,7 +569,7 @@ class LanTransport implements MemberTransport, IntroductionsHost {
   }
 
   #send(body: Uint8Array | null): void {
-    this.#datagrams.send(this.#seal.seal(encodeDatagram({ card: this.#card, body })), this.book.all);
+    this.#datagrams.send(this.#seal.seal(this.#codec.encode({ card: this.#card, body })), this.book.all);
     this.#broadcastAt = performance.now();
     this.counters.datagramsSent++;
   }

@@ -127,6 +127,7 @@ export const memberMessages: Target = {
     'cluster/raft/feature-levels.ts',
     'cluster/raft/genesis-codec.ts',
     'cluster/engine/member-contacts.ts',
+    'cluster/raft/commit-reports.ts',
     'cluster/engine/member-health.ts',
     'cluster/transport/card.ts',
     'cluster/transport/jms/messages.ts',

@@ -5,13 +5,14 @@ import type { Message } from '../consensus/messages.ts';
 
 /** Steps that matter only to somebody who studies an election. */
 const DETAILS: ReadonlySet<ClusterEventKind> = new Set(['election', 'vote', 'voted', 'committed']);
-const WARNINGS: ReadonlySet<ClusterEventKind> = new Set(['diverged', 'left-out', 'caught-up']);
+const WARNINGS: ReadonlySet<ClusterEventKind> = new Set(['diverged', 'caught-up']);
 
 /** Logs an event of the cluster. @param self this instance, which warns its operator of its own problems */
 export function logEvent(logger: Logger, event: ClusterEvent, self: MemberId): void {
   const { kind, member, term } = event;
   const isOwnProblem = (kind === 'problem' || kind === 'recovered') && member?.id === self;
-  const level: LogLevel = isOwnProblem || WARNINGS.has(kind) ? 'warn' : DETAILS.has(kind) ? 'debug' : 'info';
+  const isLost = kind === 'left-out' && event.cause !== 'stopped';
+  const level: LogLevel = isOwnProblem || isLost || WARNINGS.has(kind) ? 'warn' : DETAILS.has(kind) ? 'debug' : 'info';
   logger[level]({ event: kind, member: member?.id, term }, eventText(event));
 }
 

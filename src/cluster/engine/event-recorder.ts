@@ -211,7 +211,8 @@ export class EventRecorder {
       if (!voter) this.#leftOut.delete(id);
       else if (leftOut.includes(id) && !this.#leftOut.has(id)) {
         this.#leftOut.add(id);
-        this.#emit({ kind: 'left-out', member: this.#named(id) }, now);
+        const isStopped = this.#gone.get(id) === 'left';
+        this.#emit({ kind: 'left-out', ...this.#outgoing(id), ...(isStopped && { cause: 'stopped' }) }, now);
       } else if (!leftOut.includes(id) && this.#leftOut.delete(id)) {
         this.#emit({ kind: 'caught-up', member: this.#named(id) }, now);
       }

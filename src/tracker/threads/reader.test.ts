@@ -49,7 +49,10 @@ test('a reader answers a peer that was silent for long, and the log learns that 
   reader.socket.arrive(cluster.announce(1, { connectionId }));
   assert.deepEqual(idsOf(reader.ownReplies), [1]);
   await settle();
-  assert.equal(table.peers4.seen[table.peers4.startOf(0)], 200);
+  await cluster.pass(1_000);
+  master.service.turn();
+  await settle();
+  assert.equal(table.peers4.seen[table.peers4.startOf(0)], 201);
 });
 
 test('a reader sends nothing if the lease ends while it answers', async (t) => {

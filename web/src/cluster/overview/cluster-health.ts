@@ -1,5 +1,6 @@
 // Derives the health of a cluster from its state. Pure, so that it can be tested.
 
+import { visibleText } from '../../visible-text.ts';
 import type { Cluster, Member } from '../../../../src/api/schemas.ts';
 import { warningsOf } from '../../../../src/api/warnings/cluster-warnings.ts';
 import { quorumOf } from '../../../../src/api/warnings/member-advice.ts';
@@ -32,14 +33,13 @@ export function healthOf(cluster: Cluster): ClusterHealth {
   };
 }
 
-/** Says which rule is in force, and how many voters must store a change now. */
+/** Says which rule is in force, and who must store a change now. */
 export function commitRuleText(cluster: Cluster): string {
   const voters = cluster.members.filter(({ voter }) => voter);
-  const leftOut = voters.filter(({ isLeftOut }) => isLeftOut).length;
-  const awaited = cluster.commit === 'all' ? voters.length - leftOut : 0;
-  const needed = Math.max(awaited, quorumOf(cluster));
-  const text = `Commit rule ${cluster.commit ?? 'majority'}: ${needed} of ${voters.length} must agree`;
-  return leftOut === 0 ? text : `${text}, ${leftOut} left out`;
+  if (cluster.commit !== 'all') return `Commit rule majority: ${quorumOf(cluster)} of ${voters.length} must agree`;
+  const leftOut = voters.filter(({ isLeftOut }) => isLeftOut).map(({ name, id }) => visibleText(name || id));
+  const text = 'Commit rule all: every voter must agree';
+  return leftOut.length === 0 ? text : `${text}, except ${leftOut.join(', ')}`;
 }
 
 /** Returns whether the member's state differs from the master's at the same log index. */

@@ -6,6 +6,7 @@ import { errorReply } from './api-errors.ts';
 export const NOT_LOADED = 'NOT_LOADED';
 
 type App = Pick<FastifyInstance, 'routing'> & { close(): PromiseLike<unknown> };
+type RequestFilter = (request: IncomingMessage) => boolean;
 
 /**
  * Routes that are loaded and built for the first request. Their libraries cost more time and memory than the rest of a start, and many
@@ -14,6 +15,7 @@ type App = Pick<FastifyInstance, 'routing'> & { close(): PromiseLike<unknown> };
 export class LazyApp {
   readonly #load: () => Promise<App>;
   readonly #logger: FastifyBaseLogger;
+  readonly #outlivesClient: RequestFilter;
   #app: App | undefined;
   /** Settles when the waiting requests have been passed on or refused. */
   #loading: Promise<void> | undefined;
@@ -21,10 +23,14 @@ export class LazyApp {
   #hasFailed = false;
   #isClosed = false;
 
-  /** @param load is called again for a later request if it fails */
-  constructor(load: () => Promise<App>, logger: FastifyBaseLogger) {
+  /**
+   * @param load is called again for a later request if it fails
+   * @param outlivesClient selects the waiting requests that are served even if their connection has closed
+   */
+  constructor(load: () => Promise<App>, logger: FastifyBaseLogger, outlivesClient: RequestFilter = () => false) {
     this.#load = load;
     this.#logger = logger;
+    this.#outlivesClient = outlivesClient;
   }
 
   readonly answer = (request: IncomingMessage, response: ServerResponse): void => {
@@ -55,7 +61,7 @@ export class LazyApp {
     this.#loading = undefined;
     for (const response of this.#waiting.splice(0)) {
       // A route would wait for ever for the end of a reply whose client has already left.
-      if (response.req.socket.destroyed) continue;
+      if (response.req.socket.destroyed && !this.#outlivesClient(response.req)) continue;
       if (app) app.routing(response.req, response);
       else refuse(response, NOT_LOADED, CANNOT_LOAD);
     }

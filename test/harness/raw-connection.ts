@@ -24,6 +24,8 @@ export class RawConnection {
   /** True once the other side has closed or reset the connection. */
   ended = false;
   readonly #socket: Socket;
+  /** The TCP connection, which differs from `#socket` with TLS. */
+  readonly #carrier: Socket;
   readonly #chunks: Buffer[] = [];
 
   static async open(port: number, options: RawConnectionOptions = {}): Promise<RawConnection> {
@@ -33,13 +35,14 @@ export class RawConnection {
     if (proxyHeader !== undefined) await new Promise((resolve) => socket.write(proxyHeader, resolve));
     if (tls === undefined) return new RawConnection(socket);
     const secure = connectTls({ socket, host, ...tls });
-    const connection = new RawConnection(secure);
+    const connection = new RawConnection(secure, socket);
     await once(secure, 'secureConnect');
     return connection;
   }
 
-  private constructor(socket: Socket) {
+  private constructor(socket: Socket, carrier = socket) {
     this.#socket = socket;
+    this.#carrier = carrier;
     socket.on('data', (chunk: Buffer) => this.#chunks.push(chunk));
     socket.on('end', () => {
       this.ended = true;
@@ -66,6 +69,11 @@ export class RawConnection {
     this.#socket.write(typeof bytes === 'string' ? Buffer.from(bytes, 'latin1') : bytes);
   }
 
+  /** Waits until the kernel has everything that was sent. */
+  async flush(): Promise<void> {
+    await new Promise((resolve) => this.#socket.write('', resolve));
+  }
+
   /** Closes the sending side. The connection can still receive. */
   end(): void {
     this.#socket.end();
@@ -73,7 +81,7 @@ export class RawConnection {
 
   /** Resets the connection, as the kernel does for a process that dies with unread data. */
   reset(): void {
-    this.#socket.resetAndDestroy();
+    this.#carrier.resetAndDestroy();
   }
 
   /**

@@ -161,6 +161,21 @@ test('reads a long pipeline only as fast as it is answered', linuxOnly, async (t
   assert.deepEqual(bodies(got()), expected);
 });
 
+test('reads the rest of a pipeline although its replies cannot be sent, then closes', linuxOnly, async (t) => {
+  const { port, tracker, connections } = await stage(t);
+  const released = Promise.withResolvers<void>();
+  tracker.answer = () => released.promise.then(() => ({ status: 200, body: Buffer.from('de') }));
+  const { socket } = await connect(t, port);
+  const requests = get('event=stopped').repeat(MAX_PIPELINED);
+  socket.write(requests);
+  await waitFor('the server to stop reading', () => tracker.asked.length === MAX_PIPELINED);
+  await new Promise((sent) => socket.setNoDelay().write(requests, sent));
+  await once(socket.resetAndDestroy(), 'close');
+  released.resolve();
+  await waitFor('the connection to be gone', () => connections.size === 0);
+  await waitFor('all announces', () => tracker.asked.length === 2 * MAX_PIPELINED);
+});
+
 test('of the announces that have waited long for a client that left, only `stopped` counts', linuxOnly, async (t) => {
   const { port, tracker, server } = await stage(t);
   const released = Promise.withResolvers<void>();

@@ -1,6 +1,7 @@
 import { closeSync } from 'node:fs';
 import type { Server } from 'node:http';
 import { Socket } from 'node:net';
+import { readAfterReset } from '../../net/tcp/read-after-reset.ts';
 import { wantsTls } from '../../net/tls/wants-tls.ts';
 import type { HandedConnection } from '../../tracker/tracker.ts';
 import { actFor } from '../access/client-address.ts';
@@ -65,6 +66,7 @@ export function handedConnections(server: Server, options: HandedConnectionsOpti
     if (connection.head.length > 0) socket.unshift(connection.head);
     const serve = (served: Socket) => {
       if (connection.client !== undefined) actFor(served, connection.client);
+      readAfterReset(served);
       carriers.set(served, socket);
       server.emit('connection', served);
     };

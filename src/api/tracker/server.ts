@@ -1,5 +1,8 @@
+import type { IncomingMessage } from 'node:http';
 import type { FastifyInstance } from 'fastify';
+import { targetParser } from '../../bittorrent/announce-shapes.ts';
 import { type HandshakeCounts, newHandshakeCounts } from '../../net/tls/handshake-counts.ts';
+import { isStop } from '../../tracker/front-ends/late-announces.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import type { AccessSettings } from '../access/api-access.ts';
 import { createHttpServer, LIMITS } from '../http-server.ts';
@@ -35,12 +38,18 @@ export async function startApi(tracker: Tracker, options: ApiOptions): Promise<A
   const early = earlyParts(tracker, options, certificate && new HttpsHealth(certificate, handshakes));
   let access: AccessSettings = options;
   let app: FastifyInstance | undefined;
-  const routes = new LazyApp(async () => {
+  const loadRoutes = async () => {
     const { buildApp } = await import('./app.ts');
     app = await buildApp(tracker, options, early);
     app.changeAccess(access);
     return app;
-  }, logger);
+  };
+  const parseTarget = targetParser(options.announceUrls);
+  const isStopAnnounce = ({ method, url = '/' }: IncomingMessage): boolean => {
+    const target = parseTarget(url);
+    return method === 'GET' && target?.path === '/announce' && isStop(target.query);
+  };
+  const routes = new LazyApp(loadRoutes, logger, isStopAnnounce);
   const server = createHttpServer().on('request', routes.answer);
   server.maxHeadersCount = LIMITS.headerCount;
   if (!passWebSockets(server, tracker, early.proxies)) {

@@ -133,6 +133,12 @@ export const MSG_MORE = 0x8000;
 export const SHUT_WR = 1;
 
 export const { EAGAIN, EINTR, EMFILE, EMSGSIZE, ENFILE } = koffi.os.errno as Record<string, number>;
+const { ECONNRESET, EPIPE } = koffi.os.errno as Record<string, number>;
+
+/** Returns true if the last call, which had this result, found its connection reset. Data that arrived earlier can still be read. */
+export function wasReset(result: number): boolean {
+  return result < 0 && [ECONNRESET, EPIPE].includes(errno());
+}
 
 export function errno(): number {
   return koffi.errno();
@@ -199,8 +205,11 @@ export interface Poll {
   close(): void;
 }
 
-/** Calls back in the event loop while the descriptor is readable. Keep the handle: once garbage-collected, it stops. */
-export function pollReadable(fd: number, onReadable: () => void): Poll {
+/**
+ * Calls back in the event loop while the descriptor is readable. Keep the handle: once garbage-collected, it stops.
+ * @param onReadable receives a status other than 0 if the descriptor has an error, which pauses the poll
+ */
+export function pollReadable(fd: number, onReadable: (status: unknown) => void): Poll {
   const handle = koffi.node.poll(fd, { readable: true }, onReadable);
   return {
     pause: () => handle.stop(),

@@ -75,7 +75,8 @@ class BatchedTcpAcceptor implements TcpAcceptor {
   }
 
   reply(fd: number, reply: Uint8Array, bytes: number): boolean {
-    return libc.send(fd, reply, bytes, libc.MSG_DONTWAIT | libc.MSG_NOSIGNAL) === bytes;
+    const sent = libc.send(fd, reply, bytes, libc.MSG_DONTWAIT | libc.MSG_NOSIGNAL);
+    return sent === bytes || libc.wasReset(sent);
   }
 
   receive(fd: number, into: Uint8Array): number {

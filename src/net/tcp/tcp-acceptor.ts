@@ -11,7 +11,7 @@ export interface TcpAcceptor {
   start(onRequest: OnRequest): void;
   /** Sends a reply, which must fit the send buffer of a new connection, and closes the connection. */
   replyAndClose(fd: number, reply: Uint8Array, bytes: number): void;
-  /** Sends a reply and leaves the connection open. @returns false if it could not be sent whole */
+  /** Sends a reply and leaves the connection open. @returns false if a client that is still connected did not get all of it */
   reply(fd: number, reply: Uint8Array, bytes: number): boolean;
   /** Receives more of a request. @returns the number of bytes; 0 if no more will come, negative if there are none now */
   receive(fd: number, into: Uint8Array): number;

@@ -11,6 +11,7 @@ import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import { newCertificate } from '../../../test/harness/certificate.ts';
 import { missingPrograms } from '../../../test/harness/programs.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { hasBatchedCalls, hasNativeTls } from '../platform.ts';
 import type { Certificate } from './certificate.ts';
 import { DecryptedSocket } from './decrypted-socket.ts';
@@ -68,6 +69,29 @@ describe('A decrypted socket', { skip: !hasBatchedCalls }, () => {
     server.end('answer');
     assert.equal(await text(client), 'answer');
   });
+
+  for (const finder of ['read', 'write']) {
+    test(`delivers what arrived before a reset that a ${finder} finds`, async (t) => {
+      const { carrier, client, server } = await connectBoth(t, certificate);
+      const send = (text: string) => new Promise((sent) => client.write(text, sent));
+      carrier.setNoDelay();
+      server.read(0);
+      const first = 'x'.repeat(server.readableHighWaterMark);
+      await send(first);
+      await waitFor('the server to stop decrypting', () => server.carrier.isPaused());
+      client.on('error', () => {});
+      client.write('rest');
+      carrier.resetAndDestroy();
+      if (finder === 'write') await new Promise((sent) => server.write('reply', sent));
+      else await waitFor('the reset', () => server.carrier.closed);
+      let received = '';
+      server.on('data', (chunk) => {
+        received += chunk;
+      });
+      await waitFor('the socket to close', () => server.closed);
+      assert.equal(received.slice(first.length), 'rest');
+    });
+  }
 
   test('reports silence', async (t) => {
     const { server } = await connectBoth(t, certificate);

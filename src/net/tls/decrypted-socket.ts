@@ -1,4 +1,5 @@
 import { Socket } from 'node:net';
+import { destroyWhenRead, readAfterReset } from '../tcp/read-after-reset.ts';
 import type { TlsSession } from './tls-session.ts';
 
 type Callback = (error?: Error | null) => void;
@@ -19,7 +20,9 @@ export class DecryptedSocket extends Socket {
     super({ allowHalfOpen: true });
     this.#session = session;
     this.carrier = new Socket({ fd, readable: true, writable: true, allowHalfOpen: true });
-    this.carrier.on('error', () => this.destroy());
+    readAfterReset(this.carrier);
+    this.carrier.on('error', () => {});
+    this.carrier.on('close', () => this.#endInput());
     this.carrier.on('timeout', () => this.emit('timeout'));
     for (const name of ADDRESS_FIELDS) {
       Object.defineProperty(this, name, { value: this.carrier[name], configurable: true });
@@ -70,6 +73,14 @@ export class DecryptedSocket extends Socket {
     this.carrier.destroy();
     this.#session.close();
     super._destroy(error, done);
+  }
+
+  /** Delivers what the carrier had read before it closed. */
+  #endInput(): void {
+    this.carrier.removeAllListeners('data');
+    for (let rest = this.carrier.read(); rest !== null; rest = this.carrier.read()) this.#receive(rest);
+    this.push(null);
+    destroyWhenRead(this);
   }
 
   #receive(encrypted: Uint8Array): void {

@@ -15,7 +15,11 @@ export class TlsConnection {
   constructor(fd: number, session: TlsSession, onReadable: () => void) {
     this.#fd = fd;
     this.#session = session;
-    this.#poll = libc.pollReadable(fd, onReadable);
+    this.#poll = libc.pollReadable(fd, (status) => {
+      // The data that arrived before a reset may need several reads.
+      if (status !== 0) this.resume();
+      onReadable();
+    });
   }
 
   /** See `TlsSession.state`. */
@@ -32,7 +36,7 @@ export class TlsConnection {
   receive(): Buffer | undefined {
     const bytes = libc.recv(this.#fd, arrived, arrived.length, libc.MSG_DONTWAIT);
     if (bytes > 0) return this.take(arrived.subarray(0, bytes));
-    if (bytes === 0) this.#socketState = 'ended';
+    if (bytes === 0 || libc.wasReset(bytes)) this.#socketState = 'ended';
     else if (libc.errno() !== libc.EAGAIN) this.#socketState = 'failed';
     return undefined;
   }
@@ -87,7 +91,7 @@ export class TlsConnection {
     const output = this.#session.takeOutput();
     if (output.length === 0) return;
     const sent = libc.send(this.#fd, output, output.length, libc.MSG_DONTWAIT | libc.MSG_NOSIGNAL | flags);
-    if (sent !== output.length) this.#socketState = 'failed';
+    if (sent !== output.length && !libc.wasReset(sent)) this.#socketState = 'failed';
   }
 }
 

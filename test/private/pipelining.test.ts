@@ -14,7 +14,8 @@ import { testNetwork } from '../harness/test-network.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
 import { Site } from './site.ts';
 
-const MANY_TORRENTS = 1_100;
+/** More than are served at a time. At the master, also more than twice a user's share of a batch. */
+const MANY_TORRENTS: Record<string, number> = { master: 1_100, slave: 300 };
 /** Their announces fit into the receive window of an instance that reads nothing. */
 const FEW_TORRENTS = 100;
 const UPLOADED = 10;
@@ -65,12 +66,12 @@ for (const way of WAYS) {
       const { members } = await site.ask(master, 'cluster', ClusterSchema);
       return members.length === 2 && members.every(({ lag }) => lag === 0);
     });
-    const skip = way.env.SWARMKEEPER_PORTABLE !== undefined && 'a reset can lose announces in this way';
+    const readsAfterReset = way.env.SWARMKEEPER_PORTABLE === undefined;
 
     for (const [role, instance] of Object.entries({ master, slave })) {
-      for (const [scheme, encryption] of SCHEMES) {
+      for (const [scheme, encryption] of readsAfterReset ? SCHEMES : []) {
         // This comes first, so that the slave has not loaded its routes yet.
-        await t.test(`by ${scheme} at the ${role}, if the client resets before they are read`, { skip }, async () => {
+        await t.test(`by ${scheme} at the ${role}, if the client resets before they are read`, async () => {
           const options = { ...REMOTE, ...encryption };
           const { stops, counted } = await startTorrents(master, FEW_TORRENTS, options);
           await using connection = await RawConnection.open(instance.clientPort, options);
@@ -82,10 +83,12 @@ for (const way of WAYS) {
           instance.process.kill('SIGCONT');
           await waitFor('all announces to count', async () => (await counted()) === FEW_TORRENTS);
         });
+      }
 
+      for (const [scheme, encryption] of SCHEMES) {
         await t.test(`by ${scheme} at the ${role}, if the client waits for the replies`, async () => {
           const options = { ...REMOTE, ...encryption };
-          const { stops, counted } = await startTorrents(master, MANY_TORRENTS, options);
+          const { stops, counted } = await startTorrents(master, MANY_TORRENTS[role], options);
           // On a slow network, the first one is answered before the others arrive.
           const [first, ...others] = stops;
           await using connection = await RawConnection.open(instance.clientPort, options);
@@ -93,8 +96,8 @@ for (const way of WAYS) {
           await connection.reply();
           for (const request of others) connection.send(request);
           connection.end();
-          await connection.replies(MANY_TORRENTS);
-          assert.equal(await counted(), MANY_TORRENTS);
+          await connection.replies(stops.length);
+          assert.equal(await counted(), stops.length);
         });
       }
       assert.equal(withoutStalls(instance.process.stderr), '');

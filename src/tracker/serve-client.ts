@@ -179,10 +179,10 @@ export class ServeClient {
     else this.#handOver(notice.connection);
   }
 
-  async #handOverSecure({ fd, session, head, client }: SecureConnection): Promise<void> {
+  async #handOverSecure({ fd, session, ...rest }: SecureConnection): Promise<void> {
     // Only an instance with HTTPS threads loads this.
     const { TlsSession } = await import('../net/tls/tls-session.ts');
-    this.#handOver({ socket: new DecryptedSocket(fd, new TlsSession(session)), head, client });
+    this.#handOver({ socket: new DecryptedSocket(fd, new TlsSession(session)), ...rest });
   }
 
   #handOver(connection: HandedConnection): void {

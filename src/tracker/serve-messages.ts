@@ -63,7 +63,7 @@ export interface ServeCalls {
 }
 
 /** A `HandedConnection` after its handshake. `head` is plain text. The receiver owns the descriptor and the session. */
-export interface SecureConnection extends Pick<HandedConnection, 'head' | 'client'> {
+export interface SecureConnection extends Pick<HandedConnection, 'head' | 'client' | 'host'> {
   readonly fd: number;
   readonly session: SessionHandle;
 }

@@ -241,6 +241,8 @@ export type HandedConnection = {
   readonly head: Uint8Array;
   /** If a trusted proxy used the PROXY protocol: the client's address, or that of the proxy if it did not name one. */
   readonly client?: string | undefined;
+  /** The address at the other end. The system no longer knows it after a reset. */
+  readonly host?: string | undefined;
 } & ({ readonly fd: number } | { readonly socket: Socket });
 
 /** A request for a WebSocket, with its connection and the data already read after it. */

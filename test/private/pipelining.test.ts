@@ -72,9 +72,8 @@ for (const way of WAYS) {
       for (const [scheme, encryption] of readsAfterReset ? SCHEMES : []) {
         // This comes first, so that the slave has not loaded its routes yet.
         await t.test(`by ${scheme} at the ${role}, if the client resets before they are read`, async () => {
-          const options = { ...REMOTE, ...encryption };
-          const { stops, counted } = await startTorrents(master, FEW_TORRENTS, options);
-          await using connection = await RawConnection.open(instance.clientPort, options);
+          const { stops, counted } = await startTorrents(master, FEW_TORRENTS, encryption);
+          await using connection = await RawConnection.open(instance.clientPort, encryption);
           instance.process.kill('SIGSTOP');
           connection.send(stops.join(''));
           await connection.flush();

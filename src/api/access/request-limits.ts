@@ -58,7 +58,7 @@ export function limitPipelining(server: Server): void {
   server.on('request', ({ socket }, response) => {
     // Node resumes the socket after each request that it has parsed.
     if (add(socket, 1) === MAX_PIPELINED) socket.on('resume', pauseAgain).pause();
-    response.once('close', () => {
+    response.once('finish', () => {
       if (add(socket, -1) === MAX_PIPELINED - 1) socket.off('resume', pauseAgain).resume();
     });
   });

@@ -65,7 +65,9 @@ export function handedConnections(server: Server, options: HandedConnectionsOpti
     socket.setNoDelay(true);
     if (connection.head.length > 0) socket.unshift(connection.head);
     const serve = (served: Socket) => {
-      if (connection.client !== undefined) actFor(served, connection.client);
+      // A connection that was reset has lost its address. As with a proxy, nothing proves that it came from a local user.
+      const client = connection.client ?? (served.remoteAddress === undefined ? connection.host : undefined);
+      if (client !== undefined) actFor(served, client);
       readAfterReset(served);
       carriers.set(served, socket);
       server.emit('connection', served);

@@ -80,7 +80,7 @@ export function serveHttp(acceptor: TcpAcceptor, options: FastPathOptions): { cl
       if (!https.enter(fd, head, reported ?? host, reported !== undefined)) acceptor.replyAndClose(fd, reply, 0);
     } else {
       counters[COUNTER.httpHandedOver]++;
-      handOver({ fd, head: new Uint8Array(head), client: reported });
+      handOver({ fd, head: new Uint8Array(head), client: reported, host });
     }
   });
   acceptor.start((fd, head, endpoint) => {

@@ -146,7 +146,8 @@ export class HttpsClient {
     this.#leave();
     this.#offerResumption();
     const head = new Uint8Array(this.#received);
-    this.#context.handOver({ ...this.#connection.detach(), head, client: this.#isProxied ? this.#host : undefined });
+    const client = this.#isProxied ? this.#host : undefined;
+    this.#context.handOver({ ...this.#connection.detach(), head, client, host: this.#host });
   }
 
   /** Clients that keep their connections, such as curl and browsers, also resume their sessions. */

@@ -1,6 +1,5 @@
 // Derives the health of a cluster from its state. Pure, so that it can be tested.
 
-import { visibleText } from '../../visible-text.ts';
 import type { Cluster, Member } from '../../../../src/api/schemas.ts';
 import { warningsOf } from '../../../../src/api/warnings/cluster-warnings.ts';
 import { quorumOf } from '../../../../src/api/warnings/member-advice.ts';
@@ -37,7 +36,7 @@ export function healthOf(cluster: Cluster): ClusterHealth {
 export function commitRuleText(cluster: Cluster): string {
   const voters = cluster.members.filter(({ voter }) => voter);
   if (cluster.commit !== 'all') return `Commit rule majority: ${quorumOf(cluster)} of ${voters.length} must agree`;
-  const leftOut = voters.filter(({ isLeftOut }) => isLeftOut).map(({ name, id }) => visibleText(name || id));
+  const leftOut = voters.filter(({ isLeftOut }) => isLeftOut).map(({ name, id }) => name || id);
   const text = 'Commit rule all: every voter must agree';
   return leftOut.length === 0 ? text : `${text}, except ${leftOut.join(', ')}`;
 }

@@ -80,7 +80,12 @@ export type Happening =
   /** `hasSuccessor`: a living member has the same name, as after the replacement of a disk. */
   | { readonly kind: 'demoted' | 'removed'; readonly member: EventMember; readonly hasSuccessor?: true }
   /** With the commit rule `all`: changes no longer wait for `member`. `stopped`: it was stopped in an orderly way. */
-  | { readonly kind: 'left-out'; readonly member: EventMember; readonly cause?: 'stopped'; readonly hasSuccessor?: true }
+  | {
+      readonly kind: 'left-out';
+      readonly member: EventMember;
+      readonly cause?: 'stopped';
+      readonly hasSuccessor?: true;
+    }
   /** They wait for it again. */
   | { readonly kind: 'caught-up'; readonly member: EventMember }
   /** `member` reported a problem, such as a disk that hangs. `handsOver`: it is the master, and there are other voters. */

@@ -12,7 +12,15 @@ const FOLDERS = '{bench,demo,docs,fuzz,packaging,sim,src,test,web}';
 const MAX_GUIDE_WORDS = 5000;
 const CODE_BLOCK = /^ *```(\w*)\n(.*?)^ *```/gms;
 /** Options of other programs that the manual names without their command. */
-const FOREIGN_OPTIONS = new Set(['--allow-scripts', '--bt-enable-lpd', '--network', '--tls-cipher-list', '--tls-max-v1', '--tls-min-v1', '--quota-backend-bytes']);
+const FOREIGN_OPTIONS = new Set([
+  '--allow-scripts',
+  '--bt-enable-lpd',
+  '--network',
+  '--tls-cipher-list',
+  '--tls-max-v1',
+  '--tls-min-v1',
+  '--quota-backend-bytes',
+]);
 
 const pages = filesOf('*.md', `${FOLDERS}/**/*.md`);
 /** The pages for users. The others also name options of benchmarks and tests. */

@@ -177,6 +177,25 @@ describe('instances that keep their log in etcd', { skip: missingPrograms('etcd'
     await cluster.close();
   });
 
+  it('wait for a successor if the only one that etcd lists has lost its lease', async (t) => {
+    const [node] = etcd.nodes;
+    await using proxy = await StallingProxy.start(Number(new URL(node.url).port));
+    const cluster = clusterOf(t, {}, (name) => (name === 'a' ? [`http://127.0.0.1:${proxy.port}`] : etcd.urls));
+    const a = await cluster.start('a');
+    await cluster.master();
+    const b = await cluster.start('b');
+    await connected(cluster);
+    const lease = await leaseOf(node, a);
+    proxy.stall();
+    await node.ask('lease/revoke', { ID: lease });
+    await until(() => b.client.status.role === 'master', 'the other one is the master');
+    const handover = b.client.transferMastership();
+    proxy.resume();
+    await handover;
+    await until(() => a.client.mayAnswer(), 'the first one answers with a new lease');
+    await cluster.close();
+  });
+
   it('bring new and late members up to date with a snapshot, and keep etcd small', async (t) => {
     const cluster = clusterOf(t, { keepLogBytes: 200_000 });
     const master = await cluster.form();

@@ -254,12 +254,15 @@ export class EtcdEngine implements LogEngine {
     if (!this.#mastership.isMaster || this.#isOver) {
       throw new Error('this instance is not the master: ask the master to hand over');
     }
-    // An instance that has just started is connected a moment before etcd reports it.
-    const isAwaited = () => this.#options.transport.peers().length > 0 && this.#status.successors().length === 0;
-    for (const until = now() + SUCCESSOR_MS; isAwaited() && now() < until && !this.#isOver; ) await pause(TICK_MS);
-    if (!(await this.#handOver())) {
-      throw new Error('mastership could not be handed over: no other instance is ready; try again');
+    // An instance that has just started is connected a moment before etcd reports it. Until then, only those without a valid lease may be listed.
+    const triedLeases = new Set<string | undefined>();
+    for (const until = now() + SUCCESSOR_MS; now() < until; await pause(TICK_MS)) {
+      const untried = this.#status.successors().filter(({ lease }) => !triedLeases.has(lease));
+      if (await this.#handOver(untried)) return;
+      for (const { lease } of untried) triedLeases.add(lease);
+      if (this.#isOver || !this.#mastership.isMaster || this.#options.transport.peers().length === 0) break;
     }
+    throw new Error('mastership could not be handed over: no other instance is ready; try again');
   }
 
   async removeMember(member: MemberId): Promise<Refusal | undefined> {
@@ -479,8 +482,7 @@ export class EtcdEngine implements LogEngine {
   }
 
   /** Hands mastership to the living member that has applied the most. @returns false if there is none */
-  async #handOver(): Promise<boolean> {
-    const ready = this.#status.successors();
+  async #handOver(ready = this.#status.successors()): Promise<boolean> {
     if (ready.length === 0) return false;
     try {
       if (!(await this.#writer.pause(Math.max(FINISH_MS, this.#options.electionTimeoutMs)))) return false;

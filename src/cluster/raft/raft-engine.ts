@@ -542,7 +542,7 @@ export class RaftEngine implements LogEngine {
   }
 
   #happened(event: ClusterEvent): void {
-    this.#statusChanged = true;
+    if (event.kind === 'problem' || event.kind === 'recovered') this.#statusChanged = true;
     this.#server.happened(event);
     logEvent(this.#options.logger, event, this.identity.member);
   }

@@ -1,5 +1,6 @@
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { findProgram } from '../test/harness/programs.ts';
 import { LAST_RELEASE } from '../test/upgrades/releases.ts';
 import { compileArrivals, compileChanges } from './compile.ts';
@@ -19,6 +20,10 @@ const VARIANTS = {
   'commit-all': async () => ({ launcher: LAUNCHER, args: ['--commit', 'all'] }),
   release: async () => ({ launcher: (await installRelease(LAST_RELEASE)).launcher, args: [] }),
 } satisfies Record<string, () => Promise<Variant>>;
+
+/** A new process compiles code and shrinks its heap for about this long, which would outweigh a light load. */
+const WARM_UP_MS = 60_000;
+const LIGHT_RATE = 1;
 
 interface Trial {
   readonly load: LoadName;
@@ -87,6 +92,7 @@ async function measureTogether(
     });
   });
   await Promise.all(preparations);
+  if (trials.some(({ load }) => LOADS[load].rate <= LIGHT_RATE)) await delay(WARM_UP_MS);
   await Promise.all(measurements.map((measure) => measure()));
   return results.flat();
 }

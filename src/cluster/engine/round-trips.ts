@@ -23,7 +23,7 @@ export class RoundTrips {
       // Measure often at first, because the first result may have been delayed.
       measured.askAt = now + (++measured.asked < KEPT ? FIRST_PAUSE_MS : PAUSE_MS);
       // The message would wait behind others.
-      if (this.#transport.queuedBytes(peer.incarnation) > 0) continue;
+      if (this.#transport.queuedBytes(peer.incarnation) > MOST_QUEUED_BYTES) continue;
       this.#transport.send(peer.incarnation, KIND_ECHO, encodeEcho(ASK, now));
     }
   }
@@ -71,6 +71,8 @@ function encodeEcho(type: number, sentAt: number): Uint8Array {
   return new WireWriter(9).u8(type).integer(Math.round(sentAt * PER_MS)).written;
 }
 
+/** With TLS, the small messages of the same round of chores still count as queued. They delay nothing. */
+const MOST_QUEUED_BYTES = 16 << 10;
 const ASK = 0;
 const REPLY = 1;
 /** Times are sent in microseconds. */

@@ -14,6 +14,7 @@ export function familyOf(text: string): AddressFamily | undefined {
 
 /** Returns whether only this machine can reach the address: 127.0.0.0/8 or ::1. Anything but an address gives false. */
 export function isLoopback(text: string): boolean {
+  // A cluster without a key checks this for every keepalive.
   if (text === '127.0.0.1') return true;
   const bytes = parseIp(text);
   if (bytes === undefined) return false;

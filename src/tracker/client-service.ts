@@ -185,5 +185,5 @@ export interface ClientServiceOptions extends Omit<PeerInfoSenderOptions, 'group
 
 /** How long a touch waits for a change to share a sync with: this share of the announce interval, up to a limit. */
 const TOUCH_WAIT_SHARE = 0.01;
-/** After a pause of two seconds, the tables would take the changes to have stopped, and write each batch by itself. */
+/** Must stay below QUIET_MS of tables/pace.ts. Otherwise every batch of touches would cause a write of the tables. */
 const LONGEST_TOUCH_WAIT_MS = 1_000;

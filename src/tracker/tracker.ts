@@ -166,7 +166,7 @@ export interface ContentsPage {
   readonly total: number | null;
   /** The log index up to which changes are included. */
   readonly appliedIndex: bigint;
-  /** Only with `stale`: changes of this many last milliseconds may be missing. */
+  /** Only with `stale`: the age of the answer. Newer changes may be missing. */
   readonly ageMs?: number;
   /** Only with `stale`: true while only a part of the contents has been read. */
   readonly isPartial?: boolean;
@@ -193,7 +193,7 @@ export interface ContentDetail extends Content {
   readonly peers: readonly ContentPeer[];
   readonly next: string | null;
   readonly appliedIndex: bigint;
-  /** Only with `stale`: changes of this many last milliseconds may be missing. */
+  /** Only with `stale`: the age of the answer. Newer changes may be missing. */
   readonly ageMs?: number;
 }
 

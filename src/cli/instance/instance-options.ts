@@ -51,7 +51,6 @@ import { ETCD_LOGIN_VARIABLE } from './etcd-access.ts';
 import { allValuesOf, ownInvocation } from './launch/start-options.ts';
 import { websocketOrigins } from './websocket-options.ts';
 
-/** Help text of `--allow-host`. */
 /** Creates a command that runs instances, with the options that all of them have. */
 export function instanceCommand(name: string) {
   const command = new Command(name)

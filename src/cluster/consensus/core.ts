@@ -165,7 +165,7 @@ export class Core {
     return dueAt <= this.tickedAt ? soon : dueAt;
   }
 
-  /** At a master with the commit rule `all`: the voters that may lack committed entries. Each change creates a new array. */
+  /** See `AllReady.leftOut`. Only meaningful while this member is the master. */
   get leftOut(): readonly MemberId[] {
     return this.allReady?.leftOut ?? NOBODY;
   }

@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MessageChannel } from 'node:worker_threads';
 import { chores } from '../chores.ts';
 import type { ClusterStatus } from '../replicated-log.ts';
+import type { LogEntry } from '../storage/log-entry.ts';
 import { LogClient } from './log-client.ts';
 import type { LogEngine, RestoredSnapshot } from './log-engine.ts';
 import { KIND_BATCH } from './log-messages.ts';
@@ -18,7 +19,7 @@ async function setting(t: TestContext, commitIndex: number) {
     firstIndex: 1,
     lastIndex: commitIndex,
     restored: undefined as RestoredSnapshot | undefined,
-    read: (from: number, _bytes: number, count: number) => Array.from({ length: count }, (_, i) => entry(from + i)),
+    read: (_from: number, _bytes: number, _count: number): LogEntry[] => assert.fail('there are no entries to read'),
     obtain: () => false,
     trimTo: () => {},
     propose: () => {},
@@ -104,7 +105,8 @@ describe('a subscriber to the log of a new member', () => {
 
 it('wakes a subscriber once per group, unless somebody waits, the log was quiet, or it may have to answer clients', async (t) => {
   const added = t.mock.method(chores, 'add', () => () => {});
-  const { server, client } = await setting(t, 0);
+  const { engine, server, client } = await setting(t, 0);
+  engine.read = (from, _bytes, count) => Array.from({ length: count }, (_, i) => entry(from + i));
   const [doChores] = added.mock.calls[0].arguments;
   const deliveries: bigint[] = [];
   client.subscribe(0n, { apply() {}, delivered: (index) => deliveries.push(index) }, { inGroups: 'as-slave' });

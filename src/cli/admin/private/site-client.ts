@@ -5,7 +5,7 @@ import type { AdminAccess } from '../admin-access.ts';
 import { askApi, askChange } from '../api-client.ts';
 import { repeated } from '../repeated.ts';
 
-/** A large tracker first writes its tables, which it allows two minutes. */
+/** A large tracker may take up to two minutes to write its tables before it answers. */
 const READ_MS = 130_000;
 
 /** Sends requests to the routes of a private tracker, and waits for a master if there is none. Paths follow `/api/v1/`. */

@@ -85,7 +85,7 @@ export class MemberWatch {
     this.#profileFile = new ProfileFile(folder, logger);
     this.profiles = new MemberProfiles(transport, this.#profileFile);
     this.contacts = new MemberContacts(transport);
-    this.#roundTrips = new RoundTrips(transport);
+    this.#roundTrips = new RoundTrips(transport, () => this.reportRoundTrips());
     this.#faultTolerance = new FaultTolerance({
       transport,
       describe,
@@ -177,14 +177,14 @@ export class MemberWatch {
     this.#roundTrips.measure(this.#options.now());
   }
 
-  /** Returns the round trips to the connected members of this cluster, in milliseconds. */
-  roundTrips(): ReadonlyMap<MemberId, number> {
+  /** Tells the engine the round trips to the connected members of this cluster. */
+  reportRoundTrips(): void {
     const known = new Map<MemberId, number>();
     for (const peer of this.#options.transport.peers()) {
       const ms = peer.cluster === null ? undefined : this.#roundTrips.of(peer);
       if (ms !== undefined) known.set(peer.incarnation.member, ms);
     }
-    return known;
+    this.#tell({ type: 'round-trips', roundTrips: known });
   }
 
   /** Returns the time of a round trip to the peer, in milliseconds; undefined while it is unknown. */

@@ -9,10 +9,13 @@ import { KIND_ECHO } from './message-kinds.ts';
  */
 export class RoundTrips {
   readonly #transport: MemberTransport;
+  readonly #onChange: () => void;
   readonly #measured = new WeakMap<Peer, Measured>();
 
-  constructor(transport: MemberTransport) {
+  /** @param onChange is called whenever a result of `of` has changed */
+  constructor(transport: MemberTransport, onChange: () => void) {
     this.#transport = transport;
+    this.#onChange = onChange;
   }
 
   /** Starts due measurements. Call it in each round of chores. @param now monotonic time, in milliseconds */
@@ -39,8 +42,10 @@ export class RoundTrips {
     }
     const { samples } = this.#of(from);
     if (type !== REPLY || sentAt > now) return;
+    const before = this.of(from);
     samples.push(now - sentAt);
     if (samples.length > KEPT) samples.shift();
+    if (this.of(from) !== before) this.#onChange();
   }
 
   /** Returns the time of a round trip in milliseconds; undefined while it is unknown. */

@@ -386,7 +386,7 @@ export class RaftEngine implements LogEngine {
   #describeOthers(): void {
     this.#members.meet();
     this.#step({ type: 'levels', levels: this.#levels.all(now()) });
-    this.#step({ type: 'round-trips', roundTrips: this.#members.roundTrips() });
+    this.#members.reportRoundTrips();
   }
 
   #reportProblems(at: number): void {
@@ -557,7 +557,7 @@ export class RaftEngine implements LogEngine {
 }
 
 const NANOSECONDS_PER_MS = 1e6;
-/** How often the core learns the round trips, and clients the content of keepalives. Changes of roles and members are reported immediately. */
+/** How often the core learns who is connected, and clients the content of keepalives. Changes of roles and members are reported immediately. */
 const REVIEW_MS = 250;
 /** How often clients get the status while only its times change. Each status wakes every thread. */
 const RESTING_STATUS_MS = 1_000;

@@ -91,14 +91,14 @@ for (const seesWriters of native ? [true, false] : [false]) {
   const writer = seesWriters ? 'a visible writer' : 'an invisible writer';
 
   for (const isNew of [true, false]) {
-    test(`a ${isNew ? 'first start' : 'restart'} changes nothing while ${writer} exports`, async (t) => {
+    test(`a ${isNew ? 'first start admits' : 'restart removes'} nothing while ${writer} exports`, async (t) => {
       const tracker = isNew ? new MemoryTracker() : await trackerWith('allow', [A, B]);
       let fd = -1;
       const beforeRead = (path: string) => {
         fd = openSync(path, 'w');
       };
       const { follower, listedAfter } = await follow(t, '', { tracker, seesWriters, beforeRead });
-      assert.deepEqual(await listedAfter(4 * LOOK_MS), isNew ? ['open'] : ['allow', A, B]);
+      assert.deepEqual(await listedAfter(4 * LOOK_MS), isNew ? ['allow'] : ['allow', A, B]);
       writeFileSync(fd, A);
       closeSync(fd);
       follower.refresh();

@@ -178,9 +178,8 @@ export class ListFollower {
       // Removing comes first, since the list may be full.
       for (const remove of inParts(removed)) await tracker.changeAdmission({ list, remove });
       for (const add of inParts(added)) await tracker.changeAdmission({ list, add });
-      const setsMode = isFinished || infoHashes.size > 0;
-      if (setsMode && page.mode !== list) await tracker.changeAdmission({ mode: list });
-      if (isFinished || (setsMode && surplus.length === 0)) {
+      if (page.mode !== list) await tracker.changeAdmission({ mode: list });
+      if (isFinished || (infoHashes.size > 0 && surplus.length === 0)) {
         const counts = `${infoHashes.size} in all, ${added.length} added, ${removed.length} removed`;
         this.#logger.answer(`the ${list}-list has the info-hashes of ${path}: ${counts}`);
       } else {

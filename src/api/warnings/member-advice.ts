@@ -18,6 +18,7 @@ export function adviceForDead(cluster: KnownCluster, tracker: string): Map<Membe
   const voters = members.filter(({ voter }) => voter);
   const spares = members.filter(({ voter, alive }) => alive && !voter);
   const dead = members.filter(({ alive }) => !alive);
+  const replaced = takeSuccessors(dead, spares);
   const hasMajority = voters.filter(({ alive }) => alive).length >= quorumOf(cluster);
   let surplus = voters.length - LEAST_VOTERS;
   const adviceFor = (member: Member): Phrase => {
@@ -25,6 +26,9 @@ export function adviceForDead(cluster: KnownCluster, tracker: string): Map<Membe
     if (!hasMajority) return restart;
     const removal = command(`swarmkeeper members remove ${argumentFor(member, dead)} --tracker ${tracker}`);
     const remove = phrase`${removal} on the machine at that address, or with the admin token`;
+    if (replaced.has(member)) {
+      return phrase`a new instance with the same name has joined, and will take its place: wait for --replace-after, or run ${remove}`;
+    }
     const spare = member.voter ? spares.shift() : undefined;
     if (spare !== undefined) {
       return phrase`${restart}, or let ${named(spare)} take its place: wait for --replace-after, or run ${remove}`;
@@ -36,6 +40,18 @@ export function adviceForDead(cluster: KnownCluster, tracker: string): Map<Membe
     return phrase`${restart}, or replace it by starting another instance with an empty data folder (${howToAdd(cluster)})`;
   };
   return new Map(dead.map((member) => [member, adviceFor(member)]));
+}
+
+/** Returns the dead voters that have returned with an empty data folder, and takes their successors out of `spares`. */
+function takeSuccessors(dead: readonly Member[], spares: Member[]): Set<Member> {
+  const replaced = new Set<Member>();
+  for (const member of dead) {
+    const at = spares.findIndex(({ name }) => name !== '' && name === member.name);
+    if (!member.voter || at < 0) continue;
+    spares.splice(at, 1);
+    replaced.add(member);
+  }
+  return replaced;
 }
 
 /** Returns the way out if a majority of the voters is lost. It uses the living member that has the most data. */

@@ -89,6 +89,14 @@ test('advises to remove a dead member only if the cluster can afford it', () => 
   assert.deepEqual(of(1, dead, dead, {}, {}), [removed, removed], 'with etcd, after two have joined');
 });
 
+test('does not advise to start a member that has returned with a new disk', () => {
+  const dead = ['two', 'three'].map((name) => ({ name, alive: false }));
+  const cluster = clusterOf(...dead, {}, {}, { name: 'three', voter: false, role: 'learner' });
+  const [two, three] = clusterWarnings({ ...cluster, quorum: 3 }).filter((warning) => warning.includes(' is dead '));
+  assert.match(two, /^two is dead .*: start it again \(.*\); if it will not return/);
+  assert.match(three, /^three is dead \([^)]*\): a new instance with the same name has joined/);
+});
+
 test('warns of replicas that differ at the same log index', () => {
   const same = { stateHash: 'aaaaaaaaaaaaaaaa', appliedIndex: 5n };
   const later = { stateHash: 'cccccccccccccccc', appliedIndex: 6n };

@@ -34,6 +34,7 @@ export function healthOf(cluster: Cluster): ClusterHealth {
 
 /** Says which rule is in force, and who must store a change now. */
 export function commitRuleText(cluster: Cluster): string {
+  if (cluster.engine === 'etcd') return 'A majority of the members of etcd must agree';
   const voters = cluster.members.filter(({ voter }) => voter);
   if (cluster.commit !== 'all') return `Commit rule majority: ${quorumOf(cluster)} of ${voters.length} must agree`;
   const leftOut = voters.filter(({ isLeftOut }) => isLeftOut).map(({ name, id }) => name || id);

@@ -26,7 +26,10 @@ async function answerTo(t: TestContext, typed: string, nearby?: string[], listed
     tracker: listed && { host: '192.0.2.99', port: 6_969 },
     answersNow: async () => listed !== undefined,
     named: async (name: string) => (listed ? having(name) : await silence()),
-    search: async ({ name = '', search = name }) => ({ contents: having(search), next: null, total: null }),
+    search: async ({ name = '', search = name, stale }) => {
+      assert.ok(stale, 'a mistyped name must not make a large tracker write its tables');
+      return { contents: having(search), next: null, total: null };
+    },
     countAll: async () => [],
   } as unknown as PeerInfoRequester;
   const directory = new Directory(cluster, asker.neighbours, () => {}, network.scope);

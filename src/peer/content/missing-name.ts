@@ -125,7 +125,7 @@ async function surveyFor(
     const third = Math.ceil(letters.length / 3);
     const parts = [letters.slice(0, third), letters.slice(-third)].map((part) => ({ search: part.join('') }));
     for (const query of cluster.tracker ? [{ name }, ...parts] : []) {
-      const { contents } = await directory.search({ ...query, limit: MAX_SIMILAR });
+      const { contents } = await directory.search({ ...query, limit: MAX_SIMILAR, stale: true });
       names.push(...contents.flatMap((content) => content.name ?? []));
     }
     const wanted = name.normalize();

@@ -24,7 +24,7 @@ trap 'rm -f "$page"' EXIT
 # Asks one instance after the other. The cursor is valid at all of them.
 read_page() {
   for url in "${urls[@]}"; do
-    curl --silent --show-error --fail-with-body --max-time 130 --output "$page" --header @- "$url/api/v1/$1" \
+    curl --silent --show-error --fail-with-body --max-time 30 --output "$page" --header @- "$url/api/v1/$1" \
       <<<"${token:+Authorization: Bearer $token}" && return
     # Print the tracker's refusal, but never a page that broke off: it may have addresses.
     (($? != 22)) || cat "$page" >&2

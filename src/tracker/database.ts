@@ -9,6 +9,7 @@ import { CACHE_KIB, TABLES_FORMAT, WAL_KEPT_BYTES } from './tables/schema.ts';
 import { prepareWithBigInts, type Statement } from './tables/statement.ts';
 import { readMeta } from './tables/table-loader.ts';
 import { copyTables, replaceTables } from './tables/tables-snapshot.ts';
+import { hasPrivateTables } from './users/tables/private-tables.ts';
 
 /** A committed batch and its log index. */
 export interface IndexedBatch {
@@ -42,12 +43,13 @@ export class TrackerDatabase {
   readonly #size: Statement;
   #appliedIndex: bigint;
   #durableIndex: bigint;
-  #bytes: number;
+  #bytes = 0;
   /**
    * The file, opened for copies. It stays open, because closing any descriptor of a file drops the POSIX locks of the whole process.
    * Another program would then take itself for the last user, and delete the WAL (sqlite.org/howtocorrupt.html, section 2.2).
    */
   #descriptor: number | undefined;
+  #hasFeeds = false;
   #closed = false;
 
   /**
@@ -79,7 +81,12 @@ export class TrackerDatabase {
     this.openedTimeMs = meta.clusterTimeMs;
     // After a crash of the process, data in the WAL may not have been synced. A power failure could still destroy it.
     this.#durableIndex = 0n;
-    this.#bytes = this.#measure();
+    this.#measure();
+  }
+
+  /** Whether these are, or once were, the tables of a private tracker. */
+  get hasFeeds(): boolean {
+    return this.#hasFeeds;
   }
 
   /** True between the steps of `applyInSteps`. */
@@ -123,7 +130,7 @@ export class TrackerDatabase {
       if (isLarge) this.#db.exec(`PRAGMA cache_size = -${LARGE_CACHE_KIB}`);
       const time = yield* this.#writer.applyInSteps(fresh);
       this.#saveMeta.run(Number(index), time ?? 0);
-      this.#bytes = this.#measure();
+      this.#measure();
       this.#db.exec('COMMIT');
       if (isLarge) this.#db.exec(`PRAGMA cache_size = -${CACHE_KIB}`);
     } catch (error) {
@@ -177,7 +184,7 @@ export class TrackerDatabase {
    */
   restore(index: bigint, snapshot: string): void {
     replaceTables(this.#db, this.path, snapshot, index);
-    this.#bytes = this.#measure();
+    this.#measure();
     this.#appliedIndex = index;
   }
 
@@ -203,8 +210,9 @@ export class TrackerDatabase {
     if (this.#descriptor !== undefined) closeSync(this.#descriptor);
   }
 
-  #measure(): number {
-    return Number(this.#size.get()!.bytes);
+  #measure(): void {
+    this.#bytes = Number(this.#size.get()!.bytes);
+    this.#hasFeeds ||= hasPrivateTables(this.#db);
   }
 
   /** @param mode `FULL` waits for readers of an older state */

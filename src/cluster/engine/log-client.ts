@@ -10,6 +10,7 @@ import {
   ANSWER_FOREVER,
   type ClientMessage,
   DEFAULT_WINDOW,
+  type Grouping,
   MAX_BATCH_BYTES,
   type ServerMessage,
   SharedLogNumbers,
@@ -238,6 +239,11 @@ export class LogClient implements ReplicatedLog {
       inGroups: options.inGroups ?? 'never',
     });
     return subscription;
+  }
+
+  /** Changes the option `inGroups` of the subscription. */
+  regroup(inGroups: Grouping): void {
+    if (!this.#end) this.#post({ type: 'regroup', inGroups });
   }
 
   /** Tells the log that somebody waits for the entries up to `index`, so they must not wait for their group. */

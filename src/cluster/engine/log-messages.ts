@@ -45,6 +45,7 @@ export type ClientMessage =
       /** See `SubscribeOptions.inGroups`. */
       readonly inGroups: Grouping;
     }
+  | { readonly type: 'regroup'; readonly inGroups: Grouping }
   | { readonly type: 'hurry'; readonly index: number }
   | { readonly type: 'acknowledge'; readonly index: number }
   | { readonly type: 'trimmable'; readonly index: number }

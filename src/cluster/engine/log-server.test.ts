@@ -131,4 +131,9 @@ it('wakes a subscriber once per group, unless somebody waits, the log was quiet,
   server.setStatus({ ...client.status, role: 'candidate' });
   assert.deepEqual(await news(), [8n]);
   assert.deepEqual(await commit(9, 10), [9n, 10n]);
+  client.regroup('always');
+  await news();
+  assert.deepEqual(await commit(11, 12), []);
+  client.regroup('never');
+  assert.deepEqual(await news(), [12n]);
 });

@@ -260,6 +260,9 @@ export class LogServer {
         connection.subscriber?.acknowledge(message.index);
         this.#wakeIfLagging();
         return;
+      case 'regroup':
+        if (connection.subscriber) connection.subscriber.inGroups = message.inGroups;
+        break;
       case 'hurry':
         connection.subscriber?.release(message.index);
         break;

@@ -7,7 +7,7 @@ export class SubscriberProgress {
   readonly onDisk: boolean;
   /** Index of the last entry sent. */
   sent: number;
-  readonly #inGroups: Grouping;
+  inGroups: Grouping;
   /** Later entries wait for the next group. */
   #released: number;
   readonly #window: CreditWindow;
@@ -21,13 +21,13 @@ export class SubscriberProgress {
     this.sent = after;
     this.#window = window;
     this.onDisk = onDisk;
-    this.#inGroups = inGroups;
+    this.inGroups = inGroups;
     this.#released = after;
   }
 
   /** Returns the last entry that need not wait for its group, while this instance has the given role. */
   releasedTo(role: Role): number {
-    const isGrouped = this.#inGroups === 'always' || (this.#inGroups === 'as-slave' && role === 'slave');
+    const isGrouped = this.inGroups === 'always' || (this.inGroups === 'as-slave' && role === 'slave');
     return isGrouped ? this.#released : Number.POSITIVE_INFINITY;
   }
 

@@ -9,7 +9,7 @@ import { CHECKPOINT_MS } from './checkpoints.ts';
 import { CLOSE_MS, DatabaseFollower, LONG_WRITE_BYTES } from './database-follower.ts';
 import { TablesProgress } from './database-messages.ts';
 import { LOCK_RETRY_MS, LockWatch, REMINDER_MS } from './lock-watch.ts';
-import { backlogLimit, COSTLY_BYTES, LONGEST_WAIT_MS, QUIET_MS, SHORTEST_WAIT_MS } from './pace.ts';
+import { backlogLimit, COSTLY_BYTES, FEED_BACKLOG_BYTES, LONGEST_WAIT_MS, QUIET_MS, SHORTEST_WAIT_MS } from './pace.ts';
 import { TABLES_FILE } from './schema.ts';
 import { announces, dump } from './testing/test-tables.ts';
 
@@ -21,6 +21,7 @@ function following(t: TestContext, folder = temporaryFolder()) {
   const told = { acknowledged: 0n, trimmable: 0n, failures: [] as unknown[], warnings: [] as unknown[] };
   const log = {
     featureLevel: () => NEWEST_LEVEL,
+    regroup: t.mock.fn(),
     hurry() {},
     acknowledge: (index: bigint) => {
       told.acknowledged = index;
@@ -40,7 +41,7 @@ function following(t: TestContext, folder = temporaryFolder()) {
     follower.delivered(batches.at(-1)!.index);
   };
   const flush = (index: bigint) => new Promise<bigint>((resolve) => follower.flush(index, resolve));
-  return { path, db, progress, told, follower, deliver, flush };
+  return { path, db, log, progress, told, follower, deliver, flush };
 }
 
 function snapshotAt(index: number, peers: number): string {
@@ -136,7 +137,7 @@ function clocked(t: TestContext, tablesBytes?: number) {
   t.mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'setImmediate'] });
   t.mock.method(performance, 'now', () => nowMs);
   const parts = following(t);
-  if (tablesBytes !== undefined) Object.defineProperty(parts.db, 'bytes', { value: tablesBytes });
+  if (tablesBytes !== undefined) Object.defineProperty(parts.db, 'bytes', { value: tablesBytes, writable: true });
   const transactions = t.mock.method(parts.db, 'applyInSteps').mock;
   const syncs = t.mock.method(parts.db, 'checkpoint').mock;
   const wait = (ms: number) => {
@@ -182,6 +183,32 @@ describe('the pace of the tables', () => {
       arrive(CHECKPOINT_MS);
       assert.deepEqual(counts(), { transactions, syncs: transactions });
       assert.deepEqual([told.trimmable, told.acknowledged], [300n, 310n]);
+    });
+  }
+
+  it('takes entries in groups only while the tables are large', (t) => {
+    const { db, log, arrive } = clocked(t, 1 << 20);
+    const asked = () => log.regroup.mock.calls.flatMap((call) => call.arguments);
+    arrive(3_000);
+    assert.deepEqual(asked(), []);
+    db.bytes = COSTLY_BYTES;
+    arrive(3_000);
+    db.bytes = 1 << 20;
+    arrive(3_000);
+    assert.deepEqual(asked(), ['always', 'never']);
+  });
+
+  for (const hasFeeds of [true, false]) {
+    it(`${hasFeeds ? 'limits' : 'does not limit'} the next write ${hasFeeds ? 'with' : 'without'} feeds`, (t) => {
+      const { db, deliver, wait } = clocked(t, 100 * COSTLY_BYTES);
+      Object.defineProperty(db, 'hasFeeds', { value: hasFeeds });
+      const writes = t.mock.method(db, 'applyInSteps', () => assert.fail('fillers cannot be written')).mock;
+      deliver(filler(1, FEED_BACKLOG_BYTES - 1_000));
+      wait(100);
+      assert.equal(writes.callCount(), 0);
+      deliver(filler(2, 2_000));
+      wait(100);
+      assert.equal(writes.callCount(), Number(hasFeeds));
     });
   }
 

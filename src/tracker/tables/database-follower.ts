@@ -1,11 +1,11 @@
-import type { CreditWindow } from '../../cluster/engine/log-messages.ts';
+import type { CreditWindow, Grouping } from '../../cluster/engine/log-messages.ts';
 import type { IndexedBatch, TrackerDatabase } from '../database.ts';
 import { batchTime } from '../state/operations.ts';
 import { Backlog } from './backlog.ts';
 import { Checkpoints } from './checkpoints.ts';
 import type { TablesProgress } from './database-messages.ts';
 import { LOCK_RETRY_MS, type LockWatch } from './lock-watch.ts';
-import { backlogLimit, QUIET_MS, waitMs } from './pace.ts';
+import { backlogLimit, FEED_BACKLOG_BYTES, isCheapToWrite, QUIET_MS, waitMs } from './pace.ts';
 import { requireSpace } from './require-space.ts';
 
 /** What the log may still deliver when the backlog is full. */
@@ -21,6 +21,8 @@ const SLICE_MS = 50;
 export interface FollowedLog {
   /** The feature level of the cluster. */
   featureLevel(): number;
+  /** Entries arrive one by one until this is called. */
+  regroup(inGroups: Grouping): void;
   /** Somebody waits for entry `index`. */
   hurry(index: bigint): void;
   /** There is room for the entries after `index`. */
@@ -60,6 +62,7 @@ export class DatabaseFollower {
   #firstAt: number | undefined;
   #lastAt = 0;
   #retryAt = 0;
+  #inGroups: Grouping = 'never';
   #stopped = false;
 
   /** @param onFailure is called once if something fails. The tables are not changed after that. */
@@ -110,6 +113,7 @@ export class DatabaseFollower {
     this.#lastAt = performance.now();
     if (index > this.#db.appliedIndex) this.#firstAt ??= this.#lastAt;
     this.#arrivals = release(this.#arrivals, index);
+    this.#regroup();
     this.#acknowledge();
     this.#schedule();
   }
@@ -211,6 +215,13 @@ export class DatabaseFollower {
     if (!this.#isFull) this.#log.acknowledge(this.#delivered);
   }
 
+  /** Groups save wake-ups, but would delay tables that are written often. */
+  #regroup(): void {
+    const inGroups = isCheapToWrite(this.#db.bytes) ? 'never' : 'always';
+    if (inGroups !== this.#inGroups) this.#log.regroup(inGroups);
+    this.#inGroups = inGroups;
+  }
+
   #schedule(): void {
     if (this.#stopped || this.#transaction || this.#delivered <= this.#db.appliedIndex) return;
     const pauseMs = Math.max(this.#dueAt(), this.#retryAt) - performance.now();
@@ -226,6 +237,7 @@ export class DatabaseFollower {
 
   #dueAt(): number {
     if (this.#firstAt === undefined || this.#progress.isLocked || this.#isFull || this.#flushes.length > 0) return 0;
+    if (this.#db.hasFeeds && this.#backlog.loggedBytes >= FEED_BACKLOG_BYTES) return 0;
     return Math.min(this.#firstAt + waitMs(this.#db.bytes, this.#backlog.loggedBytes), this.#lastAt + QUIET_MS);
   }
 

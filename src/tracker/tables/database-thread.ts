@@ -28,6 +28,7 @@ const follower = new DatabaseFollower(
   shared,
   {
     featureLevel: () => client.status.featureLevel,
+    regroup: (inGroups) => client.regroup(inGroups),
     hurry: (index) => client.hurry(index),
     acknowledge: (index) => subscription?.acknowledge(index),
     trimmable: (index) => client.trimmable(index),
@@ -50,7 +51,6 @@ answerCalls<DatabaseCalls>(
         window: FOLLOWER_WINDOW,
         acknowledge: 'manual',
         onDisk: true,
-        inGroups: 'always',
       });
     },
     flush,

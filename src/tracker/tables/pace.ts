@@ -24,6 +24,12 @@ export function isCheapToWrite(tablesBytes: number): boolean {
   return waitMs(tablesBytes, Number.POSITIVE_INFINITY) <= QUIET_MS;
 }
 
+/**
+ * The feeds of a private tracker wait for the write, and their readers give up after 30 s. So its changes are due at the latest when their
+ * operations have this length, which takes seconds to write.
+ */
+export const FEED_BACKLOG_BYTES = 8 << 20;
+
 export const MAX_BACKLOG_BYTES = 128 << 20;
 
 /** Returns how much memory the waiting changes may take. This also bounds what a restart must replay from the log. */

@@ -31,7 +31,7 @@ function behind(stored: IndexedBatch[], unwritten: IndexedBatch[], bytes = COSTL
   db.applyBatches(stored);
   Object.defineProperty(db, 'bytes', { value: bytes });
   const progress = new TablesProgress();
-  const log = { featureLevel: () => NEWEST_LEVEL, hurry() {}, acknowledge() {}, trimmable() {} };
+  const log = { featureLevel: () => NEWEST_LEVEL, regroup() {}, hurry() {}, acknowledge() {}, trimmable() {} };
   const locks = new LockWatch(db.path, progress, new Logger(SILENT, 'tables'));
   const follower = new DatabaseFollower(db, progress, log, locks, assert.ifError);
   const answers = new TablesAnswers(db, follower, progress);

@@ -3,10 +3,7 @@ import { MAX_PAGE } from '../../../api/schemas.ts';
 import type { CommandError } from '../../command-error.ts';
 import type { AdminAccess } from '../admin-access.ts';
 import { askApi, askChange } from '../api-client.ts';
-import { repeated } from '../repeated.ts';
-
-/** A large tracker may take up to two minutes to write its tables before it answers. */
-const READ_MS = 130_000;
+import { PATIENCE_MS, repeated } from '../repeated.ts';
 
 /** Sends requests to the routes of a private tracker, and waits for a master if there is none. Paths follow `/api/v1/`. */
 export class SiteClient {
@@ -18,7 +15,7 @@ export class SiteClient {
 
   read<Schema extends z.ZodType>(path: string, schema: Schema): Promise<z.output<Schema>> {
     return this.#ask((adminToken) =>
-      askApi(this.#access.tracker, `/api/v1/${path}`, schema, { adminToken, timeoutMs: READ_MS }),
+      askApi(this.#access.tracker, `/api/v1/${path}`, schema, { adminToken, timeoutMs: PATIENCE_MS }),
     );
   }
 

@@ -189,6 +189,16 @@ function tables(t: TestContext) {
   return { db, reader, rows: () => connection.prepare('SELECT * FROM TOTALS').all() };
 }
 
+it('tables have feeds once they are private, also those from a snapshot', async (t) => {
+  const [first, second] = [tables(t).db, tables(t).db];
+  assert.equal(first.hasFeeds, false);
+  const { proposed } = (await withUsers('ann')).parts.log;
+  first.applyBatches(proposed.map((batch, at) => ({ index: BigInt(at + 1), batch })));
+  const path = join(temporaryFolder(), 'snapshot');
+  second.restore(first.snapshot(path), path);
+  assert.deepEqual([first.hasFeeds, second.hasFeeds], [true, true]);
+});
+
 it('instances agree on totals and cursors, however they divide the log, and whether or not they copy a snapshot', async (t) => {
   const random = new Random(1);
   const ids = ['a', 'b', 'c'];

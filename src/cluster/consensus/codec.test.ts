@@ -13,7 +13,14 @@ const ids = fc.uniqueArray(fc.string({ minLength: 1, maxLength: 40 }), { maxLeng
 const membership = fc
   .tuple(ids, fc.nat(5), fc.integer({ min: 1, max: 65_535 }))
   .map(([all, cut, level]) => membershipOf(all.slice(0, cut), all.slice(cut), level));
-const envelope = { cluster: fc.string(), from: fc.string(), to: fc.string(), boot: u32, nonce: u32, term: count };
+const envelope = {
+  cluster: fc.string({ unit: fc.constantFrom('a', 'é', '€', '😀') }),
+  from: fc.uuid(),
+  to: fc.string({ minLength: 30, maxLength: 45 }),
+  boot: u32,
+  nonce: u32,
+  term: count,
+};
 const stamp = fc.double({ noNaN: true, noDefaultInfinity: true });
 const meta = fc.record({ index: count, term: count, membership });
 

@@ -272,12 +272,41 @@ function readMembership(from: Reader): Membership {
 
 /** For one UTF-16 code unit. */
 const MOST_UTF8_BYTES = 3;
+const LAST_ASCII = 0x7f;
+/** IDs are ASCII and no longer than this. For them, a loop is cheaper than a call of the encoder or decoder. */
+const ID_LENGTH = 36;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
+/** Returns bytes of any value. Each buffer of its own would cost an allocation outside the heap. */
+function fromPool(length: number): Uint8Array {
+  const { buffer, byteOffset } = Buffer.allocUnsafe(length);
+  return new Uint8Array(buffer, byteOffset, length);
+}
+
+/** Returns the number of bytes written. */
+function writeText(value: string, bytes: Uint8Array, at: number): number {
+  for (let i = 0; i < value.length; i++) {
+    const code = value.charCodeAt(i);
+    if (code > LAST_ASCII) return encoder.encodeInto(value, bytes.subarray(at)).written;
+    bytes[at + i] = code;
+  }
+  return value.length;
+}
+
+/** @throws {TypeError} if it is not UTF-8 */
+function readText(bytes: Uint8Array, start: number, end: number): string {
+  const codes = new Array<number>(end - start);
+  for (let i = 0; i < codes.length; i++) {
+    codes[i] = bytes[start + i];
+    if (codes[i] > LAST_ASCII || i === ID_LENGTH) return decoder.decode(bytes.subarray(start, end));
+  }
+  return String.fromCharCode(...codes);
+}
+
 class Writer {
-  private bytes = new Uint8Array(512);
-  private view = new DataView(this.bytes.buffer);
+  private bytes = fromPool(512);
+  private view = new DataView(this.bytes.buffer, this.bytes.byteOffset, this.bytes.length);
   private at = 0;
 
   u8(value: number): void {
@@ -301,7 +330,7 @@ class Writer {
   }
   text(value: string): void {
     this.expect(2 + MOST_UTF8_BYTES * value.length);
-    const { written } = encoder.encodeInto(value, this.bytes.subarray(this.at + 2));
+    const written = writeText(value, this.bytes, this.at + 2);
     this.u16(written);
     this.room(written);
   }
@@ -365,7 +394,7 @@ class Reader {
     const length = this.u16();
     const start = this.pass(length);
     try {
-      return decoder.decode(this.bytes.subarray(start, start + length));
+      return readText(this.bytes, start, start + length);
     } catch {
       throw new CodecError('a name is not UTF-8');
     }

@@ -17,6 +17,8 @@ export interface DiskCalls {
   /** Answered after the whole log was sent, in pieces of `PackedEntries`. */
   content(): DiskContent;
   write(change: LogChange): void;
+  /** The usual write, of one batch and nothing else. It is cheaper to copy to the thread. */
+  append(index: number, term: number, batch: Uint8Array): void;
   saveGenesis(genesis: string, cluster: FoundedCluster | undefined): void;
   renewIdentity(): void;
   trim(index: number, membership: string): void;

@@ -4,8 +4,9 @@ import { freeBuffer } from '../../runtime/free-buffer.ts';
 import { latencyBucket } from '../../runtime/latency.ts';
 import { Logger } from '../../runtime/logger.ts';
 import { answerCalls, notify, reportFailure } from '../../runtime/threads/answer-calls.ts';
+import { KIND_BATCH } from '../engine/log-messages.ts';
 import { takePrecedence } from '../engine/precedence.ts';
-import { LogStore } from '../storage/log-store.ts';
+import { type LogChange, LogStore } from '../storage/log-store.ts';
 import { buffersOf, type PackedEntries } from '../storage/packed-entries.ts';
 import type { DiskCalls, DiskThreadOptions } from './disk-messages.ts';
 
@@ -31,13 +32,8 @@ for (const entries of store.readPacked(PIECE_BYTES)) notify<PackedEntries>(entri
 answerCalls<DiskCalls>(
   {
     content: () => ({ identity, hardState, base, genesis, lastIndex }),
-    write(change) {
-      const ms = perform(() => {
-        store.write(change);
-        for (const { batch } of change.entries ?? []) freeBuffer(batch);
-      });
-      latencies[latencyBucket(ms)]++;
-    },
+    write,
+    append: (index, term, batch) => write({ entries: [{ index, term, kind: KIND_BATCH, batch }] }),
     saveGenesis: (record, founded) => void perform(() => store.saveGenesis(record, founded)),
     renewIdentity: () => void perform(() => store.renewIdentity()),
     trim: (index, membership) => void perform(() => store.trimTo(index, membership)),
@@ -45,6 +41,14 @@ answerCalls<DiskCalls>(
   },
   () => store.close(),
 );
+
+function write(change: LogChange): void {
+  const ms = perform(() => {
+    store.write(change);
+    for (const { batch } of change.entries ?? []) freeBuffer(batch);
+  });
+  latencies[latencyBucket(ms)]++;
+}
 
 /** @returns how long it took, in milliseconds */
 function perform(change: () => void): number {

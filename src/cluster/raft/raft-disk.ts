@@ -1,11 +1,12 @@
 import { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 import type { ParametersOf, ThrownError } from '../../runtime/threads/thread-messages.ts';
 import { workerUrl } from '../../runtime/threads/worker-url.ts';
+import type { Persist } from '../consensus/effects.ts';
 import type { Entry } from '../consensus/entry.ts';
 import { LogFailedError } from '../replicated-log.ts';
 import type { PackedEntries } from '../storage/packed-entries.ts';
 import type { DiskCalls, DiskContent, DiskThreadOptions } from './disk-messages.ts';
-import { unpackEntries } from './stored-entry.ts';
+import { onlyBatchOf, toChange, unpackEntries } from './stored-entry.ts';
 
 /**
  * `log.db` as the log thread sees it. A separate thread makes the changes durable, one after the other.
@@ -67,6 +68,12 @@ export class RaftDisk {
         if (!this.#isOver) resolve();
       }, this.#fail);
     });
+  }
+
+  /** Like `change`, for what the core wants written. */
+  persist(effect: Persist): Promise<void> {
+    const entry = onlyBatchOf(effect);
+    return entry ? this.change('append', entry.index, entry.term, entry.data) : this.change('write', toChange(effect));
   }
 
   /** Completes the pending changes and releases the file. Can be called twice. */

@@ -36,7 +36,7 @@ import { OwnStatus } from './own-status.ts';
 import type { RaftDisk } from './raft-disk.ts';
 import { Removals } from './removals.ts';
 import { SnapshotTransfers } from './snapshot-transfers.ts';
-import { formatMembership, levelOf, parseMembership, toChange } from './stored-entry.ts';
+import { formatMembership, levelOf, parseMembership } from './stored-entry.ts';
 
 export interface RaftEngineOptions {
   readonly cluster: string;
@@ -535,7 +535,7 @@ export class RaftEngine implements LogEngine {
     const { seq, truncateFrom, snapshot } = effect;
     if (truncateFrom !== null) this.#storedTo = Math.min(this.#storedTo, truncateFrom - 1);
     if (snapshot?.keepLater === false) this.#storedTo = Math.min(this.#storedTo, snapshot.meta.index);
-    void this.#options.disk.change('write', toChange(effect)).then(() => {
+    void this.#options.disk.persist(effect).then(() => {
       this.#step({ type: 'persisted', seq });
       this.#server.saved();
     });

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { batchEntry, membershipEntry, noopEntry } from '../consensus/entry.ts';
 import { membershipOf } from '../consensus/membership.ts';
-import { formatMembership, fromStored, parseMembership, toStored } from './stored-entry.ts';
+import { formatMembership, fromStored, onlyBatchOf, parseMembership, toStored } from './stored-entry.ts';
 
 const place = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 const ids = fc.array(fc.uuid(), { maxLength: 7 });
@@ -29,4 +29,21 @@ describe('entries on disk', () => {
     assert.throws(() => parseMembership('{}'), SyntaxError);
     assert.deepEqual(parseMembership(''), membershipOf([]));
   });
+});
+
+it('uses the short form of a write only if it would leave nothing out', () => {
+  const entry = { index: 7, term: 2, kind: 'batch', data: new Uint8Array(3), membership: null };
+  const usual = { hardState: null, truncateFrom: null, snapshot: null, entries: [entry] };
+  assert.equal(onlyBatchOf(usual), entry);
+  for (const other of [
+    { hardState: { term: 2, vote: null } },
+    { truncateFrom: 7 },
+    { snapshot: {} },
+    { entries: [] },
+    { entries: [entry, entry] },
+    { entries: [{ ...entry, kind: 'noop' }] },
+    { entries: [{ ...entry, kind: 'membership' }] },
+  ]) {
+    assert.equal(onlyBatchOf({ ...usual, ...other }), undefined);
+  }
 });

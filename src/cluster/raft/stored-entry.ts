@@ -42,11 +42,9 @@ export function fromStored({ index, term, kind, batch }: LogEntry): Entry {
 
 /** Returns the change for the disk thread to write. */
 export function toChange({ hardState, truncateFrom, snapshot, entries }: Persist): LogChange {
-  const usual = { entries: entries.map(toStored), level: levelOf({ snapshot, entries }) };
-  // Each field takes time to copy to the other thread.
-  if (hardState === null && truncateFrom === null && snapshot === null) return usual;
   return {
-    ...usual,
+    entries: entries.map(toStored),
+    level: levelOf({ snapshot, entries }),
     hardState: hardState === null ? null : { ...hardState, vote: hardState.vote ?? undefined },
     truncateFrom,
     reset:
@@ -57,6 +55,12 @@ export function toChange({ hardState, truncateFrom, snapshot, entries }: Persist
             keepLater: snapshot.keepLater,
           },
   };
+}
+
+/** Returns the entry if one batch is all that must be written. */
+export function onlyBatchOf({ hardState, truncateFrom, snapshot, entries }: Persist): Entry | undefined {
+  const isAlone = hardState === null && truncateFrom === null && snapshot === null && entries.length === 1;
+  return isAlone && entries[0].kind === 'batch' ? entries[0] : undefined;
 }
 
 /** Returns the highest feature level in what is written. */

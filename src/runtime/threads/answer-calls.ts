@@ -27,7 +27,7 @@ export function answerCalls<Offered>(answers: Answers<Offered>, end: () => Promi
 /** Runs one call and sends its answer. @throws the error of a call whose caller waits for no answer */
 export async function answerCall(
   answers: object,
-  { id, name, parameters }: CallMessage,
+  [id, name, ...parameters]: CallMessage,
   send: (answer: ThreadMessage<never>, transfer: ArrayBuffer[]) => void,
 ): Promise<void> {
   const functions = answers as Readonly<Record<string, (...parameters: readonly unknown[]) => unknown>>;
@@ -35,13 +35,14 @@ export async function answerCall(
     await functions[name](...parameters);
     return;
   }
-  let answer: ThreadMessage<never>;
+  let result: unknown;
   try {
-    answer = { type: 'result', id, result: await functions[name](...parameters) };
+    result = await functions[name](...parameters);
   } catch (error) {
-    answer = { type: 'error', id, error: toSent(error) };
+    send({ type: 'error', id, error: toSent(error) }, []);
+    return;
   }
-  send(answer, answer.type === 'result' ? movedWith(answer.result) : []);
+  send(result === undefined ? id : { type: 'result', id, result }, movedWith(result));
 }
 
 /**

@@ -94,13 +94,13 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
     const id = this.#nextId++;
     const answer = Promise.withResolvers<unknown>();
     this.#open.set(id, answer);
-    this.#post({ id, name, parameters });
+    this.#post([id, name, ...parameters]);
     return answer.promise as Promise<ResultOf<Offered[Name]>>;
   }
 
   /** Calls without waiting for an answer. If the function throws, the thread fails. */
   tell<Name extends keyof Offered & string>(name: Name, ...parameters: ParametersOf<Offered[Name]>): void {
-    if (!this.#ended && !this.#ending) this.#post({ id: undefined, name, parameters });
+    if (!this.#ended && !this.#ending) this.#post([undefined, name, ...parameters]);
     // Otherwise whoever has the other end of a port would wait for an answer forever.
     else for (const port of portsIn(parameters)) port.close();
   }
@@ -149,7 +149,9 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
 
   #post(message: CallMessage): void {
     // A port can only be transferred. Everything else is copied or shared, unless it is marked by `moving`.
-    this.#thread().postMessage(message, [...portsIn(message.parameters), ...message.parameters.flatMap(movedWith)]);
+    const transfer: (MessagePort | ArrayBuffer)[] = portsIn(message);
+    for (const part of message) transfer.push(...movedWith(part));
+    this.#thread().postMessage(message, transfer);
   }
 
   #thread(): StartedThread {
@@ -169,6 +171,10 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
   }
 
   #receive(message: ThreadMessage<Notice>): void {
+    if (typeof message === 'number') {
+      this.#take(message)?.resolve(undefined);
+      return;
+    }
     switch (message.type) {
       case 'result':
         this.#take(message.id)?.resolve(message.result);

@@ -16,17 +16,15 @@ export type Answers<Offered> = {
   ) => ResultOf<Offered[Name]> | Promise<ResultOf<Offered[Name]>>;
 };
 
-export interface CallMessage {
-  /** Undefined if the caller does not wait for an answer. */
-  readonly id: number | undefined;
-  readonly name: string;
-  readonly parameters: readonly unknown[];
-}
+/** `id` is undefined if the caller does not wait for an answer. An array is cheaper to copy than objects. */
+export type CallMessage = readonly [id: number | undefined, name: string, ...parameters: unknown[]];
 
 /** The last message to a thread. */
 export const END = 'end';
 
 export type ThreadMessage<Notice> =
+  /** The ID of a call that has returned nothing. */
+  | number
   | { readonly type: 'result'; readonly id: number; readonly result: unknown }
   | { readonly type: 'error'; readonly id: number; readonly error: SentError }
   /** The thread can do nothing more. */

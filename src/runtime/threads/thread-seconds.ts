@@ -8,8 +8,11 @@ export function threadSeconds(): Record<string, number> {
   const ticks: Record<string, number> = {};
   if (process.platform !== 'linux') return ticks;
   let named = 0;
-  for (const id of unlessGone(() => readdirSync('/proc/self/task')) ?? []) {
+  const ids = new Set(unlessGone(() => readdirSync('/proc/self/task')));
+  helpers = helpers.intersection(ids);
+  for (const id of ids.difference(helpers)) {
     const stat = readStat(`/proc/self/task/${id}/stat`);
+    if (HELPER_NAME.test(stat?.name ?? '')) helpers.add(id);
     const name = Number(id) === process.pid ? 'main' : OWN_NAME.exec(stat?.name ?? '')?.[1];
     if (stat === undefined || name === undefined) continue;
     ticks[name] = (ticks[name] ?? 0) + stat.ticks;
@@ -27,6 +30,9 @@ export function systemName(name: string): string {
 }
 
 const OWN_NAME = /^sk-(.+)$/;
+const HELPER_NAME = /V8Worker|libuv-worker|DelayedTask|SignalInspector/;
+/** Node's own threads are most of all threads. They belong to `other`, so each is read only once. */
+let helpers = new Set<string>();
 /** USER_HZ. */
 const TICKS_PER_SECOND = 100;
 let otherTicks = 0;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from '../../../../src/api/schemas.ts';
 import { LAGGING_ENTRIES } from '../../../../src/api/warnings/cluster-warnings.ts';
-import { healthOf } from './cluster-health.ts';
+import { commitRuleText, healthOf } from './cluster-health.ts';
 import { clusterOf, member } from './testing/made-up-cluster.ts';
 
 const kinds = (cluster: Cluster) => healthOf(cluster).warnings.map(({ kind }) => kind);
@@ -61,4 +61,14 @@ test('reports a different state hash only at the same index', () => {
 
 test('reports an earlier cluster of the same name', () => {
   assert.deepEqual(kinds(clusterOf([member('a')], { earlierCluster: '192.0.2.7:6969' })), ['earlier-cluster']);
+});
+
+test('says who must agree to a change', () => {
+  const textOf = (commit, quorum = 2) => {
+    const members = ['a', 'b', 'c'].map((name) => ({ name, voter: true, commit, isLeftOut: name === 'c' }));
+    return commitRuleText({ commit: commit ?? 'majority', quorum, members });
+  };
+  assert.equal(textOf('majority'), 'Commit rule majority: 2 of 3 must agree');
+  assert.equal(textOf('all'), 'Commit rule all: every voter must agree, except c');
+  assert.equal(textOf(undefined, 1), 'Commit rule: a majority of etcd must agree');
 });

@@ -34,7 +34,8 @@ export function healthOf(cluster: Cluster): ClusterHealth {
 
 /** Says which rule is in force, and who must store a change now. */
 export function commitRuleText(cluster: Cluster): string {
-  if (cluster.engine === 'etcd') return 'A majority of the members of etcd must agree';
+  // Only with etcd does not even the answering instance have a rule of its own.
+  if (cluster.members.every(({ commit }) => commit === undefined)) return 'Commit rule: a majority of etcd must agree';
   const voters = cluster.members.filter(({ voter }) => voter);
   if (cluster.commit !== 'all') return `Commit rule majority: ${quorumOf(cluster)} of ${voters.length} must agree`;
   const leftOut = voters.filter(({ isLeftOut }) => isLeftOut).map(({ name, id }) => name || id);

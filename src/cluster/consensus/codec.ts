@@ -278,7 +278,7 @@ const ID_LENGTH = 36;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
-/** Returns bytes of any value. Each buffer of its own would cost an allocation outside the heap. */
+/** Returns uninitialised bytes. A separate buffer for each message would cost an allocation outside the heap. */
 function fromPool(length: number): Uint8Array {
   const { buffer, byteOffset } = Buffer.allocUnsafe(length);
   return new Uint8Array(buffer, byteOffset, length);

@@ -31,7 +31,7 @@ export function systemName(name: string): string {
 
 const OWN_NAME = /^sk-(.+)$/;
 const HELPER_NAME = /V8Worker|libuv-worker|DelayedTask|SignalInspector/;
-/** Node's own threads are most of all threads. They belong to `other`, so each is read only once. */
+/** The IDs of Node's own threads. They count as `other`, so each is read only once. */
 let helpers = new Set<string>();
 /** USER_HZ. */
 const TICKS_PER_SECOND = 100;

@@ -25,8 +25,8 @@ export function isCheapToWrite(tablesBytes: number): boolean {
 }
 
 /**
- * The feeds of a private tracker wait for the write, and their readers give up after 30 s. So its changes are due at the latest when their
- * operations have this length, which takes seconds to write.
+ * The feeds of a private tracker wait for the write, and our clients give up after 30 s. So its backlog is written once it has this
+ * many bytes of operations. That takes a few seconds.
  */
 export const FEED_BACKLOG_BYTES = 8 << 20;
 

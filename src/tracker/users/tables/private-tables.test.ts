@@ -190,13 +190,15 @@ function tables(t: TestContext) {
 }
 
 it('tables have feeds once they are private, also those from a snapshot', async (t) => {
-  const [first, second] = [tables(t).db, tables(t).db];
+  const first = tables(t).db;
+  const second = tables(t).db;
   assert.equal(first.hasFeeds, false);
   const { proposed } = (await withUsers('ann')).parts.log;
   first.applyBatches(proposed.map((batch, at) => ({ index: BigInt(at + 1), batch })));
   const path = join(temporaryFolder(), 'snapshot');
   second.restore(first.snapshot(path), path);
-  assert.deepEqual([first.hasFeeds, second.hasFeeds], [true, true]);
+  assert.equal(first.hasFeeds, true);
+  assert.equal(second.hasFeeds, true);
 });
 
 it('instances agree on totals and cursors, however they divide the log, and whether or not they copy a snapshot', async (t) => {

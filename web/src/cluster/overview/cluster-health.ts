@@ -34,7 +34,7 @@ export function healthOf(cluster: Cluster): ClusterHealth {
 
 /** Says which rule is in force, and who must store a change now. */
 export function commitRuleText(cluster: Cluster): string {
-  // Only with etcd does not even the answering instance have a rule of its own.
+  // With etcd, no member reports a rule. With Raft, at least the answering one does.
   if (cluster.members.every(({ commit }) => commit === undefined)) return 'Commit rule: a majority of etcd must agree';
   const voters = cluster.members.filter(({ voter }) => voter);
   if (cluster.commit !== 'all') return `Commit rule majority: ${quorumOf(cluster)} of ${voters.length} must agree`;

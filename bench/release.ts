@@ -30,6 +30,10 @@ async function install(against: string, program: string | undefined): Promise<Re
   };
 }
 
+function reportSuspicion({ name, ratios }: Compared): void {
+  console.error(`  ${name}: ratio ${median(ratios).toFixed(2)} after ${ratios.length} pairs; measuring again`);
+}
+
 await runBenchmark({
   description: 'Compares the CPU time and memory of this checkout with the last release. Needs root.',
   options: {
@@ -57,7 +61,8 @@ await runBenchmark({
       // These fill the caches of compiled code.
       await runOnce(SHORT, 'before');
       await runOnce(SHORT, 'now');
-      figures.push(...(await alternate(pairs ?? LEAST_PAIRS[job], (side) => runOnce(short ? SHORT : FULL, side))));
+      const measure = (side: Side) => runOnce(short ? SHORT : FULL, side);
+      figures.push(...(await alternate(pairs ?? LEAST_PAIRS[job], measure, reportSuspicion)));
     }
     const nodeMs = median(Array.from({ length: NODE_RUNS }, () => commandMs([process.execPath, '-e', '0'])));
     const { rows, grown } = compare(figures, against, nodeMs);

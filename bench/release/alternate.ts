@@ -20,8 +20,13 @@ export function hasGrown({ ratios }: Compared): boolean {
 /**
  * Lets the versions take turns at single runs of a job. The speed of a machine changes from second to second, so a
  * whole series of one version would measure that instead. While a figure seems to have grown, more pairs follow.
+ * @param onSuspicion gets these figures before each further pair
  */
-export async function alternate(leastPairs: number, runOnce: (side: Side) => Promise<Figure[]>): Promise<Compared[]> {
+export async function alternate(
+  leastPairs: number,
+  runOnce: (side: Side) => Promise<Figure[]>,
+  onSuspicion?: (figure: Compared) => void,
+): Promise<Compared[]> {
   const runs: Record<Side, Figure[][]> = { before: [], now: [] };
   for (let pairs = 1; ; pairs++) {
     const sides: Side[] = pairs % 2 === 1 ? ['before', 'now'] : ['now', 'before'];
@@ -29,6 +34,7 @@ export async function alternate(leastPairs: number, runOnce: (side: Side) => Pro
     if (pairs < leastPairs) continue;
     const figures = compared(runs);
     if (pairs >= PAIRS_FOR_ALARM || !figures.some(hasGrown)) return figures;
+    for (const figure of figures.filter(hasGrown)) onSuspicion?.(figure);
   }
 }
 

@@ -1,7 +1,7 @@
 import { restingSeconds } from './cpu-use.ts';
 import type { RunningServer } from './server.ts';
 
-/** The DB thread makes a checkpoint after half a second without changes. */
+/** Long enough for the checkpoint that release 0.6.0 makes after half a second without changes. */
 const TABLES_REST_MS = 700;
 
 /** Waits until Swarmkeeper has written its tables, which it does after it has answered. @returns its CPU time so far, in seconds */

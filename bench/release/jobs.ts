@@ -13,6 +13,7 @@ import { SWARM_SIZE } from '../measure.ts';
 import { emptyBytes, MIB, memoryMib } from '../memory-use.ts';
 import { type ProgramOptions, startProgram } from '../program.ts';
 import { announced } from '../transfer/events.ts';
+import { waitForTables } from '../wait-for-tables.ts';
 
 export interface Sizes {
   readonly idleSeconds: number;
@@ -114,10 +115,12 @@ async function announces(setting: Setting): Promise<Figure[]> {
     const load = (seconds: number) => runLoad(phase, server, population, { seconds, warmup: 0 });
     // V8 compiles the hot code meanwhile. A peer can arrive only once.
     if (phase !== 'arrivals') await load(loadSeconds / 2);
-    const before = await restingSeconds(server.pid);
+    const before = await waitForTables(server);
     const { ok, acknowledged } = await load(loadSeconds);
     if (!ok) throw new Error(`${setting.launcher}: wrong or missing answers in the phase ${phase}`);
-    figures.push({ name, unit: 'µs', value: (((await restingSeconds(server.pid)) - before) * 1e6) / acknowledged });
+    // Versions delay the write of the tables differently, so a pause does not show that the work is done.
+    const seconds = (await waitForTables(server)) - before;
+    figures.push({ name, unit: 'µs', value: (seconds * 1e6) / acknowledged });
   }
   return [...figures, peakFigure(`tracker with ${peers} peers`, server.pid)];
 }

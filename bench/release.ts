@@ -30,7 +30,7 @@ async function install(against: string, program: string | undefined): Promise<Re
   };
 }
 
-function reportSuspicion({ name, ratios }: Compared): void {
+function reportRepeat({ name, ratios }: Compared): void {
   console.error(`  ${name}: ratio ${median(ratios).toFixed(2)} after ${ratios.length} pairs; measuring again`);
 }
 
@@ -62,7 +62,7 @@ await runBenchmark({
       await runOnce(SHORT, 'before');
       await runOnce(SHORT, 'now');
       const measure = (side: Side) => runOnce(short ? SHORT : FULL, side);
-      figures.push(...(await alternate(pairs ?? LEAST_PAIRS[job], measure, reportSuspicion)));
+      figures.push(...(await alternate(pairs ?? LEAST_PAIRS[job], measure, reportRepeat)));
     }
     const nodeMs = median(Array.from({ length: NODE_RUNS }, () => commandMs([process.execPath, '-e', '0'])));
     const { rows, grown } = compare(figures, against, nodeMs);

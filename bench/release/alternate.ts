@@ -20,12 +20,12 @@ export function hasGrown({ ratios }: Compared): boolean {
 /**
  * Lets the versions take turns at single runs of a job. The speed of a machine changes from second to second, so a
  * whole series of one version would measure that instead. While a figure seems to have grown, more pairs follow.
- * @param onSuspicion gets these figures before each further pair
+ * @param onRepeat is called with each such figure before the next pair
  */
 export async function alternate(
   leastPairs: number,
   runOnce: (side: Side) => Promise<Figure[]>,
-  onSuspicion?: (figure: Compared) => void,
+  onRepeat?: (figure: Compared) => void,
 ): Promise<Compared[]> {
   const runs: Record<Side, Figure[][]> = { before: [], now: [] };
   for (let pairs = 1; ; pairs++) {
@@ -33,8 +33,9 @@ export async function alternate(
     for (const side of sides) runs[side].push(await runOnce(side));
     if (pairs < leastPairs) continue;
     const figures = compared(runs);
-    if (pairs >= PAIRS_FOR_ALARM || !figures.some(hasGrown)) return figures;
-    for (const figure of figures.filter(hasGrown)) onSuspicion?.(figure);
+    const grown = figures.filter(hasGrown);
+    if (pairs >= PAIRS_FOR_ALARM || grown.length === 0) return figures;
+    for (const figure of grown) onRepeat?.(figure);
   }
 }
 

@@ -118,9 +118,9 @@ async function announces(setting: Setting): Promise<Figure[]> {
     const before = await waitForTables(server);
     const { ok, acknowledged } = await load(loadSeconds);
     if (!ok) throw new Error(`${setting.launcher}: wrong or missing answers in the phase ${phase}`);
-    // Versions delay the write of the tables differently, so a pause does not show that the work is done.
-    const seconds = (await waitForTables(server)) - before;
-    figures.push({ name, unit: 'µs', value: (seconds * 1e6) / acknowledged });
+    // New peers reach the tables after a delay that differs between versions.
+    const after = phase === 'arrivals' ? await waitForTables(server) : await restingSeconds(server.pid);
+    figures.push({ name, unit: 'µs', value: ((after - before) * 1e6) / acknowledged });
   }
   return [...figures, peakFigure(`tracker with ${peers} peers`, server.pid)];
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { EVENT_STARTED, encodeAnnounceRequest, encodeConnectRequest } from '../../src/bittorrent/bep15.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { newInfoHash } from '../harness/udp-client.ts';
+import { type ReceivedAnswer, sourcesOf, sourcesSinceTakeover } from './answer-order.ts';
 import { ClientSocket, type Target } from './client-socket.ts';
 import { type Answer, countTakeovers } from './count-takeovers.ts';
 import { LOAD } from './load-level.ts';
@@ -49,8 +50,8 @@ export class AnswerWatch {
   #content = new WatchedContent();
   /** All requests. Transaction IDs count from 1, so a request's index is its ID minus 1. */
   readonly #asked: Asked[] = [];
-  /** Ports of the answering instances, in order. Consecutive answers from one instance are listed once. */
-  readonly #sources: number[] = [];
+  /** In the order of their arrival. */
+  readonly #answers: ReceivedAnswer[] = [];
   #connectionId: bigint | undefined;
   #timer: NodeJS.Timeout | undefined;
   #turn = 0;
@@ -77,7 +78,7 @@ export class AnswerWatch {
       const peers = reply.action === 'announce' ? reply.leechers : undefined;
       asked.replies.push({ source, peers, sentBefore: this.#asked.length });
       if (asked.arrives) asked.content.acknowledged.add(reply.transactionId);
-      if (this.#sources.at(-1) !== source) this.#sources.push(source);
+      this.#answers.push({ source, request: reply.transactionId });
       const now = performance.now();
       this.#longestSilenceMs = Math.max(this.#longestSilenceMs, now - this.#lastAnswerAt);
       this.#lastAnswerAt = now;
@@ -86,7 +87,7 @@ export class AnswerWatch {
 
   /** Ports of the answering instances, in order. Consecutive answers from one instance are listed only once. */
   get sources(): readonly number[] {
-    return this.#sources;
+    return sourcesOf(this.#answers);
   }
 
   /** Only for the output of a test. No test asserts it. */
@@ -98,6 +99,17 @@ export class AnswerWatch {
   async answered(): Promise<void> {
     const from = this.#asked.length;
     await waitFor('an answer from the master', () => this.#asked.slice(from).some(({ replies }) => replies.length > 0));
+  }
+
+  /**
+   * Waits until an instance other than `old` answers a request that is sent after this call.
+   * @returns a function that returns the ports of all instances that have answered anything since then
+   */
+  async takeoverFrom(old: { readonly clientPort: number }): Promise<() => readonly number[]> {
+    const firstRequest = this.#asked.length + 1;
+    const sources = () => sourcesSinceTakeover(this.#answers, old.clientPort, firstRequest);
+    await waitFor('another master', () => sources().length > 0);
+    return sources;
   }
 
   /** Waits until there has been no answer for a while. */
@@ -133,7 +145,7 @@ export class AnswerWatch {
     const takeovers = countTakeovers(this.#asked.map(({ replies }) => replies));
     assert.ok(
       takeovers <= changes,
-      `the master changed at most ${changes} times, but the answers came from ${this.#sources.join(', ')}`,
+      `the master changed at most ${changes} times, but the answers came from ${this.sources.join(', ')}`,
     );
   }
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DEFAULT_ELECTION_TIMEOUT_MS } from '../harness/start-swarmkeeper.ts';
-import { CUTS, type Cut, cutOff, sourcesAfter } from './cuts.ts';
+import { CUTS, type Cut, cutOff } from './cuts.ts';
 import { missingForLan } from './lan.ts';
 import { type LanScene, scenesOnLan } from './lan-place.ts';
 
@@ -19,7 +19,7 @@ test('a master that is cut off stops answering before another one starts, and be
       const old = await stage.master();
       await cutOff(lan, old.name, lan.names, cut);
       const cutFor = sleep(CUT_MS);
-      const later = await sourcesAfter(stage, old);
+      const later = await stage.watch.takeoverFrom(old);
       await stage.serves();
       await cutFor;
       assert.ok(!later().includes(old.clientPort), `${old.clientPort} answered again, after ${later().join(', ')}`);

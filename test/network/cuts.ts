@@ -1,5 +1,3 @@
-import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import type { Stage, StageMember } from '../faults/stage.ts';
 import type { Lan } from './lan.ts';
 
 /** A way to cut one member off from the others. Clients can still reach it. */
@@ -19,15 +17,4 @@ export const CUTS: readonly Cut[] = [
 export async function cutOff(lan: Lan, member: string, members: readonly string[], cut: Cut): Promise<void> {
   if (!cut.hears) await lan.set(members, [member], { block: 'everything' });
   if (!cut.isHeard) await lan.set([member], members, { block: 'everything' });
-}
-
-/**
- * Waits until an instance other than `old` answers.
- * @returns a function that returns the ports of all instances that have answered since then
- */
-export async function sourcesAfter({ watch }: Stage, old: StageMember): Promise<() => readonly number[]> {
-  const { sources } = watch;
-  const position = sources.lastIndexOf(old.clientPort);
-  await waitFor('another master', () => sources.length > position + 1);
-  return () => sources.slice(position + 1);
 }

@@ -8,7 +8,7 @@ import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { Stage, StageMember } from '../faults/stage.ts';
 import { findProgram, missingPrograms } from '../harness/programs.ts';
 import { withoutElection } from './causes-no-election.ts';
-import { CUTS, cutOff, sourcesAfter } from './cuts.ts';
+import { CUTS, cutOff } from './cuts.ts';
 import { FirstTries } from './first-tries.ts';
 import { CLIENT, type Lan, missingForLan } from './lan.ts';
 import { FAULT_MS, type LanScene, scenesOnLan } from './lan-place.ts';
@@ -52,13 +52,13 @@ test('clients get an answer to every request without retrying', { skip }, (t) =>
 
       'at slaves, while the master is paused and replaced': whileAsking('slaves', async ({ stage, master }) => {
         master.pause();
-        await sourcesAfter(stage, master);
+        await stage.watch.takeoverFrom(master);
         master.resume();
       }),
 
       'at slaves, while the master is cut off': whileAsking('slaves', async ({ stage, lan, master }) => {
         await cutOff(lan, master.name, lan.names, CUTS[0]);
-        await sourcesAfter(stage, master);
+        await stage.watch.takeoverFrom(master);
       }),
 
       'at slaves, while one can reach the other but not the master': whileAsking(

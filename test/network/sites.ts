@@ -3,7 +3,7 @@ import type { TestContext } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { Stage, StageMember } from '../faults/stage.ts';
 import { causesNoElection } from './causes-no-election.ts';
-import { CUTS, cutOff, sourcesAfter } from './cuts.ts';
+import { CUTS, cutOff } from './cuts.ts';
 import type { Lan } from './lan.ts';
 import { type LanScene, scenesOnLan } from './lan-place.ts';
 
@@ -34,7 +34,7 @@ function replacesMaster({ begin, end }: Fault): LanScene {
   return async (stage, lan) => {
     const old = await stage.master();
     await begin(old, lan);
-    await sourcesAfter(stage, old);
+    await stage.watch.takeoverFrom(old);
     await stage.serves();
     await end(old, lan);
     await stage.voters(3);

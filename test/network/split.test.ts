@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { sourcesAfter } from './cuts.ts';
 import { missingForLan } from './lan.ts';
 import { FAULT_MS, scenesOnLan } from './lan-place.ts';
 
@@ -18,7 +17,7 @@ test('five members, split into two and three', { skip: missingForLan() }, (t) =>
           await lan.set(two, three, { block: 'everything' });
           await lan.set(three, two, { block: 'everything' });
           const split = sleep(FAULT_MS);
-          const later = await sourcesAfter(stage, old);
+          const later = await stage.watch.takeoverFrom(old);
           await stage.serves();
           await split;
           const ofTheThree = three.map((name) => stage.member(name).clientPort);

@@ -87,7 +87,9 @@ async function packInto(folder: string): Promise<void> {
 
 /** Runs npm, and returns its output. */
 export async function npm(args: readonly string[], cwd: string, env = process.env): Promise<string> {
-  return (await run('npm', args, { cwd, env: forNpm(env) })).stdout;
+  // glibc can lose a wake-up if several threads wait (its bug 25847). npm then hangs for ever while it unpacks a package.
+  const withOneThread = { ...forNpm(env), UV_THREADPOOL_SIZE: '1' };
+  return (await run('npm', args, { cwd, env: withOneThread })).stdout;
 }
 
 /** Returns the environment in which a test runs npm. */

@@ -1,7 +1,7 @@
 /**
  * An answer to a request that was sent to the multicast group.
  *
- * Its source was the master when it read the request, or later, but need not be the master now. A master that loses its lease
+ * The instance that sends it may no longer be the master. A master that loses its lease
  * forwards its unanswered requests to its successor, perhaps seconds later, and the replies leave from its own address.
  */
 export interface ReceivedAnswer {

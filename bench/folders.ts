@@ -32,7 +32,7 @@ const OPTIONS = {
   beside: option(
     POSITIVE_COUNT,
     20_000,
-    'files beside the note in the steps note and idle; the targets hold for the default',
+    'files beside the note in the steps note and idle; met and MISSED assume the default',
   ),
   idle: optional(POSITIVE, 'seconds of the step idle (default: the time between two full scans)'),
   followers: option(POSITIVE_COUNT, 10, 'machines that follow in the step saving'),

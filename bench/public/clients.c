@@ -1,5 +1,5 @@
 /*
- * The clients of a public tracker, for npm run bench:public. Each source address has one request in flight.
+ * The clients of a public tracker, for npm run bench -- public. Each source address has one request in flight.
  *
  *   clients hashes CONTENTS                     prints the info-hashes, one a line, in hex
  *   clients PORT CONTENTS PEERS dual|ipv4|echo  reads commands, and answers each with one line of JSON:

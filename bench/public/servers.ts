@@ -1,4 +1,4 @@
-/** The servers that `bench:public` compares. */
+/** The servers that `npm run bench -- public` compares. */
 
 import { missingPrograms } from '../../test/harness/programs.ts';
 import { compileEcho, compileLargeBuffers } from '../compile.ts';

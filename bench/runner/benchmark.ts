@@ -1,7 +1,5 @@
 /** Runs a benchmark: reads its options, installs the program that it measures, and ends its report. */
-import { join, relative } from 'node:path';
-import manifest from '../../package.json' with { type: 'json' };
-import { ROOT } from '../../test/tiers.ts';
+import { basename, join } from 'node:path';
 import { watchOthers } from '../cpu-use.ts';
 import { aligned } from '../table.ts';
 import { BUILD } from './folders.ts';
@@ -64,9 +62,7 @@ function reasonOf(error: unknown): string {
 
 function helpOf<Declared extends Options>(benchmark: Benchmark<Declared>): string {
   const { description, options, operands, examples = [] } = benchmark;
-  const direct = `node ${relative(ROOT, process.argv[1])}`;
-  const script = Object.entries(manifest.scripts).find(([, command]) => command === direct)?.[0];
-  const command = script ? `npm run ${script} --` : direct;
+  const command = `npm run bench -- ${basename(process.argv[1], '.ts')}`;
   const paragraphs = [
     [`usage: ${command} [options]${operands ? ` [${String(operands)}]` : ''}`],
     [description, 'bench/METHOD.md explains the figures.'],

@@ -1,5 +1,5 @@
 /*
- * WebTorrent clients, for npm run bench:websocket. Each has a socket and an address of its own, and is a leecher of one content.
+ * WebTorrent clients, for npm run bench -- websocket. Each has a socket and an address of its own, and is a leecher of one content.
  *
  *   browsers PORT FIRST COUNT   connects the browsers FIRST to FIRST + COUNT - 1 to 127.0.0.1, lets each announce, and prints a line
  *

@@ -29,6 +29,11 @@ const SHORTEST_REPLACE_AFTER_SECONDS = 1;
 const LONGEST_REPLACE_AFTER_SECONDS = 30 * 24 * 60 * 60;
 /** Largest log kept for members that are offline and may never return. */
 const MOST_LOG_MIB = 4_096;
+const KIB = 1_024;
+/** Admits 1kB, which rounds to 1 KiB. */
+const LEAST_RATE_BYTES = 1_000;
+const RATE_ADVICE =
+  'Give a whole number of at least 1 for KiB per second, or a rate from 1K up, such as 500K, 1.5M or 80Mbit.';
 
 /**
  * TCP port for members on different machines. It is fixed so that firewalls can be configured for it. It lies below the default
@@ -121,6 +126,37 @@ export function serveThreads(value: string): number {
 /** Size of the log to keep, MiB. */
 export function keptLogMib(value: string): number {
   return wholeNumber(value, 1, MOST_LOG_MIB);
+}
+
+/** Bytes per unit of a rate. A letter alone is binary, as in curl and rsync. */
+const RATE_UNITS: ReadonlyMap<string, number> = new Map(
+  ['k', 'm', 'g'].flatMap((prefix, index): [string, number][] => [
+    [prefix, KIB ** (index + 1)],
+    [`${prefix}ib`, KIB ** (index + 1)],
+    [`${prefix}b`, 1_000 ** (index + 1)],
+    [`${prefix}bit`, 1_000 ** (index + 1) / 8],
+  ]),
+);
+
+/**
+ * Parses a rate such as `500`, `10M`, `1.5 MiB/s` or `80Mbit`. A number alone means KiB per second.
+ * @returns whole KiB per second, because the result is saved and parsed again, also by earlier releases
+ */
+export function kibPerSecond(value: string): number {
+  const text = /^\d+$/.test(value) ? `${value}K` : value.trim().replace(/bps$/, 'bit');
+  const [, amount, unit = ''] = /^(\d+(?:\.\d+)?)\s?([a-z]+?)(?:\/s|ps)?$/i.exec(text) ?? [];
+  const unitBytes = RATE_UNITS.get(unit.toLowerCase());
+  if (unitBytes === undefined) throw new InvalidArgumentError(RATE_ADVICE);
+  if (unit.endsWith('b')) {
+    const start = `${amount}${unit[0].toUpperCase()}`;
+    throw new InvalidArgumentError(
+      `${unit} can mean bytes or bits. Write ${start} for bytes, or ${start}bit for bits.`,
+    );
+  }
+  const bytes = Number(amount) * unitBytes;
+  const kib = Math.round(bytes / KIB);
+  if (bytes < LEAST_RATE_BYTES || !Number.isSafeInteger(kib)) throw new InvalidArgumentError(RATE_ADVICE);
+  return kib;
 }
 
 export const UNREACHABLE_HOST =

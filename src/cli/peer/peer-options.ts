@@ -7,10 +7,10 @@ import { savedNames } from '../../peer/control/saved-settings.ts';
 import { TRANSPORT_MODES } from '../../peer/control/transport-modes.ts';
 import { clusterChoice, trackerClientCommand } from '../instance/tracker-options.ts';
 import {
+  kibPerSecond,
   LOG_LEVELS,
   logLevel,
   port,
-  positiveCount,
   type TrackerAddress,
   trackerAddress,
 } from '../options/option-values.ts';
@@ -20,6 +20,7 @@ import type { OptionsOf } from '../options/options-of.ts';
 export const DEFAULT_API_PORT = 7070;
 /** Help text of `--link-port`. */
 export const LINK_PORT = `TCP port for links, which your firewall must allow; 0 picks a free one (default: ${DEFAULT_LINK_PORT}, or a free one if that is taken)`;
+const RATE = 'per second, such as 500K, 10M (MiB) or 80Mbit; a number alone means KiB (default: none)';
 const BYTES_OF_RATE = 1_024;
 
 /** Creates a command that runs a peer, with the options that all of them have. */
@@ -45,8 +46,8 @@ export function peerRunningCommand(name: string) {
         .choices(['allow', 'require'] as const)
         .default('allow' as const),
     )
-    .option('--upload-rate <n>', 'Upload limit in KiB per second (default: none)', positiveCount)
-    .option('--download-rate <n>', 'Download limit in KiB per second (default: none)', positiveCount)
+    .option('--upload-rate <rate>', `Upload limit ${RATE}`, kibPerSecond)
+    .option('--download-rate <rate>', `Download limit ${RATE}`, kibPerSecond)
     .option('--log-level <level>', `One of ${LOG_LEVELS.join(', ')}; the log goes to stderr`, logLevel, usualLevel)
     .option('--json', 'Print one JSON object per line instead of text');
 }

@@ -37,6 +37,10 @@ export class Command {
     });
   }
 
+  get isRunning(): boolean {
+    return !this.#child.killed && !this.hasFailed;
+  }
+
   /** Returns the latest event of this kind (docs/reference/events.md), if the command has printed one. */
   latest<Fields>(event: string): Fields | undefined {
     return this.#events.get(event) as Fields | undefined;

@@ -13,8 +13,8 @@ const MAIN = join(import.meta.dirname, 'main.ts');
 test('the demo fails if a database differs, and leaves nothing behind', async () => {
   await using demo = new RunningProcess(process.execPath, [MAIN]);
   await demo.until('the cluster', () => demo.stdout.includes('Watch the cluster'));
-  // During the download, the instances write nothing to their tables.
   await demo.until('the download', () => demo.stdout.includes('The download is at'));
+  // This also stops the made-up peer, whose changes would compete for the tables.
   await suspend(demo.pid);
   // Any of them may be killed, so each gets a row of its own.
   for (const name of ['tracker-1', 'tracker-2', 'tracker-3']) {

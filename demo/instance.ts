@@ -26,9 +26,22 @@ export async function startInstance(sandbox: Sandbox, name: string): Promise<Ins
   return { name, url: `http://${HOST}:${clientPort}/`, command };
 }
 
+/** Starts three instances, and waits until they are a cluster. */
+export async function startFounders(sandbox: Sandbox): Promise<{ master: Instance; slaves: Instance[] }> {
+  const instances = await Promise.all([1, 2, 3].map((number) => startInstance(sandbox, `tracker-${number}`)));
+  await sandbox.waitFor('three voters', () => areTheVoters(instances));
+  const master = await sandbox.waitFor('a master', () => masterOf(instances));
+  return { master, slaves: instances.filter((instance) => instance !== master) };
+}
+
+/** Returns the cluster as the instance sees it. */
+export function viewOf(instance: Instance): Promise<Cluster | undefined> {
+  return ask<Cluster>(instance, 'cluster');
+}
+
 /** Returns the master, if it is one of these instances and all of them name it. */
 export async function masterOf(instances: readonly Instance[]): Promise<Instance | undefined> {
-  const views = await Promise.all(instances.map((instance) => ask<Cluster>(instance, 'cluster')));
+  const views = await Promise.all(instances.map(viewOf));
   const masters = new Set(views.map((view) => view?.master));
   if (masters.size > 1) return undefined;
   return instances[views.findIndex((view) => view !== undefined && masters.has(view.self))];
@@ -36,7 +49,7 @@ export async function masterOf(instances: readonly Instance[]): Promise<Instance
 
 /** Returns whether each of these instances sees that they all vote, and that no other does. */
 export async function areTheVoters(instances: readonly Instance[]): Promise<boolean> {
-  const views = await Promise.all(instances.map((instance) => ask<Cluster>(instance, 'cluster')));
+  const views = await Promise.all(instances.map(viewOf));
   return views.every((view) => {
     const voters = view?.members.filter(({ voter }) => voter) ?? [];
     return (

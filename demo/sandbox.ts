@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Address } from '../src/index.ts';
 import { Command } from './command.ts';
 
 export const HOST = '127.0.0.1';
@@ -15,10 +16,10 @@ const DEADLINE_MS = 60_000;
 /** A temporary folder and the commands that run in it. Their cluster and its multicast groups are new, so they meet no other. */
 export class Sandbox {
   readonly folder = mkdtempSync(join(tmpdir(), 'swarmkeeper-demo-'));
-  readonly memberGroup = randomGroup(MEMBER_GROUP_PORT);
-  readonly #peerGroup = randomGroup(PEER_GROUP_PORT);
+  readonly memberGroup = formatGroup(randomGroup(MEMBER_GROUP_PORT));
+  readonly peerGroup = randomGroup(PEER_GROUP_PORT);
   readonly #cluster = `demo-${randomBytes(3).toString('hex')}`;
-  readonly #commands: Command[] = [];
+  #commands: Command[] = [];
   readonly #signal: AbortSignal;
 
   /** @param signal ends all waiting */
@@ -37,7 +38,7 @@ export class Sandbox {
 
   /** Starts a command on a free port of loopback, with `path(name)` as its data folder. */
   start(name: string, args: readonly string[]): Command {
-    const network = ['--cluster', this.#cluster, '--group', this.#peerGroup, '--host', HOST, '--port', '0'];
+    const network = ['--cluster', this.#cluster, '--group', formatGroup(this.peerGroup), '--host', HOST, '--port', '0'];
     const command = new Command(name, [...args, ...network, '--data', this.path(name)], environment(this.folder));
     this.#commands.push(command);
     return command;
@@ -59,6 +60,13 @@ export class Sandbox {
     throw new Error(`gave up waiting for ${what} after ${DEADLINE_MS / 1_000} seconds`);
   }
 
+  /** Returns the commands that have ended, and forgets them. They no longer make `waitFor` fail. */
+  takeEnded(): Command[] {
+    const ended = this.#commands.filter(({ isRunning }) => !isRunning);
+    this.#commands = this.#commands.filter(({ isRunning }) => isRunning);
+    return ended;
+  }
+
   /** Ends all commands, and deletes the folder. */
   async close(): Promise<void> {
     await Promise.all(this.#commands.map((command) => command.kill()));
@@ -73,6 +81,10 @@ function environment(folder: string): NodeJS.ProcessEnv {
   return { ...Object.fromEntries(harmless), TMPDIR: folder };
 }
 
-function randomGroup(port: number): string {
-  return `239.254.${randomBytes(2).join('.')}:${port}`;
+function randomGroup(port: number): Address {
+  return { host: `239.254.${randomBytes(2).join('.')}`, port };
+}
+
+function formatGroup({ host, port }: Address): string {
+  return `${host}:${port}`;
 }

@@ -1,34 +1,33 @@
-import { randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
 import { connectPeer, type PeerControl } from '../src/index.ts';
 import { formatCopy, hasCountedDownload, readDatabaseCopy, readFileCopy, requireEqual } from './compare.ts';
-import { areTheVoters, countPeers, type Instance, masterOf, startInstance } from './instance.ts';
-import { HOST, type Sandbox } from './sandbox.ts';
-import { Scraper } from './scraper.ts';
+import { areTheVoters, countPeers, type Instance, masterOf, startFounders, startInstance } from './instance.ts';
+import { heading, report } from './output.ts';
+import { MIB, SAMPLE, startDownloader, startSharer } from './peers.ts';
+import type { Sandbox } from './sandbox.ts';
+import { MADE_UP_SHA1, Traffic } from './traffic.ts';
 
-const SAMPLE = 'sample.bin';
 const SAMPLE_MIB = 10;
-const SAMPLE_BYTES = SAMPLE_MIB * 1024 * 1024;
+const SAMPLE_BYTES = SAMPLE_MIB * MIB;
 /** The download takes 25 seconds: the first half to open the pages, the second to follow the failover there. */
 const KIB_PER_SECOND = 400;
-/** The peers use only UDP, and only the tracker can tell them of each other. */
-const PEER_OPTIONS = ['--transport', 'utp', '--no-local-discovery', '--interface', HOST];
 
 /**
  * Runs the steps of the demo, and prints what it observes.
  * @throws Error if a step fails, or if the files or the databases differ in the end
  */
 export async function runScenario(sandbox: Sandbox): Promise<void> {
-  console.log(`Temporary folder: ${sandbox.folder}`);
-
   heading('1. Start three tracker instances');
-  const { founders, watched } = await startCluster(sandbox);
+  const founders = await startCluster(sandbox);
+  await using traffic = await Traffic.start(sandbox.peerGroup);
 
   heading('2. Share a file, and download it slowly over UDP');
-  await Promise.all([startSharer(sandbox, founders[0]), startDownloader(sandbox)]);
+  const [url] = await Promise.all([
+    startDownloader(sandbox, KIB_PER_SECOND),
+    startSharer(sandbox, founders[0], SAMPLE_MIB),
+  ]);
+  report(`Watch the download: ${url}`);
   await using downloader = await connectPeer({ data: sandbox.path('downloader') });
   const { sha1 } = await downloader.get(SAMPLE);
-  await using scraper = new Scraper(watched, sha1);
   await watchDownload(sandbox, downloader, sha1, 25);
   await watchDownload(sandbox, downloader, sha1, 50);
 
@@ -40,41 +39,20 @@ export async function runScenario(sandbox: Sandbox): Promise<void> {
   heading('4. Start a new slave with an empty folder');
   const instances = await addSlave(sandbox, survivors, sha1);
   await watchDownload(sandbox, downloader, sha1, 100);
-  report(`A client kept asking ${watched.name}: ${scraper.answered} requests answered, ${scraper.failed} failed`);
+  await traffic.finish();
+  report(traffic.summary);
 
   heading('5. Compare the files and the SQLite databases by SHA-256');
   await compareResults(sandbox, instances, sha1);
 }
 
 /** The viewer watches a slave, because its address survives the master. */
-async function startCluster(sandbox: Sandbox): Promise<{ founders: Instance[]; watched: Instance }> {
-  const instances = await Promise.all([1, 2, 3].map((number) => startInstance(sandbox, `tracker-${number}`)));
-  await sandbox.waitFor('three voters', () => areTheVoters(instances));
-  const master = await sandbox.waitFor('a master', () => masterOf(instances));
-  const slaves = instances.filter((instance) => instance !== master);
+async function startCluster(sandbox: Sandbox): Promise<Instance[]> {
+  const { master, slaves } = await startFounders(sandbox);
   report(`${master.name} is the master; ${slaves[0].name} and ${slaves[1].name} are slaves`);
   report(`Watch the cluster:  ${slaves[0].url}`);
   report('Open it now: the master will be killed in about 15 seconds');
-  return { founders: instances, watched: slaves[0] };
-}
-
-async function startSharer(sandbox: Sandbox, instance: Instance): Promise<void> {
-  writeFileSync(sandbox.path(SAMPLE), randomBytes(SAMPLE_BYTES));
-  const command = sandbox.start('sharer', ['share', sandbox.path(SAMPLE), ...PEER_OPTIONS]);
-  const { sha1 } = await sandbox.waitFor('the sharer', () => command.latest<{ sha1: string }>('seeding'));
-  await sandbox.waitFor('the tracker to list the sample', async () => (await countPeers(instance, sha1)) === 1);
-  report(`The tracker lists a peer that shares ${SAMPLE} (${SAMPLE_MIB} MiB)`);
-}
-
-async function startDownloader(sandbox: Sandbox): Promise<void> {
-  const command = sandbox.start('downloader', [
-    ...['peer', '--api-port', '0'],
-    ...['--downloads', sandbox.path('downloads')],
-    ...['--download-rate', String(KIB_PER_SECOND)],
-    ...PEER_OPTIONS,
-  ]);
-  const { url } = await sandbox.waitFor('the downloader', () => command.latest<{ url: string }>('listening'));
-  report(`Watch the download: ${url}`);
+  return [master, ...slaves];
 }
 
 async function watchDownload(sandbox: Sandbox, peer: PeerControl, sha1: string, untilPercent: number): Promise<void> {
@@ -117,9 +95,12 @@ async function waitForBothPeers(sandbox: Sandbox, instance: Instance, sha1: stri
 
 async function compareResults(sandbox: Sandbox, instances: readonly Instance[], sha1: string): Promise<void> {
   const databaseOf = (name: string) => sandbox.path(name, 'tracker.db');
-  // The tables follow the log after a moment, and the end of the download is the last change.
+  // The tables follow the log after a moment, and the ends of the two downloads are the last changes.
   for (const { name } of instances) {
     await sandbox.waitFor(`${name} to record the download`, () => hasCountedDownload(databaseOf(name), sha1));
+    await sandbox.waitFor(`${name} to record the made-up download`, () =>
+      hasCountedDownload(databaseOf(name), MADE_UP_SHA1),
+    );
   }
   const files = [
     readFileCopy('shared', sandbox.path(SAMPLE)),
@@ -129,13 +110,4 @@ async function compareResults(sandbox: Sandbox, instances: readonly Instance[], 
   for (const copy of [...files, ...databases]) report(formatCopy(copy));
   requireEqual('the files', files);
   requireEqual('the databases', databases);
-}
-
-function heading(text: string): void {
-  console.log(`\n${text}`);
-}
-
-/** Prints an observation, with the seconds since the start. */
-function report(text: string): void {
-  console.log(`${process.uptime().toFixed(1).padStart(5)} s  ${text}`);
 }

@@ -1,0 +1,92 @@
+import { rmSync } from 'node:fs';
+import { type Instance, masterOf, startInstance, viewOf } from '../instance.ts';
+import { report } from '../output.ts';
+import type { Sandbox } from '../sandbox.ts';
+import { type Status, settledStatus } from './status.ts';
+
+/** A cluster has at most seven voters, so more instances would only use memory. */
+export const MAX_INSTANCES = 7;
+
+/** The instances of the interactive demo, and what the viewer can do to them. Run only one action at a time. */
+export class DemoCluster {
+  readonly #sandbox: Sandbox;
+  /** The running and the dead ones, in the order of their last start. Each has a data folder. */
+  #instances: Instance[];
+  #lastNumber: number;
+
+  constructor(sandbox: Sandbox, founders: readonly Instance[]) {
+    this.#sandbox = sandbox;
+    this.#instances = [...founders];
+    this.#lastNumber = founders.length;
+  }
+
+  /** The first has run longest, so it has seen the most events. */
+  get running(): Instance[] {
+    return this.#instances.filter(({ command }) => command.isRunning);
+  }
+
+  /** Waits until no election and no change of the voters is due. */
+  async status(): Promise<Status> {
+    if (this.running.length === 0) throw new Error('no instance is running; press r to restart one');
+    return await this.#sandbox.waitFor('the cluster to settle', async () => {
+      const { running } = this;
+      const master = await masterOf(running);
+      const view = await viewOf(master ?? running[0]);
+      const names = running.map(({ name }) => name);
+      const status = view && settledStatus(view, names);
+      if (status?.master === undefined) return status;
+      return status.master === master?.name && status;
+    });
+  }
+
+  async killMaster(): Promise<void> {
+    const { master, slaves, spares, majority } = await this.status();
+    const victim = this.running.find(({ name }) => name === master);
+    if (victim === undefined) return report('There is no master to kill');
+    const killedAtMs = performance.now();
+    await victim.command.kill();
+    report(`Killed ${victim.name} with SIGKILL`);
+    if (slaves.length < majority) return;
+    const successor = await this.#sandbox.waitFor('a new master', () => masterOf(this.running));
+    report(`The slaves elected ${successor.name} within ${Math.ceil(performance.now() - killedAtMs)} ms`);
+    if (spares.length > 0) report(`Waiting for the spare ${spares[0]} to get the vote of ${victim.name}`);
+    await this.#deleteReplaced();
+  }
+
+  async add(): Promise<void> {
+    if (this.running.length >= MAX_INSTANCES) {
+      return report(`The demo runs at most ${MAX_INSTANCES} instances. Press k to make room.`);
+    }
+    const { master } = await this.status();
+    if (master === undefined) return report('A new instance cannot join, because only a master can admit it');
+    const name = `tracker-${++this.#lastNumber}`;
+    report(`Starting ${name} with an empty folder`);
+    await this.#start(name);
+    await this.#deleteReplaced();
+  }
+
+  async restart(): Promise<void> {
+    const dead = this.#instances.find(({ command }) => !command.isRunning);
+    if (dead === undefined) return report('There is no dead instance to restart');
+    report(`Restarting ${dead.name} with its data`);
+    await this.#start(dead.name);
+  }
+
+  async #start(name: string): Promise<void> {
+    const started = await startInstance(this.#sandbox, name);
+    const others = this.#instances.filter((instance) => instance.name !== name);
+    this.#instances = [...others, started];
+  }
+
+  /** An instance that has lost its vote cannot restore a majority, and its folder would only fill the disk. */
+  async #deleteReplaced(): Promise<void> {
+    const { master, dead } = await this.status();
+    if (master === undefined) return;
+    const replaced = this.#instances.filter(({ name, command }) => !command.isRunning && !dead.includes(name));
+    this.#instances = this.#instances.filter((instance) => !replaced.includes(instance));
+    for (const { name } of replaced) {
+      rmSync(this.#sandbox.path(name), { recursive: true, force: true });
+      report(`The cluster has replaced ${name}`);
+    }
+  }
+}

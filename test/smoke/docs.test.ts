@@ -10,6 +10,11 @@ import { createProgram } from '../../src/cli/program.ts';
 const ROOT = join(import.meta.dirname, '../..');
 const FOLDERS = '{bench,demo,docs,fuzz,packaging,sim,src,test,web}';
 const MAX_GUIDE_WORDS = 5000;
+const MAY_NAME_OLD_RELEASES = new Set([
+  'docs/reference/older-releases.md',
+  'docs/operating/upgrading.md',
+  'docs/CONTRIBUTING.md',
+]);
 const CODE_BLOCK = /^ *```(\w*)\n(.*?)^ *```/gms;
 /** Options of other programs that the manual names without their command. */
 const FOREIGN_OPTIONS = new Set([
@@ -55,6 +60,20 @@ test('the entry pages for users and operators link to each of their pages', () =
 test('the guide for users stays short', () => {
   const words = filesOf('docs/USING.md', 'docs/using/*.md').flatMap((page) => matches(read(page), /\S+/g)).length;
   assert.ok(words <= MAX_GUIDE_WORDS, `it has ${words} words; move rare cases to docs/reference/`);
+});
+
+test('only the pages about upgrades name an old release', () => {
+  const { version } = JSON.parse(read('package.json'));
+  const oldReleases = matches(read('CHANGELOG.md'), /(?<=^## )[\d.]+/gm).filter((release) => release !== version);
+  assert.ok(oldReleases.includes('0.1.0'));
+  const otherPages = filesOf('docs/**/*.md').filter((page) => !MAY_NAME_OLD_RELEASES.has(page));
+  const named = otherPages.flatMap((page) =>
+    // Match all parts of a number, or the address 10.0.1.0 would count as a release.
+    matches(read(page), /\d+(?:\.\d+)+/g)
+      .filter((number) => oldReleases.includes(number))
+      .map((release) => `${page}: ${release}`),
+  );
+  assert.deepEqual(named, []);
 });
 
 test('every page that a message or a comment names exists', () => {

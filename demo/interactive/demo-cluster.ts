@@ -13,6 +13,7 @@ export class DemoCluster {
   /** The running and the dead ones, in the order of their last start. Each has a data folder. */
   #instances: Instance[];
   #lastNumber: number;
+  #lastMaster: Instance | undefined;
 
   constructor(sandbox: Sandbox, founders: readonly Instance[]) {
     this.#sandbox = sandbox;
@@ -20,9 +21,16 @@ export class DemoCluster {
     this.#lastNumber = founders.length;
   }
 
-  /** The first has run longest, so it has seen the most events. */
   get running(): Instance[] {
     return this.#instances.filter(({ command }) => command.isRunning);
+  }
+
+  /**
+   * The instance whose pages the viewer gets. That is the master, because a slave's page cannot load the master's rates from behind
+   * a proxy. Without a master, it is the instance that has run longest, and so has seen the most events.
+   */
+  get shown(): Instance | undefined {
+    return this.#lastMaster?.command.isRunning ? this.#lastMaster : this.running.at(0);
   }
 
   /** Waits until no election and no change of the voters is due. */
@@ -30,7 +38,7 @@ export class DemoCluster {
     if (this.running.length === 0) throw new Error('no instance is running; press r to restart one');
     return await this.#sandbox.waitFor('the cluster to settle', async () => {
       const { running } = this;
-      const master = await masterOf(running);
+      const master = await this.#findMaster();
       const view = await viewOf(master ?? running[0]);
       const names = running.map(({ name }) => name);
       const status = view && settledStatus(view, names);
@@ -47,7 +55,7 @@ export class DemoCluster {
     await victim.command.kill();
     report(`Killed ${victim.name} with SIGKILL`);
     if (slaves.length < majority) return;
-    const successor = await this.#sandbox.waitFor('a new master', () => masterOf(this.running));
+    const successor = await this.#sandbox.waitFor('a new master', () => this.#findMaster());
     report(`The slaves elected ${successor.name} within ${Math.ceil(performance.now() - killedAtMs)} ms`);
     if (spares.length > 0) report(`Waiting for the spare ${spares[0]} to get the vote of ${victim.name}`);
     await this.#deleteReplaced();
@@ -70,6 +78,12 @@ export class DemoCluster {
     if (dead === undefined) return report('There is no dead instance to restart');
     report(`Restarting ${dead.name} with its data`);
     await this.#start(dead.name);
+  }
+
+  async #findMaster(): Promise<Instance | undefined> {
+    const master = await masterOf(this.running);
+    if (master !== undefined) this.#lastMaster = master;
+    return master;
   }
 
   async #start(name: string): Promise<void> {

@@ -45,10 +45,12 @@ test('a viewer controls the cluster with keys', { skip }, async (t) => {
     assert.equal(readdirSync(terminal.folder).filter((name) => name.startsWith('tracker-')).length, 3);
   });
 
-  await t.test('the address outlives its instance, even if that is killed from outside', async () => {
+  await t.test('the address follows the master, even if that is killed from outside', async () => {
     const { name, pid } = await get<{ name: string; pid: number }>(terminal, 'settings');
     process.kill(pid, 'SIGKILL');
     assert.match(await terminal.press(''), new RegExp(`${name} has ended.*2 of 3`, 's'));
+    const { self, master } = await get<Cluster>(terminal, 'cluster');
+    assert.equal(self, master);
     await seeChanges(terminal);
     assert.match(await terminal.press('r'), /3 of 3/);
   });

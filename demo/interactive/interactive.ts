@@ -22,9 +22,8 @@ const POLL_MS = 50;
 export async function runInteractive(sandbox: Sandbox, keyboard: Keyboard, signal: AbortSignal): Promise<never> {
   heading('Starting three tracker instances and two peers. Press q to quit.');
   const { master, slaves } = await startFounders(sandbox);
-  // The page begins at a slave, so that the first kill does not interrupt it.
   const cluster = new DemoCluster(sandbox, [...slaves, master]);
-  using proxy = await startPageProxy(() => cluster.running.at(0));
+  using proxy = await startPageProxy(() => cluster.shown);
   await using _traffic = await Traffic.start(sandbox.peerGroup);
   const downloadUrl = await startDownload(sandbox, master);
 
@@ -76,6 +75,6 @@ function printHelp(clusterUrl: string, downloadUrl: string): void {
   heading(`Watch the cluster:  ${clusterUrl}`);
   console.log(`Watch the download: ${downloadUrl}`);
   heading('Open the first address beside this terminal. Then press k here.');
-  console.log('That address always leads to a running instance. Most requests on its page');
+  console.log('That address follows the master, so it stays valid. Most requests on its page');
   console.log('come from a made-up peer, which joins or leaves about once per second.\n');
 }

@@ -6,11 +6,13 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import type { Instance } from '../instance.ts';
 import { HOST } from '../sandbox.ts';
 
+const CHECK_MS = 100;
+
 export interface PageProxy extends Disposable {
   readonly url: string;
 }
 
-/** Passes each TCP connection, unchanged, to the instance that `choose` returns at that moment. */
+/** Passes each TCP connection, unchanged, to the instance that `choose` returns. Closes it when that choice changes. */
 export async function startPageProxy(choose: () => Instance | undefined): Promise<PageProxy> {
   const server = createServer({ noDelay: true }, (browser) => {
     const instance = choose();
@@ -22,6 +24,13 @@ export async function startPageProxy(choose: () => Instance | undefined): Promis
     const upstream = connect({ host: HOST, port, noDelay: true });
     forward(browser, upstream);
     forward(upstream, browser);
+    const check = setInterval(() => {
+      if (choose() !== instance) browser.destroy();
+    }, CHECK_MS).unref();
+    browser.on('close', () => {
+      clearInterval(check);
+      upstream.destroy();
+    });
   });
   await once(server.listen(0, HOST), 'listening');
   const { port } = server.address() as AddressInfo;

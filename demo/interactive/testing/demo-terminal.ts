@@ -49,7 +49,7 @@ export class DemoTerminal implements AsyncDisposable {
     await this.#until('the list of keys', () => this.output.includes(KEYS));
   }
 
-  /** Types the keys at once. Returns the output of this many actions. */
+  /** Types the keys without a pause. Returns the output of this many actions. */
   async press(keys: string, actions = 1): Promise<string> {
     const start = this.output.length;
     this.#script.stdin.write(keys);

@@ -9,6 +9,7 @@ import type { Target } from '../target.ts';
 const METHODS = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD'] as const;
 const PATHS = [
   '/api/v1/cluster',
+  '/api/v1/tables/CONTENTS',
   '/api/v1/cluster/step-down',
   '/api/v1/cluster/members/x',
   '/api/v1/contents',

@@ -6,6 +6,7 @@ import { CONTENT_NUMBERS, type ContentNumber, contentNumbers } from '../tracker/
 import { count, hostPort } from './number-schemas.ts';
 
 export * from './cluster-schemas.ts';
+export * from './inspection-schemas.ts';
 
 /** Maximum number of contents, sha1s or peers on a page. */
 export const MAX_PAGE = 1_000;

@@ -112,7 +112,7 @@ export class ClientService {
     const forwarder = this.#forwarder;
     const close = new UdpFrontEnd({
       ...this.#udp,
-      socket: groupSocket(group, own),
+      socket: groupSocket(group, own, this.#udp.counters),
       isResponsible: () => isResponsible() && !this.#udp.state.users.isWaiting,
       // The other instances left a request to this one if it had the lease.
       hold: (slots, count, hadLease) =>

@@ -13,6 +13,8 @@ import { workerUrl } from '../runtime/threads/worker-url.ts';
 import type { SourceLimits } from './answering/source-quota.ts';
 import { type ForwardedRequest, type Problem, STATUS_DONE } from './forwarding/forward-messages.ts';
 import type { Verdict } from './front-ends/websocket/admission.ts';
+import type { MemberActivity } from './inspection/activity.ts';
+import type { MemberAgreement } from './inspection/agreement.ts';
 import type { SecureConnection, ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
 import type { DownloadCounts } from './state/download-counts.ts';
 import type { AdmissionChange, HandedConnection, TrackerHttpReply, TrackerHttpRequest } from './tracker.ts';
@@ -137,6 +139,14 @@ export class ServeClient {
    */
   catchUp(): Promise<void> {
     return this.changeAdmission({ list: 'allow' });
+  }
+
+  activity(): Promise<MemberActivity[]> {
+    return this.#thread.call('activity');
+  }
+
+  agreement(): Promise<MemberAgreement[]> {
+    return this.#thread.call('agreement');
   }
 
   /** @throws {ServeError} NOT_MASTER, HANDOVER_FAILED */

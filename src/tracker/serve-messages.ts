@@ -7,6 +7,8 @@ import type { SourceLimits } from './answering/source-quota.ts';
 import type { Counters } from './counters.ts';
 import type { ForwardedRequest, Outcome } from './forwarding/forward-messages.ts';
 import type { Verdict } from './front-ends/websocket/admission.ts';
+import type { MemberActivity } from './inspection/activity.ts';
+import type { MemberAgreement } from './inspection/agreement.ts';
 import type { HandedConnection, MulticastGroup } from './tracker.ts';
 import type { TrackerOptions } from './tracker-options.ts';
 
@@ -60,6 +62,8 @@ export interface ServeCalls {
   /** Tells which of these contents browsers may announce. @param infoHashes with one character for each byte */
   judge(infoHashes: readonly string[]): Verdict;
   useCertificate(certificate: Certificate): void;
+  activity(): MemberActivity[];
+  agreement(): MemberAgreement[];
 }
 
 /** A `HandedConnection` after its handshake. `head` is plain text. The receiver owns the descriptor and the session. */

@@ -29,6 +29,9 @@ import { verdictOf } from './front-ends/websocket/admission.ts';
 import { HttpsEntrances } from './https/https-entrances.ts';
 import { affordableThreads } from './https/https-limits.ts';
 import type { HttpsThreads, HttpsThreadsOptions } from './https/https-threads.ts';
+import { ActivitySurvey, ownActivity } from './inspection/activity-survey.ts';
+import { compareWithMembers } from './inspection/agreement.ts';
+import { RecentHashes } from './inspection/recent-hashes.ts';
 import { addressOfKey } from './listen-address.ts';
 import type { RemoteClient, ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
 import { AppliedIndex } from './state/applied-index.ts';
@@ -103,19 +106,23 @@ async function main(options: ServeOptions): Promise<void> {
   const { groups, http, requests } = service;
   const duties = new MasterDuties(log, state, new Expiry(state.table, groups, counters, intervalSeconds));
   const askForPrivacy = becomePrivate(users, (request) => requests.ask(request), logger);
+  const survey = new ActivitySurvey(log, () => ownActivity(counters, log));
+  const hashes = new RecentHashes(applied.value, state.stateHash);
 
   const subscriber: Subscriber = {
     apply(index, batch) {
       state.apply(index, batch);
+      hashes.add(index, state.stateHash);
       lag.add(index, batch);
       freeBuffer(batch);
     },
-    restore(_index, path) {
+    restore(index, path) {
       log.pauseBeat();
       isRestored = true;
       upgradeSnapshot(path);
       state.reset();
       loadState(path, state);
+      hashes.restart(index, state.stateHash);
     },
     delivered(index) {
       applied.advance(index);
@@ -198,6 +205,8 @@ async function main(options: ServeOptions): Promise<void> {
       },
       judge: (infoHashes) => verdictOf(state, infoHashes),
       useCertificate: (certificate) => httpsThreads?.use(certificate),
+      activity: () => survey.ask(),
+      agreement: () => compareWithMembers(log, applied, hashes),
     },
     stop,
   );

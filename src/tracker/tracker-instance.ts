@@ -234,6 +234,18 @@ export class TrackerInstance implements Tracker {
     };
   }
 
+  activity() {
+    return this.#parts.serve.activity();
+  }
+
+  agreement() {
+    return this.#parts.serve.agreement();
+  }
+
+  rows(...parameters: Parameters<Tracker['rows']>) {
+    return this.#queries.rows(...parameters);
+  }
+
   async contents(query: Parameters<Tracker['contents']>[0]) {
     return this.#dated(await this.#queries.list(query));
   }

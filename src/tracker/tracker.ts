@@ -12,7 +12,10 @@ import type { Content, ContentsSort } from './content.ts';
 import type { DumpFormat } from './dumps/dump-formats.ts';
 import type { Gzipped } from './dumps/gzip-parts.ts';
 import type { Obstacle } from './health.ts';
+import type { MemberActivity } from './inspection/activity.ts';
+import type { MemberAgreement } from './inspection/agreement.ts';
 import type { DownloadCounts } from './state/download-counts.ts';
+import type { RowsPage, RowsQuery, TableName } from './tables/table-rows.ts';
 import type { PrivateApi } from './users/private-api.ts';
 
 /**
@@ -52,6 +55,12 @@ export interface Tracker {
   delay(): Obstacle | undefined;
   /** Returns the current counters, which started at zero, and gauges. */
   metrics(): TrackerMetrics;
+  /** Asks the living members what they have counted. Those that do not answer promptly are missing. */
+  activity(): Promise<MemberActivity[]>;
+  /** Compares the data of each other living member with that of this instance. */
+  agreement(): Promise<MemberAgreement[]>;
+  /** Returns rows as this instance's SQLite file has them, and for how long the file has lacked changes. */
+  rows(table: TableName, query: RowsQuery): Promise<RowsPage & { readonly ageMs: number }>;
   /**
    * Returns a page of the contents. It includes every change acknowledged before the call, unless contents are searched or
    * sorted. Searching and sorting can reject with the codes BAD_CURSOR, TOO_MANY_CONTENTS and OVERLOADED, a name with TOO_MANY_MATCHES.
@@ -322,6 +331,8 @@ export const COUNTERS = {
   udpDroppedByKernel: 'UDP requests that the kernel dropped: the receive buffer was full, or their source floods',
   httpsConnections: 'connections that asked for a TLS handshake',
   httpsRefused: 'HTTPS connections closed unserved: too many were waiting for a handshake',
+  multicastRequests: 'UDP datagrams received from the multicast group',
+  multicastReplies: 'replies to requests from the multicast group, except those that waited for an election',
 } as const;
 
 export type CounterName = keyof typeof COUNTERS;

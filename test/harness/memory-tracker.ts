@@ -238,6 +238,20 @@ export class MemoryTracker implements Tracker {
     for (const listener of this.#eventListeners) listener(event);
   }
 
+  // It has neither other instances to ask nor a file. test/cluster/inspection.test.ts tests these three with real ones.
+
+  async activity() {
+    return [];
+  }
+
+  async agreement() {
+    return [];
+  }
+
+  async rows() {
+    return { columns: [], rows: [], next: null, appliedIndex: 0n, ageMs: 0 };
+  }
+
   metrics(): TrackerMetrics {
     const peers = Array.from(this.#contents.values(), (content) => content.peers).flat();
     return {

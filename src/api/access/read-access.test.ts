@@ -35,11 +35,23 @@ test('strangers see how many peers a content has, but not their addresses', asyn
     const content = ContentDetailSchema.parse((await ask(`/api/v1/contents/${SHA1}`, from, headers)).json());
     assert.equal(content.seeders, 1, who);
     assert.deepEqual([content.peers.length, content.peersHidden], seesPeers ? [1, false] : [0, true], who);
+    for (const table of ['PEER_INFO', 'CONTENTS']) {
+      const { statusCode } = await ask(`/api/v1/tables/${table}`, from, headers);
+      assert.equal(statusCode, seesPeers ? 200 : 401, `${who}: ${table}`);
+    }
   }
 });
 
 test('only the chosen may read if the operator chose some, but everyone can announce and check the health', async (t) => {
-  const paths = ['/api/v1/cluster', '/api/v1/contents', '/api/v1/openapi.json', '/metrics'];
+  const paths = [
+    '/api/v1/cluster',
+    '/api/v1/cluster/activity',
+    '/api/v1/cluster/agreement',
+    '/api/v1/tables/CONTENTS',
+    '/api/v1/contents',
+    '/api/v1/openapi.json',
+    '/metrics',
+  ];
   const limited = await startApp(t, {
     viewers: ['192.0.2.0/24'],
     viewerToken: 'the-viewer-token',

@@ -21,6 +21,7 @@ import { type EarlyPartsOptions, earlyParts } from './early-parts.ts';
 import { eventRoutes } from './event-routes.ts';
 import { healthRoute } from './health-route.ts';
 import { identityRoute } from './identity-route.ts';
+import { inspectionRoutes } from './inspection-routes.ts';
 import { isMemberOrigin, memberOrigins } from './member-origins.ts';
 import { presenceRoutes } from './presence-routes.ts';
 import { privateRoutes } from './private-routes.ts';
@@ -156,6 +157,7 @@ export async function buildApp(
     const isMember = (origin: string) => isMemberOrigin(origin, events.cluster().members);
     await api.register(eventRoutes(events, { addressOf, isMember, isInsider, listeners }));
     await api.register(contentsRoutes(tracker, readers));
+    await api.register(inspectionRoutes(tracker, readers));
     await api.register(admissionRoutes(tracker, readers, mayWrite));
     await api.register(privateRoutes(tracker.users, readers, mayWrite));
     await api.register(presenceRoutes(tracker.users, mayWrite));

@@ -153,6 +153,14 @@ export class LogClient implements ReplicatedLog {
     return Number(this.#shared.refusedMessages);
   }
 
+  /** The last entry that this instance has received, has on its disk, and knows to be committed. The first two are 0 with etcd. */
+  get positions(): { received: bigint; stored: bigint; committed: bigint } {
+    // Read the later steps first, so that none appears to be ahead of the receipt.
+    const committed = this.#shared.commitIndex;
+    const stored = this.#shared.storedIndex;
+    return { received: this.#shared.receivedIndex, stored, committed };
+  }
+
   transferMastership(): Promise<void> {
     if (this.#end || this.#closing) return Promise.reject(this.#end ?? new LogClosedError());
     return new Promise((resolve, reject) => {

@@ -141,13 +141,14 @@ export interface OpenedLog {
  * - `answerFrom`: a state machine must have received the entries up to this index before its thread may answer clients. The state
  *   machine of a new master may lag.
  * - `refusedMessages`: the number of refused messages from the members' network. Only increases.
+ * - `receivedIndex`, `storedIndex`: the last entry in this instance's log, and the last one on its disk. Both are 0 if etcd keeps the log.
  * - `beats`: incremented by the thread that answers clients while it runs; 0 while it does not answer yet or is loading.
  */
 export class SharedLogNumbers {
   readonly buffer: SharedArrayBuffer;
   readonly #numbers: BigInt64Array;
 
-  constructor(buffer = new SharedArrayBuffer(6 * BigInt64Array.BYTES_PER_ELEMENT)) {
+  constructor(buffer = new SharedArrayBuffer(8 * BigInt64Array.BYTES_PER_ELEMENT)) {
     this.buffer = buffer;
     this.#numbers = new BigInt64Array(buffer);
   }
@@ -199,6 +200,22 @@ export class SharedLogNumbers {
 
   set beats(count: bigint) {
     Atomics.store(this.#numbers, 5, count);
+  }
+
+  get receivedIndex(): bigint {
+    return Atomics.load(this.#numbers, 6);
+  }
+
+  set receivedIndex(index: bigint) {
+    Atomics.store(this.#numbers, 6, index);
+  }
+
+  get storedIndex(): bigint {
+    return Atomics.load(this.#numbers, 7);
+  }
+
+  set storedIndex(index: bigint) {
+    Atomics.store(this.#numbers, 7, index);
   }
 }
 

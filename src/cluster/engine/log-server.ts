@@ -125,6 +125,12 @@ export class LogServer {
     this.#shared.refusedMessages = BigInt(count);
   }
 
+  /** Shows where this instance's log ends: in memory, and on its disk. */
+  logEndsAt(received: number, stored: number): void {
+    this.#shared.receivedIndex = BigInt(received);
+    this.#shared.storedIndex = BigInt(stored);
+  }
+
   /** Delivers entries that are now durable on a quorum. They follow the last committed entry. The engine still owns them. */
   publish(entries: readonly CommittedEntry[]): void {
     if (entries.length === 0) return;

@@ -429,6 +429,7 @@ export class RaftEngine implements LogEngine {
       return;
     }
     this.#showLease(core, at);
+    this.#server.logEndsAt(core.lastIndex, core.log.durable);
     // This comes before the effects, so that the list of a new master arrives before its first heartbeat.
     const isNewList = this.#commits.say(core.leftOut, at);
     if (isNewList) this.#statusChanged = true;

@@ -28,6 +28,9 @@ export const KIND_RELAY_DATAGRAMS = 5;
 export const KIND_RELAY_REQUEST = 6;
 /** Between the main threads of any two instances, see front-ends/websocket/instance-messages.ts. */
 export const KIND_BROWSERS = 7;
+/** Between any two instances, see inspection/activity-messages.ts. */
+export const KIND_ACTIVITY_QUESTION = 8;
+export const KIND_ACTIVITY_REPORT = 9;
 
 /** A request that is not a datagram. */
 export type ForwardedRequest =

@@ -1,4 +1,5 @@
 import type { DatabaseClient } from '../tables/database-client.ts';
+import type { RowsPage, RowsQuery, TableName } from '../tables/table-rows.ts';
 import type { ContentDetail, ContentsPage, ContentsQuery, PeersQuery } from '../tracker.ts';
 import type { ListingClient } from './listing-client.ts';
 import { within } from './within.ts';
@@ -69,6 +70,14 @@ export class ContentsQueries {
     const isSmall = stored.seeders + stored.leechers <= MAX_PREVIEWED_PEERS;
     const prompt = isSmall && (await ifPrompt(current().then((content) => ({ content }))));
     return prompt ? prompt.content : { ...stored, ageMs };
+  }
+
+  async rows(table: TableName, query: RowsQuery): Promise<RowsPage & { ageMs: number }> {
+    const { database, listing, commitIndex } = this.#sources;
+    // This brings small tables up to date, and causes no write of large ones.
+    await ifPrompt(database.ask(commitIndex(), 'contentsOf', []));
+    const ageMs = this.tablesAgeMs;
+    return { ...(await listing.read('rows', table, query)), ageMs };
   }
 
   /** Never 0, which would mean that nothing is missing. */

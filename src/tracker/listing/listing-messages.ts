@@ -9,7 +9,7 @@ export interface ListingThreadOptions {
 }
 
 /** Methods of ContentsReader. */
-export type ListingQuestion = 'content' | 'contentsOf';
+export type ListingQuestion = 'content' | 'contentsOf' | 'rows';
 
 /** What the listing thread offers to the main thread. */
 export interface ListingCalls {

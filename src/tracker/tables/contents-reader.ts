@@ -18,6 +18,7 @@ import { ContentsByName, TooManyMatchesError } from './contents-by-name.ts';
 import { TABLES_FORMAT } from './schema.ts';
 import { openForContents, preparePages, type ReadPage, selectContents } from './select-contents.ts';
 import { readMeta } from './table-loader.ts';
+import { type RowsPage, type RowsQuery, readRows, type TableName } from './table-rows.ts';
 
 /**
  * Reads the tables for the API, over a separate read-only connection. Each result is consistent and names the last log entry in
@@ -112,6 +113,10 @@ export class ContentsReader {
         appliedIndex: this.#appliedIndex(),
       };
     });
+  }
+
+  rows(table: TableName, query: RowsQuery): RowsPage {
+    return this.#atOneMoment(() => readRows(this.#db, table, query));
   }
 
   admission(query: AdmissionQuery): AdmissionPage {

@@ -1,0 +1,64 @@
+import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
+import { z } from 'zod';
+import type { Tracker } from '../../tracker/tracker.ts';
+import type { ReadAccess } from '../access/read-access.ts';
+import { safeNumber } from '../safe-number.ts';
+import { AgreementSchema, ClusterActivitySchema, ErrorSchema, PageQuerySchema, TableRowsSchema } from '../schemas.ts';
+
+const TABLES = [
+  { table: 'PEER_INFO', operationId: 'listPeerInfoRows', cursor: /^\d{1,19}$/ },
+  { table: 'CONTENTS', operationId: 'listContentsRows', cursor: /^[0-9a-f]{40}:\d{1,19}$/ },
+] as const;
+
+/** The read-only routes behind the picture of the cluster and the page Tables. */
+export function inspectionRoutes(tracker: Tracker, readers: ReadAccess): FastifyPluginAsyncZod {
+  return async (app) => {
+    app.route({
+      method: 'GET',
+      url: '/api/v1/cluster/activity',
+      schema: {
+        operationId: 'getActivity',
+        tags: ['cluster'],
+        summary: 'Ask each member for its multicast requests and replies, and for its last prepare, ready and commit',
+        response: { 200: ClusterActivitySchema, 503: ErrorSchema },
+      },
+      handler: async () => ({ members: await tracker.activity() }),
+    });
+
+    app.route({
+      method: 'GET',
+      url: '/api/v1/cluster/agreement',
+      schema: {
+        operationId: 'getAgreement',
+        tags: ['cluster'],
+        summary: 'Compare the data of each other member with that of this instance, at the same log entry',
+        response: { 200: AgreementSchema, 503: ErrorSchema },
+      },
+      handler: async () => {
+        const members = await tracker.agreement();
+        return { members: members.map((member) => ({ ...member, index: safeNumber(member.index) })) };
+      },
+    });
+
+    for (const { table, operationId, cursor } of TABLES) {
+      const after = z.string().regex(cursor, { error: 'must be `next` of the previous page' });
+      app.route({
+        method: 'GET',
+        url: `/api/v1/tables/${table}`,
+        // CONTENTS needs the same protection: the ID of an IPv4 peer is its address as a number.
+        onRequest: (request) => readers.requireTrust(request),
+        schema: {
+          operationId,
+          tags: ['contents'],
+          summary: `List the rows of ${table} in this instance's SQLite file; strangers are refused`,
+          querystring: PageQuerySchema.extend({ after: after.optional() }),
+          response: { 200: TableRowsSchema, 400: ErrorSchema, 401: ErrorSchema, 429: ErrorSchema, 503: ErrorSchema },
+        },
+        handler: async ({ query }) => {
+          const page = await tracker.rows(table, query);
+          return { ...page, appliedIndex: safeNumber(page.appliedIndex) };
+        },
+      });
+    }
+  };
+}

@@ -104,7 +104,7 @@ describe('the overview', { skip: browserMissing }, () => {
       await picture(page)
         .getByText(/^[1-9]\d* requests/)
         .waitFor();
-      await page.locator('.picture-flow').waitFor({ state: 'attached' });
+      await page.locator('.picture-reply .picture-flow').waitFor({ state: 'attached' });
       stop.abort();
       await load;
     });

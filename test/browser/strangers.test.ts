@@ -28,6 +28,18 @@ test('the pages for people on other machines', { skip: browserMissing }, async (
     });
   });
 
+  await t.test('show the rows of the tables only for a token', async () => {
+    await using instance = await startSwarmkeeper({ args: [...TRUST, '--admin-token-file', tokenFile] });
+    await announceContents(instance.clientPort, [{ infoHash: newInfoHash(), name: 'a film', size: 1 }]);
+    await browser.visit(`${instance.url}/tables`, FROM_ELSEWHERE, async (page) => {
+      await page.getByText('Enter a token to see the rows').waitFor();
+      await assertAccessible(page);
+      await page.getByLabel('Token').fill(TOKEN);
+      await page.getByRole('button', { name: 'Sign in' }).click();
+      await page.getByRole('row', { name: '127.0.0.1 6881' }).waitFor();
+    });
+  });
+
   await t.test('ask for a token if the operator limits them', async () => {
     await using instance = await startSwarmkeeper({ args: [...TRUST, '--viewer-token-file', tokenFile] });
     await browser.visit(instance.url, { ...FROM_ELSEWHERE, serversMayGo: true, unavailable: true }, async (page) => {

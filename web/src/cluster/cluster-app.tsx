@@ -19,6 +19,7 @@ import { HealthBanners } from './overview/health-banners.tsx';
 import { OverviewPage } from './overview/overview-page.tsx';
 import { TokenForm } from './settings/access.tsx';
 import { SettingsPage } from './settings/settings-page.tsx';
+import { TablesPage } from './tables/tables-page.tsx';
 import { UserPage } from './users/user-page.tsx';
 import { UsersPage } from './users/users-page.tsx';
 
@@ -33,6 +34,7 @@ const contentsCount = computed(() => {
 const NAV: readonly NavItem[] = [
   { href: '/', label: 'Overview', icon: 'overview' },
   { href: '/contents', label: 'Contents', icon: 'contents', count: contentsCount },
+  { href: '/tables', label: 'Tables', icon: 'table' },
   { href: '/users', label: 'Users', icon: 'peers' },
   { href: '/settings', label: 'Settings', icon: 'settings' },
 ];
@@ -64,6 +66,7 @@ function CurrentPage() {
   if (rest.length === 0) {
     if (first === '') return <OverviewPage />;
     if (first === 'settings' && second === undefined) return <SettingsPage />;
+    if (first === 'tables' && second === undefined) return <TablesPage />;
     if (first === 'users') return second === undefined ? <UsersPage /> : <UserPage key={second} id={second} />;
     if (first === 'contents')
       return second === undefined ? <ContentsPage /> : <ContentPage key={second} sha1={second} />;

@@ -1,12 +1,13 @@
 import { Fragment } from 'preact';
 import { CopyButton } from '../components/text.tsx';
 
-/** A command to copy. */
-export function Command({ text }: { text: string }) {
+/** A command to copy. @param number by which a text refers to it */
+export function Command({ text, number }: { text: string; number?: number }) {
   return (
     <div class="command">
+      {number !== undefined && <b>{number}</b>}
       <CommandWords text={text} />
-      <CopyButton text={text} label="Copy the command" />
+      <CopyButton text={text} label={number === undefined ? 'Copy the command' : `Copy command ${number}`} />
     </div>
   );
 }

@@ -3,6 +3,7 @@ const ICONS = {
   hexagon: 'M8 1.5 13.6 4.75v6.5L8 14.5l-5.6-3.25v-6.5Z',
   overview: 'M2 13V8.5M6 13V3M10 13V6.5M14 13V5',
   contents: 'M2.5 3.5h11M2.5 8h11M2.5 12.5h7',
+  table: 'M2 3h12v10H2ZM2 6.5h12M6.5 3v10',
   settings: 'M2 4.5h7M13 4.5h1M2 11.5h1M7 11.5h7M9 4.5a2 2 0 1 0 4 0 2 2 0 1 0-4 0M3 11.5a2 2 0 1 0 4 0 2 2 0 1 0-4 0',
   download: 'M8 2v8.5M4.5 7 8 10.5 11.5 7M2.5 13.5h11',
   share: 'M8 10.5V2M4.5 5.5 8 2l3.5 3.5M2.5 10v3.5h11V10',

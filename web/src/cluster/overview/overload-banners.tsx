@@ -1,9 +1,10 @@
 import type { Sample } from '../../../../src/api/event-schemas.ts';
-import { Banner } from '../../components/banner.tsx';
+import { command, phrase } from '../../../../src/api/warnings/phrase.ts';
 import { formatCompact } from '../../formatting/numbers.ts';
 import { ownSamples } from '../../live/cluster-live.ts';
 import { masterSamples } from '../../live/master-samples.ts';
 import { peakOfKernelDrops, peakOfRefusedHttps } from './overload.ts';
+import { Warning } from './warning.tsx';
 
 /** Warns if requests are lost before this instance or the master can serve them. */
 export function OverloadBanners() {
@@ -21,11 +22,10 @@ function KernelDropBanner({ instance, samples }: { instance: string; samples: re
   const peak = peakOfKernelDrops(samples);
   if (peak === undefined) return null;
   return (
-    <Banner tone="warning" title={`${instance} gets more UDP requests than it can read`}>
-      In the last minute, its kernel dropped up to {formatCompact(peak)} per second. Allow a large receive buffer with{' '}
-      <code>sysctl -w net.core.rmem_max=8388608</code>, and restart the instance. If its serve threads are busy, raise{' '}
-      <code class="nowrap">--serve-threads</code> or <code class="nowrap">--interval</code>.
-    </Banner>
+    <Warning
+      cause={phrase`${instance} gets more UDP requests than it can read`}
+      advice={phrase`in the last minute, its kernel dropped up to ${formatCompact(peak)} per second. Allow a large receive buffer with ${command('sysctl -w net.core.rmem_max=8388608')}, and restart the instance. If its serve threads are busy, raise ${command('--serve-threads')} or ${command('--interval')}`}
+    />
   );
 }
 
@@ -33,10 +33,9 @@ function RefusedHttpsBanner({ instance, samples }: { instance: string; samples: 
   const peak = peakOfRefusedHttps(samples);
   if (peak === undefined) return null;
   return (
-    <Banner tone="warning" title={`${instance} gets more HTTPS connections than it can serve`}>
-      In the last minute, it refused up to {formatCompact(Math.ceil(peak))} per second. If one address floods it, block
-      that address. Otherwise use an ECDSA certificate instead of RSA, add cores, or raise{' '}
-      <code class="nowrap">--interval</code>.
-    </Banner>
+    <Warning
+      cause={phrase`${instance} gets more HTTPS connections than it can serve`}
+      advice={phrase`in the last minute, it refused up to ${formatCompact(Math.ceil(peak))} per second. If one address floods it, block that address. Otherwise use an ECDSA certificate instead of RSA, add cores, or raise ${command('--interval')}`}
+    />
   );
 }

@@ -8,6 +8,7 @@ import { cluster, connection, localTime, masterSample, ownSamples, samples } fro
 import { PeerPagesButton } from '../peer-pages.tsx';
 import { commitRuleText, healthOf } from './cluster-health.ts';
 import { ClusterTimeLine } from './cluster-time-line.tsx';
+import { FirstSteps } from './first-steps.tsx';
 import { HealthBanners } from './health-banners.tsx';
 import { MembersTable } from './members-table.tsx';
 import { OverloadBanners } from './overload-banners.tsx';
@@ -30,6 +31,7 @@ export function OverviewPage() {
         </>
       }
     >
+      <FirstSteps />
       <ClusterPicture />
       <HealthBanners />
       <OverloadBanners />

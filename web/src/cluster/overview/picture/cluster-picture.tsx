@@ -1,5 +1,6 @@
-// Draws the design as it runs: the peers send requests to the master, and all members exchange keepalives. The members stand in a row
-// if they fit, and otherwise in a column. No animation repeats by itself: each sample that arrives starts one, so without news all is still.
+// Draws the design as it runs: requests reach every instance, the master answers and replicates, and all members exchange keepalives.
+// The members stand in a row if they fit, and otherwise in a column.
+// No animation repeats by itself: each sample that arrives starts one, so without news all is still.
 
 import { computed } from '@preact/signals';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
@@ -7,15 +8,20 @@ import { Badge, type Look } from '../../../components/badge.tsx';
 import { Card } from '../../../components/card.tsx';
 import { Icon } from '../../../components/icon.tsx';
 import { Name } from '../../../components/text.tsx';
-import { formatPlural } from '../../../formatting/numbers.ts';
+import { formatCompact, formatPlural } from '../../../formatting/numbers.ts';
 import { cluster, connection, masterSample, ownSamples, timeline } from '../../../live/cluster-live.ts';
 import { memberName } from '../member-facts.ts';
+import { ConsensusSteps } from './consensus-steps.tsx';
 import { lastFailover } from './failover.ts';
 import { FailoverSteps } from './failover-steps.tsx';
+import { PictureLegend } from './picture-legend.tsx';
+import { RequestLines } from './request-lines.tsx';
 import { type Scene, type SceneMember, type SceneRole, sceneOf } from './scene.ts';
+import type { MemberTraffic } from './traffic.ts';
+import { useTraffic } from './use-traffic.ts';
 
 /** The least width of a member in a row, in pixels. */
-const MEMBER_WIDTH = 136;
+const MEMBER_WIDTH = 176;
 
 const MODES: Record<Scene['mode'], Look> = {
   live: { label: 'Live', icon: 'activity', tone: 'ok' },
@@ -51,6 +57,7 @@ export function ClusterPicture() {
     >
       <Diagram scene={scene} beat={isConnected ? now : undefined} />
       {scene.steps.length > 0 && <FailoverSteps steps={scene.steps} />}
+      <PictureLegend />
     </Card>
   );
 }
@@ -63,26 +70,24 @@ function Diagram({ scene: { members, network, mode }, beat }: { scene: Scene; be
   const hasOthers = members.length > 1;
   const hearsOthers = members.filter(({ role }) => role !== 'dead').length > 1;
   const sample = mode === 'stale' ? undefined : masterSample.value;
-  const path = requestPath((masterIndex + 0.5) / members.length, isRow);
+  const traffic = useTraffic(beat);
   return (
     <div ref={ref} class={`picture picture-${mode}${hearsOthers ? '' : ' picture-alone'}`}>
       <div class={isRow ? 'picture-row' : 'picture-column'} style={{ '--members': String(members.length) }}>
         <Peers hasMaster={masterIndex >= 0} replies={sample?.replies} />
-        <svg class="picture-requests" viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
-          {masterIndex >= 0 && <path d={path} />}
-          {masterIndex >= 0 && sample !== undefined && sample.replies > 0 && (
-            <path key={sample.at} class="picture-flow" d={path} />
-          )}
-        </svg>
+        <RequestLines members={members} traffic={traffic} sample={sample} isRow={isRow} />
         <ul class="picture-members" aria-label="Instances">
-          {members.map((each) => (
-            <li key={each.member.id} class={`picture-member picture-${each.role}`}>
-              <MemberCard shown={each} />
-              {hasOthers && (
-                <Keepalive text={each.keepalive} beat={hearsOthers && each.role !== 'dead' ? beat : undefined} />
-              )}
-            </li>
-          ))}
+          {members.map((each, index) => {
+            const isAlive = each.role !== 'dead';
+            const counted = isAlive ? traffic.get(each.member.id) : undefined;
+            return (
+              <li key={each.member.id} class={`picture-member picture-${each.role}`}>
+                <MemberCard shown={each} traffic={counted} />
+                <ConsensusSteps traffic={counted} distance={masterIndex < 0 ? 0 : index - masterIndex} />
+                {hasOthers && <Keepalive text={each.keepalive} beat={hearsOthers && isAlive ? beat : undefined} />}
+              </li>
+            );
+          })}
         </ul>
         {hasOthers && <p class="picture-network">{network}</p>}
       </div>
@@ -103,7 +108,8 @@ function Peers({ hasMaster, replies }: { hasMaster: boolean; replies: number | u
   );
 }
 
-function MemberCard({ shown: { member, role, activity } }: { shown: SceneMember }) {
+function MemberCard({ shown, traffic }: { shown: SceneMember; traffic: MemberTraffic | undefined }) {
+  const { member, role, activity } = shown;
   const { label, icon, tone } = ROLES[role];
   return (
     <div class={`picture-card tone-${tone}`}>
@@ -113,6 +119,14 @@ function MemberCard({ shown: { member, role, activity } }: { shown: SceneMember 
       <Name value={memberName(member)} />
       <b class="picture-role">{label}</b>
       <span class="picture-activity">{activity}</span>
+      <span class="picture-multicast">
+        <span>
+          multicast requests <b>{traffic ? formatCompact(traffic.multicastRequests.value) : '–'}</b>
+        </span>{' '}
+        <span>
+          multicast replies <b>{traffic ? formatCompact(traffic.multicastReplies.value) : '–'}</b>
+        </span>
+      </span>
     </div>
   );
 }
@@ -125,15 +139,6 @@ function Keepalive({ text, beat }: { text: string; beat: number | undefined }) {
       {beat !== undefined && <span key={beat} class="picture-pulse" />}
     </div>
   );
-}
-
-/**
- * Returns the line from the peers to the master, in a square of 100.
- * @param share the master's place along the members, from 0 to 1
- */
-function requestPath(share: number, isRow: boolean): string {
-  const place = 100 * share;
-  return isRow ? `M50 0V50H${place}V100` : `M50 0V${place}H100`;
 }
 
 function useWidth() {

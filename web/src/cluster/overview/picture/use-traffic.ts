@@ -1,0 +1,25 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { ClusterActivity } from '../../../../../src/api/schemas.ts';
+import { getJson } from '../../../api/api-client.ts';
+import { NO_TRAFFIC, nextTraffic, type Traffic } from './traffic.ts';
+
+/**
+ * Asks for the counters of all members at each beat, unless the last question is still open.
+ * @param beat undefined while the page is not connected
+ */
+export function useTraffic(beat: number | undefined): Traffic {
+  const [traffic, setTraffic] = useState(NO_TRAFFIC);
+  const isAsking = useRef(false);
+  useEffect(() => {
+    if (beat === undefined || isAsking.current) return;
+    isAsking.current = true;
+    void getJson<ClusterActivity>('/api/v1/cluster/activity')
+      .then(({ members }) => setTraffic((last) => nextTraffic(last, members)))
+      // The picture then says that the counters are unknown.
+      .catch(() => setTraffic(NO_TRAFFIC))
+      .finally(() => {
+        isAsking.current = false;
+      });
+  }, [beat]);
+  return beat === undefined ? NO_TRAFFIC : traffic;
+}

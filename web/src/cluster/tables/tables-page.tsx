@@ -1,0 +1,35 @@
+import { Page } from '../../components/page.tsx';
+import { Name } from '../../components/text.tsx';
+import { cluster } from '../../live/cluster-live.ts';
+import { TokenForm } from '../settings/access.tsx';
+import { AgreementCard } from './agreement-card.tsx';
+import { RowsCard, useRows } from './rows-card.tsx';
+
+/** Shows PEER_INFO and CONTENTS as the connected instance has stored them, and whether the others have the same data. */
+export function TablesPage() {
+  const { members, self } = cluster.value!;
+  const peerInfo = useRows('PEER_INFO');
+  const contents = useRows('CONTENTS');
+  return (
+    <Page title="Tables">
+      <p class="soft inline-name">
+        The DB Manager of <Name value={members.find(({ id }) => id === self)?.name ?? null} /> keeps these tables in its
+        SQLite file, <code>tracker.db</code>. A peer shows its table CHUNK under Details, on the page of each download.
+      </p>
+      <AgreementCard />
+      {peerInfo.isRefused || contents.isRefused ? (
+        <>
+          <TokenForm label="Token" title="Enter a token to see the rows" />
+          <p class="soft">
+            They contain the addresses of peers. The user who runs this instance needs no token on the same machine.
+          </p>
+        </>
+      ) : (
+        <>
+          <RowsCard of={peerInfo} purpose="The address of each peer" />
+          <RowsCard of={contents} purpose="Which peer has which content" />
+        </>
+      )}
+    </Page>
+  );
+}

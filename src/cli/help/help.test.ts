@@ -125,3 +125,10 @@ test('a mistyped command or option is answered with the nearest one', async (t) 
     assert.deepEqual([stdout, stderr.split('\n')[0], hasFailed], ['', `error: ${message}`, true], line);
   }
 });
+
+test("every example that sends an exam keeps the pupils' edits", async (t) => {
+  for (const line of ['send --help', 'send --help-all']) {
+    const examples = (await helpOf(t, line)).match(/send exam.*/g);
+    for (const example of examples) assert.match(example, /--keep-edits/);
+  }
+});

@@ -78,7 +78,7 @@ export const SHORT_PAGES: Readonly<Partial<Record<CommandName, ShortPage>>> = {
     ],
     examples: [
       ['send answer.txt --to teacher', 'to one machine'],
-      ['send exam --to room-7', 'to all with this label'],
+      ['send exam --to room-7 --keep-edits', 'to all with this label'],
       ['send marks.ods --to pc-7 --confirm', 'compare the code first'],
     ],
     options: {

@@ -73,6 +73,13 @@ export function unlessEmpty<Row>(columns: readonly Column<Row>[], rows: readonly
   return columns.filter(({ cell }) => rows.some((row) => cell(row) !== '' && cell(row) !== '-'));
 }
 
+/** Formats a path and what happened to it. In a terminal that is too narrow for both, the path gets its own line. */
+export function resultLines(path: string, result: string): string[] {
+  const line = path + GAP + result;
+  const room = tableRoom();
+  return watchedTerminal() && textWidth(line) > room ? [path, ...indented(result, room)] : [line];
+}
+
 export function tableRoom(): number {
   return watchedTerminal()?.columns || DEFAULT_COLUMNS;
 }

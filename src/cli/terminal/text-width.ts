@@ -23,6 +23,11 @@ export function toWidth(text: string, columns: number): string {
   return toWidth(`${cut.replace(/[\u200c\u200d]$/, '')}…`, columns);
 }
 
+/** Like `toWidth`, but it adds no spaces. */
+export function cutTo(text: string, columns: number): string {
+  return textWidth(text) <= columns ? text : toWidth(text, Math.max(1, columns)).trimEnd();
+}
+
 /** Divides a text into lines of at most `columns` columns, at blanks where possible. */
 export function wrapped(text: string, columns: number): string[] {
   const lines: string[] = [];

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { FollowerStatus } from '../../../peer/control/peer-control.ts';
+import { textWidth } from '../../terminal/text-width.ts';
 import { followerLines } from './follower-lines.ts';
 
 const follower = (name: string, version: number | null, more: Partial<FollowerStatus> = {}): FollowerStatus => ({
@@ -46,4 +47,12 @@ test('a machine that was asked to follow, and is off, has a row with the reason'
   const lines = followerLines('lesson', FOLLOWERS, 3, 10, [off]);
   assert.match(lines[1], /^d .* no answer; it was last seen today$/);
   assert.match(lines.at(-1), /; 1 missing$/);
+});
+
+test('long names fit 80 columns, and the counts stay', () => {
+  for (const name of ['x'.repeat(200), '日'.repeat(80)]) {
+    const lines = followerLines(name, [follower(name, 3, { state: 'away' })], 3, 10);
+    for (const line of [...lines, ...followerLines(name, [], 3, 10)]) assert.ok(textWidth(line) <= 80, line);
+    assert.match(lines.at(-1), /…; 1 away$/);
+  }
 });

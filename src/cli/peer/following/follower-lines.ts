@@ -2,7 +2,8 @@
 
 import type { FollowerStatus } from '../../../peer/control/peer-control.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
-import { type Column, shortTableLines } from '../../terminal/table.ts';
+import { type Column, shortTableLines, tableRoom } from '../../terminal/table.ts';
+import { cutTo, textWidth } from '../../terminal/text-width.ts';
 
 type Row = Pick<FollowerStatus, 'name' | 'host' | 'version'> & { readonly text: string };
 
@@ -29,7 +30,9 @@ export function followerLines(
   const rank = ({ version, text }: Row) => (version ?? 0) + Number(text === UP_TO_DATE);
   all.sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name));
   const missing = absent.length === 0 ? '' : `; ${absent.length} missing`;
-  return [...shortTableLines(columns, all, rows - 1), `${followerCount(name, followers, newest)}${missing}`];
+  const countLine = (shown: string): string => `${followerCount(shown, followers, newest)}${missing}`;
+  const nameRoom = tableRoom() - textWidth(countLine(''));
+  return [...shortTableLines(columns, all, rows - 1), countLine(cutTo(name, nameRoom))];
 }
 
 export function followerCount(name: string, followers: readonly FollowerStatus[], newest: number | null): string {

@@ -3,7 +3,7 @@
 import { endsTheWait, pathOf } from '../../../peer/control/completion.ts';
 import type { ContentStatus, FollowingStatus, LeftOut } from '../../../peer/control/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
-import { formatBytes } from '../../terminal/table.ts';
+import { formatBytes, resultLines } from '../../terminal/table.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
@@ -91,7 +91,7 @@ export class FollowingNews {
       key,
       ...this.#options.published?.(content),
     };
-    this.#view.say([`${shownPath(path)}  ${formatBytes(size)}  published version ${version}`], event);
+    this.#view.say(resultLines(shownPath(path), `${formatBytes(size)}  published version ${version}`), event);
   }
 
   #tellUpdated(content: ContentStatus, { version, key }: FollowingStatus, sinceMs = performance.now()): void {
@@ -115,7 +115,7 @@ export class FollowingNews {
       isManifestMissing,
       notCopied,
     };
-    this.#view.say([`${shownPath(path)}  ${formatBytes(bytes)}  has version ${version}${cost}`], event);
+    this.#view.say(resultLines(shownPath(path), `${formatBytes(bytes)}  has version ${version}${cost}`), event);
   }
 
   #tellKept(content: ContentStatus, { kept }: FollowingStatus, before: FollowingStatus | undefined): void {

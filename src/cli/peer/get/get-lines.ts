@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { pathOf } from '../../../peer/control/completion.ts';
 import type { CompleteContent, ContentStatus } from '../../../peer/control/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
-import { formatBytes } from '../../terminal/table.ts';
+import { formatBytes, resultLines } from '../../terminal/table.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
@@ -45,7 +45,7 @@ export function tellDone(content: CompleteContent, ms: number, options: GetOptio
   const isUpdated = update?.state === 'updated';
   const transfer = fetched + reused === 0 && !isUpdated ? 'already complete' : `${seconds} s, ${amounts}`;
   const how = options.previous ? 'previous version restored' : isUpdated ? `updated, ${transfer}` : transfer;
-  view.say([`${shownPath(path)}  ${formatBytes(bytes)}  done: ${how}`], {
+  view.say(resultLines(shownPath(path), `${formatBytes(bytes)}  done: ${how}`), {
     event: 'done',
     id: content.id,
     sha1,
@@ -60,6 +60,12 @@ export function tellDone(content: CompleteContent, ms: number, options: GetOptio
     ...(isUpdated && { replaced: update.from }),
     ...(web && { sha256: web.sha256, fromServer: web.fromServer, isShared: web.isShared }),
   });
+}
+
+/** Explains why the command does not exit after its downloads. */
+export function tellStillSharing({ follow }: GetOptions, view: TransferView): void {
+  if (follow) view.hint('Following new versions and sharing with others until Ctrl-C.');
+  else view.hint('Sharing with others until Ctrl-C. To exit when done, add --no-seed.');
 }
 
 export function tellKept({ update }: ContentStatus, view: TransferView): void {

@@ -19,7 +19,7 @@ import { peerSettings } from '../peer-settings.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { withPeer } from '../with-peer.ts';
 import { choicesOf, type GetOptions, optionsForEach } from './get-choices.ts';
-import { tellDone, tellGuess, tellKept, tellMissing, tellPaused, tellWaiting } from './get-lines.ts';
+import { tellDone, tellGuess, tellKept, tellMissing, tellPaused, tellStillSharing, tellWaiting } from './get-lines.ts';
 import { checkTargetFolder } from './target-folder.ts';
 import { keepsSharing, serveWaiting, tellOthersHow, UrlNews } from './url-news.ts';
 import { waitForTurn } from './wait-for-turn.ts';
@@ -107,8 +107,12 @@ async function getAll(
   const isSeeding = peer.contents.some(({ state, following, web }) =>
     versions ? following?.version : state === 'seeding' && web?.isShared !== false && !passing.has(web?.id),
   );
-  if (options.seed && hasCompleted && isSeeding && !hasTimedOut) await Promise.race([signalled, nothingIsShared(peer)]);
-  else await serveWaiting(peer, view, stop.signal);
+  if (options.seed && hasCompleted && isSeeding && !hasTimedOut) {
+    if (!stop.signal.aborted) tellStillSharing(options, view);
+    await Promise.race([signalled, nothingIsShared(peer)]);
+  } else {
+    await serveWaiting(peer, view, stop.signal);
+  }
   if (failure) throw failure;
 }
 

@@ -123,3 +123,41 @@ test('shows a file from a URL with its remaining time in 80 columns, and who fet
   assert.match(line({ step: 'fetching', fetcher: null }, 0), /512\.0 MiB .* server$/);
   assert.match(line({ step: 'waiting', fetcher: { name: 'pc-3', bytes: 2 ** 28 } }), /25\.0% .* pc-3 fetches it$/);
 });
+
+test('every kind of progress keeps its name and its main numbers in 80 columns', () => {
+  const large = { done: 250 * 1024 * MIB, total: 1_000 * 1024 * MIB, downSpeed: 1_000 * 1024, peers: 200 };
+  const moving = /25\.0% .* KiB\/s .*\d left$/;
+  const kinds: [Partial<Transfer>, RegExp][] = [
+    [{}, moving],
+    [{ upSpeed: 1_000 * MIB, reuseSpeed: MIB, webSeeds: 12 }, moving],
+    [{ state: 'hashing' }, moving],
+    [{ state: 'checking' }, moving],
+    [{ state: 'seeding', upSpeed: 1_000 * MIB, sent: 1_000 * MIB }, /MiB\/s {2}200 peers .* sent$/],
+    [{ web: { step: 'fetching', fetcher: null } }, moving],
+    [{ web: { step: 'checking', fetcher: null } }, /25\.0% .* checking$/],
+    [{ web: { step: 'waiting', fetcher: { name: 'pc'.repeat(50), bytes: 0 } } }, /0\.0% .* fetches it$/],
+  ];
+  for (const name of ['big.iso', 'x'.repeat(255), '日本語'.repeat(28), '🎬'.repeat(60), 'e\u0301'.repeat(80)]) {
+    for (const [kind, expected] of kinds) {
+      const [line] = transferLines([transfer({ name, ...large, ...kind })], 80, 10);
+      assert.ok(textWidth(line) <= 80, line);
+      assert.ok(line.startsWith(name.slice(0, 9)), line);
+      assert.match(line, expected);
+    }
+  }
+});
+
+test('a usual download keeps all details in 80 columns, even beside a long reason', () => {
+  const paused = transfer({ state: 'paused', reason: 'why '.repeat(50) });
+  const [line] = transferLines([transfer(), paused], 80, 10);
+  assert.equal(line, 'big.iso  [##........]  25.0%   100.0 MiB     5.0 MiB/s  3 peers  0:15 left');
+});
+
+test('a long summary takes a second line', () => {
+  const transfers = [transfer({ upSpeed: MIB }), transfer({ state: 'metadata' }), transfer({ state: 'seeding' })];
+  assert.deepEqual(transferLines(transfers, 80, 4).slice(1), [
+    'and 2 more',
+    '3 in total: 1 downloading, 1 looking for peers, 1 sharing',
+    '5.0 MiB/s down  0:15 left  1.0 MiB/s up',
+  ]);
+});

@@ -1,11 +1,18 @@
 import type { ContentState, Stall, WebStatus } from '../../../peer/control/peer-control.ts';
 import { formatBytes } from '../../terminal/table.ts';
-import { textWidth, toWidth } from '../../terminal/text-width.ts';
+import { cutTo, textWidth, toWidth, wrapped } from '../../terminal/text-width.ts';
 
 // Formats the progress of hashing, downloading and sharing as lines for a terminal.
 
 const BAR_CHARACTERS = 20;
-const SHORTEST_NAME = 8;
+/** A terminal with fewer columns gets bars of half the length. */
+const WIDE_COLUMNS = 100;
+/** Details make way until a name has this many columns, or a quarter of the line. */
+const WANTED_NAME = 24;
+const LONGEST_MACHINE_NAME = 20;
+const GAP = '  ';
+/** A line that is too long loses these, in this order. The percentage and the time left always stay. */
+const DETAILS = ['sending', 'size', 'bar', 'reusing', 'peers', 'speed'] as const;
 const MS = 1_000;
 
 /**
@@ -36,23 +43,48 @@ export interface Transfer {
   readonly web?: Pick<WebStatus, 'step' | 'fetcher'> | undefined;
 }
 
+/** All lines have the same layout, so that their columns align. */
+interface Layout {
+  readonly barCharacters: number;
+  readonly details: ReadonlySet<(typeof DETAILS)[number]>;
+}
+
 /**
  * Returns one line per transfer, and a summary if there are several. If they do not fit, active transfers come first,
  * and a line says how many are not shown.
  * @param rows maximum number of lines
  */
 export function transferLines(transfers: readonly Transfer[], columns: number, rows: number): string[] {
-  const summary = transfers.length > 1 ? [summaryLine(transfers)] : [];
+  const summary = transfers.length > 1 ? summaryLines(transfers, columns) : [];
   const room = Math.max(1, rows - summary.length);
   const isAll = transfers.length <= room;
   const shown = isAll ? transfers : [...transfers].sort((a, b) => rank(a) - rank(b)).slice(0, room - 1);
   const left = isAll ? [] : [`and ${transfers.length - shown.length} more`];
-  const texts = shown.map(transferText);
-  const nameRoom = Math.max(SHORTEST_NAME, columns - 2 - Math.max(0, ...texts.map(textWidth)));
-  const names = shown.map(({ name }) => name);
-  const nameWidth = Math.min(nameRoom, Math.max(0, ...names.map(textWidth)));
-  const lines = texts.map((text, i) => `${toWidth(names[i], nameWidth)}  ${text}`);
-  return [...lines, ...left, ...summary].map((line) => cutTo(line, columns));
+  return [...alignedLines(shown, columns), ...left, ...summary].map((line) => cutTo(line, columns));
+}
+
+function alignedLines(transfers: readonly Transfer[], columns: number): string[] {
+  const longestName = widest(transfers.map(({ name }) => name));
+  const leastNameWidth = Math.min(longestName, WANTED_NAME, Math.ceil(columns / 4));
+  const layout = fittingLayout(transfers, columns, leastNameWidth);
+  const texts = transfers.map((transfer) => transferText(transfer, layout));
+  const nameRoom = Math.max(leastNameWidth, columns - GAP.length - widest(texts));
+  const nameWidth = Math.min(longestName, nameRoom);
+  return transfers.map(({ name }, i) => `${toWidth(name, nameWidth)}${GAP}${texts[i]}`);
+}
+
+/** Returns the layout with the most details that fit beside the names. */
+function fittingLayout(transfers: readonly Transfer[], columns: number, nameWidth: number): Layout {
+  const barCharacters = columns < WIDE_COLUMNS ? BAR_CHARACTERS / 2 : BAR_CHARACTERS;
+  const layout = { barCharacters, details: new Set(DETAILS) };
+  // A reason can have any length. Its line is cut, and a warning has the whole text.
+  const running = transfers.filter(({ state, stall }) => state !== 'paused' && !stall);
+  for (const detail of DETAILS) {
+    const width = widest(running.map((transfer) => transferText(transfer, layout)));
+    if (nameWidth + GAP.length + width <= columns) break;
+    layout.details.delete(detail);
+  }
+  return layout;
 }
 
 /** Sort order: active transfers, then waiting ones, then complete ones. */
@@ -64,42 +96,48 @@ function rank({ state, downSpeed, upSpeed }: Transfer): number {
   return upSpeed >= 1 ? 1 : 3;
 }
 
-function transferText(transfer: Transfer): string {
+function transferText(transfer: Transfer, layout: Layout): string {
   const { state, reason, done, total, downSpeed, upSpeed, reuseSpeed = 0, sent, webSeeds = 0 } = transfer;
+  const { details } = layout;
   const seeds = webSeeds === 0 ? '' : `, ${webSeeds} ${webSeeds === 1 ? 'web seed' : 'web seeds'}`;
-  const peers = `${transfer.peers} ${transfer.peers === 1 ? 'peer' : 'peers'}${seeds}`;
+  const peers = details.has('peers') && `${peerCount(transfer.peers)}${seeds}`;
+  const speed = details.has('speed') && rate(state === 'seeding' ? upSpeed : downSpeed);
   if (state === 'paused') return reason === undefined ? 'paused' : `paused: ${reason}`;
   if (transfer.stall) return `waiting${total > 0 ? ` at ${percent(done / total)}` : ''}: ${transfer.stall.message}`;
   if (state === 'metadata') return 'looking for peers';
-  if (state === 'seeding') return `${stateWord(transfer)}  ${rate(upSpeed)}  ${peers}  ${formatBytes(sent)} sent`;
+  if (state === 'seeding') return joined(stateWord(transfer), speed, peers, `${formatBytes(sent)} sent`);
   if (state === 'hashing' && total === 0) return 'listing files';
-  if (transfer.web && (total === 0 || state !== 'checking')) return fileText(transfer, transfer.web);
-  const begin = `${bar(done, total)}  ${formatBytes(total).padStart(10)}`;
-  if (state === 'hashing') return `${begin}  hashing  ${rate(downSpeed)}  ${leftText(total - done, downSpeed)}`;
-  if (state === 'checking') return `${begin}  checking  ${rate(downSpeed)}  ${leftText(total - done, downSpeed)}`;
-  const up = upSpeed < 1 ? '' : `  sending ${rate(upSpeed).trimStart()}`;
-  const reusing = reuseSpeed < 1 ? '' : `  reusing ${rate(reuseSpeed).trimStart()}`;
-  return `${begin}  ${rate(downSpeed)}  ${peers}  ${leftText(total - done, downSpeed + reuseSpeed)}${reusing}${up}`;
+  if (transfer.web && (total === 0 || state !== 'checking')) return fileText(transfer, transfer.web, layout);
+  const progress = progressText(done, total, layout);
+  if (state !== 'downloading') return joined(progress, state, speed, leftText(total - done, downSpeed));
+  const sending = details.has('sending') && upSpeed >= 1 && `sending ${rate(upSpeed).trimStart()}`;
+  const reusing = details.has('reusing') && reuseSpeed >= 1 && `reusing ${rate(reuseSpeed).trimStart()}`;
+  return joined(progress, speed, peers, leftText(total - done, downSpeed + reuseSpeed), reusing, sending);
 }
 
 function fileText(
   { done, total, downSpeed, peers }: Transfer,
   { step, fetcher }: NonNullable<Transfer['web']>,
+  layout: Layout,
 ): string {
-  const amount = (bytes: number) =>
-    total > 0 ? `${bar(bytes, total)}  ${formatBytes(total).padStart(10)}` : formatBytes(bytes);
+  const amount = (bytes: number): string => (total > 0 ? progressText(bytes, total, layout) : formatBytes(bytes));
   if (step === 'asking') return 'asking the server';
-  if (step === 'checking') return `${amount(done)}  checking`;
-  if (step === 'waiting')
-    return fetcher ? `${amount(fetcher.bytes)}  ${fetcher.name} fetches it` : 'looking for other machines';
-  // The line must fit 80 columns.
-  const from = step === 'fetching' ? 'server' : `${peers} ${peers === 1 ? 'peer' : 'peers'}`;
-  const left = total > 0 ? `  ${leftText(total - done, downSpeed)}` : '';
-  return `${total > 0 ? bar(done, total) : formatBytes(done)}  ${rate(downSpeed)}  ${from}${left}`;
+  if (step === 'checking') return joined(amount(done), 'checking');
+  if (step === 'waiting') {
+    if (!fetcher) return 'looking for other machines';
+    return joined(amount(fetcher.bytes), `${cutTo(fetcher.name, LONGEST_MACHINE_NAME)} fetches it`);
+  }
+  const source = step === 'fetching' ? 'server' : peerCount(peers);
+  return joined(
+    amount(done),
+    layout.details.has('speed') && rate(downSpeed),
+    layout.details.has('peers') && source,
+    total > 0 && leftText(total - done, downSpeed),
+  );
 }
 
 /** `12 in total: 3 downloading, 9 sharing  55.0 MiB/s down  1:10 left  1.0 MiB/s up`. */
-function summaryLine(transfers: readonly Transfer[]): string {
+function summaryLines(transfers: readonly Transfer[], columns: number): string[] {
   const counts = new Map<string, number>();
   let down = 0;
   let reuse = 0;
@@ -121,7 +159,10 @@ function summaryLine(transfers: readonly Transfer[]): string {
     ...(counts.has(WORDS.downloading) ? [`${rate(down).trimStart()} down`, leftText(left, down + reuse)] : []),
     ...(up >= 1 ? [`${rate(up).trimStart()} up`] : []),
   ];
-  return [`${transfers.length} in total: ${what}`, ...speeds].join('  ');
+  const count = `${transfers.length} in total: ${what}`;
+  const line = joined(count, ...speeds);
+  if (textWidth(line) <= columns) return [line];
+  return [count, joined(...speeds)].flatMap((part) => wrapped(part, columns));
 }
 
 const WORDS: Readonly<Record<Transfer['state'], string>> = {
@@ -138,10 +179,17 @@ export function stateWord({ state, isPrivate }: Pick<Transfer, 'state' | 'isPriv
   return state === 'seeding' && isPrivate ? 'private' : WORDS[state];
 }
 
-function bar(done: number, total: number): string {
+/** `[##........]  25.0%   100.0 MiB`. */
+function progressText(done: number, total: number, { barCharacters, details }: Layout): string {
   const share = total === 0 ? 1 : done / total;
-  const full = Math.floor(share * BAR_CHARACTERS);
-  return `[${'#'.repeat(full)}${'.'.repeat(BAR_CHARACTERS - full)}] ${percent(share).padStart(6)}`;
+  const full = '#'.repeat(Math.floor(share * barCharacters));
+  const bar = details.has('bar') ? `[${full.padEnd(barCharacters, '.')}] ` : '';
+  const size = details.has('size') && formatBytes(total).padStart(10);
+  return joined(bar + percent(share).padStart(6), size);
+}
+
+function peerCount(peers: number): string {
+  return `${peers} ${peers === 1 ? 'peer' : 'peers'}`;
 }
 
 function percent(share: number): string {
@@ -171,7 +219,10 @@ export function averageRate(bytes: number, ms: number): number {
   return ms <= 0 ? 0 : (bytes * MS) / ms;
 }
 
-/** Cuts a line that the terminal would otherwise wrap. */
-function cutTo(line: string, columns: number): string {
-  return textWidth(line) <= columns ? line : toWidth(line, Math.max(1, columns));
+function joined(...parts: readonly (string | false)[]): string {
+  return parts.filter((part) => part !== false).join(GAP);
+}
+
+function widest(texts: readonly string[]): number {
+  return Math.max(0, ...texts.map(textWidth));
 }

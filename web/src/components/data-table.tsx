@@ -155,15 +155,17 @@ export function Pager(props: {
   onNext?: (() => void) | undefined;
 }) {
   const { what, from, to, total, onFirst, onPrevious, onNext } = props;
-  const isAll = total !== undefined && to - from + 1 >= total;
+  const isEmpty = to < from;
+  const hasOtherPages = Boolean(onFirst ?? onPrevious ?? onNext);
+  if (isEmpty && !hasOtherPages) return null;
+  // A later page keeps its way back, even if the list has shrunk.
+  const isAll = !isEmpty && from === 1 && total !== undefined && to >= total;
+  const ofTotal = total === undefined ? '' : ` of ${formatCount(total)}`;
   return (
     <nav class="pager" aria-label={`Pages of ${what}`}>
-      <p role="status">
-        {formatCount(from)}–{formatCount(to)}
-        {total !== undefined && ` of ${formatCount(total)}`}
-      </p>
+      <p role="status">{isEmpty ? 'Nothing on this page' : `${formatCount(from)}–${formatCount(to)}${ofTotal}`}</p>
       {!isAll && (
-        <>
+        <div class="pager-buttons">
           <Button size="small" variant="quiet" disabled={onFirst === undefined} onClick={onFirst}>
             First
           </Button>
@@ -173,7 +175,7 @@ export function Pager(props: {
           <Button size="small" icon="chevron-right" disabled={onNext === undefined} onClick={onNext}>
             Next
           </Button>
-        </>
+        </div>
       )}
     </nav>
   );

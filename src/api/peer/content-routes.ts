@@ -3,6 +3,7 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import { ErrorSchema } from '../schemas.ts';
+import { ChunksQuerySchema, ChunksSchema } from './chunk-schemas.ts';
 import { tellContent } from './content-events.ts';
 import type { EventStreams } from './event-stream.ts';
 import {
@@ -43,6 +44,19 @@ export function contentRoutes(peer: LocalPeer, streams: EventStreams): FastifyPl
         const { have, ...layout } = (await present(sha1)).pieces();
         return { ...layout, have: Buffer.from(have).toString('base64') };
       },
+    });
+
+    app.route({
+      method: 'GET',
+      url: '/api/v1/contents/:sha1/chunks',
+      schema: {
+        operationId: 'getChunks',
+        summary: "List the content's rows of the table CHUNK in peer.db, by ascending offset",
+        params: ContentParamsSchema,
+        querystring: ChunksQuerySchema,
+        response: { 200: ChunksSchema, 400: ErrorSchema, 404: ErrorSchema },
+      },
+      handler: async ({ params: { sha1 }, query: { after, limit } }) => await peer.chunkPage(sha1, limit, after),
     });
 
     app.route({

@@ -25,6 +25,8 @@ test('a page that has not heard of a new version yet gets its details under the 
         assert.equal(reply.status, 200, `${route}: ${await reply.text()}`);
       }
       assert.match(await (await fetch(`${url}/folder`)).text(), /lesson\/new/);
+      const { chunks } = await (await fetch(`${url}/chunks`)).json();
+      assert.equal(chunks[0].sha1, peer.contents[0].sha1);
       const events = await listenTo(t, `${url}/events`);
       await waitFor('the snapshot', () => events.length > 0);
       // Bytes belong to their sha1.

@@ -5,6 +5,7 @@ import type { MemberKey } from '../../cluster/transport/member-key.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { CodeQuestion, PrivateSenderOptions } from '../sending/private/private-sender.ts';
+import type { ChunkPage } from '../store/database.ts';
 import { AwaitedNames } from './awaited-names.ts';
 import { contentHandle, pathOf, sharedContent } from './completion.ts';
 import { ContentEvents } from './content-events.ts';
@@ -328,6 +329,12 @@ export class LocalPeer implements PeerControl {
   /** Like `content`, but an earlier sha1 of a watched or followed path stands for its present one. */
   async present(sha1: string): Promise<LocalContent> {
     return this.content((await this.#shown(sha1)).sha1);
+  }
+
+  /** Reads the rows of CHUNK of an item's present version; see `PeerDatabase.chunkPage`. @throws {PeerError} NOT_FOUND */
+  async chunkPage(id: string, limit: number, after?: number): Promise<ChunkPage> {
+    const { sha1 } = await this.status(id);
+    return await this.#peer.manager.storage.chunkPage(sha1, limit, after);
   }
 
   /** Returns the details of a content. @throws {PeerError} NOT_FOUND */

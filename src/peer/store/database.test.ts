@@ -4,7 +4,7 @@ import { DatabaseSync, StatementSync } from 'node:sqlite';
 import { describe, it } from 'node:test';
 import { StorageError } from '../../runtime/files/sqlite-file.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { PeerDatabase } from './database.ts';
+import { MAX_COUNTED_CHUNKS, PeerDatabase } from './database.ts';
 import { PEER_FILE } from './database-format.ts';
 
 /** SQLite could mistake each of these for a number. */
@@ -13,6 +13,22 @@ const EXPONENT = `1e${'0'.repeat(38)}`;
 const content = (sha1: string) => ({ sha1, folder: '/downloads', metainfo: Uint8Array.of(1, 2, 3) });
 
 describe('The database of a peer', () => {
+  it('pages through any number of chunks, and counts only up to a limit', () => {
+    const database = PeerDatabase.open(join(temporaryFolder(), PEER_FILE));
+    const offsets = Array.from({ length: MAX_COUNTED_CHUNKS + 2 }, (_, i) => i * 2 ** 24);
+    database.saveContent(content(DIGITS));
+    database.change(DIGITS, { addChunks: offsets });
+    const page = (sha1: string, after?: number): object => {
+      const { chunks, ...position } = database.chunkPage(sha1, 1, after);
+      return { offset: chunks[0]?.offset, ...position };
+    };
+    assert.deepEqual(page(DIGITS), { offset: 0, before: 0, total: null, next: 0 });
+    assert.deepEqual(page(DIGITS, 0), { offset: offsets[1], before: 1, total: null, next: offsets[1] });
+    assert.deepEqual(page(DIGITS, offsets.at(-2)), { offset: offsets.at(-1), before: null, total: null, next: null });
+    assert.deepEqual(page(EXPONENT), { offset: undefined, before: 0, total: 0, next: null });
+    database.close();
+  });
+
   it('keeps the chunks of each content across restarts, whatever its sha1 looks like', () => {
     const path = join(temporaryFolder(), 'sub', PEER_FILE);
     const database = PeerDatabase.open(path);

@@ -123,6 +123,19 @@ export interface ContentChange {
   readonly clean?: boolean;
 }
 
+/** Counting takes time on the writing thread, so it stops after this many rows of CHUNK. */
+export const MAX_COUNTED_CHUNKS = 20_000;
+
+/** Consecutive rows of CHUNK of one content. A count is null if it exceeds `MAX_COUNTED_CHUNKS`. */
+export interface ChunkPage {
+  readonly chunks: { readonly sha1: string; readonly offset: number }[];
+  /** The number of rows before this page. */
+  readonly before: number | null;
+  readonly total: number | null;
+  /** The last offset of this page, if more rows follow. */
+  readonly next: number | null;
+}
+
 export class PeerDatabase {
   readonly path: string;
   /** True if no later run will open it, so that nothing in it need reach the disk. */
@@ -450,6 +463,24 @@ export class PeerDatabase {
   /** Returns the offsets of the chunks on disk, in ascending order. */
   chunks(sha1: string): number[] {
     return this.#numbers('SELECT offset AS n FROM CHUNK WHERE sha1 = ? ORDER BY offset', sha1);
+  }
+
+  /** Returns up to `limit` rows of CHUNK, by ascending offset. @param after an offset; by default, from the first row */
+  chunkPage(sha1: string, limit: number, after = -1): ChunkPage {
+    const sql = 'SELECT sha1, offset FROM CHUNK WHERE sha1 = ? AND offset > ? ORDER BY offset LIMIT ?';
+    const rows = this.#sql.all<ChunkPage['chunks'][number]>(sql, sha1, after, limit + 1);
+    return {
+      chunks: rows.slice(0, limit),
+      before: this.#countChunks(sha1, after),
+      total: this.#countChunks(sha1, Number.MAX_SAFE_INTEGER),
+      next: rows.length > limit ? rows[limit - 1].offset : null,
+    };
+  }
+
+  #countChunks(sha1: string, lastOffset: number): number | null {
+    const sql = 'SELECT count(*) AS count FROM (SELECT 1 FROM CHUNK WHERE sha1 = ? AND offset <= ? LIMIT ?)';
+    const [{ count }] = this.#sql.all<{ count: number }>(sql, sha1, lastOffset, MAX_COUNTED_CHUNKS + 1);
+    return count > MAX_COUNTED_CHUNKS ? null : count;
   }
 
   /** Returns the offsets of the chunks that must be hashed before they are trusted, in ascending order. */

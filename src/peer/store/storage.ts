@@ -6,7 +6,7 @@ import type { Bitfield } from '../base/bitfield.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
 import type { Place } from '../disk/work-folders/place.ts';
 import type { ContentCalls } from './content-calls.ts';
-import type { Content } from './database.ts';
+import type { ChunkPage, Content } from './database.ts';
 import type { EarlierQuery } from './earlier-blob.ts';
 import type { StoredVersion } from './earlier-version.ts';
 import type { EntryCalls } from './entry-table.ts';
@@ -151,6 +151,11 @@ export class Storage implements ContentCalls {
   /** See `fileConditions`. An update has none until its files are in place. */
   async fileConditions(sha1: string, indexes: readonly number[], isShared: boolean): Promise<FileConditions> {
     return this.staged(sha1) ? new Map() : await this.#writing.call('fileConditions', sha1, indexes, isShared);
+  }
+
+  /** See `PeerDatabase.chunkPage`. An update has no rows until its files are in place. */
+  async chunkPage(sha1: string, limit: number, after?: number): Promise<ChunkPage> {
+    return await this.#writing.call('chunkPage', sha1, limit, after);
   }
 
   /** See `lengthsAt`. An asynchronous `stat` for each file would cost six times as much. */

@@ -8,7 +8,7 @@ import type { FileCopies } from '../../disk/file-layer.ts';
 import type { NotCopiedGroup } from '../../disk/tree/not-copied.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
-import type { Content } from '../database.ts';
+import type { ChunkPage, Content } from '../database.ts';
 import type { EarlierQuery } from '../earlier-blob.ts';
 import type { StoredVersion } from '../earlier-version.ts';
 import type { EntryCalls } from '../entry-table.ts';
@@ -72,6 +72,7 @@ export interface WritingCalls extends EntryCalls {
   /** Returns the indexes of the files that `remove` would delete. */
   deletable(sha1: string): number[];
   remove(sha1: string, deletesFiles: boolean): void;
+  chunkPage(sha1: string, limit: number, after?: number): ChunkPage;
   /** These are for updates; see `OpenContents` and `../stage/records.ts`. */
   recordAt(place: Place): PlacedRecord | undefined;
   isUnfinished(sha1: string): boolean;

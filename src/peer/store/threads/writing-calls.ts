@@ -62,6 +62,7 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
     close: (sha1) => contents.close(sha1),
     deletable: (sha1) => contents.get(sha1).parts.store.deletable(),
     remove: (sha1, deletesFiles) => contents.remove(sha1, deletesFiles),
+    chunkPage: (sha1, limit, after) => database.chunkPage(sha1, limit, after),
     recordAt: (place) => recordAt(database, place),
     isUnfinished: (sha1) => isUnfinished(database, sha1),
     liveRecord(sha1, userModified) {

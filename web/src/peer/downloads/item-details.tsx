@@ -10,6 +10,7 @@ import { CopyButton, Sha1 } from '../../components/text.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatPlural } from '../../formatting/numbers.ts';
 import { recheck } from '../peer-actions.ts';
+import { ChunksCard } from './chunks-card.tsx';
 import { type ContentLive, useContentLive } from './content-live.ts';
 import { isEndangered, isFinished, isUndecided, magnetLink, trackerProblem, wrongPieces } from './content-words.ts';
 import { hasEdits } from './edit-words.ts';
@@ -47,6 +48,7 @@ export function ItemDetails(props: { content: ReadonlySignal<PeerContentView>; i
             <PeersCard name={name} live={live} />
             <WebSeedsCard content={content} />
             {!isUnfinished && pieces}
+            <ChunksCard content={content} />
           </div>
         )}
       </details>

@@ -11,27 +11,26 @@ import { enterPrivateNetwork } from '../../clients/private-network.ts';
 import { RunningProcess } from '../../harness/running-process.ts';
 import { temporaryFolder } from '../../harness/start-swarmkeeper.ts';
 import { ROOT } from '../../tiers.ts';
+import { copyPortableTest } from '../copy-portable-test.ts';
 import { testWholeUse } from './whole-use.ts';
 import { missingWine, startWine } from './wine.ts';
 
 const WINDOWS = PLATFORMS.find(({ name }) => name === 'win-x64')!;
-const PORTABLE_TEST = 'test/platforms/portable.test.ts';
-/** Wine sees only one folder, so the test gets a copy of what it needs. */
-const FOR_PORTABLE_TEST = [PORTABLE_TEST, 'test/harness', 'src/runtime/testing', 'dist', 'package.json'];
 
 test('Windows under Wine', { skip: missingWine() }, async (t) => {
   await using folder = await temporaryFolder();
   const executable = await build(folder.path);
   const node = join(folder.path, 'node.exe');
   cpSync(nodeOf(WINDOWS), node);
-  for (const part of FOR_PORTABLE_TEST) cpSync(join(ROOT, part), join(folder.path, part), { recursive: true });
+  // Wine sees only this folder.
+  const portableTest = copyPortableTest(folder.path);
   // Only now, because the build downloads Node for Windows.
   const missing = enterPrivateNetwork();
   if (missing) return t.skip(missing);
   using wine = startWine(folder.path, executable);
   await t.test('the executable', (t) => testWholeUse(t, wine));
   await t.test('the portable test, run by Node for Windows', async () => {
-    const args = ['--test-reporter=tap', join(folder.path, PORTABLE_TEST)];
+    const args = ['--test-reporter=tap', portableTest];
     await using running = new RunningProcess(wine.launcherOf(node), args);
     const { code, stdout, stderr } = await running.ended(4 * DEADLINE_MS);
     assert.equal(code, 0, stdout + stderr);

@@ -48,4 +48,6 @@ jobs:
         with:
           node-version: 24
       - run: npm ci
-      - run: npm run test:portable
+      - run: npm run build:program
+      # `npm run test:portable` would use the checkout's own Node instead of the one above.
+      - run: node --test test/platforms/portable.test.ts

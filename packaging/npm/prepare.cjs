@@ -4,12 +4,16 @@
 const { existsSync, mkdirSync, realpathSync, unlinkSync } = require('node:fs');
 const { join } = require('node:path');
 const { name } = require('../../package.json');
+const { returnFilesToOwner } = require('./files-of-root.cjs');
 const { runNpm } = require('./run-npm.cjs');
 const { ROOT, isNewEnough } = require('./runtime.cjs');
 
 const hasTools = existsSync(join(ROOT, 'node_modules/vite'));
 /** npm sets this variable only for its `npm install` in a clone. */
 const isNewClone = process.env._PACOTE_NO_PREPARE_ !== undefined;
+
+// Also after a failed build.
+process.on('exit', returnFilesToOwner);
 
 if (isNewClone) {
   removeGlobalLink();

@@ -152,6 +152,7 @@ describe('the overview', { skip: browserMissing }, () => {
       await only.stop('SIGKILL');
       await status.getByText('Connected to').waitFor({ state: 'detached' });
       await picture(page).getByText('Last known state').waitFor();
+      await page.getByText('Connection lost. Trying to reconnect').waitFor();
       await picture(page).getByText('request rate unknown').waitFor();
       await single.restart(0);
       await status.getByText('Connected to instance-0').waitFor();

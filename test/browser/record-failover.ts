@@ -31,7 +31,7 @@ try {
   const url = /Watch the cluster: +(\S+)/.exec(demo.stdout)![1];
   const options = {
     width: WIDTH,
-    height: 720,
+    height: 900,
     still: false,
     servers: await membersOf(url),
     serversMayGo: true,

@@ -1,5 +1,5 @@
 import { computed } from '@preact/signals';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { ApiFailure, adminToken, getJson } from '../api/api-client.ts';
 import { useResource } from '../api/use-resource.ts';
 import { AppShell, type NavItem } from '../components/app-shell.tsx';
@@ -25,6 +25,8 @@ import { UsersPage } from './users/users-page.tsx';
 
 /** How long a page that is not connected waits before it asks again why. */
 const ASK_AGAIN_MS = 3_000;
+/** A shorter loss of the connection shows only in the status, so that the page does not jump during a failover. */
+const BRIEF_LOSS_MS = 1_500;
 
 const clusterName = computed(() => cluster.value?.cluster ?? 'cluster');
 const contentsCount = computed(() => {
@@ -133,6 +135,12 @@ function LiveStatus() {
 
 function ConnectionLost() {
   useSignInAgain('/api/v1/cluster');
+  const [isBrief, setBrief] = useState(true);
+  useEffect(() => {
+    const timer = setTimeout(() => setBrief(false), BRIEF_LOSS_MS);
+    return () => clearTimeout(timer);
+  }, []);
+  if (isBrief) return null;
   return (
     <Banner tone="warning" title="Connection lost. Trying to reconnect …">
       You see the last known state. The page also tries the other instances of the cluster.

@@ -21,7 +21,7 @@ import type { MemberTraffic } from './traffic.ts';
 import { useTraffic } from './use-traffic.ts';
 
 /** The least width of a member in a row, in pixels. */
-const MEMBER_WIDTH = 176;
+const MEMBER_WIDTH = 136;
 
 const MODES: Record<Scene['mode'], Look> = {
   live: { label: 'Live', icon: 'activity', tone: 'ok' },

@@ -90,8 +90,26 @@ test('the design on the pages of a slave', { skip: browserMissing }, async (t) =
       await last.waitFor();
     });
 
+    await t.test('while the election is replayed, the picture takes no counters from the present', async () => {
+      await page.getByRole('link', { name: 'Overview' }).click();
+      await card(master)
+        .getByText(/replies [1-9]/)
+        .waitFor();
+      await page.evaluate(`{
+        const { fetch } = globalThis;
+        globalThis.askedInReplay = 0;
+        globalThis.fetch = (url, options) => {
+          if (url.endsWith('/activity')) askedInReplay += ${count('.picture-replay .picture-candidate')};
+          return fetch(url, options);
+        };
+      }`);
+      await Promise.all([waitOnPage(page, count('.picture-replay .picture-candidate')), master.stop('SIGKILL')]);
+      await page.locator('.picture-master').waitFor();
+      assert.equal(await page.evaluate('askedInReplay'), 0);
+    });
+
     await t.test('a dead master brings one sentence, whose commands open on a click and can be copied', async () => {
-      await master.stop('SIGKILL');
+      await page.getByRole('link', { name: 'Tables' }).click();
       await page.getByText('The living instances agree').waitFor();
       const cause = `${master.listening.name} is dead`;
       const warning = page.getByRole('status').filter({ hasText: cause });

@@ -70,7 +70,8 @@ function Diagram({ scene: { members, network, mode }, beat }: { scene: Scene; be
   const hasOthers = members.length > 1;
   const hearsOthers = members.filter(({ role }) => role !== 'dead').length > 1;
   const sample = mode === 'stale' ? undefined : masterSample.value;
-  const traffic = useTraffic(beat);
+  // The present counters would show replies and commits during the replayed election.
+  const traffic = useTraffic(beat, mode === 'replay' && masterIndex < 0);
   return (
     <div ref={ref} class={`picture picture-${mode}${hearsOthers ? '' : ' picture-alone'}`}>
       <div class={isRow ? 'picture-row' : 'picture-column'} style={{ '--members': String(members.length) }}>

@@ -6,12 +6,13 @@ import { NO_TRAFFIC, nextTraffic, type Traffic } from './traffic.ts';
 /**
  * Asks for the counters of all members at each beat, unless the last question is still open.
  * @param beat undefined while the page is not connected
+ * @param isPaused keeps the last counters
  */
-export function useTraffic(beat: number | undefined): Traffic {
+export function useTraffic(beat: number | undefined, isPaused: boolean): Traffic {
   const [traffic, setTraffic] = useState(NO_TRAFFIC);
   const isAsking = useRef(false);
   useEffect(() => {
-    if (beat === undefined || isAsking.current) return;
+    if (beat === undefined || isPaused || isAsking.current) return;
     isAsking.current = true;
     void getJson<ClusterActivity>('/api/v1/cluster/activity')
       .then(({ members }) => setTraffic((last) => nextTraffic(last, members)))

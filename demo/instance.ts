@@ -39,6 +39,18 @@ export function viewOf(instance: Instance): Promise<Cluster | undefined> {
   return ask<Cluster>(instance, 'cluster');
 }
 
+/** Returns the name of a member that runs, although it is none of these instances. */
+export async function findOutsider(instances: readonly Instance[]): Promise<string | undefined> {
+  const views = await Promise.all(instances.map(viewOf));
+  for (const { id, name, alive, clientPort } of views.flatMap((view) => view?.members ?? [])) {
+    if (!alive || instances.some((instance) => instance.name === name)) continue;
+    // A member that was just killed may still count as alive, but it cannot answer.
+    const own = await ask<Cluster>({ name, url: `http://${HOST}:${clientPort}/` }, 'cluster').catch(() => undefined);
+    if (own?.self === id) return name;
+  }
+  return undefined;
+}
+
 /** Returns the master, if it is one of these instances and all of them name it. */
 export async function masterOf(instances: readonly Instance[]): Promise<Instance | undefined> {
   const views = await Promise.all(instances.map(viewOf));
@@ -65,7 +77,7 @@ export async function countPeers(instance: Instance, sha1: string): Promise<numb
 }
 
 /** Returns undefined if the instance does not have the answer yet. */
-async function ask<Reply>({ name, url }: Instance, route: string): Promise<Reply | undefined> {
+async function ask<Reply>({ name, url }: Pick<Instance, 'name' | 'url'>, route: string): Promise<Reply | undefined> {
   const signal = AbortSignal.timeout(REQUEST_MS);
   const response = await fetch(`${url}api/v1/${route}`, { signal }).catch((cause: unknown) => {
     throw new Error(`${name} does not answer at ${url}`, { cause });

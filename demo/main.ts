@@ -28,7 +28,7 @@ try {
     console.error(`${sandbox.log}\nThe demo failed: ${(error as Error).message}`);
   } else if (interactive) {
     process.exitCode = 0;
-    console.log('Stopping everything, and deleting the temporary folder.');
+    console.log("Stopping the demo's programs, and deleting the temporary folder.");
   } else {
     console.error('\nThe demo was interrupted.');
   }

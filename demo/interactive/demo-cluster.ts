@@ -1,5 +1,5 @@
 import { rmSync } from 'node:fs';
-import { type Instance, masterOf, startInstance, viewOf } from '../instance.ts';
+import { findOutsider, type Instance, masterOf, startInstance, viewOf } from '../instance.ts';
 import { report } from '../output.ts';
 import type { Sandbox } from '../sandbox.ts';
 import { type Status, settledStatus } from './status.ts';
@@ -37,6 +37,7 @@ export class DemoCluster {
   async status(): Promise<Status> {
     if (this.running.length === 0) throw new Error('no instance is running; press r to restart one');
     return await this.#sandbox.waitFor('the cluster to settle', async () => {
+      await this.#refuseOutsiders();
       const { running } = this;
       const master = await this.#findMaster();
       const view = await viewOf(master ?? running[0]);
@@ -51,12 +52,11 @@ export class DemoCluster {
     const { master, slaves, spares, majority } = await this.status();
     const victim = this.running.find(({ name }) => name === master);
     if (victim === undefined) return report('There is no master to kill');
-    const killedAtMs = performance.now();
     await victim.command.kill();
     report(`Killed ${victim.name} with SIGKILL`);
     if (slaves.length < majority) return;
     const successor = await this.#sandbox.waitFor('a new master', () => this.#findMaster());
-    report(`The slaves elected ${successor.name} within ${Math.ceil(performance.now() - killedAtMs)} ms`);
+    report(`The slaves elected ${successor.name}`);
     if (spares.length > 0) report(`Waiting for the spare ${spares[0]} to get the vote of ${victim.name}`);
     await this.#deleteReplaced();
   }
@@ -74,10 +74,18 @@ export class DemoCluster {
   }
 
   async restart(): Promise<void> {
+    await this.#refuseOutsiders();
     const dead = this.#instances.find(({ command }) => !command.isRunning);
     if (dead === undefined) return report('There is no dead instance to restart');
     report(`Restarting ${dead.name} with its data`);
     await this.#start(dead.name);
+  }
+
+  /** The viewer may have run a command from the page's warning. The demo can neither count nor kill such an instance. */
+  async #refuseOutsiders(): Promise<void> {
+    const name = await findOutsider(this.running);
+    if (name === undefined) return;
+    throw new Error(`${name} runs outside the demo. Stop it in its own terminal, then press r or a here`);
   }
 
   async #findMaster(): Promise<Instance | undefined> {

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Cluster } from '../../src/api/schemas.ts';
+import { warningsOf } from '../../src/api/warnings/cluster-warnings.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { childrenOf, isRunning } from '../../test/harness/processes.ts';
 import { missingPrograms } from '../../test/harness/programs.ts';
@@ -36,6 +37,23 @@ test('a viewer controls the cluster with keys', { skip }, async (t) => {
   await t.test('r restores the majority, and the changes resume', async () => {
     assert.match(await terminal.press('r'), /Master: tracker.*2 of 3/s);
     await seeChanges(terminal);
+  });
+
+  await t.test("the keys wait while an instance from the page's warning runs", async () => {
+    const deadOnes = async () => warningsOf(await get<Cluster>(terminal, 'cluster')).filter(({ dead }) => dead);
+    const [{ advice }] = await deadOnes();
+    const { command } = advice.find((part) => part.command);
+    await using outsider = new RunningProcess('sh', ['-c', `exec ${command} --json`]);
+    await outsider.until('its port', () => outsider.stdout.includes('listening'));
+    const { clientPort } = JSON.parse(outsider.stdout.split('\n')[0]);
+    await waitFor('the cluster to know it', async () => {
+      const { members } = await get<Cluster>(terminal, 'cluster');
+      return members.some((member) => member.alive && member.clientPort === clientPort);
+    });
+    for (const key of 'hkra') assert.match(await terminal.press(key), /runs outside the demo/);
+    outsider.kill('SIGKILL');
+    await outsider.ended();
+    assert.match(await terminal.press('h'), /2 of 3/);
   });
 
   await t.test('a new instance replaces a dead one, and so does a spare', async () => {

@@ -76,5 +76,6 @@ function printHelp(clusterUrl: string, downloadUrl: string): void {
   console.log(`Watch the download: ${downloadUrl}`);
   heading('Open the first address beside this terminal. Then press k here.');
   console.log('That address follows the master, so it stays valid. Most requests on its page');
-  console.log('come from a made-up peer, which joins or leaves about once per second.\n');
+  console.log('come from a made-up peer, which joins or leaves about once per second.');
+  console.log('To repair the cluster, press r or a instead of running the commands on the page.\n');
 }

@@ -44,7 +44,7 @@ export function describeStatus(status: Status): string[] {
   const { master, slaves, spares, dead } = status;
   const lines = [`Master: ${master ?? 'none'}`];
   if (slaves.length > 0) lines.push(`Slaves: ${slaves.join(' ')}`);
-  if (spares.length > 0) lines.push(`Spare:  ${spares.join(' ')} (no vote, to keep the number of voters odd)`);
+  if (spares.length > 0) lines.push(`Spare:  ${spares.join(' ')} (a learner, to keep the number of voters odd)`);
   if (dead.length > 0) lines.push(`Dead:   ${dead.join(' ')}`);
   return [...lines, ...advise(status)];
 }

@@ -26,8 +26,13 @@ export function upCommandToJoin(member: string, hasKeyFile: boolean, invitation:
 
 /** Returns a command with words from a member. A word that cannot be quoted for its shell becomes a placeholder. */
 export function memberCommand(words: readonly string[], isWindows: boolean): Phrase {
+  return command(commandText(words, isWindows));
+}
+
+/** The same as plain text. */
+export function commandText(words: readonly string[], isWindows: boolean): string {
   const safe = words.map((word) => (isWindows && WINDOWS_SYNTAX.test(word) ? 'VALUE' : word));
-  return command(shellCommand(safe, isWindows));
+  return shellCommand(safe, isWindows);
 }
 
 /** Returns the command that the user ran. */

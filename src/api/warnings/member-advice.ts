@@ -1,8 +1,10 @@
 // What to do about dead members. This mirrors the policy in src/cluster/consensus/reconfiguration.ts.
 
 import { authority } from '../../net/address.ts';
+import type { Launch } from '../launch-schemas.ts';
 import type { Member } from '../schemas.ts';
 import { howToEmpty, howToRestore, howToStart } from './launch-advice.ts';
+import { commandText } from './launch-commands.ts';
 import { command, named, type Phrase, phrase } from './phrase.ts';
 import type { KnownCluster } from './warning-types.ts';
 
@@ -27,11 +29,11 @@ export function adviceForDead(cluster: KnownCluster, tracker: string): Map<Membe
     const removal = command(`swarmkeeper members remove ${argumentFor(member, dead)} --tracker ${tracker}`);
     const remove = phrase`${removal} on the machine at that address, or with the admin token`;
     if (replaced.has(member)) {
-      return phrase`a new instance with the same name has joined, and will take its place: wait for --replace-after, or run ${remove}`;
+      return phrase`a new instance with the same name has joined, and will take its place: wait for --replace-after (a minute by default), or run ${remove}`;
     }
     const spare = member.voter ? spares.shift() : undefined;
     if (spare !== undefined) {
-      return phrase`${restart}, or let ${named(spare)} take its place: wait for --replace-after, or run ${remove}`;
+      return phrase`${restart}, or let ${named(spare)} take its place: wait for --replace-after (a minute by default), or run ${remove}`;
     }
     if (!member.voter || surplus-- > 0) return phrase`${restart}; if it will not return, run ${remove}`;
     if (member.launch?.manager?.kind === 'kubernetes') {
@@ -80,13 +82,18 @@ export function adviceForBadData(member: Member, cluster: KnownCluster, tracker:
 
 /** Returns how to start a further instance. */
 export function howToAdd({ joinCommand, members, self }: KnownCluster): Phrase {
-  const manager = members.find(({ id }) => id === self)?.launch?.manager;
-  if (manager?.kind === 'kubernetes') return phrase`raise the replicas of the StatefulSet`;
+  const launch = members.find(({ id }) => id === self)?.launch;
+  if (launch?.manager?.kind === 'kubernetes') return phrase`raise the replicas of the StatefulSet`;
   if (joinCommand === undefined) return phrase`in the same way as the others`;
-  const line = command(joinCommand);
+  const line = command(launch ? withProgramOf(launch, joinCommand) : joinCommand);
   if (joinCommand.includes(' --key-file ')) return phrase`${line}, with a copy of the cluster's key`;
   // `up --member` always needs a key.
   return joinCommand.startsWith('swarmkeeper up ') ? phrase`${line}, with the cluster's key in SWARMKEEPER_KEY` : line;
+}
+
+/** The public command hides the program's path, and so works only in a checkout. A reader who may see the launch gets that path. */
+function withProgramOf({ program, isWindows }: Launch, joinCommand: string): string {
+  return joinCommand.replace(/^bin\/swarmkeeper/, () => commandText([program], isWindows));
 }
 
 /** Returns how many voters must be alive so that there can be a master. Release 0.1.0 does not say it. */

@@ -77,7 +77,7 @@ test('advises to remove a dead member only if the cluster can afford it', () => 
     ', or replace it by starting another instance with an empty data folder (`swarmkeeper tracker --name new`)';
   const remove =
     'run `swarmkeeper members remove NAME --tracker 127.0.0.1:6969` on the machine at that address, or with the admin token';
-  const replaced = `, or let new take its place: wait for --replace-after, or ${remove}`;
+  const replaced = `, or let new take its place: wait for --replace-after (a minute by default), or ${remove}`;
   const removed = `; if it will not return, ${remove}`;
   assert.deepEqual(of(2, dead, {}, spare), [replaced]);
   assert.deepEqual(of(3, dead, dead, {}, {}, spare), [replaced, removed], 'one spare replaces one member');

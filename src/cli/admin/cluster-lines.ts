@@ -1,7 +1,7 @@
 import type { Member } from '../../api/schemas.ts';
 import { warningsOf } from '../../api/warnings/cluster-warnings.ts';
 import { nameOf, plainText, shortHash } from '../../api/warnings/phrase.ts';
-import type { KnownCluster } from '../../api/warnings/warning-types.ts';
+import type { ClusterWarning, KnownCluster } from '../../api/warnings/warning-types.ts';
 import { authority } from '../../net/address.ts';
 import { compareNames } from '../../runtime/text/name-order.ts';
 import { type Column, tableLines, tableRoom } from '../terminal/table.ts';
@@ -39,10 +39,12 @@ export function memberLines({ members }: KnownCluster): string[] {
 
 /** Returns what the operator should fix, each as a sentence. @param tracker see `warningsOf` */
 export function clusterWarnings(cluster: KnownCluster, tracker?: string): string[] {
-  return warningsOf(cluster, tracker).map(({ cause, dead, advice }) => {
-    const since = dead === undefined ? '' : ` (${lastHeard(dead)})`;
-    return `${plainText(cause)}${since}: ${plainText(advice)}`;
-  });
+  return warningsOf(cluster, tracker).map(warningText);
+}
+
+export function warningText({ cause, dead, advice }: ClusterWarning): string {
+  const since = dead === undefined ? '' : ` (${lastHeard(dead)})`;
+  return `${plainText(cause)}${since}: ${plainText(advice)}`;
 }
 
 /** Releases before 0.7.0 name no rule. */

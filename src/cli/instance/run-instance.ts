@@ -199,7 +199,7 @@ function startError(error: NodeJS.ErrnoException, { hosts, port, memberPort, dat
     const [option, taken] = error.name === 'TransportError' ? ['--member-port', memberPort] : ['--port', port];
     return new CommandError(
       'EADDRINUSE',
-      `port ${taken} is already in use by another program or instance; choose another with ${option} (0 picks a free one)`,
+      `port ${taken} is already in use by another program or instance; choose another with ${option} (0 picks a free one), or stop that program`,
       { cause: error },
     );
   }

@@ -22,6 +22,15 @@ test('shows the members with their processes, the totals, and the announce rate 
   assert.match(text, /two is not running\. To restart it: bin\/swarmkeeper tracker --data \/x$/);
 });
 
+test('names each dead instance once, whoever started it', () => {
+  const about = (dead) =>
+    viewLines(undefined, viewOf(), dead)
+      .join('\n')
+      .match(/two is (dead|not running)/g);
+  assert.deepEqual(about([{ name: 'two', command: 'x' }]), ['two is not running']);
+  assert.deepEqual(about([]), ['two is dead']);
+});
+
 test('shows no negative rate when the counts drop because an instance has died', () => {
   assert.match(
     viewLines(viewOf(), viewOf({ announces: 5, atMs: 2_000 }), []).join('\n'),

@@ -1,4 +1,5 @@
-import { clusterLines, clusterWarnings } from '../admin/cluster-lines.ts';
+import { warningsOf } from '../../api/warnings/cluster-warnings.ts';
+import { clusterLines, warningText } from '../admin/cluster-lines.ts';
 import type { Column } from '../terminal/table.ts';
 import type { ClusterView, MemberRow } from './cluster-watch.ts';
 
@@ -19,12 +20,14 @@ export function viewLines(
   const announces = before === undefined ? 0 : Math.max(0, now.announces - before.announces);
   const elapsedMs = before === undefined ? 0 : now.atMs - before.atMs;
   const perSecond = elapsedMs > 0 ? Math.round((announces * 1_000) / elapsedMs) : 0;
+  // Each of `dead` has a shorter line of its own.
+  const warnings = warningsOf(now).filter((warning) => !dead.some(({ name }) => name === warning.dead?.name));
   return [
     '',
     ...clusterLines(now, [PID_COLUMN]),
     '',
     `contents ${now.contents}  peers ${now.peers} (${now.seeders} complete)  announces ${now.announces} (${perSecond} per second)`,
-    ...clusterWarnings(now).map((warning) => `warning: ${warning}`),
+    ...warnings.map((warning) => `warning: ${warningText(warning)}`),
     ...deadLines,
   ];
 }

@@ -8,18 +8,9 @@ export function FirstSteps() {
   const { state, voters } = healthOf(cluster.value!);
   if (!isEmpty || state === 'no-quorum') return null;
   return (
-    <Banner tone="info" title="Nothing is shared yet. Try this first:">
-      <ol class="first-steps">
-        <li>
-          Click <b>Share a file</b>. The peer announces it, and every instance stores that.
-        </li>
-        <li>
-          Find its rows under <a href="/tables">Tables</a>.
-        </li>
-        <li>
-          Under <a href="/settings">Settings</a>, click <b>{voters > 1 ? 'Change master' : 'Add an instance'}</b>.
-        </li>
-      </ol>
+    <Banner tone="info" title="Nothing is shared yet">
+      Click <b>Share a file</b>, and then find its rows under <a href="/tables">Tables</a>. Or try{' '}
+      <b>{voters > 1 ? 'Change master' : 'Add an instance'}</b> under <a href="/settings">Settings</a>.
     </Banner>
   );
 }

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import type { TableRows } from '../../../../src/api/schemas.ts';
 import { ApiFailure, adminToken, apiOrigin, getJson } from '../../api/api-client.ts';
 import { type Cursors, useCursors } from '../../api/use-cursors.ts';
@@ -11,6 +12,8 @@ import { formatCount } from '../../formatting/numbers.ts';
 import { commitIndex } from '../../live/cluster-live.ts';
 
 const PAGE_SIZE = 10;
+/** What the tracker stores for a peer that announced before it had the torrent. */
+const UNKNOWN_LEFT = String(Number.MAX_SAFE_INTEGER);
 /** A phone has room only for these. */
 const MAIN_COLUMNS = new Set(['id', 'host', 'port', 'sha1', 'peer_id']);
 
@@ -35,7 +38,14 @@ function lacksChanges({ appliedIndex }: TableRows): boolean {
   return appliedIndex < (commitIndex.value ?? 0);
 }
 
-export function RowsCard({ of: { table, cursors, data, error, busy }, purpose }: { of: LoadedRows; purpose: string }) {
+interface RowsCardProps {
+  readonly of: LoadedRows;
+  readonly purpose: string;
+  /** Explains the columns. */
+  readonly children: ComponentChildren;
+}
+
+export function RowsCard({ of: { table, cursors, data, error, busy }, purpose, children }: RowsCardProps) {
   if (error !== undefined) return <Banner tone="danger" title={`Cannot read ${table}: ${error.message}`} />;
   if (data === undefined) return null;
   const { before, first, previous } = cursors;
@@ -70,6 +80,7 @@ export function RowsCard({ of: { table, cursors, data, error, busy }, purpose }:
           onNext={busy ? undefined : cursors.next(data.next)}
         />
       )}
+      <p class="column-notes">{children}</p>
     </Card>
   );
 }
@@ -78,7 +89,12 @@ function columnOf(name: string, index: number): TableColumn<string[]> {
   return {
     key: name,
     title: name,
-    cell: (row) => <code class={`stored-value stored-${name}`}>{row[index]}</code>,
+    cell: (row) => (
+      <>
+        <code class={`stored-value stored-${name}`}>{row[index]}</code>
+        {name === 'left' && row[index] === UNKNOWN_LEFT && <span class="line faint">size not known yet</span>}
+      </>
+    ),
     ...(!MAIN_COLUMNS.has(name) && { hideBelow: 'tablet' }),
   };
 }

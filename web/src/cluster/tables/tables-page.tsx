@@ -26,8 +26,19 @@ export function TablesPage() {
         </>
       ) : (
         <>
-          <RowsCard of={peerInfo} purpose="The address of each peer" />
-          <RowsCard of={contents} purpose="Which peer has which content" />
+          <RowsCard of={peerInfo} purpose="The address of each peer">
+            <code>id</code> is computed from host and port.{' '}
+            <span class="hide-below-tablet">
+              <code>contents</code> counts the peer's rows in CONTENTS.
+            </span>
+          </RowsCard>
+          <RowsCard of={contents} purpose="Which peer has which content">
+            <code>sha1</code> is the torrent's info hash, not the checksum of a file.{' '}
+            <span class="hide-below-tablet">
+              <code>left</code> is the number of bytes that the peer lacked when its announce was last stored.{' '}
+              <code>last_seen</code> is that time, in seconds since the cluster was formed.
+            </span>
+          </RowsCard>
         </>
       )}
     </Page>

@@ -11,6 +11,7 @@ import * as handshake from '../../src/cluster/transport/lan/handshake.ts';
 import { decodeDatagram, encodeDatagram } from '../../src/cluster/transport/lan/member-datagram.ts';
 import { MalformedError } from '../../src/cluster/transport/wire.ts';
 import type { Random } from '../../src/runtime/testing/random.ts';
+import { decodeReport, encodeReport } from '../../src/tracker/inspection/activity-messages.ts';
 import { anyBytes, anyHost, anyUuid, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -118,6 +119,21 @@ const CODECS: readonly Codec[] = [
     sample: () => handshake.encodeGoodbye('stopping'),
     rewrite: (bytes) => handshake.encodeGoodbye(handshake.decodeGoodbye(bytes)),
   },
+  {
+    sample: (random) =>
+      encodeReport({
+        multicastRequests: random.integer(0, 9),
+        multicastReplies: 0,
+        prepareIndex: 3,
+        readyIndex: 2,
+        commitIndex: 1,
+      }),
+    rewrite(bytes) {
+      const activity = decodeReport(bytes);
+      if (activity === undefined) throw new MalformedError('the report is damaged');
+      return encodeReport(activity);
+    },
+  },
 ];
 
 export const memberMessages: Target = {
@@ -134,6 +150,7 @@ export const memberMessages: Target = {
     'cluster/transport/lan/handshake.ts',
     'cluster/transport/lan/member-datagram.ts',
     'cluster/transport/wire.ts',
+    'tracker/inspection/activity-messages.ts',
   ],
   refusals: [MalformedError],
   sample(random) {

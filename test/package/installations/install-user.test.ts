@@ -1,4 +1,4 @@
-// CI affords one installation. readme-commands.ts has the upgrades.
+// Tests a first installation. The upgrades in upgrades.ts are too slow for CI.
 
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';

@@ -27,7 +27,7 @@ export const INSTALL_TIMEOUT_MS = 450_000;
 const NOT_INHERITED = /^(npm_(?!config_registry)|XDG_|NODE_COMPILE_CACHE|NODE_TEST_|SWARMKEEPER_BUILT)/i;
 
 /**
- * Creates a home for a user without root, who has this machine's Node. Only root can call this.
+ * Creates a home folder for an unprivileged user, with this machine's Node on the PATH. Only root can call this.
  * @param tools a folder with another Node and npm
  */
 export async function ordinaryUser(t: TestContext, tools?: string): Promise<OrdinaryUser> {

@@ -93,6 +93,11 @@ export class PeerWireParser {
     return this.#block && { block: this.#block, offset: this.#blockBytes };
   }
 
+  /** True if the bytes so far end within a message. */
+  get isWithinMessage(): boolean {
+    return this.#block !== undefined || this.#heldBytes > 0 || this.#ignored > 0;
+  }
+
   /** Tells the parser that the next `count` bytes of the block were read from the connection by somebody else. */
   skip(count: number): void {
     if (!this.#block || count > this.#block.length - this.#blockBytes)

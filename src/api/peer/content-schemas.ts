@@ -128,6 +128,10 @@ export const PeerContentSchema = z
     }),
     downloaded: bytes.meta({ description: 'Bytes received from peers since the peer started' }),
     uploaded: bytes.meta({ description: 'Bytes sent to peers since the peer started' }),
+    downloadSaved: bytes.optional().meta({
+      description: 'The part of `downloaded` that compression has kept off the network; missing if there is none',
+    }),
+    uploadSaved: bytes.optional().meta({ description: 'The same for `uploaded`' }),
     reused: bytes.optional().meta({
       description:
         'Bytes that did not have to be received since the peer started: zeros, repeats and parts of earlier versions; missing if there are none',

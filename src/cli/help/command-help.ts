@@ -17,6 +17,7 @@ const SHARED_OPTIONS: Readonly<Record<string, readonly string[]>> = {
     '--port',
     '--transport',
     '--encryption',
+    '--no-compression',
     '--no-local-discovery',
   ],
   'General options:': ['--data', '--json', '--log-level', '--config', '--help', '--help-all'],

@@ -46,6 +46,7 @@ export function peerRunningCommand(name: string) {
         .choices(['allow', 'require'] as const)
         .default('allow' as const),
     )
+    .option('--no-compression', 'Never compress data between peers, not even on slow links')
     .option('--upload-rate <rate>', `Upload limit ${RATE}`, kibPerSecond)
     .option('--download-rate <rate>', `Download limit ${RATE}`, kibPerSecond)
     .option('--log-level <level>', `One of ${LOG_LEVELS.join(', ')}; the log goes to stderr`, logLevel, usualLevel)
@@ -73,6 +74,7 @@ export function peerOptionsOf(options: PeerCommandOptions, purpose: PeerPurpose)
     transport,
     localDiscovery,
     encryption,
+    compression: options.compression,
     uploadRate: uploadRate && uploadRate * BYTES_OF_RATE,
     downloadRate: downloadRate && downloadRate * BYTES_OF_RATE,
   };

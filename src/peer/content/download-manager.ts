@@ -20,6 +20,7 @@ import { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { Storage } from '../store/storage.ts';
 import type { OpenContent } from '../store/threads/storage-messages.ts';
 import { BlobServer } from '../swarm/blobs/blob-server.ts';
+import { Compressor } from '../swarm/compression/compressor.ts';
 import type { KnownPeer } from '../swarm/connecting/candidates.ts';
 import { Handshakes } from '../swarm/connecting/handshakes.ts';
 import { IncomingHandshakes } from '../swarm/connecting/incoming-handshakes.ts';
@@ -57,6 +58,8 @@ export interface DownloadManagerOptions {
   readonly localInterfaces?: () => readonly LocalInterface[];
   /** Default: `allow`. */
   readonly encryption?: EncryptionMode | undefined;
+  /** Whether to compress blocks on slow links, and to accept compressed ones. Default: true. */
+  readonly compression?: boolean | undefined;
   /** Peers of one content that receive data at the same time. */
   readonly uploadSlots?: number;
   /** True for a peer that resumes everything by itself. It never restores an edited file unasked. */
@@ -116,6 +119,7 @@ export class DownloadManager implements ContentHost {
   readonly #incomingHandshakes: IncomingHandshakes;
   readonly #handshakes = new Handshakes();
   readonly #uploadLimiter: RateLimiter;
+  readonly #compressor: Compressor | undefined;
   readonly #dialer: Dialer;
   /** Owns the timer and the connections that have no content yet. It closes before the storage. */
   readonly #networkScope: Scope;
@@ -162,6 +166,7 @@ export class DownloadManager implements ContentHost {
     });
     this.#uploadLimiter = new RateLimiter(options.uploadRate ?? Number.POSITIVE_INFINITY, this.scope.clock.now());
     this.downloadLimiter = new RateLimiter(options.downloadRate ?? Number.POSITIVE_INFINITY, this.scope.clock.now());
+    if (options.compression !== false) this.#compressor = new Compressor(this.#networkScope);
     this.#blobServer = new BlobServer(this.#uploadLimiter, this.#networkScope);
     const accept = (infoHash: Uint8Array, link: PeerLink) => this.#accept(infoHash, link);
     this.#incomingHandshakes = new IncomingHandshakes(accept, this.pskTls, this.#networkScope);
@@ -296,6 +301,7 @@ export class DownloadManager implements ContentHost {
         random: this.scope.random.next,
         uploadLimiter: this.#uploadLimiter,
         downloadLimiter: this.downloadLimiter,
+        compressor: this.#compressor,
         uploadSlots,
       },
     };

@@ -74,6 +74,8 @@ export function contentStatus(
       ? { reused: filled.total, reuseSpeed: state === 'downloading' ? Math.round(filled.bytesPerSecond(now)) : 0 }
       : {}),
     uploaded: connections?.upMeter.total ?? 0,
+    ...(connections?.saved.down ? { downloadSaved: connections.saved.down } : {}),
+    ...(connections?.saved.up ? { uploadSaved: connections.saved.up } : {}),
     downSpeed: Math.round(connections?.downMeter.bytesPerSecond(now) ?? 0),
     upSpeed: Math.round(connections?.upMeter.bytesPerSecond(now) ?? 0),
     peers: connections?.sessions.size ?? 0,

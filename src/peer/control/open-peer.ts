@@ -16,7 +16,7 @@ import { downloadsFolder, lastingFolder, trackerMemory } from './peer-folder.ts'
 export interface OpenPeerOptions
   extends Pick<
     PeerOptions,
-    'host' | 'port' | 'transport' | 'peerTransport' | 'network' | 'localDiscovery' | 'encryption' | 'chosenName'
+    'host' | 'port' | 'transport' | 'peerTransport' | 'network' | 'localDiscovery' | 'encryption' | 'compression' | 'chosenName'
   > {
   /**
    * The folder for the data of all peers of a user (`--data`). Without it, the peer leaves nothing behind but its
@@ -118,6 +118,7 @@ async function assemble(options: OpenPeerOptions, state: StateFolder): Promise<L
     chosenName: options.chosenName,
     localDiscovery,
     encryption,
+    compression: options.compression,
     ...(uploadRate === undefined ? {} : { uploadRate }),
     ...(downloadRate === undefined ? {} : { downloadRate }),
   });

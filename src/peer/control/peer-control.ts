@@ -116,6 +116,9 @@ export interface ContentStatus {
   /** Received and sent since the peer started. */
   readonly downloaded: number;
   readonly uploaded: number;
+  /** The parts of `downloaded` and `uploaded` that compression has kept off the network. Missing if none. */
+  readonly downloadSaved?: number | undefined;
+  readonly uploadSaved?: number | undefined;
   /**
    * Did not have to be received, since the peer started: zeros, repeats and parts of earlier versions. Missing if none.
    */

@@ -33,6 +33,10 @@ export interface BlockSource {
   readonly isNearby: boolean;
   /** True if the arriving block takes too long. */
   readonly isDripping: boolean;
+  /** True if its last block was compressed. */
+  readonly isCompressing?: boolean;
+  /** True until its first bytes have shown whether it should compress. All that we request earlier comes as it is. */
+  readonly isUnmeasured?: boolean;
   /** Set if consecutive pieces cost it much less than scattered ones. */
   readonly run: PieceRun | undefined;
   /**

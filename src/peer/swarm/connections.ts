@@ -8,6 +8,7 @@ import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import { describeLink, type PeerLink, type PeerTransport } from '../base/transport/peer-transport.ts';
 import type { BlobChannel } from './blobs/blob-channel.ts';
 import type { BlockSource } from './block-source.ts';
+import type { Compressor } from './compression/compressor.ts';
 import { AFTER_USE_MS, Candidates } from './connecting/candidates.ts';
 import { Failover, NO_DATA } from './connecting/failover.ts';
 import { FasterNetwork, type FasterNetworkOptions } from './connecting/faster-network.ts';
@@ -61,6 +62,8 @@ export interface ConnectionsOptions extends FasterNetworkOptions {
   readonly uploadSlots?: number | undefined;
   readonly uploadLimiter: RateLimiter;
   readonly downloadLimiter: RateLimiter;
+  /** Undefined turns compression off, in both directions. */
+  readonly compressor?: Compressor | undefined;
   /** URLs of the torrent's web seeds (BEP 19). */
   readonly webSeeds?: readonly string[];
 }
@@ -94,7 +97,11 @@ export class Connections implements SessionOwner, LinkOwner {
   readonly peerId: Uint8Array;
   readonly exchange: PieceExchange;
   readonly uploadLimiter: RateLimiter;
+  readonly downloadLimiter: RateLimiter;
   readonly brake: ReceiveBrake;
+  readonly compresses: boolean;
+  /** The part of `downMeter` and of `upMeter` that compression has kept off the network, in bytes. */
+  readonly saved = { down: 0, up: 0 };
   readonly #port: () => number | undefined;
   readonly #parts: ConnectedParts;
   readonly #traffic: Traffic | undefined;
@@ -124,6 +131,8 @@ export class Connections implements SessionOwner, LinkOwner {
     this.downMeter = new SpeedMeter(now(), options.traffic?.downMeter);
     this.upMeter = new SpeedMeter(now(), options.traffic?.upMeter);
     this.uploadLimiter = options.uploadLimiter;
+    this.downloadLimiter = options.downloadLimiter;
+    this.compresses = options.compressor !== undefined;
     this.brake = new ReceiveBrake(options.downloadLimiter, this.scope);
     this.exchange = new PieceExchange(this, options, parts);
     if (!options.webSeeds?.length) return;
@@ -325,6 +334,14 @@ export class Connections implements SessionOwner, LinkOwner {
   blockArrived(source: BlockSource, block: Block, others: readonly PeerNumber[]): void {
     this.exchange.blockArrived(source, block, others);
     this.webSeeds?.blockArrived(source, block.length);
+  }
+
+  bytesSaved(bytes: number): void {
+    this.saved.down += bytes;
+  }
+
+  badBlockSent(session: PeerSession): void {
+    this.#parts.judge.badBlock(session);
   }
 
   peersTold(peers: readonly PeerEndpoint[]): void {

@@ -84,6 +84,12 @@ export class Judge {
     return faults;
   }
 
+  /** Counts a block that cannot be unpacked like a corrupt piece. */
+  badBlock({ judged }: BlockSource): void {
+    this.wrongPieces++;
+    this.lastFault = (judged && this.#trust.wrong(judged, this.#now())) ?? this.lastFault;
+  }
+
   /** True if another peer has pieces that we need and sends them. */
   #isHelpedWithout(peer: JudgedPeer, sessions: ReadonlyMap<PeerNumber, BlockSource>): boolean {
     for (const session of sessions.values()) {

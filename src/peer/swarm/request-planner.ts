@@ -22,6 +22,9 @@ export const FIRST_BLOCKED_MS = 10_000;
 /** At the end, a peer waits this long before it is asked for what others owe us. Most of that arrives meanwhile. */
 export const ENDGAME_MS = 250;
 
+/** The most that a source may owe us while it is unmeasured. */
+const UNMEASURED_BYTES = 256 * 1024;
+
 /** The weight of the latest turn in the usual burst. */
 const LATEST_WEIGHT = 1 / 8;
 
@@ -129,7 +132,9 @@ export class RequestPlanner {
     if (!requests.amInterested || !source.pieces.isInteresting) return;
     if ((requests.isChoking && requests.allowedPieces.size === 0) || !this.mayRequest()) return;
     const now = this.#download.now();
-    const { bytes: room, requestBytes } = this.#budgetOf(source, now);
+    const budget = this.#budgetOf(source, now);
+    const { requestBytes } = budget;
+    const room = this.#roomWithin(budget, source);
     if (room <= 0) return;
     const allowance = this.#judge.allowance(source, this.#sources);
     // Otherwise a suspect could send any amount before the first verdict.
@@ -197,6 +202,15 @@ export class RequestPlanner {
     const mostBytes = this.#demand.isNeeded(source) ? Math.max(budget.bytes, share - pipeline.bytes) : budget.bytes;
     const fairBytes = Math.min(mostBytes, Math.ceil(share / requestBytes) * requestBytes);
     return { bytes: source.room(nowMs, fairBytes, requestBytes), requestBytes };
+  }
+
+  #roomWithin({ bytes, requestBytes }: RequestBudget, source: BlockSource): number {
+    const pending = source.requests.pipeline.bytes;
+    if (source.isUnmeasured) return pending > UNMEASURED_BYTES / 2 ? 0 : Math.min(bytes, UNMEASURED_BYTES - pending);
+    if (!source.isCompressing) return bytes;
+    // Without remainders, all receivers ask for the same blocks, and the source compresses each only once.
+    const blockBytes = Math.min(requestBytes, this.#download.info.pieceLength);
+    return Math.ceil(bytes / blockBytes) * blockBytes;
   }
 
   #planEndgame(): void {

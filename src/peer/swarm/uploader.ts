@@ -5,6 +5,8 @@ import type { Scope } from '../../runtime/scope.ts';
 import { guardLink } from '../base/transport/link-guard.ts';
 import { type FileRange, WANTED_UNSENT_BYTES } from '../base/transport/peer-transport.ts';
 import { SharedBuffers } from '../store/threads/shared-buffers.ts';
+import { looksCompressible, SAMPLE_BYTES } from './compression/compressible.ts';
+import type { Frame } from './compression/frame-cache.ts';
 import type { RateLimiter } from './exchange/rate-limiter.ts';
 import { RateQueue } from './rate-queue.ts';
 import type { PeerSession } from './session/peer-session.ts';
@@ -47,8 +49,13 @@ export interface UploaderOptions {
   readonly scope: Scope;
   /** Hears of each block before it is read. */
   readonly damage?: { uploading(session: PeerSession, first: Block, bytes: number): void };
-  /** Called when bytes of the content were sent. It must not write to the session: a block may be half sent. */
-  readonly sent: (session: PeerSession, blocks: readonly Block[], bytes: number) => void;
+  /** See `Compressor.framesOf`. It is called only for sessions with `compression`. */
+  readonly compress: (blocks: readonly Block[], bytes: Uint8Array, linkBytesPerSecond: number) => Promise<Frame[]>;
+  /**
+   * Called when bytes of the content were sent. It must not write to the session: a block may be half sent.
+   * @param savedBytes those of them that compression has kept off the network
+   */
+  readonly sent: (session: PeerSession, blocks: readonly Block[], bytes: number, savedBytes?: number) => void;
 }
 
 /** A buffer and its number of current users. */
@@ -66,7 +73,7 @@ const FREE_BUFFERS: Uint8Array[] = [];
  * Answers block requests. Adjacent blocks take one read, and their headers and data one write, without a copy. Each
  * peer has at most one read in flight and as many unsent bytes as its link wants. Beyond that, a session waits for its
  * link to drain, or for the rate limit. Cached data is sent immediately, one run of blocks per peer and turn; long
- * blocks go straight from the file.
+ * blocks go straight from the file. On a slow link, a run that looks compressible is read and compressed instead.
  *
  * Peers that request blocks but do not read them can hold all buffers for as long as they like. Every other peer then
  * still gets one block at a time, of up to LARGE_REQUEST_BYTES.
@@ -121,10 +128,22 @@ export class Uploader {
       users: 1,
     };
     this.#reading.add(session);
+    const slowSpeed = session.compression?.slowUploadSpeed;
+    if (slowSpeed !== undefined && this.#mayShrink(run, inUse)) {
+      scope.spawn(() => this.#compressAndSend(session, run, inUse, slowSpeed));
+      return;
+    }
     const { rest, at } = this.#sendCached(session, run, inUse);
     if (rest.length > 0) scope.spawn(() => this.#readAndSend(session, rest, inUse, at));
     // Not through the scope, because the buffer must return even if that closes.
     else clock.soon(() => this.#finishRun(session, inUse));
+  }
+
+  /** Looks at a sample, so that a video still goes straight from its file. An uncached run must be read anyway. */
+  #mayShrink(run: readonly Block[], inUse: BufferInUse): boolean {
+    if (bytesOf(run) < SAMPLE_BYTES) return false;
+    const sample = inUse.bytes.subarray(0, SAMPLE_BYTES);
+    return !this.#options.content.readCached({ ...run[0], length: SAMPLE_BYTES }, sample) || looksCompressible(sample);
   }
 
   /** @returns the blocks that are not cached, and the offset of the free rest of the buffer, which has room for them */
@@ -177,32 +196,57 @@ export class Uploader {
     try {
       await this.#options.content.read({ ...run[0], length: bytes.length }, bytes);
     } catch (error) {
-      this.#reading.delete(session);
-      this.#release(inUse);
-      for (const block of run) session.out.reject(block);
-      this.#options.content.failed(error as Error);
+      this.#failRun(session, run, inUse, error as Error);
       return;
     }
     guardLink(session.link, this.#options.scope.logger, () => this.#send(session, run, bytes, inUse));
     this.#finishRun(session, inUse);
   }
 
+  async #compressAndSend(session: PeerSession, run: readonly Block[], inUse: BufferInUse, speed: number): Promise<void> {
+    const { content, compress, scope } = this.#options;
+    const bytes = inUse.bytes.subarray(0, bytesOf(run));
+    const whole = { ...run[0], length: bytes.length };
+    try {
+      if (!content.readCached(whole, bytes)) await content.read(whole, bytes);
+    } catch (error) {
+      this.#failRun(session, run, inUse, error as Error);
+      return;
+    }
+    const frames = await compress(run, bytes, speed);
+    guardLink(session.link, scope.logger, () => this.#send(session, run, bytes, inUse, frames));
+    // Sessions that wait for the rate may now have the bytes that were saved.
+    if (this.waiting.isHolding) this.waiting.retryAll();
+    // Cached frames need no waiting, so other connections would never get their turn.
+    scope.clock.soon(() => this.#finishRun(session, inUse));
+  }
+
   /**
    * Sends blocks even to a peer that was choked meanwhile, as they were promised. If the peer is gone, the link drops
    * them.
+   * @param frames the compressed form of those blocks that have one
    * @returns true if everything was sent during the call
    */
-  #send(session: PeerSession, run: readonly Block[], bytes: Uint8Array, inUse: BufferInUse): boolean {
+  #send(session: PeerSession, run: readonly Block[], bytes: Uint8Array, inUse: BufferInUse, frames?: Frame[]): boolean {
     const headers = new Uint8Array(BLOCK_HEADER_BYTES * run.length);
     const parts: Uint8Array[] = [];
     let at = 0;
+    let savedBytes = 0;
     for (const [i, block] of run.entries()) {
-      writeBlockHeader(headers, i * BLOCK_HEADER_BYTES, block);
-      parts.push(headers.subarray(i * BLOCK_HEADER_BYTES, (i + 1) * BLOCK_HEADER_BYTES));
-      parts.push(bytes.subarray(at, at + block.length));
+      const frame = frames?.[i];
+      const messages = frame && session.compression?.messagesOf(block, frame);
+      if (messages) {
+        parts.push(...messages);
+        savedBytes += block.length - frame.length;
+      } else {
+        writeBlockHeader(headers, i * BLOCK_HEADER_BYTES, block);
+        parts.push(headers.subarray(i * BLOCK_HEADER_BYTES, (i + 1) * BLOCK_HEADER_BYTES));
+        parts.push(bytes.subarray(at, at + block.length));
+      }
       at += block.length;
     }
-    this.#options.sent(session, run, bytes.length);
+    this.#options.limiter.refund(savedBytes);
+    this.#options.sent(session, run, bytes.length, savedBytes);
     return this.#write(session, parts, inUse);
   }
 
@@ -216,6 +260,13 @@ export class Uploader {
       this.pump(session);
     });
     return hasLeft;
+  }
+
+  #failRun(session: PeerSession, run: readonly Block[], inUse: BufferInUse, error: Error): void {
+    this.#reading.delete(session);
+    this.#release(inUse);
+    for (const block of run) session.out.reject(block);
+    this.#options.content.failed(error);
   }
 
   #finishRun(session: PeerSession, inUse: BufferInUse): void {

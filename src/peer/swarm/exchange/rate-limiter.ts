@@ -41,6 +41,11 @@ export class RateLimiter {
     if (this.#bytesPerSecond !== Number.POSITIVE_INFINITY) this.#tokens -= bytes;
   }
 
+  /** Takes back bytes that were counted, but did not travel. */
+  refund(bytes: number): void {
+    this.#tokens = Math.min(this.burstBytes, this.#tokens + bytes);
+  }
+
   /** Returns the milliseconds until something may pass: 0 if it may now, Infinity at a rate of 0. */
   waitMs(nowMs: number): number {
     if (this.mayTake(nowMs)) return 0;

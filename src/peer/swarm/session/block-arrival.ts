@@ -1,5 +1,6 @@
 import type { Block } from '../../../bittorrent/peer-wire.ts';
 import { copyBytes } from '../../disk/copy-bytes.ts';
+import type { ArrivedPart } from '../compression/session-compression.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import type { PiecePicker } from '../picking/piece-picker.ts';
 import type { BlockRequests } from './block-requests.ts';
@@ -49,12 +50,22 @@ export class BlockArrival {
    * @returns see `filled`
    */
   take(nowMs: number, block: Block, offset: number, part: Uint8Array): readonly PeerNumber[] | undefined {
-    if (offset === 0) this.#begin(nowMs, block);
-    // Another peer may have taken over this block, or its request may be cancelled.
-    else if (!this.#isKept(block)) this.#target = undefined;
+    this.#findTarget(nowMs, block, offset === 0);
     if (this.#target) copyBytes(part, this.#target, block.begin + offset);
     else this.unwantedBytes += part.length;
     return this.filled(nowMs, block, offset + part.length);
+  }
+
+  /**
+   * The same for a part of a compressed block. Only a block that is needed is unpacked.
+   * @throws {CompressionError}
+   */
+  takeCompressed(nowMs: number, { assembly, isFirst, wireBytes }: ArrivedPart): readonly PeerNumber[] | undefined {
+    const { block, isComplete } = assembly;
+    this.#findTarget(nowMs, block, isFirst);
+    if (!this.#target) this.unwantedBytes += wireBytes;
+    else if (isComplete) copyBytes(assembly.unpack(), this.#target, block.begin);
+    return this.filled(nowMs, block, isComplete ? block.length : 0);
   }
 
   /** Returns where the rest of a long block belongs, from `offset` on, so that the link can write it there directly. */
@@ -84,6 +95,12 @@ export class BlockArrival {
     }
     this.#requests.arrived(block);
     return this.#picker.active(block.piece)?.endBlock(this.#sender, block);
+  }
+
+  #findTarget(nowMs: number, block: Block, isFirstPart: boolean): void {
+    if (isFirstPart) this.#begin(nowMs, block);
+    // Another peer may have taken over this block, or its request may be cancelled.
+    else if (!this.#isKept(block)) this.#target = undefined;
   }
 
   #begin(nowMs: number, block: Block): void {

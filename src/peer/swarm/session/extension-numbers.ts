@@ -1,4 +1,5 @@
 import { SK_BLOBS } from '../../../bittorrent/blob-messages.ts';
+import { SK_ZSTD } from '../../../bittorrent/compression-messages.ts';
 import { LT_DONTHAVE, UT_METADATA, UT_PEX } from '../../../bittorrent/extension-protocol.ts';
 import { SK_NEIGHBOURS } from '../../../bittorrent/introductions.ts';
 import { SK_ADDRESSES } from '../../../bittorrent/other-addresses.ts';
@@ -30,6 +31,7 @@ export const OUR_NUMBERS = new Map([
   [HEARTBEAT, 13],
   [SK_NEIGHBOURS, 7],
   [SK_ADDRESSES, 8],
+  [SK_ZSTD, 9],
   ...EXCHANGE_NUMBERS,
 ]);
 export const CLIENT_NAME = 'Swarmkeeper';

@@ -1,3 +1,4 @@
+import { CompressionError, SK_ZSTD } from '../../../bittorrent/compression-messages.ts';
 import { pieceBytes } from '../../../bittorrent/content-layout.ts';
 import type { Introduction } from '../../../bittorrent/introductions.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
@@ -30,6 +31,7 @@ import {
   WANTED_UNSENT_BYTES,
 } from '../../base/transport/peer-transport.ts';
 import type { BlockSource } from '../block-source.ts';
+import { type CompressionOwner, SessionCompression } from '../compression/session-compression.ts';
 import type { Handover } from '../connecting/link-owner.ts';
 import type { DownloadStatus } from '../download-status.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
@@ -55,10 +57,13 @@ export const MAX_UNWANTED_BYTES = 16 * 1024 * 1024;
 /** A peer with this much unread data that still sends requests is not just slow. */
 export const MAX_UNREAD_BYTES = 4 * WANTED_UNSENT_BYTES;
 
+/** These bytes show whether a link is slow, even one that lets a burst pass at full speed. */
+const MEASURED_BYTES = 512 * 1024;
+
 const OUR_FEATURES: PeerFeatures = { extended: true, fast: true, dht: false };
 
 /** What a session needs from its download. Each event goes to the part that handles it. */
-export interface SessionOwner extends ExtensionsOwner, ArrivalOwner {
+export interface SessionOwner extends ExtensionsOwner, ArrivalOwner, CompressionOwner {
   readonly scope: Scope;
   /** Our own, 20 bytes. */
   readonly peerId: Uint8Array;
@@ -73,6 +78,10 @@ export interface SessionOwner extends ExtensionsOwner, ArrivalOwner {
   knownPeers(receiver: PeerSession): Iterable<ExchangedPeer>;
   /** A block has arrived completely. @param others peers that were asked for it too */
   blockArrived(session: PeerSession, block: Block, others: readonly PeerNumber[]): void;
+  /** A compressed block was this much shorter than its data. */
+  bytesSaved(bytes: number): void;
+  /** The peer sent a block that cannot be unpacked. Its session is about to close. */
+  badBlockSent(session: PeerSession): void;
   /** The peer announced which pieces it has. */
   piecesChanged(session: PeerSession): void;
   /** See `SessionHealth.isStalled`. */
@@ -97,6 +106,8 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   readonly extensions: SessionExtensions;
   readonly health: SessionHealth;
   readonly run = undefined;
+  /** Defined once both ends have named the extension. */
+  compression: SessionCompression | undefined;
   /** 20 bytes; undefined before its handshake. */
   peerId: Uint8Array | undefined;
   /** How far the owner trusts the peer; undefined before the handshake. */
@@ -153,7 +164,8 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
       seederMet: () => this.haveAll(),
       helloHeard: () => owner.helloHeard(),
       introductionHeard: (introduction) => owner.introductionHeard(this, introduction),
-      introduced: () => owner.exchange.introduced(this),
+      introduced: () => this.#introduced(),
+      compressionHeard: (payload) => this.#hearCompression(payload),
       otherHeard: (extension, payload) => owner.exchange.heard(this, extension, payload),
       statusTold: () => {
         if (this.#toldPieces && !this.isClosed && download.have.isFull) owner.piecesChanged(this);
@@ -200,9 +212,17 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   get requestBytes(): number {
     if (!this.isExact) return BLOCK_BYTES;
-    if (!this.extensions.hasHugeRequests || this.#hasRejectedHuge) return LARGE_REQUEST_BYTES;
+    if (!this.extensions.hasHugeRequests || this.#hasRejectedHuge || this.isCompressing) return LARGE_REQUEST_BYTES;
     const isFast = this.downMeter.bytesPerSecond(this.#download.now()) >= HUGE_FROM_BYTES_PER_SECOND;
     return isFast ? MAX_BLOCK_BYTES : LARGE_REQUEST_BYTES;
+  }
+
+  get isCompressing(): boolean {
+    return this.compression?.isReceiving ?? false;
+  }
+
+  get isUnmeasured(): boolean {
+    return this.compression !== undefined && this.downMeter.total < MEASURED_BYTES;
   }
 
   /** True if the peer has sent more than its handshake. */
@@ -388,6 +408,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   blockPart(block: Block, offset: number, part: Uint8Array): void {
+    this.compression?.plainBlockHeard();
     this.downMeter.add(this.#heardMs, part.length);
     const others = this.#arrival.take(this.#heardMs, block, offset, part);
     if (others) this.#blockArrived(block, others);
@@ -457,7 +478,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     const { link, health } = this;
     const change = health.tick(nowMs, link.arrivedBytes ?? this.#heardBytes, this.#owner.brake.has(link));
     // On a slow link, TLS holds back the rest of a block for longer than its request may stay unanswered.
-    const block = link.arrivedBytes === undefined ? undefined : this.#parser.arriving?.block;
+    const block = link.arrivedBytes === undefined ? undefined : (this.#parser.arriving?.block ?? this.compression?.arriving);
     const { pipeline } = this.requests;
     if (block && pipeline.has(block)) pipeline.heard(health.heardMs);
     if (change === 'gone') this.close('the peer is silent', 'silence');
@@ -475,7 +496,9 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   /** @param take processes the next `bytes` bytes */
   #hear(bytes: number, take: () => void): void {
     if (this.isClosed) return;
-    this.#heardMs = this.#download.now();
+    const now = this.#download.now();
+    this.#measureLink(bytes, now - this.#heardMs);
+    this.#heardMs = now;
     this.#heardBytes += bytes;
     try {
       take();
@@ -484,6 +507,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
       if (this.#hasNewRequests) this.drained();
       this.#hasNewRequests = false;
     } catch (error) {
+      if (error instanceof CompressionError) this.#owner.badBlockSent(this);
       this.close((error as Error).message, 'peer');
       // Each fault of a peer has an error class.
       if (!(error instanceof CodedError))
@@ -496,6 +520,32 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     else if (this.#arrival.unwantedBytes > MAX_UNWANTED_BYTES)
       this.close('the peer sent too many blocks that were not requested', 'peer');
     else if (!this.isClosed) this.#owner.brake.received(this.link, bytes);
+  }
+
+  #measureLink(bytes: number, waitedMs: number): void {
+    const { compression } = this;
+    if (!compression) return;
+    const wasUnderWay = this.#parser.isWithinMessage || compression.arriving !== undefined;
+    compression.measure(bytes, wasUnderWay ? waitedMs : undefined);
+  }
+
+  #introduced(): void {
+    const owner = this.#owner;
+    if (owner.compresses && this.extensions.supports(SK_ZSTD)) {
+      this.compression = new SessionCompression(owner, this.extensions);
+      this.compression.tellSpeed();
+    }
+    owner.exchange.introduced(this);
+  }
+
+  #hearCompression(payload: Uint8Array): void {
+    const part = this.compression?.hear(payload);
+    if (!part) return;
+    this.downMeter.add(this.#heardMs, part.blockBytes);
+    const others = this.#arrival.takeCompressed(this.#heardMs, part);
+    if (!others) return;
+    this.#owner.bytesSaved(part.assembly.savedBytes);
+    this.#blockArrived(part.assembly.block, others);
   }
 
   #blockArrived(block: Block, others: readonly PeerNumber[]): void {

@@ -1,4 +1,5 @@
 import { encodeBlobMessage, parseBlobMessage, SK_BLOBS } from '../../../bittorrent/blob-messages.ts';
+import { SK_ZSTD } from '../../../bittorrent/compression-messages.ts';
 import {
   DONTHAVE_BYTES,
   EXTENDED_HANDSHAKE,
@@ -40,6 +41,8 @@ export interface ExtensionsOwner {
   readonly download: DownloadStatus;
   /** The port on which we listen. */
   readonly port: number | undefined;
+  /** False if the user has turned compression off. */
+  readonly compresses: boolean;
   /** A peer sent addresses of other peers to try. */
   peersTold(peers: readonly PeerEndpoint[]): void;
   /** A peer reported our address as it sees it (BEP 10). */
@@ -65,6 +68,7 @@ export interface ExtensionsEvents {
   introductionHeard(introduction: Introduction): void;
   /** `hasIntroduced` has become true. */
   introduced(): void;
+  compressionHeard(payload: Uint8Array): void;
   /** Any other message, which may be one of `EXCHANGE_NUMBERS`. */
   otherHeard(extension: number, payload: Uint8Array): void;
   /** The peer has told more about itself, which may make the connection useless. */
@@ -153,6 +157,7 @@ export class SessionExtensions {
       [UT_PEX]: !info.isPrivate,
       [SK_NEIGHBOURS]: this.#allowsIntroductions,
       [COMPLETE]: have.isFull,
+      [SK_ZSTD]: this.#owner.compresses,
     };
     const extensions = new Map([...OUR_NUMBERS].filter(([name]) => applies[name] ?? true));
     // Our first handshake could not know that the content is private.
@@ -194,6 +199,11 @@ export class SessionExtensions {
     return this.#numbers.has(name);
   }
 
+  /** Returns the peer's message ID for an extension. */
+  numberOf(name: string): number | undefined {
+    return this.#numbers.get(name);
+  }
+
   /** Sends nothing if the peer lacks the extension. */
   send(name: string, payload: Uint8Array): void {
     const number = this.#numbers.get(name);
@@ -219,6 +229,7 @@ export class SessionExtensions {
    */
   hear(extension: number, payload: Uint8Array): void {
     if (extension === EXTENDED_HANDSHAKE) this.#hearHello(parseExtendedHandshake(payload));
+    else if (extension === OUR_NUMBERS.get(SK_ZSTD)) this.#events.compressionHeard(payload);
     else if (extension === OUR_NUMBERS.get(UT_METADATA)) this.#serveMetadata(payload);
     else if (extension === OUR_NUMBERS.get(UT_PEX)) this.#hearPeers(payload);
     else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.#hearBlobs(payload);

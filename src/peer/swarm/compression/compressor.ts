@@ -1,0 +1,73 @@
+import type { Block } from '../../../bittorrent/peer-wire.ts';
+import { KeyedQueue } from '../../../runtime/queue.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { looksCompressible } from './compressible.ts';
+import { type Frame, FrameCache } from './frame-cache.ts';
+import { type Effort, Workload } from './workload.ts';
+import { checksumOf, compressBlock } from './zstd.ts';
+
+/** Blocks that Node's pool has at a time. Each takes memory, and other calls wait behind it. */
+const LANES = 8;
+/** A frame that is longer than this share of its block is not worth unpacking. */
+const MOST_SHARE = 0.95;
+
+/** Adjacent blocks of a content, with their bytes. */
+export interface Run {
+  readonly sha1: string;
+  readonly blocks: readonly Block[];
+  readonly bytes: Uint8Array;
+}
+
+/** Compresses the uploads of all contents of a peer. A block that goes to several peers is compressed once. */
+export class Compressor {
+  readonly #scope: Scope;
+  readonly #cache: FrameCache;
+  readonly #workload = new Workload();
+  readonly #lanes = new KeyedQueue<number>();
+  #count = 0;
+
+  constructor(scope: Scope) {
+    this.#scope = scope;
+    this.#cache = new FrameCache(scope);
+  }
+
+  /**
+   * Returns a frame for each block, or undefined for one that should be sent as it is. Never rejects.
+   * @param run its bytes must not change meanwhile
+   */
+  framesOf({ sha1, blocks, bytes }: Run, linkBytesPerSecond: number): Promise<Frame[]> {
+    const effort = this.#workload.effortFor(bytes.length, linkBytesPerSecond);
+    const frames: (Promise<Frame> | undefined)[] = [];
+    let at = 0;
+    for (const block of blocks) {
+      frames.push(this.#frameOf(sha1, block, bytes.subarray(at, at + block.length), effort));
+      at += block.length;
+    }
+    return Promise.all(frames);
+  }
+
+  #frameOf(sha1: string, block: Block, bytes: Uint8Array, effort: Effort | undefined): Promise<Frame> | undefined {
+    if (!looksCompressible(bytes)) return undefined;
+    // The checksum ties a frame to what was just read. So the cache need not hear of edits, repairs or gaps.
+    const key = `${sha1} ${block.piece} ${block.begin} ${block.length} ${checksumOf(bytes)}`;
+    const known = this.#cache.get(key);
+    if (known || !effort) return known;
+    const frame = this.#compress(bytes, effort);
+    this.#cache.add(key, frame);
+    return frame;
+  }
+
+  async #compress(bytes: Uint8Array, effort: Effort): Promise<Frame> {
+    const { clock, logger } = this.#scope;
+    this.#workload.began(clock.now(), bytes.length, effort);
+    try {
+      const frame = await this.#lanes.run(this.#count++ % LANES, () => compressBlock(bytes, effort.level));
+      return frame.length <= bytes.length * MOST_SHARE ? frame : undefined;
+    } catch (error) {
+      logger.warn(`a block is sent uncompressed: ${(error as Error).message}`);
+      return undefined;
+    } finally {
+      this.#workload.ended(clock.now(), bytes.length, effort);
+    }
+  }
+}

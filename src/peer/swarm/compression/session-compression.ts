@@ -1,0 +1,125 @@
+import {
+  type CompressedPart,
+  encodePartHeader,
+  encodeSpeed,
+  PART_BYTES,
+  parseCompressionMessage,
+  SK_ZSTD,
+} from '../../../bittorrent/compression-messages.ts';
+import { type Block, EXTENDED_HEADER_BYTES, writeExtendedHeader } from '../../../bittorrent/peer-wire.ts';
+import type { RateLimiter } from '../exchange/rate-limiter.ts';
+import type { SessionExtensions } from '../session/session-extensions.ts';
+import { FrameAssembly, interrupted } from './frame-assembly.ts';
+import { FAST_BYTES_PER_SECOND, LinkGauge } from './link-gauge.ts';
+
+/** The peer hears of a new speed only if it differs from the last by this factor. */
+const NOTABLE_FACTOR = 2;
+
+/** What the compression of a session needs from its download. */
+export interface CompressionOwner {
+  readonly uploadLimiter: Pick<RateLimiter, 'bytesPerSecond'>;
+  readonly downloadLimiter: Pick<RateLimiter, 'bytesPerSecond'>;
+}
+
+/** A part that has arrived, and what it adds to its block. */
+export interface ArrivedPart {
+  readonly assembly: FrameAssembly;
+  readonly isFirst: boolean;
+  /** Its length on the wire, and its share of the block's length. */
+  readonly wireBytes: number;
+  readonly blockBytes: number;
+}
+
+/** Both directions of `sk_zstd` on one connection. Each end tells the other how slowly the link delivers to it. */
+export class SessionCompression {
+  /** True if the last block from the peer was compressed. */
+  isReceiving = false;
+  readonly #owner: CompressionOwner;
+  readonly #extensions: Pick<SessionExtensions, 'numberOf' | 'send'>;
+  readonly #gauge = new LinkGauge();
+  #toldSpeed = Number.POSITIVE_INFINITY;
+  #heardSpeed = Number.POSITIVE_INFINITY;
+  /** Defined between the parts of a block. */
+  #assembly: FrameAssembly | undefined;
+
+  constructor(owner: CompressionOwner, extensions: Pick<SessionExtensions, 'numberOf' | 'send'>) {
+    this.#owner = owner;
+    this.#extensions = extensions;
+  }
+
+  /** The block of which only some parts have arrived. */
+  get arriving(): Block | undefined {
+    return this.#assembly?.block;
+  }
+
+  /** The bytes per second at which our uploads reach the peer. Undefined if they should not be compressed. */
+  get slowUploadSpeed(): number | undefined {
+    if (this.#extensions.numberOf(SK_ZSTD) === undefined) return undefined;
+    const speed = Math.min(this.#heardSpeed, ifSlow(this.#owner.uploadLimiter.bytesPerSecond));
+    return Number.isFinite(speed) ? speed : undefined;
+  }
+
+  /** Call this if the connection crosses the air. A small job would be over before it is measured. */
+  presumeSlow(): void {
+    this.#gauge.presumeSlow();
+    this.tellSpeed();
+  }
+
+  /** See `LinkGauge.arrived`. */
+  measure(bytes: number, waitedMs: number | undefined): void {
+    this.#gauge.arrived(bytes, waitedMs);
+    this.tellSpeed();
+  }
+
+  /** Tells the peer how slowly the link delivers, if that is news. */
+  tellSpeed(): void {
+    const speed = Math.min(this.#gauge.bytesPerSecond, ifSlow(this.#owner.downloadLimiter.bytesPerSecond));
+    const isNews = speed > this.#toldSpeed * NOTABLE_FACTOR || speed < this.#toldSpeed / NOTABLE_FACTOR;
+    if (!isNews) return;
+    this.#toldSpeed = speed;
+    this.#extensions.send(SK_ZSTD, encodeSpeed(speed));
+  }
+
+  /** Returns the messages that carry a frame; undefined if the peer has withdrawn the extension. */
+  messagesOf(block: Block, frame: Uint8Array): Uint8Array[] | undefined {
+    const number = this.#extensions.numberOf(SK_ZSTD);
+    if (number === undefined) return undefined;
+    const partHeader = encodePartHeader(block, frame.length);
+    const parts: Uint8Array[] = [];
+    for (let at = 0; at < frame.length; at += PART_BYTES) {
+      const data = frame.subarray(at, at + PART_BYTES);
+      const head = new Uint8Array(EXTENDED_HEADER_BYTES + partHeader.length);
+      head.set(partHeader, writeExtendedHeader(head, 0, number, partHeader.length + data.length));
+      parts.push(head, data);
+    }
+    return parts;
+  }
+
+  /** @returns undefined unless the message is a part of a block @throws {CompressionError} */
+  hear(payload: Uint8Array): ArrivedPart | undefined {
+    const message = parseCompressionMessage(payload);
+    if (message?.type === 'speed') this.#heardSpeed = message.bytesPerSecond;
+    return message?.type === 'part' ? this.#add(message) : undefined;
+  }
+
+  /** An ordinary block arrives. @throws {CompressionError} */
+  plainBlockHeard(): void {
+    if (this.#assembly) throw interrupted();
+    this.isReceiving = false;
+  }
+
+  #add(part: CompressedPart): ArrivedPart {
+    const isFirst = this.#assembly === undefined;
+    const assembly = this.#assembly ?? new FrameAssembly(part);
+    const before = assembly.blockBytes;
+    assembly.add(part);
+    this.#assembly = assembly.isComplete ? undefined : assembly;
+    this.isReceiving = true;
+    return { assembly, isFirst, wireBytes: part.data.length, blockBytes: assembly.blockBytes - before };
+  }
+}
+
+/** A rate limit is a slow link too, unless it is high. */
+function ifSlow(bytesPerSecond: number): number {
+  return bytesPerSecond < FAST_BYTES_PER_SECOND ? bytesPerSecond : Number.POSITIVE_INFINITY;
+}

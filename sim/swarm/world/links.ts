@@ -7,6 +7,7 @@ import {
 import { type Flow, FRAME_DATA_BYTES, type NetworkCard } from './network-card.ts';
 import { isFiller } from './payload.ts';
 import type { Handle, Process } from './process.ts';
+import { bytesPerSecondOf, type Route, routeBetween } from './route.ts';
 
 /** A lost segment is sent again after this time. */
 const RETRANSMIT_MS = 300;
@@ -18,6 +19,8 @@ const MOST_SEGMENT_BYTES = 64 * 1024;
 const READ_BYTES = 256 * 1024;
 /** Full segments of one link that may be under way. A full receiver thus slows its senders down, as TCP does. */
 const WINDOW_SEGMENTS = 4;
+/** Each shared channel on the route holds this many more: one that it sends, and two during its latency. */
+const WINDOW_SEGMENTS_PER_HOP = 3;
 /** What a system buffers for each connection, so that the program sees these bytes as sent. */
 const BUFFERED_SEGMENTS = 8;
 /** The acknowledgement of a single frame waits this long for a reply that can carry it. */
@@ -40,6 +43,7 @@ export class TcpLink implements PeerLink, Handle, Flow<Segment> {
   readonly incoming: boolean;
   /** Set by whoever creates both ends. */
   other!: TcpLink;
+  #route: Route | undefined;
   #events: PeerLinkEvents | undefined;
   /** `closing`: the system still sends what it has, and then the end of the connection. */
   #state: 'open' | 'closing' | 'closed' = 'open';
@@ -69,6 +73,11 @@ export class TcpLink implements PeerLink, Handle, Flow<Segment> {
 
   get what(): string {
     return `a connection ${this.incoming ? 'from' : 'to'} ${this.remote.host}`;
+  }
+
+  get route(): Route {
+    this.#route ??= routeBetween(this.card, this.other.card);
+    return this.#route;
   }
 
   get unsentBytes(): number {
@@ -172,9 +181,14 @@ export class TcpLink implements PeerLink, Handle, Flow<Segment> {
 
   get #segmentBytes(): number {
     const { card } = this.process.machine;
-    const bytesPerSecond = Math.min(card.bytesPerSecond * card.uploadShare, this.other.card.bytesPerSecond);
+    const ofCards = Math.min(card.bytesPerSecond * card.uploadShare, this.other.card.bytesPerSecond);
+    const bytesPerSecond = Math.min(ofCards, bytesPerSecondOf(this.route));
     const bytes = Math.floor((bytesPerSecond * SEGMENT_MS) / 1000);
     return Math.min(MOST_SEGMENT_BYTES, Math.max(LEAST_SEGMENT_BYTES, bytes));
+  }
+
+  get #windowBytes(): number {
+    return (WINDOW_SEGMENTS + WINDOW_SEGMENTS_PER_HOP * this.route.length) * this.#segmentBytes;
   }
 
   get #bufferedBytes(): number {
@@ -232,7 +246,7 @@ export class TcpLink implements PeerLink, Handle, Flow<Segment> {
 
   #mayBeReady(): void {
     const hasMore = this.#waitingBytes > 0 || this.#state === 'closing';
-    if (this.#isReady || !hasMore || this.#underWay >= WINDOW_SEGMENTS * this.#segmentBytes) return;
+    if (this.#isReady || !hasMore || this.#underWay >= this.#windowBytes) return;
     this.#isReady = true;
     this.card.ready(this);
   }

@@ -1,10 +1,12 @@
 import type { Timeline } from '../../timeline.ts';
+import { type Attachment, carrySegment, type Route } from './route.ts';
+import type { Zone } from './zone.ts';
 
 export const LATENCY_MS = 0.5;
 /** An Ethernet frame carries 1448 bytes of TCP data and 66 bytes of headers. */
 export const FRAME_DATA_BYTES = 1448;
 const HEADER_BYTES = 66;
-const UDP_HEADER_BYTES = 42;
+export const UDP_HEADER_BYTES = 42;
 /** The switch drops a datagram if its port has a longer queue than these two together. */
 const QUEUE_MS = 20;
 const QUEUE_BYTES = 256 * 1024;
@@ -34,17 +36,22 @@ export class Traffic {
 export interface Flow<Segment extends { readonly bytes: number } = { readonly bytes: number }> {
   readonly card: NetworkCard;
   readonly other: Flow<Segment>;
+  /** To the other end. */
+  readonly route: Route;
   takeSegment(): Segment;
   segmentLeft(): void;
   arrived(segment: Segment): void;
 }
 
-/** A machine's connection to the switch. It carries `bytesPerSecond` in each direction. */
-export class NetworkCard {
+/** A machine's connection to a switch or an access point. It carries `bytesPerSecond` in each direction. */
+export class NetworkCard implements Attachment {
   traffic = new Traffic();
   bytesPerSecond: number;
   /** Its uploads get only this share of the bandwidth. */
   uploadShare = 1;
+  /** Set both before the machine opens a connection. */
+  zone: Zone | undefined;
+  cost = 1;
   readonly #timeline: Timeline;
   /** Links with something to send, the next one first. */
   readonly #ready: Flow[] = [];
@@ -83,8 +90,10 @@ export class NetworkCard {
     this.#timeline.after(this.#send(bytes), () => {
       this.#isSendingSegment = false;
       link.segmentLeft();
-      const ms = link.other.card.#receive(bytes, segment.bytes > 0 ? 'TCP data' : 'TCP control');
-      this.#timeline.after(ms, () => link.other.arrived(segment));
+      carrySegment(link.route, link, bytes, () => {
+        const ms = link.other.card.#receive(bytes, segment.bytes > 0 ? 'TCP data' : 'TCP control');
+        this.#timeline.after(ms, () => link.other.arrived(segment));
+      });
       this.#sendSegment();
     });
   }

@@ -1,7 +1,8 @@
 import type { PeerEndpoint } from '../../../src/bittorrent/magnet.ts';
 import { Packet, readPacket, SYN } from '../../../src/net/utp/packet.ts';
 import { type Firewall, MDNS_PORT } from './firewall.ts';
-import { LATENCY_MS, type NetworkCard, type PacketKind } from './network-card.ts';
+import { LATENCY_MS, type NetworkCard, type PacketKind, UDP_HEADER_BYTES } from './network-card.ts';
+import { areIsolated, carryDatagram } from './route.ts';
 import type { World } from './world.ts';
 
 export const LOOPBACK = '127.0.0.1';
@@ -88,6 +89,7 @@ export class Network<Machine extends Station> {
   /** Decides whether one packet arrives. */
   passes(from: Machine, to: Machine): boolean {
     if (from === to) return true;
+    if (areIsolated(from.card, to.card)) return false;
     return from.hasPower && to.hasPower && !this.isCut(from, to) && !this.#happens(this.loss);
   }
 
@@ -107,13 +109,15 @@ export class Network<Machine extends Station> {
     const { sender, from, to, bytes, isToMany } = datagram;
     const kind = kindOf(datagram);
     const opensConnection = kind === 'uTP' && packet.type === SYN;
-    for (const machine of isToMany ? this.machines.values() : [this.machines.get(to.host)]) {
-      if (!machine || machine === sender || !this.passes(sender, machine)) continue;
+    const addressed = isToMany ? [...this.machines.values()] : [this.machines.get(to.host)];
+    const receivers = addressed.filter((machine): machine is Machine => machine !== undefined && machine !== sender);
+    carryDatagram(sender.card, receivers, { bytes: bytes.length + UDP_HEADER_BYTES, isToMany }, (machine) => {
+      if (!this.passes(sender, machine)) return;
       const afterMs = machine.card.receiveDatagram(bytes.length, kind);
-      if (afterMs === undefined || machine.firewall?.admits(this.world.now, to.port, from) === false) continue;
+      if (afterMs === undefined || machine.firewall?.admits(this.world.now, to.port, from) === false) return;
       if (opensConnection) for (const { card } of [sender, machine]) card.traffic.connections++;
       this.#deliver(datagram, machine, afterMs);
-    }
+    });
   }
 
   #deliver({ from, to, bytes, isToMany }: Datagram, machine: Machine, afterMs: number): void {

@@ -12,6 +12,7 @@ import type { Machine } from './machine.ts';
 import { LOOPBACK } from './network.ts';
 import { LATENCY_MS } from './network-card.ts';
 import type { Process } from './process.ts';
+import { roundTripMs } from './route.ts';
 import { systemError } from './system-error.ts';
 
 /** A request for a connection is repeated after this time. */
@@ -43,7 +44,7 @@ export class TcpTransport implements PeerTransport {
     const { machine } = this.#process;
     const name = formatEndpoint(endpoint);
     for (let waitedMs = 0; waitedMs <= timeoutMs; waitedMs += RETRY_MS) {
-      await this.#sleep(waitedMs === 0 ? 2 * LATENCY_MS : RETRY_MS, signal);
+      await this.#sleep(waitedMs === 0 ? this.#handshakeMs(endpoint) : RETRY_MS, signal);
       if (signal?.aborted) throw new PeerTransportError('ABORTED', `connecting to ${name} was cancelled`);
       const target = machine.network.find(machine, endpoint.host);
       const arrives = target && machine.network.passes(machine, target);
@@ -76,6 +77,12 @@ export class TcpTransport implements PeerTransport {
     handles.add(handle);
     listenersOf(machine).set(port, { process, accept: (link) => (handles.has(handle) ? onLink(link) : link.close()) });
     return { host, port, close: async () => handle.release() };
+  }
+
+  #handshakeMs({ host }: PeerEndpoint): number {
+    const { machine } = this.#process;
+    const target = machine.network.find(machine, host);
+    return 2 * LATENCY_MS + (target ? roundTripMs(machine.card, target.card) : 0);
   }
 
   #join(endpoint: PeerEndpoint, listener: TcpListener): PeerLink {

@@ -1,11 +1,21 @@
 import { parseArgs } from 'node:util';
-import { type Cost, JOBS, type JobName, type SwarmOptions, type SwarmOutcome } from './crowd/swarm-options.ts';
+import { layoutProblem } from './crowd/layout-options.ts';
+import {
+  type Cost,
+  JOBS,
+  type JobName,
+  PLACES,
+  type Place,
+  type SwarmOptions,
+  type SwarmOutcome,
+} from './crowd/swarm-options.ts';
 import { Simulator } from './simulator.ts';
 
 const USAGE = `Simulate one seeder that hands a file to many machines, with whole peers in virtual time.
 
   npm run sim:swarm -- --job share,send --machines 4,16 --kib 100 --mbits 1000
   npm run sim:swarm -- --job share --machines 100 --mib 1024 --mbits 1000 --trace
+  npm run sim:swarm -- --job share --machines 30 --mib 8 --mbits 1000 --laptops 15 --air 100
 
   --job NAME,...    share (with --to), send, get, follow, or torrent: each is told all addresses (the default)
   --send            the same as --job send
@@ -25,6 +35,16 @@ const USAGE = `Simulate one seeder that hands a file to many machines, with whol
   --third-dies      a third of them is killed or loses power during the download
   --seeder-leaves   the seeder is killed as soon as they have one copy between them
 
+  --laptops N       the first N machines are laptops at one access point. --mbits limits their cards too
+  --wireless-sender the seeder is a laptop
+  --air MBITS       bandwidth that all laptops share, for both directions together
+  --weak N          this many laptops have a weak signal
+  --weak-cost N     their bytes take N times the air time (default 10)
+  --isolated        laptops cannot reach each other
+  --unknown-cards   the system does not tell a peer whether its card is wireless
+  --far N           the last N machines are at a second switch
+  --trunk MBITS     bandwidth between the two switches, in each direction
+
   --payload         copy, hash and store the payload. Updates and files below 1 MiB always do
   --limit S         give up after this many simulated seconds
   --seeds N         repeat it with N seeds (default 1)
@@ -35,6 +55,13 @@ const USAGE = `Simulate one seeder that hands a file to many machines, with whol
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
+const BYTES_PER_MBIT = 1e6 / 8;
+const PLACE_NAMES: Record<Place, string> = {
+  wired: 'wired',
+  far: 'at the second switch',
+  laptop: 'wireless',
+  weak: 'with a weak signal',
+};
 
 const { values } = parseArgs({
   options: {
@@ -55,6 +82,15 @@ const { values } = parseArgs({
     firewalls: { type: 'boolean', default: false },
     'third-dies': { type: 'boolean', default: false },
     'seeder-leaves': { type: 'boolean', default: false },
+    laptops: { type: 'string', default: '0' },
+    'wireless-sender': { type: 'boolean', default: false },
+    air: { type: 'string' },
+    weak: { type: 'string', default: '0' },
+    'weak-cost': { type: 'string' },
+    isolated: { type: 'boolean', default: false },
+    'unknown-cards': { type: 'boolean', default: false },
+    far: { type: 'string', default: '0' },
+    trunk: { type: 'string' },
     payload: { type: 'boolean', default: false },
     limit: { type: 'string' },
     seeds: { type: 'string', default: '1' },
@@ -68,9 +104,13 @@ const jobs = (values.send ? ['send'] : values.job.split(',')) as JobName[];
 const crowds = values.machines.split(',').map(Number);
 const seeds = Array.from({ length: Number(values.seeds) }, (_, at) => Number(values.from) + at);
 const runs = jobs.flatMap((job) => crowds.flatMap((machines) => seeds.map((seed) => optionsOf(job, machines, seed))));
+const problem = runs.map((options) => layoutProblem(options, options.machines)).find(Boolean);
 
 if (values.help) console.log(USAGE);
-else if (runs.length === 0 || !runs.every(isValid)) {
+else if (problem) {
+  console.error(problem);
+  process.exitCode = 2;
+} else if (runs.length === 0 || !runs.every(isValid)) {
   console.error(USAGE);
   process.exitCode = 2;
 } else await runAll();
@@ -85,8 +125,8 @@ async function runAll(): Promise<void> {
     report(options, outcome);
   }
   const { userCPUTime, systemCPUTime, maxRSS } = process.resourceUsage();
-  const seconds = ((userCPUTime + systemCPUTime) / 1e6).toFixed(1);
-  console.log(`${events} events took ${seconds} s of CPU time and ${Math.round(maxRSS / KIB)} MiB of memory`);
+  const cpuSeconds = ((userCPUTime + systemCPUTime) / 1e6).toFixed(1);
+  console.log(`${events} events took ${cpuSeconds} s of CPU time and ${Math.round(maxRSS / KIB)} MiB of memory`);
 }
 
 function optionsOf(job: JobName, machines: number, seed: number): SwarmOptions {
@@ -108,6 +148,15 @@ function optionsOf(job: JobName, machines: number, seed: number): SwarmOptions {
     hasFirewalls: values.firewalls,
     dying: values['third-dies'] ? Math.floor(machines / 3) : 0,
     seederLeaves: values['seeder-leaves'],
+    laptops: Number(values.laptops),
+    isSenderWireless: values['wireless-sender'],
+    airBytesPerSecond: scaled(values.air, BYTES_PER_MBIT),
+    weak: Number(values.weak),
+    weakCost: scaled(values['weak-cost'], 1),
+    isIsolated: values.isolated,
+    hasUnknownCards: values['unknown-cards'],
+    far: Number(values.far),
+    trunkBytesPerSecond: scaled(values.trunk, BYTES_PER_MBIT),
     limitMs: scaled(values.limit, 1000),
     logged: values.log?.split(','),
   };
@@ -127,7 +176,6 @@ function report({ job, machines, seed, stingy, slow = 0 }: SwarmOptions, outcome
   const median = sorted[sorted.length >> 1];
   const last = sorted.at(-1)!;
   const unfinished = sorted.filter((time) => !Number.isFinite(time)).length;
-  const seconds = (ms: number) => `${(ms / 1000).toFixed(3)} s`;
   const ends = [
     `the bound is ${seconds(boundMs)}`,
     unfinished > 0 ? `${unfinished} never finished` : `the last took ${seconds(last * boundMs)}`,
@@ -138,6 +186,8 @@ function report({ job, machines, seed, stingy, slow = 0 }: SwarmOptions, outcome
     `simulated: ${job}, ${machines} machines, seed ${seed}`,
     `first ${sorted[0].toFixed(2)}, median ${median.toFixed(2)}, last ${last.toFixed(2)} times the bound`,
     ends.filter(Boolean).join(', '),
+    ...describePlaces(outcome),
+    ...describeSharedUsage(outcome),
     `the seeder sent ${seederCopies.toFixed(2)} copies, and all sent ${copiesEach.toFixed(2)} for each machine, ` +
       `in ${writesEach.toFixed(1)} TCP writes a piece`,
     `mean receiver: ${describe(outcome.receiver)}`,
@@ -146,6 +196,35 @@ function report({ job, machines, seed, stingy, slow = 0 }: SwarmOptions, outcome
   ];
   console.log(lines.join('\n  '));
   if (unfinished > 0) process.exitCode = 1;
+}
+
+/** Returns one line per place, unless all receivers have the same. */
+function describePlaces({ times, places, boundMs }: SwarmOutcome): string[] {
+  const present = PLACES.filter((place) => places.includes(place));
+  if (present.length === 1) return [];
+  return present.map((place) => {
+    const sorted = times.filter((_, at) => places[at] === place).sort((a, b) => a - b);
+    const took = (time: number): string => (Number.isFinite(time) ? seconds(time * boundMs) : 'unfinished');
+    const first = took(sorted[0]);
+    const median = took(sorted[sorted.length >> 1]);
+    const last = took(sorted.at(-1)!);
+    return `${sorted.length} ${PLACE_NAMES[place]}: first ${first}, median ${median}, last ${last}`;
+  });
+}
+
+function describeSharedUsage({ airCopies, airMs = 0, trunkCopies, trunkBackCopies = 0 }: SwarmOutcome): string[] {
+  const lines: string[] = [];
+  if (airCopies !== undefined) {
+    lines.push(`the air carried ${airCopies.toFixed(2)} copies per laptop, and was busy for ${seconds(airMs)}`);
+  }
+  if (trunkCopies !== undefined) {
+    lines.push(`the trunk carried ${trunkCopies.toFixed(2)} copies, and ${trunkBackCopies.toFixed(2)} back`);
+  }
+  return lines;
+}
+
+function seconds(ms: number): string {
+  return `${(ms / 1000).toFixed(3)} s`;
 }
 
 function describe({ connections, packets, packetsByKind }: Cost): string {

@@ -4,6 +4,7 @@ import type { Machine } from '../world/machine.ts';
 import { Network } from '../world/network.ts';
 import { Traffic } from '../world/network-card.ts';
 import type { World } from '../world/world.ts';
+import { Layout } from './layout.ts';
 import { Member } from './member.ts';
 import type { SwarmOptions } from './swarm-options.ts';
 
@@ -12,12 +13,13 @@ const STARTS_MS = 1_000;
 /** They have run at least this long when the job begins. */
 const REST_MS = 3_000;
 
-/** One seeder and many machines on a switch. */
+/** One seeder and many machines on one network. */
 export class Crowd {
   readonly world: World;
   readonly options: SwarmOptions;
   readonly seeder: Member;
   readonly members: readonly Member[];
+  readonly layout: Layout;
   /** The members that will die, and the others. */
   readonly doomed: readonly Member[];
   readonly survivors: readonly Member[];
@@ -29,6 +31,8 @@ export class Crowd {
     this.options = options;
     this.seeder = new Member(network, 'seed', bytesPerSecond);
     this.members = Array.from({ length: machines }, (_, at) => new Member(network, `m${at + 1}`, bytesPerSecond));
+    const receivers = this.members.map(({ machine }) => machine);
+    this.layout = new Layout(this.seeder.machine, receivers, options);
     this.doomed = world.random
       .shuffled(this.members.slice(options.stingy, machines - (options.slow ?? 0)))
       .slice(0, dying);
@@ -65,6 +69,7 @@ export class Crowd {
       if (at < stingy) machine.card.uploadShare = 0.01;
     }
     for (const machine of network.machines.values()) machine.card.traffic = new Traffic();
+    this.layout.resetUsage();
     if (islands === 1) return;
     const island = new Map(this.members.map(({ machine }, at) => [machine, at % islands]));
     network.refusesAtCuts = true;

@@ -1,4 +1,5 @@
 import type { PacketKind } from '../world/network-card.ts';
+import type { LayoutOptions } from './layout-options.ts';
 
 /**
  * How the machines come to want the file.
@@ -9,7 +10,11 @@ import type { PacketKind } from '../world/network-card.ts';
 export const JOBS = ['torrent', 'share', 'send', 'get', 'follow'] as const;
 export type JobName = (typeof JOBS)[number];
 
-export interface SwarmOptions {
+/** Where a machine is connected: to the main switch, to the second one, or to the access point. */
+export const PLACES = ['wired', 'far', 'laptop', 'weak'] as const;
+export type Place = (typeof PLACES)[number];
+
+export interface SwarmOptions extends LayoutOptions {
   readonly seed: number;
   /** Default: `torrent`. */
   readonly job?: JobName;
@@ -59,8 +64,20 @@ export interface Cost {
   readonly packetsByKind: Readonly<Record<PacketKind, number>>;
 }
 
-export interface SwarmOutcome {
-  /** The time that a link needs for the content. */
+/** What the air and the trunk have carried until the end of the job. Undefined if the network has none. */
+export interface SharedUsage {
+  /** Bytes on the air per receiving laptop, relative to one copy with headers. A wired web server needs 1. */
+  readonly airCopies: number | undefined;
+  /** The time during which the air was busy. Unlike the bytes, it grows with a weak signal. */
+  readonly airMs: number | undefined;
+  /** Bytes towards the second switch, relative to one copy with headers. Its machines need only 1 between them. */
+  readonly trunkCopies: number | undefined;
+  /** The same for the other direction. */
+  readonly trunkBackCopies: number | undefined;
+}
+
+export interface SwarmOutcome extends SharedUsage {
+  /** The least time that the network needs for the job. A link, the air or the trunk sets it. */
   readonly boundMs: number;
   /**
    * For each surviving machine: the time until its download was complete, relative to the bound. It counts from the
@@ -68,6 +85,8 @@ export interface SwarmOutcome {
    * not wait for slow machines.
    */
   readonly times: readonly number[];
+  /** For each surviving machine, in the order of `times`. */
+  readonly places: readonly Place[];
   /** From the end of the hashing until `share --to --wait` or `send` succeeded. Undefined if it did not. */
   readonly commandMs: number | undefined;
   /** Bytes that the seeder sent, with all headers, relative to the content. */

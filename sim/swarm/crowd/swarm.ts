@@ -61,7 +61,8 @@ async function measureIdle({ world, survivors }: Crowd, idleMs: number): Promise
 async function handOutEarlierVersion(crowd: Crowd, bytes: Uint8Array): Promise<Job> {
   const { world, members, options } = crowd;
   const job = await startJob(crowd, bytes);
-  const limitMs = limitOf(options, (members.length * bytes.length * 1000) / options.bytesPerSecond);
+  const oneByOneMs = (members.length * bytes.length * 1000) / options.bytesPerSecond;
+  const limitMs = limitOf(options, Math.max(oneByOneMs, sharedBoundMs(crowd, bytes.length, members)));
   if (!(await world.until(() => haveAll(members, job), limitMs))) throw new Error('the earlier version never arrived');
   await world.sleep(PAUSE_MS);
   return job;
@@ -71,7 +72,9 @@ async function measure(crowd: Crowd, job: Job): Promise<SwarmOutcome> {
   const { world, options, seeder, members, survivors } = crowd;
   const { slow = 0, changedOneIn = 1, seederShare = 1 } = options;
   const copyBytes = withHeaders(options.bytes / changedOneIn);
-  const boundMs = (copyBytes / (options.bytesPerSecond * Math.min(1, seederShare))) * 1000;
+  const awaited = survivors.slice(0, survivors.length - slow);
+  const linkMs = (copyBytes / (options.bytesPerSecond * Math.min(1, seederShare))) * 1000;
+  const boundMs = Math.max(linkMs, sharedBoundMs(crowd, copyBytes, awaited));
   const endMs = world.now + (options.limitMs ?? limitOf(options, boundMs));
   let commandMs: number | undefined;
   let leftBehind = 0;
@@ -81,7 +84,6 @@ async function measure(crowd: Crowd, job: Job): Promise<SwarmOutcome> {
   if (options.seederLeaves) {
     void leaveAfterOneCopy(crowd, job, Math.max(1, boundMs / LOOKS)).then((count) => (leftBehind = count));
   }
-  const awaited = survivors.slice(0, survivors.length - slow);
   const delivery = awaited.length === members.length && !options.seederLeaves ? job.delivery : undefined;
   if (delivery) {
     seeder.spawn(async (peer) => {
@@ -98,15 +100,18 @@ async function measure(crowd: Crowd, job: Job): Promise<SwarmOutcome> {
   const seederCopies = mean([seeder], ({ sentBytes }) => sentBytes) / copyBytes;
   const each = (count: (traffic: Traffic) => number) => mean(members, count) + mean([seeder], count) / members.length;
   const copiesEach = each(({ sentBytes }) => sentBytes) / copyBytes;
+  const sharedUsage = crowd.layout.usage(copyBytes);
   if (delivery) await world.until(() => commandMs !== undefined, endMs - world.now);
   await world.sleep(AFTERMATH_MS);
 
   return {
     boundMs,
     times: survivors.map((member) => tookMs(member, job) / boundMs),
+    places: survivors.map(({ machine }) => crowd.layout.placeOf(machine)),
     commandMs,
     seederCopies,
     copiesEach,
+    ...sharedUsage,
     writesEach: each(({ writes }) => writes) / job.pieceCount,
     seeder: costOf([seeder]),
     receiver: costOf(survivors),
@@ -114,6 +119,11 @@ async function measure(crowd: Crowd, job: Job): Promise<SwarmOutcome> {
     leftBehind,
     events: world.events,
   };
+}
+
+function sharedBoundMs({ layout }: Crowd, copyBytes: number, members: readonly Member[]): number {
+  const receivers = members.map(({ machine }) => machine);
+  return layout.boundMs(copyBytes, receivers);
 }
 
 function limitOf({ spreadMs = 0 }: SwarmOptions, boundMs: number): number {

@@ -21,6 +21,8 @@ const STAND_INS: Record<string, string> = {
   'peer/store/piece-hash.ts': './stand-ins/piece-hash.ts',
   'peer/store/threads/reading.ts': './stand-ins/reading.ts',
   'peer/store/threads/shared-buffers.ts': './stand-ins/shared-buffers.ts',
+  'peer/swarm/compression/compressible.ts': './stand-ins/compressible.ts',
+  'peer/swarm/compression/zstd.ts': './stand-ins/zstd.ts',
 };
 
 /** Call it once, before anything imports the peer. */

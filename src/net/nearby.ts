@@ -39,7 +39,7 @@ export function onLinkCheck(interfaces: ReturnType<typeof networkInterfaces>): H
   return (host) => isLoopback(host) || links.some((link) => link.reaches(host));
 }
 
-function visibleInterfaces(): ReturnType<typeof networkInterfaces> {
+export function visibleInterfaces(): ReturnType<typeof networkInterfaces> {
   try {
     return networkInterfaces();
   } catch {

@@ -16,7 +16,15 @@ import { downloadsFolder, lastingFolder, trackerMemory } from './peer-folder.ts'
 export interface OpenPeerOptions
   extends Pick<
     PeerOptions,
-    'host' | 'port' | 'transport' | 'peerTransport' | 'network' | 'localDiscovery' | 'encryption' | 'compression' | 'chosenName'
+    | 'host'
+    | 'port'
+    | 'transport'
+    | 'peerTransport'
+    | 'network'
+    | 'localDiscovery'
+    | 'encryption'
+    | 'compression'
+    | 'chosenName'
   > {
   /**
    * The folder for the data of all peers of a user (`--data`). Without it, the peer leaves nothing behind but its

@@ -1,3 +1,4 @@
+import type { Medium } from '../../net/card-medium.ts';
 import type { PieceSet } from '../base/bitfield.ts';
 import type { SpeedMeter } from './exchange/speed-meter.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
@@ -31,6 +32,8 @@ export interface BlockSource {
   readonly hidesPieces: boolean;
   /** See `PeerLink.isNearby`. */
   readonly isNearby: boolean;
+  /** How it is connected to our network; undefined if it does not tell, or is not nearby. */
+  readonly medium?: Medium | undefined;
   /** True if the arriving block takes too long. */
   readonly isDripping: boolean;
   /** True if its last block was compressed. */

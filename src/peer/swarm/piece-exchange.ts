@@ -23,9 +23,11 @@ import { EXCHANGE_NUMBERS, OFFERS, parseDemand } from './session/exchange-messag
 import type { PeerSession } from './session/peer-session.ts';
 import { UploadSlots } from './upload-slots.ts';
 import { type UploadedContent, Uploader } from './uploader.ts';
+import { AirSparing } from './wireless/air-sparing.ts';
 
 /** See `Connections`. */
 interface ExchangeOwner extends DemandOwner, JobOwner {
+  readonly planner: RequestPlanner;
   readonly scope: Scope;
   readonly sessions: ReadonlyMap<PeerNumber, PeerSession>;
   readonly downMeter: SpeedMeter;
@@ -60,6 +62,7 @@ export class PieceExchange {
   readonly #owner: ExchangeOwner;
   readonly #parts: ExchangeParts;
   readonly #job: JobSize;
+  readonly #air: AirSparing;
   readonly #partialSources: PartialSources | undefined;
   /** Undefined until a peer must hear of a new piece, which never happens for most contents. */
   #news: PieceNews | undefined;
@@ -70,8 +73,9 @@ export class PieceExchange {
     this.#parts = parts;
     // As after a new peer's hello, all receivers that have no neighbours yet are introduced.
     this.#job = new JobSize(owner, () => owner.helloHeard());
-    this.demand = new SeederDemand(owner);
-    this.planner = new RequestPlanner(download, sources, parts.judge, downMeter, this.demand);
+    this.#air = new AirSparing(owner);
+    this.demand = new SeederDemand(owner, this.#air);
+    this.planner = new RequestPlanner(download, sources, parts.judge, downMeter, this.demand, this.#air);
     this.#partialSources = parts.partial && new PartialSources(owner, parts.partial.filler);
     this.firstCopy = new FirstCopy(download, this.#job);
     this.uploadSlots = new UploadSlots(download, sessions, {
@@ -86,7 +90,10 @@ export class PieceExchange {
       scope: owner.scope,
       damage: new DamageCheck(download, parts.uploaded),
       compress: (blocks, bytes, linkBytesPerSecond) =>
-        options.compressor!.framesOf({ sha1: formatInfoHash(download.info.infoHash), blocks, bytes }, linkBytesPerSecond),
+        options.compressor!.framesOf(
+          { sha1: formatInfoHash(download.info.infoHash), blocks, bytes },
+          linkBytesPerSecond,
+        ),
       sent: (session, blocks, bytes, savedBytes = 0) => {
         owner.saved.up += savedBytes;
         session.upMeter.add(download.now(), bytes);
@@ -160,6 +167,13 @@ export class PieceExchange {
   introduced(session: PeerSession): void {
     this.firstCopy.introduced(session);
     this.demand.introduced(session);
+    if (this.#air.takesAll(session)) this.planner.update(session);
+  }
+
+  /** An end of the session has proved to be wireless. */
+  airFound(session: PeerSession): void {
+    this.#air.enter(session);
+    if (session.medium === 'wireless') this.#job.laptopMet();
   }
 
   heard(session: PeerSession, extension: number, payload: Uint8Array): void {
@@ -183,6 +197,7 @@ export class PieceExchange {
     for (const number of others) sources.get(number)?.requests.cancel(block);
     if (download.picker.active(block.piece)?.isComplete) this.#parts.pieceArrived(block.piece);
     this.planner.blockArrived(source, block.length);
+    this.#air.blockArrived(source, block.length);
     this.firstCopy.end();
   }
 
@@ -191,6 +206,7 @@ export class PieceExchange {
     this.#news?.forget(session);
     this.firstCopy.leave(session);
     this.demand.leave(session);
+    this.#air.leave(session);
     this.#job.left();
     this.#partialSources?.leave(session);
     const { scope, download } = this.#owner;

@@ -28,13 +28,26 @@ function setting(maxActive = PIECES) {
   const sessions = new Map<number, BlockSource>();
   const downMeter = new SpeedMeter(0);
   const judge = { allowance: () => Number.POSITIVE_INFINITY } as unknown as Judge;
-  const planner = new RequestPlanner(download, sessions, judge, downMeter, {
-    update() {},
-    intakeChanged() {},
-    askable: ({ pieces }) => pieces.bits,
-    isOffering: () => false,
-    isNeeded: () => false,
-  });
+  const planner = new RequestPlanner(
+    download,
+    sessions,
+    judge,
+    downMeter,
+    {
+      update() {},
+      intakeChanged() {},
+      askable: ({ pieces }) => pieces.bits,
+      isOffering: () => false,
+      isNeeded: () => false,
+    },
+    {
+      room: () => Number.POSITIVE_INFINITY,
+      isLeftOut: () => false,
+      takesAll: () => false,
+      goesInOrder: () => false,
+      asked() {},
+    },
+  );
   return {
     picker,
     planner,

@@ -1,6 +1,7 @@
-import { pieceBytes } from '../../bittorrent/content-layout.ts';
+import { type ContentLayout, pieceBytes } from '../../bittorrent/content-layout.ts';
 import type { Timer } from '../../runtime/clock.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
+import type { PieceSet } from '../base/bitfield.ts';
 import type { BlockSource } from './block-source.ts';
 import type { DownloadStatus } from './download-status.ts';
 import { type RequestBudget, requestBudget } from './exchange/request-budget.ts';
@@ -10,6 +11,7 @@ import type { PeerNumber } from './picking/active-piece.ts';
 import { LONG_SECONDS, type PickFor } from './picking/piece-picker.ts';
 import type { SeederDemand } from './seeder-demand.ts';
 import { SLOW_BLOCK_MS } from './session/block-arrival.ts';
+import type { AirSparing } from './wireless/air-sparing.ts';
 
 /** A peer that has had no blocks of its own to send for this long may be asked for those that slower peers still owe us. */
 export const STARVING_MS = 2_000;
@@ -29,6 +31,7 @@ const UNMEASURED_BYTES = 256 * 1024;
 const LATEST_WEIGHT = 1 / 8;
 
 type Demand = Pick<SeederDemand, 'update' | 'intakeChanged' | 'askable' | 'isOffering' | 'isNeeded'>;
+type Air = Pick<AirSparing, 'room' | 'isLeftOut' | 'takesAll' | 'goesInOrder' | 'asked'>;
 
 /** Decides which sources we are interested in, and how much to request from each. `PiecePicker` chooses the blocks. */
 export class RequestPlanner {
@@ -37,6 +40,7 @@ export class RequestPlanner {
   readonly #judge: Judge;
   readonly #downMeter: SpeedMeter;
   readonly #demand: Demand;
+  readonly #air: Air;
   #endgame: Timer | undefined;
   /** Sources whose blocks have arrived in this turn of the event loop. */
   readonly #delivering = new LazySet<BlockSource>();
@@ -53,6 +57,7 @@ export class RequestPlanner {
   /**
    * @param downMeter measures the data from all peers
    * @param demand says which of its pieces a source may be asked for now
+   * @param air keeps requests away from wireless sources
    */
   constructor(
     download: DownloadStatus,
@@ -60,7 +65,9 @@ export class RequestPlanner {
     judge: Judge,
     downMeter: SpeedMeter,
     demand: Demand,
+    air: Air,
   ) {
+    this.#air = air;
     this.#demand = demand;
     this.#downMeter = downMeter;
     this.#download = download;
@@ -84,7 +91,7 @@ export class RequestPlanner {
   update(source: BlockSource): void {
     if (source.isClosed) return;
     // In a crowd, a peer has new pieces again within moments. So only the tick notices that it has none.
-    if (source.pieces.isInteresting || this.#download.state !== 'downloading') this.#setInterest(source);
+    if (this.#isInteresting(source) || this.#download.state !== 'downloading') this.#setInterest(source);
     this.fill(source);
   }
 
@@ -128,13 +135,18 @@ export class RequestPlanner {
     if (state !== 'downloading' || source.isClosed) return;
     this.#demand.update(source);
     if (picker.urgent.size > 0 && source.hidesPieces) this.#findUrgent(source);
-    if (!source.pieces.isInteresting) requests.idleSinceMs = undefined;
-    if (!requests.amInterested || !source.pieces.isInteresting) return;
+    const isInteresting = this.#isInteresting(source);
+    if (!isInteresting) requests.idleSinceMs = undefined;
+    if (!requests.amInterested || !isInteresting) return;
     if ((requests.isChoking && requests.allowedPieces.size === 0) || !this.mayRequest()) return;
     const now = this.#download.now();
-    const budget = this.#budgetOf(source, now);
+    const takesAll = this.#air.takesAll(source);
+    const isOffered = !takesAll && this.#demand.isOffering(source);
+    const airRoom = isOffered ? Number.POSITIVE_INFINITY : this.#air.room(source);
+    if (airRoom === 0) return;
+    const budget = this.#budgetOf(source, now, isOffered);
     const { requestBytes } = budget;
-    const room = this.#roomWithin(budget, source);
+    const room = this.#roomWithin({ bytes: Math.min(budget.bytes, airRoom), requestBytes }, source);
     if (room <= 0) return;
     const allowance = this.#judge.allowance(source, this.#sources);
     // Otherwise a suspect could send any amount before the first verdict.
@@ -145,7 +157,7 @@ export class RequestPlanner {
     if (bytes <= 0) return;
     const wanted = {
       peer: source.number,
-      has: source.askable ?? source.pieces.withPartial(this.#demand.askable(source)),
+      has: takesAll ? allOf(info) : (source.askable ?? source.pieces.withPartial(this.#demand.askable(source))),
       bytes,
       maxRequestBytes: requestBytes,
       isExact: source.isExact,
@@ -153,6 +165,7 @@ export class RequestPlanner {
       isSuspect: Number.isFinite(allowance),
       isLate: (sender: PeerNumber) => isLate(this.#sources.get(sender), now),
       run: source.run,
+      isInOrder: this.#air.goesInOrder(source),
     };
     const blocks = picker.pick(wanted);
     this.#waitsForStore ||= picker.room <= 0;
@@ -163,7 +176,9 @@ export class RequestPlanner {
     const idleMs = now - (requests.idleSinceMs ?? now);
     const isEndgame = requests.idleSinceMs !== undefined && picker.isEndgame;
     const mayRepeat = idleMs >= (isEndgame ? ENDGAME_MS : STARVING_MS);
-    requests.send(now, mayRepeat ? picker.pickAgain(wanted) : blocks);
+    const asked = mayRepeat ? picker.pickAgain(wanted) : blocks;
+    requests.send(now, asked);
+    if (asked.length > 0) this.#air.asked(source, isOffered);
     if (isEndgame && !mayRepeat) this.#planEndgame();
     const isBlocked = idleMs >= this.#blockedMs && requests.pipeline.requests === 0 && !wanted.isSuspect;
     if (isBlocked) this.#makeRoom(source, wanted);
@@ -177,25 +192,26 @@ export class RequestPlanner {
     this.#delivering.clear();
   }
 
-  #budgetOf(source: BlockSource, nowMs: number): RequestBudget {
+  #budgetOf(source: BlockSource, nowMs: number, isOffered: boolean): RequestBudget {
     const { pipeline, isSnubbing } = source.requests;
     // The seeder limits its offers itself, and the whole crowd waits for them. Its recent speed to us means little.
-    if (this.#demand.isOffering(source) && !isSnubbing) {
+    if (isOffered && !isSnubbing) {
       const { requestBytes } = source;
       const room = source.room(nowMs, Number.POSITIVE_INFINITY, requestBytes);
       return { bytes: Math.max(room, pipeline.room(undefined, requestBytes)), requestBytes };
     }
+    const pending = this.#pending(nowMs, source.isNearby);
     const budget = requestBudget({
       bytesPerSecond: this.#downMeter.bytesPerSecond(nowMs),
       burstBytes: this.#burstBytes,
       isNearby: source.isNearby,
-      pending: this.#pending(nowMs, source.isNearby),
+      pending,
       pendingHere: pipeline.bytes,
     });
     const requestBytes = Math.min(source.requestBytes, budget.requestBytes);
     // With several peers, ask each for at most half its share of the missing bytes. Later requests can then go to peers
     // that got the pieces meanwhile, and the slowest peer does not hold up the download.
-    const peers = this.#sources.size;
+    const peers = pending.length;
     const missing = this.#download.picker.bytesLeft;
     const share = peers === 1 ? missing : Math.max(missing / (2 * peers), this.#burstBytes);
     // The slow neighbours that make us need a seeder would leave it nothing of the budget.
@@ -224,7 +240,9 @@ export class RequestPlanner {
   /** Distant peers have a larger budget, which would leave nothing of the budget for nearby ones. */
   #pending(nowMs: number, isNearby: boolean): number[] {
     const pending: number[] = [];
-    for (const source of this.#sources.values()) pending.push(isNearby && !source.isNearby ? 0 : source.counted(nowMs));
+    for (const source of this.#sources.values()) {
+      if (!this.#air.isLeftOut(source)) pending.push(isNearby && !source.isNearby ? 0 : source.counted(nowMs));
+    }
     return pending;
   }
 
@@ -266,11 +284,19 @@ export class RequestPlanner {
     if (!isInteresting && source.pieces.isInteresting) this.#setInterest(source);
   }
 
+  #isInteresting(source: BlockSource): boolean {
+    return source.pieces.isInteresting || this.#air.takesAll(source);
+  }
+
   #setInterest(source: BlockSource): void {
     const { state } = this.#download;
     const isTrusted = this.#judge.allowance(source, this.#sources) > 0;
-    source.requests.setInterested(state === 'downloading' && source.pieces.isInteresting && isTrusted);
+    source.requests.setInterested(state === 'downloading' && this.#isInteresting(source) && isTrusted);
   }
+}
+
+function allOf({ pieceCount }: ContentLayout): PieceSet {
+  return { size: pieceCount, has: () => true };
 }
 
 /** Returns whether a source takes too long for the blocks that it owes us, sends nothing at all, or has left. */

@@ -24,7 +24,7 @@ function receiver() {
     now: clock.now,
   };
   const owner = { download, sources, planner, downMeter: new SpeedMeter(0), isMeeting: false };
-  const demand: SeederDemand = new SeederDemand(owner as unknown as DemandOwner);
+  const demand: SeederDemand = new SeederDemand(owner as unknown as DemandOwner, { refusesOffers: () => false });
   const told: Demand[] = [];
   const meet = (kind: 'leecher' | 'seeder' | 'hiding seeder') => {
     const session = {

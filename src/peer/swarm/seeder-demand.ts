@@ -8,6 +8,7 @@ import type { SpeedMeter } from './exchange/speed-meter.ts';
 import type { PeerNumber } from './picking/active-piece.ts';
 import { type Demand, encodeDemand, OFFERS } from './session/exchange-messages.ts';
 import type { PeerSession } from './session/peer-session.ts';
+import type { AirSparing } from './wireless/air-sparing.ts';
 
 /** The other sources are judged at this interval. */
 export const PERIOD_MS = 250;
@@ -55,10 +56,12 @@ interface Seeder {
  */
 export class SeederDemand {
   readonly #owner: DemandOwner;
+  readonly #air: Pick<AirSparing, 'refusesOffers'>;
   readonly #seeders = new LazyMap<BlockSource, Seeder>();
 
-  constructor(owner: DemandOwner) {
+  constructor(owner: DemandOwner, air: Pick<AirSparing, 'refusesOffers'>) {
     this.#owner = owner;
+    this.#air = air;
   }
 
   /** The peer has named its extensions. */
@@ -132,6 +135,7 @@ export class SeederDemand {
       if (source.run && source.downMeter.total > 0) return 'everything';
       hasOtherSeeder ||= source.pieces.bits.isFull && !source.run;
     }
+    if (this.#air.refusesOffers(session)) return 'nothing';
     return hasOtherSeeder && !isNeeded ? 'nothing' : 'offers';
   }
 

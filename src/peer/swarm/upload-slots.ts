@@ -41,8 +41,14 @@ export class UploadSlots {
   get #slots(): number {
     if (this.#options.slots !== undefined) return this.#options.slots;
     let nearby = 0;
-    for (const { isNearby, uploads } of this.#sessions.values()) if (isNearby && uploads.isInterested) nearby++;
-    return Math.max(UPLOAD_SLOTS, Math.min(NEARBY_UPLOAD_SLOTS, nearby));
+    let laptops = 0;
+    for (const session of this.#sessions.values()) {
+      if (!session.isNearby || !session.uploads.isInterested) continue;
+      // A laptop that we choke would turn to other laptops, and those bytes would cross the air twice.
+      if (session.medium === 'wireless' && !session.isWirelessHere) laptops++;
+      else nearby++;
+    }
+    return laptops + Math.max(UPLOAD_SLOTS, Math.min(NEARBY_UPLOAD_SLOTS, nearby));
   }
 
   /** Call this every second. */

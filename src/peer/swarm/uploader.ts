@@ -203,7 +203,12 @@ export class Uploader {
     this.#finishRun(session, inUse);
   }
 
-  async #compressAndSend(session: PeerSession, run: readonly Block[], inUse: BufferInUse, speed: number): Promise<void> {
+  async #compressAndSend(
+    session: PeerSession,
+    run: readonly Block[],
+    inUse: BufferInUse,
+    speed: number,
+  ): Promise<void> {
     const { content, compress, scope } = this.#options;
     const bytes = inUse.bytes.subarray(0, bytesOf(run));
     const whole = { ...run[0], length: bytes.length };

@@ -50,6 +50,8 @@ export interface PickFor {
   readonly isLate?: (sender: PeerNumber) => boolean;
   /** Chooses the pieces instead of their rarity. The peer then helps with the pieces of others only if there is nothing else. */
   readonly run?: PieceRun | undefined;
+  /** Takes the first open pieces instead of the rarest. */
+  readonly isInOrder?: boolean;
 }
 
 /** A piece that is not complete after this may make room for another. */
@@ -307,7 +309,7 @@ export class PiecePicker {
       for (const piece of peer.only) if (this.availability.isOpen(piece) && peer.has.has(piece)) return piece;
       return NO_PIECE;
     }
-    if (this.#sequential) return this.#firstOf(peer.has);
+    if (this.#sequential || peer.isInOrder) return this.#firstOf(peer.has);
     return peer.run ? peer.run.choose(this.availability, peer.has, isFirst) : this.availability.rarest(peer.has);
   }
 
@@ -315,7 +317,7 @@ export class PiecePicker {
   #runAround(chosen: number, peer: PickFor, bytes: number): PieceRange {
     const { availability } = this;
     const { pieceLength, pieceCount } = this.#layout;
-    const most = peer.run || this.#sequential ? 1 : Math.min(this.room, bytes / pieceLength);
+    const most = peer.run || peer.isInOrder || this.#sequential ? 1 : Math.min(this.room, bytes / pieceLength);
     const holders = availability.of(chosen);
     const suits = (piece: number) =>
       availability.isOpen(piece) && availability.of(piece) <= holders && mayAsk(peer, piece);

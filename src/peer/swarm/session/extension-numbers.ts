@@ -19,6 +19,11 @@ export const HUGE_REQUESTS = 'sk_huge_requests';
 export const COMPLETE = 'sk_complete';
 /** Our own extension, see `Liveness`. Its one message has one byte: 1 if the sender hears the receiver, or 0. */
 export const HEARTBEAT = 'sk_heartbeat';
+/**
+ * Our own extension. Only machines that know the media of their cards name it. Its one message is empty, and says that
+ * the sender's end of this connection is wireless.
+ */
+export const WIRELESS = 'sk_wireless';
 /** The message IDs that peers must use for extensions when they write to us (BEP 10). */
 export const OUR_NUMBERS = new Map([
   [UT_METADATA, 1],
@@ -32,6 +37,7 @@ export const OUR_NUMBERS = new Map([
   [SK_NEIGHBOURS, 7],
   [SK_ADDRESSES, 8],
   [SK_ZSTD, 9],
+  [WIRELESS, 10],
   ...EXCHANGE_NUMBERS,
 ]);
 export const CLIENT_NAME = 'Swarmkeeper';

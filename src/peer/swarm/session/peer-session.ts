@@ -18,6 +18,7 @@ import {
   writeBitfieldHeader,
 } from '../../../bittorrent/peer-wire.ts';
 import { MAX_BLOCK_BYTES, PeerWireParser, type PeerWireReceiver } from '../../../bittorrent/peer-wire-parser.ts';
+import type { Medium } from '../../../net/card-medium.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
 import { reportBug } from '../../../runtime/report-bug.ts';
 import type { Scope } from '../../../runtime/scope.ts';
@@ -42,6 +43,7 @@ import type { ReceiveBrake } from '../rate-queue.ts';
 import { type ArrivalOwner, BlockArrival } from './block-arrival.ts';
 import { BlockRequests } from './block-requests.ts';
 import { BlockUploads } from './block-uploads.ts';
+import { WIRELESS } from './extension-numbers.ts';
 import { MessageWriter } from './message-writer.ts';
 import { CLOSED_BEFORE_HANDSHAKE, CLOSED_BY_PEER, type EndCause, HANDSHAKE_MS } from './session-ends.ts';
 import type { SessionExchange } from './session-exchange.ts';
@@ -131,6 +133,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   #hasNewRequests = false;
   #saidAll = false;
   #hasRejectedHuge = false;
+  #hasLostPiece = false;
   #isExtended = false;
   #sentHandshake = false;
   /** True if the peer was told that we have no pieces before this session began. */
@@ -165,6 +168,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
       helloHeard: () => owner.helloHeard(),
       introductionHeard: (introduction) => owner.introductionHeard(this, introduction),
       introduced: () => this.#introduced(),
+      airFound: () => this.#airFound(),
       compressionHeard: (payload) => this.#hearCompression(payload),
       otherHeard: (extension, payload) => owner.exchange.heard(this, extension, payload),
       statusTold: () => {
@@ -206,6 +210,24 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     return this.extensions.isComplete;
   }
 
+  /** True if the peer is complete, whether or not it has announced all pieces. */
+  get hasAllPieces(): boolean {
+    return this.pieces.bits.isFull || (this.hidesPieces && !this.#hasLostPiece);
+  }
+
+  get medium(): Medium | undefined {
+    if (!this.extensions.supports(WIRELESS) || !this.isNearby) return undefined;
+    return this.extensions.isWirelessThere ? 'wireless' : 'wired';
+  }
+
+  get isWirelessHere(): boolean {
+    return this.extensions.isWirelessHere;
+  }
+
+  get crossesAir(): boolean {
+    return this.extensions.isWirelessHere || this.extensions.isWirelessThere;
+  }
+
   get isExact(): boolean {
     return this.extensions.hasLargeRequests;
   }
@@ -222,7 +244,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   get isUnmeasured(): boolean {
-    return this.compression !== undefined && this.downMeter.total < MEASURED_BYTES;
+    return (this.compression !== undefined || this.crossesAir) && this.downMeter.total < MEASURED_BYTES;
   }
 
   /** True if the peer has sent more than its handshake. */
@@ -478,7 +500,8 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     const { link, health } = this;
     const change = health.tick(nowMs, link.arrivedBytes ?? this.#heardBytes, this.#owner.brake.has(link));
     // On a slow link, TLS holds back the rest of a block for longer than its request may stay unanswered.
-    const block = link.arrivedBytes === undefined ? undefined : (this.#parser.arriving?.block ?? this.compression?.arriving);
+    const block =
+      link.arrivedBytes === undefined ? undefined : (this.#parser.arriving?.block ?? this.compression?.arriving);
     const { pipeline } = this.requests;
     if (block && pipeline.has(block)) pipeline.heard(health.heardMs);
     if (change === 'gone') this.close('the peer is silent', 'silence');
@@ -533,9 +556,15 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     const owner = this.#owner;
     if (owner.compresses && this.extensions.supports(SK_ZSTD)) {
       this.compression = new SessionCompression(owner, this.extensions);
+      if (this.crossesAir) this.compression.presumeSlow();
       this.compression.tellSpeed();
     }
     owner.exchange.introduced(this);
+  }
+
+  #airFound(): void {
+    this.compression?.presumeSlow();
+    this.#owner.exchange.airFound(this);
   }
 
   #hearCompression(payload: Uint8Array): void {
@@ -585,6 +614,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   #lose(piece: number): void {
     if (!this.#isPiece(piece)) return;
+    this.#hasLostPiece = true;
     this.pieces.remove(piece);
     this.#owner.piecesChanged(this);
   }

@@ -21,13 +21,23 @@ import {
 import { SK_ADDRESSES } from '../../../bittorrent/other-addresses.ts';
 import { type ExchangedPeer, encodePeerExchange, parsePeerExchange } from '../../../bittorrent/peer-exchange.ts';
 import { readUint32 } from '../../../bittorrent/peer-wire.ts';
+import { withoutZone } from '../../../net/address.ts';
+import { ownMedia } from '../../../net/card-medium.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { BlobChannel, type BlobLink } from '../blobs/blob-channel.ts';
 import type { DownloadStatus } from '../download-status.ts';
 import { MAX_QUEUED_REQUESTS } from '../exchange/upload-queue.ts';
 import { PexReceiver } from '../pex/pex-receiver.ts';
 import { PexSender } from '../pex/pex-sender.ts';
-import { CLIENT_NAME, COMPLETE, HEARTBEAT, HUGE_REQUESTS, LARGE_REQUESTS, OUR_NUMBERS } from './extension-numbers.ts';
+import {
+  CLIENT_NAME,
+  COMPLETE,
+  HEARTBEAT,
+  HUGE_REQUESTS,
+  LARGE_REQUESTS,
+  OUR_NUMBERS,
+  WIRELESS,
+} from './extension-numbers.ts';
 
 /** Longest request that all swarmkeeper peers accept. */
 export const LARGE_REQUEST_BYTES = 256 * 1024;
@@ -68,6 +78,8 @@ export interface ExtensionsEvents {
   introductionHeard(introduction: Introduction): void;
   /** `hasIntroduced` has become true. */
   introduced(): void;
+  /** `isWirelessHere` or `isWirelessThere` has become true. */
+  airFound(): void;
   compressionHeard(payload: Uint8Array): void;
   /** Any other message, which may be one of `EXCHANGE_NUMBERS`. */
   otherHeard(extension: number, payload: Uint8Array): void;
@@ -95,6 +107,9 @@ export class SessionExtensions {
   isVisit = false;
   /** False while the peer says that nothing arrives from us. */
   hearsUs = true;
+  /** True if our end of the connection is known to be wireless, and if the peer says that of its end. */
+  isWirelessHere = false;
+  isWirelessThere = false;
   readonly #owner: ExtensionsOwner;
   readonly #events: ExtensionsEvents;
   readonly #remote: PeerEndpoint;
@@ -158,6 +173,7 @@ export class SessionExtensions {
       [SK_NEIGHBOURS]: this.#allowsIntroductions,
       [COMPLETE]: have.isFull,
       [SK_ZSTD]: this.#owner.compresses,
+      [WIRELESS]: ownMedia(this.#events.scope.clock).size > 0,
     };
     const extensions = new Map([...OUR_NUMBERS].filter(([name]) => applies[name] ?? true));
     // Our first handshake could not know that the content is private.
@@ -167,7 +183,7 @@ export class SessionExtensions {
       client: CLIENT_NAME,
       requestQueue: MAX_QUEUED_REQUESTS,
       metadataBytes: info.infoBytes.length,
-      yourHost: this.#remote.host,
+      yourHost: withoutZone(this.#remote.host),
       ...(port === undefined ? {} : { port }),
       ...(have.isFull && !isHiding ? { uploadOnly: true } : {}),
       ...(manifest && { blobs: encodeBlobMessage({ type: 'status', ...manifest.status }) }),
@@ -235,6 +251,7 @@ export class SessionExtensions {
     else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.#hearBlobs(payload);
     else if (extension === OUR_NUMBERS.get(SK_NEIGHBOURS)) this.#hearIntroduction(payload);
     else if (extension === OUR_NUMBERS.get(SK_ADDRESSES)) this.#owner.addressesTold(this, payload);
+    else if (extension === OUR_NUMBERS.get(WIRELESS)) this.#hearWireless();
     else if (extension === OUR_NUMBERS.get(HEARTBEAT)) this.hearsUs = payload[0] === 1;
     else if (extension === OUR_NUMBERS.get(LT_DONTHAVE) && payload.length === DONTHAVE_BYTES) {
       this.#events.pieceLost(readUint32(payload, 0));
@@ -257,7 +274,7 @@ export class SessionExtensions {
     if (handshake.client !== undefined) this.client = handshake.client;
     if (handshake.port !== undefined) this.listenPort = handshake.port;
     if (handshake.requestQueue !== undefined) this.#events.requestQueueTold(handshake.requestQueue);
-    if (handshake.yourHost !== undefined) this.#owner.ownHostTold(handshake.yourHost);
+    if (handshake.yourHost !== undefined) this.#hearOwnHost(handshake.yourHost);
     // Before the peer's manifest, which the version names.
     if (handshake.version && ++this.#versionsHeard <= MAX_VERSIONS_HEARD) {
       const sender = this.listenPort === undefined ? undefined : { host: this.#remote.host, port: this.listenPort };
@@ -271,6 +288,21 @@ export class SessionExtensions {
     this.hasIntroduced = true;
     this.#events.introduced();
     this.#events.statusTold();
+  }
+
+  /** A machine may have several cards, even in one network. Its address at the peer shows which one this is. */
+  #hearOwnHost(host: string): void {
+    this.#owner.ownHostTold(host);
+    if (this.isWirelessHere || ownMedia(this.#events.scope.clock).get(host) !== 'wireless') return;
+    this.isWirelessHere = true;
+    this.send(WIRELESS, new Uint8Array(0));
+    this.#events.airFound();
+  }
+
+  #hearWireless(): void {
+    if (this.isWirelessThere) return;
+    this.isWirelessThere = true;
+    this.#events.airFound();
   }
 
   #hearStatus(payload: Uint8Array): void {

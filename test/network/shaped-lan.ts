@@ -1,17 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { NetworkNamespace } from './network-namespace.ts';
+import { batch, OFFLOADING_MBITS, rateLimit } from './traffic-control.ts';
 
 const NETWORK = '10.97.0.0/16';
-/**
- * From this speed on, TCP packets of up to 64 KB cross the switch whole. Real cards cut and join them in hardware.
- * Here that would take the processors away from the programs.
- */
-const OFFLOADING_MBITS = 1_000;
-/** A port of the switch holds this much and then loses packets, so programs that send too much slow themselves down. */
-const PORT_BUFFER = 'limit 128kb';
-/** The buffer above would hold only two large packets. */
-const OFFLOADING_BUFFER = 'burst 256kb latency 20ms';
 /** A machine's own queue holds this many packets, as on Linux. It is hardly ever full. */
 const OWN_QUEUE = 1_000;
 /** The default of nearly all systems, whatever this machine uses. */
@@ -82,13 +74,9 @@ export class ShapedLan implements Disposable {
 
   /** Sets the bandwidth of a machine's link in each direction, also while it is in use. */
   limit(machine: Machine, mbits: number): void {
-    // The most that may leave without a pause: as much as the link carries in 4 ms, but at least a few packets.
-    const burst = Math.max(8_000, mbits * 500);
-    const buffer = mbits < OFFLOADING_MBITS ? `burst ${burst} ${PORT_BUFFER}` : OFFLOADING_BUFFER;
-    const shape = (device: string) => `qdisc replace dev ${device} root handle 1: tbf rate ${mbits}mbit ${buffer}`;
     const ownQueue = `qdisc replace dev eth0 parent 1:1 handle 2: pfifo limit ${OWN_QUEUE}`;
-    batch('tc', [shape(machine.port)]);
-    machine.run(() => batch('tc', [shape('eth0'), ownQueue]));
+    batch('tc', [rateLimit(machine.port, mbits)]);
+    machine.run(() => batch('tc', [rateLimit('eth0', mbits), ownQueue]));
   }
 
   /** Decides whether the machines can reach each other. They always reach the switch. */
@@ -129,8 +117,4 @@ export class ShapedLan implements Disposable {
 function skipIpv6Start(): void {
   if (!existsSync(IPV6_SETTINGS)) return;
   for (const name of ['accept_dad', 'router_solicitations']) writeFileSync(`${IPV6_SETTINGS}/${name}`, '0');
-}
-
-function batch(program: 'ip' | 'tc', commands: readonly string[]): void {
-  execFileSync(program, ['-batch', '-'], { input: commands.join('\n') });
 }

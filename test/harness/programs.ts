@@ -35,6 +35,7 @@ const PACKAGES = {
   promtool: 'prometheus',
   'qbittorrent-nox': 'qbittorrent-nox',
   'rabbitmq-server': 'rabbitmq-server',
+  rsync: 'rsync',
   rtorrent: 'rtorrent',
   script: 'bsdutils',
   setfacl: 'acl',

@@ -39,7 +39,7 @@ export class LibtorrentPeer {
     return { host: this.#machine.host, port: PORT };
   }
 
-  /** Hashes a file of its machine and seeds it. @returns the path of the torrent */
+  /** Hashes a file or folder of its machine and seeds it. @returns the path of the torrent */
   async seed(file: RoomFile): Promise<string> {
     const torrent = `${file.path}.torrent`;
     await this.#call('seed', file, [torrent], 'ready');

@@ -1,13 +1,13 @@
 /** One folder goes to one machine with `send` and with rsync: first whole, then after a change, then unchanged. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { orNothing } from '../../src/peer/disk/system-errors.ts';
-import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { RunningProcess } from '../../test/harness/running-process.ts';
 import { Crowd, downloadsOf } from '../../test/network/crowd/crowd.ts';
 import type { Room } from '../../test/network/crowd/room.ts';
 import { endedProgramSeconds, restingSeconds } from '../cpu-use.ts';
+import { startRsyncDaemon } from '../crowd/rsync-daemon.ts';
 import { memoryMib } from '../memory-use.ts';
 
 export const JOBS = ['first copy', 'one file longer', 'unchanged'] as const;
@@ -46,7 +46,7 @@ export async function runRound(room: Room, tree: Tree, program: string): Promise
   const crowd = new Crowd(room, { program });
   await crowd.start();
   const pid = crowd.pidOf(receiver);
-  const url = await startRsync(room, tree.path);
+  const url = await startRsyncDaemon(room, tree.path);
   const rsync = ['sh', '-c', `rsync --archive ${url} ${TREE} && sync --file-system ${TREE}`];
 
   async function measure(): Promise<Cost> {
@@ -73,17 +73,6 @@ export async function runRound(room: Room, tree: Tree, program: string): Promise
   }
   await crowd.stop();
   return { startSeconds: start.seconds, jobs: { 'first copy': first, 'one file longer': longer, unchanged } };
-}
-
-/** Starts rsync's own daemon, which does not encrypt. @returns the URL of the folder */
-async function startRsync(room: Room, path: string): Promise<string> {
-  const settings = join(room.folder, 'rsyncd.conf');
-  writeFileSync(settings, `uid = 0\ngid = 0\nreverse lookup = no\n[${TREE}]\npath = ${path}\n`);
-  // With a socket as its input, the daemon would serve only that.
-  room.start(room.sender, ['sh', '-c', 'exec rsync --daemon --no-detach --config="$0" < /dev/null', settings]);
-  const url = `rsync://${room.sender.host}/`;
-  await waitFor('the daemon of rsync', () => spawnSync('rsync', [url]).status === 0);
-  return `${url}${TREE}/`;
 }
 
 async function timed(start: () => RunningProcess): Promise<{ seconds: number; cpuSeconds: number; peakMib: number }> {

@@ -1,23 +1,51 @@
-/** The ways to give a file to a room. All their programs but the sender's command and `curl` run beforehand. */
+/** The ways to give a file or folder to a room. Peers and servers run beforehand. */
 
+import { execFileSync } from 'node:child_process';
+import { rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { missingLibtorrent, missingPrograms } from '../../test/harness/programs.ts';
 import { Crowd, type Verb } from '../../test/network/crowd/crowd.ts';
 import { LibtorrentPeer } from '../../test/network/crowd/libtorrent-peer.ts';
 import type { Arrival, Room, RoomFile, RoomMachine } from '../../test/network/crowd/room.ts';
+import { UsageError } from '../runner/options.ts';
 import { startNginx } from './nginx.ts';
+import { startRsyncDaemon } from './rsync-daemon.ts';
 
-export const SYSTEM_NAMES = ['share', 'send', 'libtorrent', 'curl'] as const;
+export const RIVALS = ['libtorrent', 'curl', 'rsync'] as const;
+type Rival = (typeof RIVALS)[number];
+
+export const SYSTEM_NAMES = ['share', 'send', ...RIVALS] as const;
 export type SystemName = (typeof SYSTEM_NAMES)[number];
 
-const DEADLINE_MS = 600_000;
+/** At 10 Mbit/s, a server needs more than ten minutes to give 128 MiB to six machines. */
+const DEADLINE_MS = 3_600_000;
+
+/** If the shell is killed, `curl` must end too, or it would finish its download first. */
+const FETCH_AND_UNPACK = 'setpriv --pdeathsig KILL curl -fsS "$0" | tar --extract';
+
+const MISSING_FOR: Readonly<Record<Rival, () => string | false>> = {
+  libtorrent: missingLibtorrent,
+  curl: () => missingPrograms('nginx', 'curl'),
+  rsync: () => missingPrograms('rsync'),
+};
 
 export interface System {
+  /** Does the work that is not timed. */
+  prepare?(file: RoomFile): void;
   /** Resolves when the job is done. */
   handOut(file: RoomFile, to: readonly RoomMachine[]): Promise<readonly Arrival[]>;
   /** Returns the process that receives, if one keeps running. */
   pidOf?(machine: RoomMachine): number;
   /** Closes the file and its copies, which will be deleted. */
   release?(file: RoomFile, to: readonly RoomMachine[]): Promise<unknown>;
+}
+
+/** @throws UsageError if a program of these systems is not installed */
+export function checkSystems(names: readonly SystemName[]): void {
+  for (const rival of RIVALS.filter((name) => names.includes(name))) {
+    const missing = MISSING_FOR[rival]();
+    if (missing) throw new UsageError(`${missing}, or leave ${rival} out of --systems`);
+  }
 }
 
 /** @param program the launcher of Swarmkeeper */
@@ -30,7 +58,7 @@ export async function startSystems(
   if (names.some(isOurs)) await crowd.start();
   const systems = new Map<SystemName, System>();
   for (const name of new Set(names)) {
-    systems.set(name, isOurs(name) ? swarmkeeper(room, crowd, name) : await { libtorrent, curl }[name](room));
+    systems.set(name, isOurs(name) ? swarmkeeper(room, crowd, name) : await { libtorrent, curl, rsync }[name](room));
   }
   return systems;
 }
@@ -70,13 +98,45 @@ async function libtorrent(room: Room): Promise<System> {
   };
 }
 
+/** A folder travels as one archive, because a request per file would be much slower. */
 async function curl(room: Room): Promise<System> {
   await startNginx(room);
-  const download = async ({ name }: RoomFile, machine: RoomMachine): Promise<Arrival> => {
-    const url = `http://${room.sender.host}/${name}`;
-    const { code, stderr } = await room.start(machine, ['curl', '-fsSO', url]).ended(DEADLINE_MS);
-    if (code !== 0) throw new Error(`curl failed on ${machine.name}: ${stderr}`);
-    return { path: join(machine.home, name), atMs: performance.now() };
+  const isFolder = ({ path }: RoomFile): boolean => statSync(path).isDirectory();
+  const archiveOf = ({ path }: RoomFile): string => `${path}.tar`;
+  const commandFor = (file: RoomFile): string[] => {
+    const url = `http://${room.sender.host}/${encodeURIComponent(file.name)}`;
+    if (isFolder(file)) return ['bash', '--norc', '-o', 'pipefail', '-c', FETCH_AND_UNPACK, `${url}.tar`];
+    return ['curl', '-fsS', '-o', file.name, url];
   };
-  return { handOut: (file, to) => Promise.all(to.map((machine) => download(file, machine))) };
+  return {
+    prepare(file) {
+      if (!isFolder(file)) return;
+      execFileSync('tar', ['--create', '--file', archiveOf(file), file.name], { cwd: room.sender.home });
+      execFileSync('sync', [archiveOf(file)]);
+    },
+    handOut: (file, to) => fetchOnAll(room, file, to, commandFor(file)),
+    release: async (file) => rmSync(archiveOf(file), { force: true }),
+  };
+}
+
+async function rsync(room: Room): Promise<System> {
+  const url = await startRsyncDaemon(room, room.sender.home);
+  // Without --inplace, it would write each file under a temporary name and then rename it.
+  const command = ['rsync', '--archive', '--compress', '--inplace'];
+  return { handOut: (file, to) => fetchOnAll(room, file, to, [...command, `${url}${file.name}`, '.']) };
+}
+
+/** Runs a command that downloads into the home folder, on all these machines at the same time. */
+function fetchOnAll(
+  room: Room,
+  file: RoomFile,
+  machines: readonly RoomMachine[],
+  command: readonly string[],
+): Promise<Arrival[]> {
+  const fetchOn = async (machine: RoomMachine): Promise<Arrival> => {
+    const { code, stderr } = await room.start(machine, command).ended(DEADLINE_MS);
+    if (code !== 0) throw new Error(`${command.join(' ')} failed on ${machine.name}: ${stderr}`);
+    return { path: join(machine.home, file.name), atMs: performance.now() };
+  };
+  return Promise.all(machines.map(fetchOn));
 }

@@ -2,6 +2,7 @@ import { rmSync } from 'node:fs';
 import { type Room, type RoomMachine, verifyCopies } from '../../test/network/crowd/room.ts';
 import { processSeconds, programsRest } from '../cpu-use.ts';
 import { memoryMib } from '../memory-use.ts';
+import { type Payload, placePayload } from './payload.ts';
 import type { System } from './systems.ts';
 
 /** Work and packets count for at least this long after the job, because closing connections is a part of it. */
@@ -18,13 +19,16 @@ export interface Figures {
   readonly packets: number;
   /** Bytes that left the sender, with all headers, relative to the file. */
   readonly copies: number;
+  /** The same for the bytes that crossed the air, and the cable between two switches. NaN if the room has none. */
+  readonly airCopies: number;
+  readonly cableCopies: number;
 }
 
-/** Hands out a new file, and deletes it again. @throws Error if the job fails, or a copy differs */
+/** Hands out a new file or folder, and deletes it again. @throws Error if the job fails, or a copy differs */
 export async function runTrial(
   room: Room,
   system: System,
-  bytes: number,
+  payload: Payload,
   to: readonly RoomMachine[],
 ): Promise<Figures> {
   const mean = (read: (machine: RoomMachine) => number) => to.reduce((sum, each) => sum + read(each), 0) / to.length;
@@ -36,10 +40,13 @@ export async function runTrial(
       processorMs: ofPeers(processSeconds) * 1000,
       packets: mean((machine) => packets.get(machine)!),
       sentBytes: room.lan.sentBytes().get(room.sender)!,
+      airBytes: room.airBytes(),
+      cableBytes: room.cableBytes(),
     };
   };
 
-  const file = room.newFile(bytes);
+  const file = placePayload(room, payload);
+  system.prepare?.(file);
   await programsRest();
   const before = readCounters();
   const beganMs = performance.now();
@@ -51,14 +58,17 @@ export async function runTrial(
 
   verifyCopies(file, arrivals);
   // The rivals do not sync, so the system would write their copies during the next trial.
+  // And a peer that kept its copy of real data could take the next one from its own disk.
   await system.release?.(file, to);
-  for (const { path } of [file, ...arrivals]) rmSync(path);
+  for (const { path } of [file, ...arrivals]) rmSync(path, { recursive: true });
   return {
     seconds: (endedMs - beganMs) / 1000,
     lastSeconds: (Math.max(...arrivals.map(({ atMs }) => atMs)) - beganMs) / 1000,
     processorMs: after.processorMs - before.processorMs,
     memoryMib: memory,
     packets: after.packets - before.packets,
-    copies: (after.sentBytes - before.sentBytes) / bytes,
+    copies: (after.sentBytes - before.sentBytes) / file.bytes,
+    airCopies: (after.airBytes - before.airBytes) / file.bytes,
+    cableCopies: (after.cableBytes - before.cableBytes) / file.bytes,
   };
 }

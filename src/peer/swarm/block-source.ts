@@ -38,8 +38,8 @@ export interface BlockSource {
   readonly isDripping: boolean;
   /** True if its last block was compressed. */
   readonly isCompressing?: boolean;
-  /** True until its first bytes have shown whether it should compress. All that we request earlier comes as it is. */
-  readonly isUnmeasured?: boolean;
+  /** Set while it may owe us only this many bytes, because little is known about its link. */
+  readonly firstWindow?: number | undefined;
   /** Set if consecutive pieces cost it much less than scattered ones. */
   readonly run: PieceRun | undefined;
   /**

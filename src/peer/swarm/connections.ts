@@ -1,3 +1,4 @@
+import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { Introduction } from '../../bittorrent/introductions.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { ExchangedPeer } from '../../bittorrent/peer-exchange.ts';
@@ -99,12 +100,12 @@ export class Connections implements SessionOwner, LinkOwner {
   readonly uploadLimiter: RateLimiter;
   readonly downloadLimiter: RateLimiter;
   readonly brake: ReceiveBrake;
-  readonly compresses: boolean;
   /** The part of `downMeter` and of `upMeter` that compression has kept off the network, in bytes. */
   readonly saved = { down: 0, up: 0 };
   readonly #port: () => number | undefined;
   readonly #parts: ConnectedParts;
   readonly #traffic: Traffic | undefined;
+  readonly #compressor: Compressor | undefined;
   readonly #faster: FasterNetwork;
   readonly #twins: TwinConnections;
   readonly #failover: Failover;
@@ -132,7 +133,7 @@ export class Connections implements SessionOwner, LinkOwner {
     this.upMeter = new SpeedMeter(now(), options.traffic?.upMeter);
     this.uploadLimiter = options.uploadLimiter;
     this.downloadLimiter = options.downloadLimiter;
-    this.compresses = options.compressor !== undefined;
+    this.#compressor = options.compressor;
     this.brake = new ReceiveBrake(options.downloadLimiter, this.scope);
     this.exchange = new PieceExchange(this, options, parts);
     if (!options.webSeeds?.length) return;
@@ -147,6 +148,10 @@ export class Connections implements SessionOwner, LinkOwner {
 
   get port(): number | undefined {
     return this.#port();
+  }
+
+  get compresses(): boolean {
+    return this.#compressor !== undefined;
   }
 
   get planner(): RequestPlanner {
@@ -336,8 +341,9 @@ export class Connections implements SessionOwner, LinkOwner {
     this.webSeeds?.blockArrived(source, block.length);
   }
 
-  bytesSaved(bytes: number): void {
-    this.saved.down += bytes;
+  frameArrived(block: Block, frame: Uint8Array): void {
+    this.saved.down += block.length - frame.length;
+    if (this.sessions.size > 1) this.#compressor?.keep(formatInfoHash(this.download.info.infoHash), block, frame);
   }
 
   badBlockSent(session: PeerSession): void {

@@ -24,8 +24,11 @@ export const FIRST_BLOCKED_MS = 10_000;
 /** At the end, a peer waits this long before it is asked for what others owe us. Most of that arrives meanwhile. */
 export const ENDGAME_MS = 250;
 
-/** The most that a source may owe us while it is unmeasured. */
-const UNMEASURED_BYTES = 256 * 1024;
+/**
+ * All machines request compressed data in blocks of this size, so that a frame suits each of them. Longer blocks would
+ * shrink a little more, and pass through a crowd more slowly.
+ */
+const COMPRESSED_BLOCK_BYTES = 128 * 1024;
 
 /** The weight of the latest turn in the usual burst. */
 const LATEST_WEIGHT = 1 / 8;
@@ -145,8 +148,7 @@ export class RequestPlanner {
     const airRoom = isOffered ? Number.POSITIVE_INFINITY : this.#air.room(source);
     if (airRoom === 0) return;
     const budget = this.#budgetOf(source, now, isOffered);
-    const { requestBytes } = budget;
-    const room = this.#roomWithin({ bytes: Math.min(budget.bytes, airRoom), requestBytes }, source);
+    const { bytes: room, requestBytes } = this.#suitedTo(source, { ...budget, bytes: Math.min(budget.bytes, airRoom) });
     if (room <= 0) return;
     const allowance = this.#judge.allowance(source, this.#sources);
     // Otherwise a suspect could send any amount before the first verdict.
@@ -220,13 +222,14 @@ export class RequestPlanner {
     return { bytes: source.room(nowMs, fairBytes, requestBytes), requestBytes };
   }
 
-  #roomWithin({ bytes, requestBytes }: RequestBudget, source: BlockSource): number {
-    const pending = source.requests.pipeline.bytes;
-    if (source.isUnmeasured) return pending > UNMEASURED_BYTES / 2 ? 0 : Math.min(bytes, UNMEASURED_BYTES - pending);
-    if (!source.isCompressing) return bytes;
-    // Without remainders, all receivers ask for the same blocks, and the source compresses each only once.
-    const blockBytes = Math.min(requestBytes, this.#download.info.pieceLength);
-    return Math.ceil(bytes / blockBytes) * blockBytes;
+  #suitedTo(source: BlockSource, { bytes, requestBytes }: RequestBudget): RequestBudget {
+    const { firstWindow, requests } = source;
+    const pending = requests.pipeline.bytes;
+    const windowBytes = firstWindow === undefined ? bytes : pending > firstWindow / 2 ? 0 : firstWindow - pending;
+    const room = Math.min(bytes, windowBytes);
+    if (!source.isCompressing) return { bytes: room, requestBytes };
+    const blockBytes = Math.min(COMPRESSED_BLOCK_BYTES, this.#download.info.pieceLength);
+    return { bytes: Math.ceil(room / blockBytes) * blockBytes, requestBytes: blockBytes };
   }
 
   #planEndgame(): void {

@@ -8,6 +8,7 @@ import { keptNews } from '../view/kept-lines.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
+import { savedText } from '../view/saved-bytes.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 
 const MS = 1_000;
@@ -100,7 +101,9 @@ export class FollowingNews {
     if (isManifestMissing) this.#view.warn(missingManifest(shownPath(path)));
     for (const line of notCopiedLines(shownPath(path), notCopied)) this.#view.warn(line);
     const seconds = Math.round(performance.now() - sinceMs) / MS;
-    const cost = fetched === 0 ? '' : `; downloaded ${formatBytes(fetched)}`;
+    const saved = content.downloadSaved;
+    const amounts = [`downloaded ${formatBytes(fetched)}`, savedText(fetched, saved)].filter(Boolean);
+    const cost = fetched === 0 ? '' : `; ${amounts.join(', ')}`;
     const event = {
       event: 'updated',
       id: content.id,
@@ -110,6 +113,7 @@ export class FollowingNews {
       sha1,
       bytes,
       fetched,
+      saved,
       seconds,
       key,
       isManifestMissing,

@@ -62,7 +62,8 @@ export async function getInBackground(
 function since(earlier: ContentStatus, content: CompleteContent): CompleteContent {
   const downloaded = Math.max(0, content.downloaded - earlier.downloaded);
   const reused = Math.max(0, (content.reused ?? 0) - (earlier.reused ?? 0));
-  return { ...content, downloaded, reused, update: undefined };
+  const downloadSaved = Math.max(0, (content.downloadSaved ?? 0) - (earlier.downloadSaved ?? 0)) || undefined;
+  return { ...content, downloaded, downloadSaved, reused, update: undefined };
 }
 
 /** `get --background`. @throws as `handOver` */

@@ -8,6 +8,7 @@ import { formatBytes, resultLines } from '../../terminal/table.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
+import { savedText } from '../view/saved-bytes.ts';
 import { averageRate } from '../view/transfer-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import type { GetOptions } from './get-choices.ts';
@@ -31,6 +32,7 @@ export function tellDone(content: CompleteContent, ms: number, options: GetOptio
     path,
     bytesDone: bytes,
     downloaded: fetched,
+    downloadSaved: saved,
     reused = 0,
     isManifestMissing,
     update,
@@ -45,7 +47,8 @@ export function tellDone(content: CompleteContent, ms: number, options: GetOptio
   const isUpdated = update?.state === 'updated';
   const transfer = fetched + reused === 0 && !isUpdated ? 'already complete' : `${seconds} s, ${amounts}`;
   const how = options.previous ? 'previous version restored' : isUpdated ? `updated, ${transfer}` : transfer;
-  view.say(resultLines(shownPath(path), `${formatBytes(bytes)}  done: ${how}`), {
+  const summary = [how, savedText(fetched, saved)].filter(Boolean).join(', ');
+  view.say(resultLines(shownPath(path), `${formatBytes(bytes)}  done: ${summary}`), {
     event: 'done',
     id: content.id,
     sha1,
@@ -53,6 +56,7 @@ export function tellDone(content: CompleteContent, ms: number, options: GetOptio
     seconds,
     fetched,
     reused,
+    saved,
     name,
     path,
     isManifestMissing,

@@ -9,6 +9,8 @@ import { shownName } from '../../../runtime/text/visible-text.ts';
 import { firstAfter, NEWS_GAP_MS, Wakeup } from '../../../runtime/wakeup.ts';
 import { CommandError, EXIT_FAILED } from '../../command-error.ts';
 import { printJson, watchedTerminal } from '../../terminal/output.ts';
+import { formatBytes } from '../../terminal/table.ts';
+import { savedText } from '../view/saved-bytes.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import {
   finalLines,
@@ -118,9 +120,24 @@ export class SendToMachines {
     if (rows.length === 0 || this.#purpose === 'follow' || (this.#isMistake && !this.#json)) return;
     const complete = rows.filter(({ state }) => state === 'done').length;
     const lines = watchedTerminal() ? ['', ...machineLines(rows)] : finalLines(rows);
-    this.#view.say([...lines, ...keptLines(rows)], { event: 'machines', machines: rows.length, complete });
+    const { uploaded, saved } = this.#uploads();
+    const event = { event: 'machines', machines: rows.length, complete, saved: saved || undefined };
+    this.#view.say([...lines, ...keptLines(rows)], event);
+    const saving = savedText(uploaded, saved);
+    if (saving) this.#view.hint(`Sent ${formatBytes(uploaded)}; ${saving}.`);
     if (this.#purpose === 'wait') for (const download of this.#downloads()) this.#tellRemarks(download);
     for (const advice of new Set(this.#downloads().flatMap((each) => this.#adviceOn(each)))) this.#view.warn(advice);
+  }
+
+  /** Returns the bytes that this machine has sent of its contents, and how many of them compression has saved. */
+  #uploads(): { uploaded: number; saved: number } {
+    let uploaded = 0;
+    let saved = 0;
+    for (const content of this.#peer.contents.filter(({ sha1 }) => this.#sent.has(sha1))) {
+      uploaded += content.uploaded;
+      saved += content.uploadSaved ?? 0;
+    }
+    return { uploaded, saved };
   }
 
   /** Returns every machine with every content. */

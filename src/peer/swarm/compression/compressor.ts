@@ -4,7 +4,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { looksCompressible } from './compressible.ts';
 import { type Frame, FrameCache } from './frame-cache.ts';
 import { type Effort, Workload } from './workload.ts';
-import { checksumOf, compressBlock } from './zstd.ts';
+import { checksumOf, compressBlock, decompressBlock } from './zstd.ts';
 
 /** Blocks that Node's pool has at a time. Each takes memory, and other calls wait behind it. */
 const LANES = 8;
@@ -46,14 +46,22 @@ export class Compressor {
     return Promise.all(frames);
   }
 
+  /** Keeps a frame that a peer has sent, so that passing its block on needs no compression. It must have unpacked. */
+  keep(sha1: string, block: Block, frame: Uint8Array): void {
+    this.#cache.set(keyOf(sha1, block), { frame });
+  }
+
   #frameOf(sha1: string, block: Block, bytes: Uint8Array, effort: Effort | undefined): Promise<Frame> | undefined {
     if (!looksCompressible(bytes)) return undefined;
-    // The checksum ties a frame to what was just read. So the cache need not hear of edits, repairs or gaps.
-    const key = `${sha1} ${block.piece} ${block.begin} ${block.length} ${checksumOf(bytes)}`;
-    const known = this.#cache.get(key);
-    if (known || !effort) return known;
-    const frame = this.#compress(bytes, effort);
-    this.#cache.add(key, frame);
+    const key = keyOf(sha1, block);
+    const cached = this.#cache.get(key);
+    // A frame must match what was just read. So the cache need not hear of edits, repairs, gaps or corrupt pieces.
+    const checksum = checksumOf(bytes);
+    if (cached?.checksum === checksum) return cached.frame;
+    const received = cached?.checksum === undefined ? cached?.frame : undefined;
+    const isRight = received !== undefined && Buffer.compare(decompressBlock(received, bytes.length), bytes) === 0;
+    const frame = isRight ? Promise.resolve(received) : effort && this.#compress(bytes, effort);
+    if (frame) this.#cache.set(key, { frame, checksum });
     return frame;
   }
 
@@ -70,4 +78,8 @@ export class Compressor {
       this.#workload.ended(clock.now(), bytes.length, effort);
     }
   }
+}
+
+function keyOf(sha1: string, { piece, begin, length }: Block): string {
+  return `${sha1} ${piece} ${begin} ${length}`;
 }

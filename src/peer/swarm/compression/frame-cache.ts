@@ -11,8 +11,13 @@ const ENTRY_BYTES = 512;
 /** Undefined if the block did not shrink. */
 export type Frame = Uint8Array | undefined;
 
+/** `checksum` is that of the block from which we made the frame. A frame that a peer has sent is not checked yet. */
+export type Cached =
+  | { readonly frame: Promise<Frame>; readonly checksum: number }
+  | { readonly frame: Uint8Array; readonly checksum?: undefined };
+
 interface Entry {
-  readonly frame: Promise<Frame>;
+  readonly cached: Cached;
   bytes: number;
 }
 
@@ -29,22 +34,23 @@ export class FrameCache {
     this.#scope = scope;
   }
 
-  get(key: string): Promise<Frame> | undefined {
+  get(key: string): Cached | undefined {
     const entry = this.#entries.get(key);
     if (!entry) return undefined;
     this.#entries.delete(key);
     this.#entries.set(key, entry);
     this.#wasUsed = true;
-    return entry.frame;
+    return entry.cached;
   }
 
-  /** @param frame must not reject */
-  add(key: string, frame: Promise<Frame>): void {
-    const entry = { frame, bytes: 0 };
+  /** @param cached its frame must not reject */
+  set(key: string, cached: Cached): void {
+    const entry = { cached, bytes: 0 };
+    this.#delete(key);
     this.#entries.set(key, entry);
     this.#wasUsed = true;
     this.#timer ??= this.#scope.every(IDLE_MS, () => this.#emptyIfIdle()).unref();
-    void frame.then((done) => {
+    void Promise.resolve(cached.frame).then((done) => {
       if (this.#entries.get(key) !== entry) return;
       entry.bytes = ENTRY_BYTES + (done?.length ?? 0);
       this.#bytes += entry.bytes;
@@ -53,11 +59,15 @@ export class FrameCache {
   }
 
   #trim(): void {
-    for (const [key, { bytes }] of this.#entries) {
+    for (const key of this.#entries.keys()) {
       if (this.#bytes <= CACHE_BYTES) return;
-      this.#entries.delete(key);
-      this.#bytes -= bytes;
+      this.#delete(key);
     }
+  }
+
+  #delete(key: string): void {
+    this.#bytes -= this.#entries.get(key)?.bytes ?? 0;
+    this.#entries.delete(key);
   }
 
   #emptyIfIdle(): void {

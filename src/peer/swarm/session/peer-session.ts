@@ -35,6 +35,7 @@ import type { BlockSource } from '../block-source.ts';
 import { type CompressionOwner, SessionCompression } from '../compression/session-compression.ts';
 import type { Handover } from '../connecting/link-owner.ts';
 import type { DownloadStatus } from '../download-status.ts';
+import { LEAST_PIPELINE_BYTES } from '../exchange/request-pipeline.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import { RemotePieces } from '../picking/remote-pieces.ts';
@@ -80,8 +81,8 @@ export interface SessionOwner extends ExtensionsOwner, ArrivalOwner, Compression
   knownPeers(receiver: PeerSession): Iterable<ExchangedPeer>;
   /** A block has arrived completely. @param others peers that were asked for it too */
   blockArrived(session: PeerSession, block: Block, others: readonly PeerNumber[]): void;
-  /** A compressed block was this much shorter than its data. */
-  bytesSaved(bytes: number): void;
+  /** A needed block has arrived in compressed form, and was unpacked. */
+  frameArrived(block: Block, frame: Uint8Array): void;
   /** The peer sent a block that cannot be unpacked. Its session is about to close. */
   badBlockSent(session: PeerSession): void;
   /** The peer announced which pieces it has. */
@@ -234,7 +235,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   get requestBytes(): number {
     if (!this.isExact) return BLOCK_BYTES;
-    if (!this.extensions.hasHugeRequests || this.#hasRejectedHuge || this.isCompressing) return LARGE_REQUEST_BYTES;
+    if (!this.extensions.hasHugeRequests || this.#hasRejectedHuge) return LARGE_REQUEST_BYTES;
     const isFast = this.downMeter.bytesPerSecond(this.#download.now()) >= HUGE_FROM_BYTES_PER_SECOND;
     return isFast ? MAX_BLOCK_BYTES : LARGE_REQUEST_BYTES;
   }
@@ -243,8 +244,12 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     return this.compression?.isReceiving ?? false;
   }
 
-  get isUnmeasured(): boolean {
-    return (this.compression !== undefined || this.crossesAir) && this.downMeter.total < MEASURED_BYTES;
+  /** Requests cannot be taken back: they would come uncompressed, or from a sender that neighbours could relieve. */
+  get firstWindow(): number | undefined {
+    const { total } = this.downMeter;
+    if (total >= MEASURED_BYTES) return undefined;
+    if (this.crossesAir) return Math.max(LEAST_PIPELINE_BYTES, total);
+    return this.compression && LARGE_REQUEST_BYTES;
   }
 
   /** True if the peer has sent more than its handshake. */
@@ -573,8 +578,9 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.downMeter.add(this.#heardMs, part.blockBytes);
     const others = this.#arrival.takeCompressed(this.#heardMs, part);
     if (!others) return;
-    this.#owner.bytesSaved(part.assembly.savedBytes);
-    this.#blockArrived(part.assembly.block, others);
+    const { block, frame } = part.assembly;
+    this.#owner.frameArrived(block, frame);
+    this.#blockArrived(block, others);
   }
 
   #blockArrived(block: Block, others: readonly PeerNumber[]): void {

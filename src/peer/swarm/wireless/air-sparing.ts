@@ -54,7 +54,8 @@ export class AirSparing {
     const trials = this.#trialsFor(source);
     if (!trials) return Number.POSITIVE_INFINITY;
     const now = this.#owner.download.now();
-    if (source.requests.pipeline.requests > 0 || this.#batches.size >= trials.mostBatches(now)) return 0;
+    const isBusy = source.requests.pipeline.requests > 0 || this.#batches.has(source.number);
+    if (isBusy || this.#batches.size >= trials.mostBatches(now)) return 0;
     return trials.batchBytes(this.#owner.downMeter.bytesPerSecond(now));
   }
 

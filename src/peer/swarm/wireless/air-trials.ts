@@ -6,7 +6,9 @@ import { SHORT_REQUEST_BYTES } from '../exchange/request-budget.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
 
 /** A batch is quick if it arrives this many times as fast as the data from all wired sources. */
-const QUICK_FACTOR = 2;
+const QUICK_FACTOR = 1.3;
+/** While the air is free, the batches of the whole room fill it. That is fine unless the wired sources did better. */
+const STILL_QUICK_FACTOR = 1;
 /** Even on a free channel, a batch needs this long for its round trip. */
 const ROUND_TRIP_MS = 10;
 /** A batch has as many bytes as the download receives in this time. */
@@ -20,6 +22,8 @@ const MOST_SCORE = 5;
 const FIRST_PAUSE = 4;
 const LONGEST_PAUSE = 64;
 const LONGEST_PAUSE_MS = 20_000;
+/** A pause ends early if the wired sources fall to this share of their speed. */
+const SLOWED_SHARE = 0.5;
 
 /** A quick batch adds a point to a score, and a slow one takes one away. The caller passes the time. */
 export class AirTrials {
@@ -53,7 +57,7 @@ export class AirTrials {
   /** Returns how many batches may be under way. */
   mostBatches(nowMs: number): number {
     if (this.#score > 0) return Math.max(1, this.#score - FREE_SCORE + 1);
-    const hasSlowed = this.#wiredMeter.bytesPerSecond(nowMs) < this.#judgedSpeed / QUICK_FACTOR;
+    const hasSlowed = this.#wiredMeter.bytesPerSecond(nowMs) < this.#judgedSpeed * SLOWED_SHARE;
     return Number(nowMs >= this.#dueMs || hasSlowed);
   }
 
@@ -65,13 +69,13 @@ export class AirTrials {
   /** Returns how long a quick batch of this size may take. */
   quickMs(nowMs: number, bytes: number): number {
     const wiredMs = (bytes * 1000) / this.#wiredSpeed(nowMs);
-    return Math.min(LONGEST_PAUSE_MS, ROUND_TRIP_MS + wiredMs / QUICK_FACTOR);
+    return Math.min(LONGEST_PAUSE_MS, ROUND_TRIP_MS + wiredMs / (this.isFree ? STILL_QUICK_FACTOR : QUICK_FACTOR));
   }
 
   wasQuick(nowMs: number): void {
     if (!this.isFree) this.#judgedSpeed = this.#wiredMeter.bytesPerSecond(nowMs);
     this.#score = Math.min(MOST_SCORE, this.#score + 1);
-    if (this.#score === MOST_SCORE) this.#pause = FIRST_PAUSE;
+    if (this.isFree) this.#pause = FIRST_PAUSE;
   }
 
   wasSlow(nowMs: number, bytes: number): void {

@@ -25,6 +25,8 @@ export interface PeerOptions {
   readonly port?: number | undefined;
   /** Whether to look for peers in the local network without a tracker. Default: true. */
   readonly localDiscovery?: boolean | undefined;
+  /** Whether to compress data between peers on slow links. Default: true. */
+  readonly compression?: boolean | undefined;
   /** The text of a key file from `swarmkeeper keygen`. Machines with the same key accept `send` and `offer` without asking their users. */
   readonly key?: string | undefined;
 }
@@ -104,6 +106,7 @@ export async function openPeer(options: PeerOptions = {}): Promise<PeerControl> 
     host,
     port,
     localDiscovery,
+    compression: options.compression,
     key: key === undefined ? null : parseMemberKey(key),
   });
 }

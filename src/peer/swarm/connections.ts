@@ -154,6 +154,10 @@ export class Connections implements SessionOwner, LinkOwner {
     return this.#compressor !== undefined;
   }
 
+  get hasSlowLink(): boolean {
+    return this.saved.down > 0;
+  }
+
   get planner(): RequestPlanner {
     return this.exchange.planner;
   }
@@ -342,6 +346,7 @@ export class Connections implements SessionOwner, LinkOwner {
   }
 
   frameArrived(block: Block, frame: Uint8Array): void {
+    if (!this.hasSlowLink) for (const { compression } of this.sessions.values()) compression?.presumeSlow();
     this.saved.down += block.length - frame.length;
     if (this.sessions.size > 1) this.#compressor?.keep(formatInfoHash(this.download.info.infoHash), block, frame);
   }

@@ -10,11 +10,14 @@ export const FAST_BYTES_PER_SECOND = 32_000_000;
 const LONGEST_WAIT_MS = 5;
 /** The surplus from which the link counts as slow. */
 const SLOW_FROM_MS = 15;
-/** Limits how long a link that has become fast still counts as slow. */
+/**
+ * A slow link begins with this surplus, because a compressed block is often too short to wait within it. It also limits
+ * how long a link that has become fast still counts as slow: for about 3 MB.
+ */
 const MOST_SURPLUS_MS = 100;
 /** The speed is an average over about this much waiting. */
 const SPEED_MS = 1_000;
-/** What `presumeSlow` assumes: 40 Mbit/s, for the next megabyte. */
+/** What `presumeSlow` assumes: 40 Mbit/s. */
 const PRESUMED = { bytes: 150_000, waitedMs: 30 };
 
 export class LinkGauge {
@@ -33,8 +36,7 @@ export class LinkGauge {
   /** Lets the link count as slow until its bytes show otherwise. */
   presumeSlow(): void {
     if (this.#isSlow) return;
-    this.#isSlow = true;
-    this.#surplusMs = PRESUMED.waitedMs;
+    this.#becomeSlow();
     this.#waitedMs = PRESUMED.waitedMs;
     this.#waitedBytes = PRESUMED.bytes;
   }
@@ -44,7 +46,13 @@ export class LinkGauge {
     if (waitedMs !== undefined) this.#waited(bytes, waitedMs);
     const surplusMs = this.#surplusMs - (bytes * 1000) / FAST_BYTES_PER_SECOND;
     this.#surplusMs = Math.max(0, Math.min(MOST_SURPLUS_MS, surplusMs));
-    this.#isSlow = this.#isSlow ? this.#surplusMs > 0 : this.#surplusMs >= SLOW_FROM_MS;
+    if (this.#surplusMs === 0) this.#isSlow = false;
+    else if (!this.#isSlow && this.#surplusMs >= SLOW_FROM_MS) this.#becomeSlow();
+  }
+
+  #becomeSlow(): void {
+    this.#isSlow = true;
+    this.#surplusMs = MOST_SURPLUS_MS;
   }
 
   #waited(bytes: number, waitedMs: number): void {

@@ -59,7 +59,7 @@ export class SessionCompression {
     return Number.isFinite(speed) ? speed : undefined;
   }
 
-  /** Call this if the connection crosses the air. A small job would be over before it is measured. */
+  /** Call this if the link is likely to be slow. A small job would be over before it is measured. */
   presumeSlow(): void {
     this.#gauge.presumeSlow();
     this.tellSpeed();

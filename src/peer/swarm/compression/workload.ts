@@ -13,6 +13,8 @@ export const THOROUGH: Effort = { level: 6, cost: 3 };
 const USUAL_RATIO = 4;
 /** Until it is measured, level 1 takes 10 ms for a megabyte. */
 const ASSUMED = { work: 1_000_000, ms: 10 };
+/** Less work than this is no backlog. Its time is mostly that of a busy main thread, which raw blocks wait for too. */
+const BACKLOG_WORK = 1024 * 1024;
 /** What remains of the earlier measurements after each block. */
 const DECAY = 0.95;
 
@@ -31,8 +33,7 @@ export class Workload {
   effortFor(bytes: number, linkBytesPerSecond: number): Effort | undefined {
     const linkMs = (bytes * 1000) / linkBytesPerSecond;
     if (this.#msUntilDone(bytes * THOROUGH.cost) < linkMs / USUAL_RATIO) return THOROUGH;
-    // Without any work, a speed that was measured in a bad moment would never be corrected.
-    return this.#waitingWork === 0 || this.#msUntilDone(bytes) < linkMs ? QUICK : undefined;
+    return this.#waitingWork < BACKLOG_WORK || this.#msUntilDone(bytes) < linkMs ? QUICK : undefined;
   }
 
   began(nowMs: number, bytes: number, { cost }: Effort): void {

@@ -72,6 +72,8 @@ export interface SessionOwner extends ExtensionsOwner, ArrivalOwner, Compression
   readonly peerId: Uint8Array;
   readonly exchange: SessionExchange<PeerSession>;
   readonly brake: ReceiveBrake;
+  /** True once any peer has sent a compressed block. The links of one network are usually alike. */
+  readonly hasSlowLink: boolean;
   /** The handshake is complete. @returns the reason to reject the peer; undefined accepts it */
   admit(session: PeerSession, peerId: Uint8Array): string | undefined;
   /** The peer's first extended handshake has arrived. */
@@ -561,7 +563,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     const owner = this.#owner;
     if (owner.compresses && this.extensions.supports(SK_ZSTD)) {
       this.compression = new SessionCompression(owner, this.extensions);
-      if (this.crossesAir) this.compression.presumeSlow();
+      if (this.crossesAir || owner.hasSlowLink) this.compression.presumeSlow();
       this.compression.tellSpeed();
     }
     owner.exchange.introduced(this);

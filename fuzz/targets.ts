@@ -8,6 +8,7 @@ import { blobMessages } from './targets/blob-messages.ts';
 import { brokerMessages } from './targets/broker-messages.ts';
 import { byteRanges } from './targets/byte-ranges.ts';
 import { channelMessages } from './targets/channel-messages.ts';
+import { compressedBlocks } from './targets/compressed-blocks.ts';
 import { consensusMessages } from './targets/consensus-messages.ts';
 import { contentOffers } from './targets/content-offers.ts';
 import { encryptedHandshakes } from './targets/encrypted-handshakes.ts';
@@ -110,6 +111,7 @@ export const TARGETS: readonly Target[] = [
   udpRequests,
   updateRecords,
   otherAddresses,
+  compressedBlocks,
   partialPieces,
   urlClaims,
   urlData,

@@ -21,6 +21,7 @@ const USAGE = `Simulate one seeder that hands a file to many machines, with whol
   --send            the same as --job send
   --machines N,...  machines that fetch the file (default 12)
   --mib N, --kib N  size of the file (default 16 MiB)
+  --text            the file is text, which shrinks to about a third; implies --payload
   --piece N         length of a piece in KiB (default: as \`share\` chooses it)
   --update N        the machines have an earlier version, and lack only one of N pieces
   --spread S        they ask at random times during this many seconds (default 0.1); not for share and send
@@ -70,6 +71,7 @@ const { values } = parseArgs({
     machines: { type: 'string', default: '12' },
     mib: { type: 'string', default: '16' },
     kib: { type: 'string' },
+    text: { type: 'boolean', default: false },
     piece: { type: 'string' },
     update: { type: 'string', default: '1' },
     spread: { type: 'string', default: '0.1' },
@@ -116,7 +118,7 @@ else if (problem) {
 } else await runAll();
 
 async function runAll(): Promise<void> {
-  const isHollow = !values.payload && runs[0].changedOneIn === 1 && runs[0].bytes >= MIB;
+  const isHollow = !values.payload && !values.text && runs[0].changedOneIn === 1 && runs[0].bytes >= MIB;
   await using simulator = new Simulator({ isHollow, isTraced: values.trace || values.log !== undefined });
   let events = 0;
   for (const options of runs) {
@@ -136,6 +138,7 @@ function optionsOf(job: JobName, machines: number, seed: number): SwarmOptions {
     job,
     machines,
     bytes: Math.round(scaled(values.kib, KIB) ?? Number(values.mib) * MIB),
+    isText: values.text,
     pieceLength: scaled(values.piece, KIB),
     changedOneIn: Number(values.update),
     spreadMs: Number(values.spread) * 1000,

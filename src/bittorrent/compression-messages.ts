@@ -3,7 +3,7 @@
 //   0  speed  the bytes per second at which the link delivers to the sender of this message; 0 if it is fast
 //   1  part   the piece, offset and length of a block, the length of its zstd frame, and the next bytes of that frame
 //
-// The parts of a block follow each other, and no other block comes between them.
+// The parts of a block follow each other, and no other block comes between them. All but the last have PART_BYTES.
 
 import { CodedError } from '../runtime/coded-error.ts';
 import { type Block, readUint32 } from './peer-wire.ts';
@@ -67,10 +67,11 @@ export function parseCompressionMessage(payload: Uint8Array): CompressionMessage
 }
 
 function parsePart(payload: Uint8Array): CompressedPart {
-  if (payload.length <= PART_HEADER_BYTES) throw new CompressionError('has no data');
+  if (payload.length < PART_HEADER_BYTES) throw new CompressionError('has no header');
   const block = { piece: readUint32(payload, 1), begin: readUint32(payload, 5), length: readUint32(payload, 9) };
   const frameBytes = readUint32(payload, 13);
   if (block.length > MAX_BLOCK_BYTES) throw new CompressionError(`claims to have ${block.length} bytes`);
+  if (frameBytes === 0) throw new CompressionError('has no data');
   if (frameBytes >= block.length) throw new CompressionError('is no shorter than its data');
   return { type: 'part', block, frameBytes, data: payload.subarray(PART_HEADER_BYTES) };
 }

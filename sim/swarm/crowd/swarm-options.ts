@@ -21,6 +21,8 @@ export interface SwarmOptions extends LayoutOptions {
   /** Machines that fetch the content from one seeder. */
   readonly machines: number;
   readonly bytes: number;
+  /** Hands out text, which shrinks to about a third, instead of random bytes. It needs the payload. */
+  readonly isText?: boolean;
   /** Default: as `share` chooses it. */
   readonly pieceLength?: number | undefined;
   /** The bandwidth of each link in each direction. */

@@ -1,3 +1,4 @@
+import { sampleText } from '../../../src/runtime/testing/sample-text.ts';
 import { noise } from '../scenario/source.ts';
 import { forcePieceLength } from '../stand-ins/metainfo-create.ts';
 import { PACKET_KINDS, Traffic, withHeaders } from '../world/network-card.ts';
@@ -35,7 +36,8 @@ export async function simulateSwarm(options: SwarmOptions, print?: (line: string
 async function play(crowd: Crowd): Promise<SwarmOutcome> {
   const { world, options } = crowd;
   const { changedOneIn = 1 } = options;
-  const bytes = newPayloadFile(options.bytes) ?? noise(world.random, options.bytes);
+  const newBytes = options.isText ? sampleText : noise;
+  const bytes = newPayloadFile(options.bytes) ?? newBytes(world.random, options.bytes);
   await crowd.startMembers();
   if (changedOneIn === 1) {
     crowd.setUpLinks();
@@ -44,7 +46,7 @@ async function play(crowd: Crowd): Promise<SwarmOutcome> {
     await crowd.startSeeder();
     const { pieceLength } = await handOutEarlierVersion(crowd, bytes);
     const step = changedOneIn * pieceLength;
-    for (let at = 0; at < bytes.length; at += step) noise(world.random, pieceLength).copy(bytes, at);
+    for (let at = 0; at < bytes.length; at += step) newBytes(world.random, pieceLength).copy(bytes, at);
     crowd.setUpLinks();
   }
   const outcome = await measure(crowd, await startJob(crowd, bytes));

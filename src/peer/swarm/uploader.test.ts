@@ -23,10 +23,12 @@ interface Setting {
    */
   readonly leaves?: number | undefined;
   readonly isCached?: (block: Block) => boolean;
+  readonly compression?: object;
 }
 
 /** Returns an uploader of `content` and a session whose link accepts all writes but only part of a file at a time. */
-function setting({ leaves, isCached = () => true, limiter = new RateLimiter(Number.POSITIVE_INFINITY, 0) }: Setting) {
+function setting(given: Setting) {
+  const { leaves, isCached = () => true, limiter = new RateLimiter(Number.POSITIVE_INFINITY, 0), compression } = given;
   const sent: Buffer[] = [];
   const said: string[] = [];
   const queue = new UploadQueue();
@@ -35,6 +37,7 @@ function setting({ leaves, isCached = () => true, limiter = new RateLimiter(Numb
     upMeter: new SpeedMeter(0),
     link: { unsentBytes: 0, sendFile: () => undefined },
     isClosed: false,
+    compression,
     out: {
       parts(parts: readonly Uint8Array[], done?: () => void) {
         said.push(`wrote ${parts.length}`);
@@ -67,6 +70,7 @@ function setting({ leaves, isCached = () => true, limiter = new RateLimiter(Numb
     pieceLength: PIECE,
     limiter,
     scope: Scope.root({ clock: new TestClock() }),
+    compress: async (blocks) => blocks.map(() => Uint8Array.of(1, 2, 3)),
     sent: (_session, _blocks, bytes) => {
       total += bytes;
     },

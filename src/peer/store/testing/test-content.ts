@@ -3,6 +3,8 @@ import { pieceBytes } from '../../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { parseInfo, type Sent, type TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { encodeInfo, encodeMetainfo, planContent, type SourceFile } from '../../../bittorrent/metainfo-create.ts';
+import { Random } from '../../../runtime/testing/random.ts';
+import { sampleText } from '../../../runtime/testing/sample-text.ts';
 import type { FileLayer, FileState } from '../../disk/file-layer.ts';
 
 /** A generated content for tests. */
@@ -37,6 +39,8 @@ export function testContent(
     readonly isPrivate?: boolean;
     readonly sent?: Sent;
     readonly seed?: number;
+    /** Fills the files with text, which can be compressed. */
+    readonly isText?: boolean;
   },
 ): TestContent {
   const layout = planContent('content', files, options);
@@ -44,6 +48,10 @@ export function testContent(
   let state = (options.seed ?? 1) >>> 0;
   for (const { offset, length, kind } of layout.files) {
     if (kind === 'pad') continue;
+    if (options.isText) {
+      bytes.set(sampleText(new Random(state++), length), offset);
+      continue;
+    }
     for (let at = offset; at < offset + length; at++) {
       state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
       bytes[at] = state >>> 24;

@@ -1,41 +1,40 @@
-import { type CompressedPart, CompressionError } from '../../../bittorrent/compression-messages.ts';
+import { type CompressedPart, CompressionError, PART_BYTES } from '../../../bittorrent/compression-messages.ts';
 import type { Block } from '../../../bittorrent/peer-wire.ts';
-import { decompressBlock } from './zstd.ts';
+import { joinBytes } from '../../../bittorrent/stretches.ts';
 
-/** Collects the parts of one compressed block. */
+/** Collects the parts of one compressed block. It takes memory only for the bytes that have arrived. */
 export class FrameAssembly {
   readonly block: Block;
-  readonly frame: Uint8Array;
+  readonly #frameBytes: number;
+  #parts: Uint8Array[] = [];
   #arrivedBytes = 0;
 
   /** @param first is not added yet */
   constructor(first: CompressedPart) {
     this.block = first.block;
-    this.frame = new Uint8Array(first.frameBytes);
+    this.#frameBytes = first.frameBytes;
   }
 
-  get isComplete(): boolean {
-    return this.#arrivedBytes === this.frame.length;
+  /** Undefined until all parts have arrived. */
+  get frame(): Uint8Array | undefined {
+    return this.#arrivedBytes === this.#frameBytes ? this.#parts[0] : undefined;
   }
 
   /** The share of the block that has arrived, in its own bytes. */
   get blockBytes(): number {
-    return Math.floor((this.block.length * this.#arrivedBytes) / this.frame.length);
+    return Math.floor((this.block.length * this.#arrivedBytes) / this.#frameBytes);
   }
 
   /** @throws {CompressionError} */
   add({ block, frameBytes, data }: CompressedPart): void {
     const { piece, begin, length } = this.block;
     const isSameBlock = block.piece === piece && block.begin === begin && block.length === length;
-    if (!isSameBlock || frameBytes !== this.frame.length) throw interrupted();
-    if (this.#arrivedBytes + data.length > frameBytes) throw new CompressionError('is longer than it says');
-    this.frame.set(data, this.#arrivedBytes);
+    if (!isSameBlock || frameBytes !== this.#frameBytes) throw interrupted();
+    const expected = Math.min(PART_BYTES, frameBytes - this.#arrivedBytes);
+    if (data.length !== expected) throw new CompressionError(`has a part of ${data.length} bytes, not ${expected}`);
+    this.#parts.push(new Uint8Array(data));
     this.#arrivedBytes += data.length;
-  }
-
-  /** Returns the bytes of the complete block. @throws {CompressionError} */
-  unpack(): Uint8Array {
-    return decompressBlock(this.frame, this.block.length);
+    if (this.#arrivedBytes === frameBytes && this.#parts.length > 1) this.#parts = [joinBytes(this.#parts)];
   }
 }
 

@@ -23,8 +23,10 @@ export interface CompressionOwner {
 
 /** A part that has arrived, and what it adds to its block. */
 export interface ArrivedPart {
-  readonly assembly: FrameAssembly;
+  readonly block: Block;
   readonly isFirst: boolean;
+  /** The whole frame, if this is its last part. */
+  readonly frame: Uint8Array | undefined;
   /** Its length on the wire, and its share of the block's length. */
   readonly wireBytes: number;
   readonly blockBytes: number;
@@ -113,9 +115,10 @@ export class SessionCompression {
     const assembly = this.#assembly ?? new FrameAssembly(part);
     const before = assembly.blockBytes;
     assembly.add(part);
-    this.#assembly = assembly.isComplete ? undefined : assembly;
+    const { block, frame } = assembly;
+    this.#assembly = frame ? undefined : assembly;
     this.isReceiving = true;
-    return { assembly, isFirst, wireBytes: part.data.length, blockBytes: assembly.blockBytes - before };
+    return { block, isFirst, frame, wireBytes: part.data.length, blockBytes: assembly.blockBytes - before };
   }
 }
 

@@ -1,6 +1,7 @@
 import type { Block } from '../../../bittorrent/peer-wire.ts';
 import { copyBytes } from '../../disk/copy-bytes.ts';
 import type { ArrivedPart } from '../compression/session-compression.ts';
+import { decompressBlock } from '../compression/zstd.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import type { PiecePicker } from '../picking/piece-picker.ts';
 import type { BlockRequests } from './block-requests.ts';
@@ -60,12 +61,11 @@ export class BlockArrival {
    * The same for a part of a compressed block. Only a block that is needed is unpacked.
    * @throws {CompressionError}
    */
-  takeCompressed(nowMs: number, { assembly, isFirst, wireBytes }: ArrivedPart): readonly PeerNumber[] | undefined {
-    const { block, isComplete } = assembly;
+  takeCompressed(nowMs: number, { block, isFirst, frame, wireBytes }: ArrivedPart): readonly PeerNumber[] | undefined {
     this.#findTarget(nowMs, block, isFirst);
     if (!this.#target) this.unwantedBytes += wireBytes;
-    else if (isComplete) copyBytes(assembly.unpack(), this.#target, block.begin);
-    return this.filled(nowMs, block, isComplete ? block.length : 0);
+    else if (frame) copyBytes(decompressBlock(frame, block.length), this.#target, block.begin);
+    return this.filled(nowMs, block, frame ? block.length : 0);
   }
 
   /** Returns where the rest of a long block belongs, from `offset` on, so that the link can write it there directly. */

@@ -577,10 +577,11 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   #hearCompression(payload: Uint8Array): void {
     const part = this.compression?.hear(payload);
     if (!part) return;
-    this.downMeter.add(this.#heardMs, part.blockBytes);
+    const { block, frame } = part;
+    // A few bytes could claim to be any block, and make the peer look fast.
+    this.downMeter.add(this.#heardMs, this.requests.pipeline.has(block) ? part.blockBytes : part.wireBytes);
     const others = this.#arrival.takeCompressed(this.#heardMs, part);
-    if (!others) return;
-    const { block, frame } = part.assembly;
+    if (!others || !frame) return;
     this.#owner.frameArrived(block, frame);
     this.#blockArrived(block, others);
   }

@@ -102,6 +102,7 @@ export class Connections implements SessionOwner, LinkOwner {
   readonly brake: ReceiveBrake;
   /** The part of `downMeter` and of `upMeter` that compression has kept off the network, in bytes. */
   readonly saved = { down: 0, up: 0 };
+  hasSlowLink = false;
   readonly #port: () => number | undefined;
   readonly #parts: ConnectedParts;
   readonly #traffic: Traffic | undefined;
@@ -152,10 +153,6 @@ export class Connections implements SessionOwner, LinkOwner {
 
   get compresses(): boolean {
     return this.#compressor !== undefined;
-  }
-
-  get hasSlowLink(): boolean {
-    return this.saved.down > 0;
   }
 
   get planner(): RequestPlanner {
@@ -345,8 +342,13 @@ export class Connections implements SessionOwner, LinkOwner {
     this.webSeeds?.blockArrived(source, block.length);
   }
 
+  slowLinkMeasured(): void {
+    if (this.hasSlowLink) return;
+    this.hasSlowLink = true;
+    for (const { compression } of this.sessions.values()) compression?.presumeSlow();
+  }
+
   frameArrived(block: Block, frame: Uint8Array): void {
-    if (!this.hasSlowLink) for (const { compression } of this.sessions.values()) compression?.presumeSlow();
     this.saved.down += block.length - frame.length;
     if (this.sessions.size > 1) this.#compressor?.keep(formatInfoHash(this.download.info.infoHash), block, frame);
   }

@@ -191,6 +191,13 @@ describe('A requested block', () => {
     assert.deepEqual([gone.accepted(), present.accepted()], [0, 2]);
   });
 
+  it('still goes straight from its file on a slow link, unless it looks compressible', async () => {
+    const compression = { slowUploadSpeed: 1_000_000, messagesOf: (_block, frame) => [frame] };
+    const { answer, said } = setting({ leaves: Number.POSITIVE_INFINITY, compression });
+    assert.deepEqual(await answer(long[0]), answered(long[0]));
+    assert.deepEqual(said, [`sent ${long[0].length}`]);
+  });
+
   it('closes the session if the rest of it cannot be read', async () => {
     const { answer, said } = setting({ leaves: KIB, isCached: ({ begin }) => begin === 0 });
     await answer(long[0]);

@@ -7,9 +7,9 @@
 /** From this speed on, compressing would take a whole core to keep the link busy. */
 export const FAST_BYTES_PER_SECOND = 32_000_000;
 /** A longer wait counts only this much: this machine may have been too busy to read. A slow link causes many waits. */
-const LONGEST_WAIT_MS = 5;
-/** The surplus from which the link counts as slow. */
-const SLOW_FROM_MS = 15;
+const LONGEST_WAIT_MS = 4;
+/** The surplus from which the link counts as slow. On a busy machine, a new connection may well have five long waits. */
+const SLOW_FROM_MS = 28;
 /**
  * A slow link begins with this surplus, because a compressed block is often too short to wait within it. It also limits
  * how long a link that has become fast still counts as slow: for about 3 MB.
@@ -33,26 +33,28 @@ export class LinkGauge {
     return Math.min(FAST_BYTES_PER_SECOND, (this.#waitedBytes * 1000) / this.#waitedMs);
   }
 
-  /** Lets the link count as slow until its bytes show otherwise. */
+  /** Lets the link count as slow for about a megabyte, or longer if its waits confirm that. */
   presumeSlow(): void {
     if (this.#isSlow) return;
-    this.#becomeSlow();
+    this.#isSlow = true;
+    this.#surplusMs = Math.max(this.#surplusMs, SLOW_FROM_MS);
     this.#waitedMs = PRESUMED.waitedMs;
     this.#waitedBytes = PRESUMED.bytes;
   }
 
-  /** @param waitedMs the time since the previous bytes; undefined if those ended a message */
-  arrived(bytes: number, waitedMs: number | undefined): void {
+  /**
+   * @param waitedMs the time since the previous bytes; undefined if those ended a message
+   * @returns true if these bytes prove the link slow, which it was not before
+   */
+  arrived(bytes: number, waitedMs: number | undefined): boolean {
     if (waitedMs !== undefined) this.#waited(bytes, waitedMs);
     const surplusMs = this.#surplusMs - (bytes * 1000) / FAST_BYTES_PER_SECOND;
     this.#surplusMs = Math.max(0, Math.min(MOST_SURPLUS_MS, surplusMs));
     if (this.#surplusMs === 0) this.#isSlow = false;
-    else if (!this.#isSlow && this.#surplusMs >= SLOW_FROM_MS) this.#becomeSlow();
-  }
-
-  #becomeSlow(): void {
+    if (this.#isSlow || this.#surplusMs < SLOW_FROM_MS) return false;
     this.#isSlow = true;
     this.#surplusMs = MOST_SURPLUS_MS;
+    return true;
   }
 
   #waited(bytes: number, waitedMs: number): void {

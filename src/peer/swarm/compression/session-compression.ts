@@ -19,6 +19,7 @@ const NOTABLE_FACTOR = 2;
 export interface CompressionOwner {
   readonly uploadLimiter: Pick<RateLimiter, 'bytesPerSecond'>;
   readonly downloadLimiter: Pick<RateLimiter, 'bytesPerSecond'>;
+  slowLinkMeasured(): void;
 }
 
 /** A part that has arrived, and what it adds to its block. */
@@ -69,7 +70,7 @@ export class SessionCompression {
 
   /** See `LinkGauge.arrived`. */
   measure(bytes: number, waitedMs: number | undefined): void {
-    this.#gauge.arrived(bytes, waitedMs);
+    if (this.#gauge.arrived(bytes, waitedMs)) this.#owner.slowLinkMeasured();
     this.tellSpeed();
   }
 

@@ -61,7 +61,7 @@ export const MAX_UNWANTED_BYTES = 16 * 1024 * 1024;
 export const MAX_UNREAD_BYTES = 4 * WANTED_UNSENT_BYTES;
 
 /** These bytes show whether a link is slow, even one that lets a burst pass at full speed. */
-const MEASURED_BYTES = 512 * 1024;
+const MEASURED_BYTES = 1024 * 1024;
 
 const OUR_FEATURES: PeerFeatures = { extended: true, fast: true, dht: false };
 
@@ -72,7 +72,7 @@ export interface SessionOwner extends ExtensionsOwner, ArrivalOwner, Compression
   readonly peerId: Uint8Array;
   readonly exchange: SessionExchange<PeerSession>;
   readonly brake: ReceiveBrake;
-  /** True once any peer has sent a compressed block. The links of one network are usually alike. */
+  /** True once any link has proved slow. The links of one network are usually alike. */
   readonly hasSlowLink: boolean;
   /** The handshake is complete. @returns the reason to reject the peer; undefined accepts it */
   admit(session: PeerSession, peerId: Uint8Array): string | undefined;
@@ -251,7 +251,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     const { total } = this.downMeter;
     if (total >= MEASURED_BYTES) return undefined;
     if (this.crossesAir) return Math.max(LEAST_PIPELINE_BYTES, total);
-    return this.compression && LARGE_REQUEST_BYTES;
+    return this.compression && !this.isCompressing ? LARGE_REQUEST_BYTES : undefined;
   }
 
   /** True if the peer has sent more than its handshake. */

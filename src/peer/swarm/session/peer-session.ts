@@ -35,7 +35,6 @@ import type { BlockSource } from '../block-source.ts';
 import { type CompressionOwner, SessionCompression } from '../compression/session-compression.ts';
 import type { Handover } from '../connecting/link-owner.ts';
 import type { DownloadStatus } from '../download-status.ts';
-import { LEAST_PIPELINE_BYTES } from '../exchange/request-pipeline.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
 import type { PeerNumber } from '../picking/active-piece.ts';
 import { RemotePieces } from '../picking/remote-pieces.ts';
@@ -45,6 +44,7 @@ import { type ArrivalOwner, BlockArrival } from './block-arrival.ts';
 import { BlockRequests } from './block-requests.ts';
 import { BlockUploads } from './block-uploads.ts';
 import { WIRELESS } from './extension-numbers.ts';
+import { firstWindow } from './first-window.ts';
 import { MessageWriter } from './message-writer.ts';
 import { CLOSED_BEFORE_HANDSHAKE, CLOSED_BY_PEER, type EndCause, HANDSHAKE_MS } from './session-ends.ts';
 import type { SessionExchange } from './session-exchange.ts';
@@ -59,9 +59,6 @@ export const HUGE_FROM_BYTES_PER_SECOND = 50_000_000;
 export const MAX_UNWANTED_BYTES = 16 * 1024 * 1024;
 /** A peer with this much unread data that still sends requests is not just slow. */
 export const MAX_UNREAD_BYTES = 4 * WANTED_UNSENT_BYTES;
-
-/** These bytes show whether a link is slow, even one that lets a burst pass at full speed. */
-const MEASURED_BYTES = 1024 * 1024;
 
 const OUR_FEATURES: PeerFeatures = { extended: true, fast: true, dht: false };
 
@@ -246,12 +243,10 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     return this.compression?.isReceiving ?? false;
   }
 
-  /** Requests cannot be taken back: they would come uncompressed, or from a sender that neighbours could relieve. */
   get firstWindow(): number | undefined {
-    const { total } = this.downMeter;
-    if (total >= MEASURED_BYTES) return undefined;
-    if (this.crossesAir) return Math.max(LEAST_PIPELINE_BYTES, total);
-    return this.compression && !this.isCompressing ? LARGE_REQUEST_BYTES : undefined;
+    const { crossesAir, isNearby, compression } = this;
+    if (!crossesAir && (!compression || compression.isReceiving)) return undefined;
+    return firstWindow({ crossesAir, isNearby, arrivedBytes: this.downMeter.total });
   }
 
   /** True if the peer has sent more than its handshake. */

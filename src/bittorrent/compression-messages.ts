@@ -11,7 +11,7 @@ import { MAX_BLOCK_BYTES } from './peer-wire-parser.ts';
 
 export const SK_ZSTD = 'sk_zstd';
 /** A frame travels in parts of this size, so that its receiver sees progress on the slowest link. */
-export const PART_BYTES = 32 * 1024;
+export const PART_BYTES = 16 * 1024;
 export const PART_HEADER_BYTES = 17;
 
 const SPEED = 0;

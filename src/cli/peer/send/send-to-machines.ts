@@ -122,9 +122,9 @@ export class SendToMachines {
     const lines = watchedTerminal() ? ['', ...machineLines(rows)] : finalLines(rows);
     const { uploaded, saved } = this.#uploads();
     const event = { event: 'machines', machines: rows.length, complete, saved: saved || undefined };
-    this.#view.say([...lines, ...keptLines(rows)], event);
     const saving = savedText(uploaded, saved);
     if (saving) this.#view.hint(`Sent ${formatBytes(uploaded)}; ${saving}.`);
+    this.#view.say([...lines, ...keptLines(rows)], event);
     if (this.#purpose === 'wait') for (const download of this.#downloads()) this.#tellRemarks(download);
     for (const advice of new Set(this.#downloads().flatMap((each) => this.#adviceOn(each)))) this.#view.warn(advice);
   }

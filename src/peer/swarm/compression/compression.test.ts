@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { zstdCompressSync } from 'node:zlib';
-import { encodePartHeader, SK_ZSTD } from '../../../bittorrent/compression-messages.ts';
+import { encodePartHeader, PART_BYTES, SK_ZSTD } from '../../../bittorrent/compression-messages.ts';
 import { encodeExtendedHandshake } from '../../../bittorrent/extension-protocol.ts';
 import { encodeExtended } from '../../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
@@ -116,11 +116,11 @@ describe('A peer that sends a compressed block', () => {
     'is longer than the block': (peer, block) => sendPart(peer, block, Buffer.alloc(block.length)),
     'has a short part before its end': (peer, block) => sendPart(peer, block, Buffer.alloc(1), 100),
     'is interrupted by a plain block': (peer, block) => {
-      sendPart(peer, { ...block, length: 256 * KIB }, Buffer.alloc(32 * KIB), 64 * KIB);
+      sendPart(peer, { ...block, length: 256 * KIB }, Buffer.alloc(PART_BYTES), 2 * PART_BYTES);
       peer.send(block, bytesOf(block));
     },
     'is interrupted by another compressed block': (peer, block) => {
-      sendPart(peer, { ...block, length: 256 * KIB }, Buffer.alloc(32 * KIB), 64 * KIB);
+      sendPart(peer, { ...block, length: 256 * KIB }, Buffer.alloc(PART_BYTES), 2 * PART_BYTES);
       sendPart(peer, block, zstdCompressSync(bytesOf(block)));
     },
   };

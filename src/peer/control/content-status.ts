@@ -48,6 +48,7 @@ export function contentStatus(
   const now = download?.now() ?? 0;
   const { judge, filler, picker, connections } = download?.transfer ?? {};
   const filled = filler?.meter;
+  const compression = connections?.compression;
   const webSeeds = connections?.webSeeds?.statuses();
   return {
     id,
@@ -74,8 +75,8 @@ export function contentStatus(
       ? { reused: filled.total, reuseSpeed: state === 'downloading' ? Math.round(filled.bytesPerSecond(now)) : 0 }
       : {}),
     uploaded: connections?.upMeter.total ?? 0,
-    ...(connections?.saved.down ? { downloadSaved: connections.saved.down } : {}),
-    ...(connections?.saved.up ? { uploadSaved: connections.saved.up } : {}),
+    ...(compression?.savedDown ? { downloadSaved: compression.savedDown } : {}),
+    ...(compression?.savedUp ? { uploadSaved: compression.savedUp } : {}),
     downSpeed: Math.round(connections?.downMeter.bytesPerSecond(now) ?? 0),
     upSpeed: Math.round(connections?.upMeter.bytesPerSecond(now) ?? 0),
     peers: connections?.sessions.size ?? 0,

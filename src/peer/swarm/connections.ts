@@ -1,4 +1,3 @@
-import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { Introduction } from '../../bittorrent/introductions.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { ExchangedPeer } from '../../bittorrent/peer-exchange.ts';
@@ -10,6 +9,7 @@ import { describeLink, type PeerLink, type PeerTransport } from '../base/transpo
 import type { BlobChannel } from './blobs/blob-channel.ts';
 import type { BlockSource } from './block-source.ts';
 import type { Compressor } from './compression/compressor.ts';
+import { ContentCompression } from './compression/content-compression.ts';
 import { AFTER_USE_MS, Candidates } from './connecting/candidates.ts';
 import { Failover, NO_DATA } from './connecting/failover.ts';
 import { FasterNetwork, type FasterNetworkOptions } from './connecting/faster-network.ts';
@@ -100,13 +100,10 @@ export class Connections implements SessionOwner, LinkOwner {
   readonly uploadLimiter: RateLimiter;
   readonly downloadLimiter: RateLimiter;
   readonly brake: ReceiveBrake;
-  /** The part of `downMeter` and of `upMeter` that compression has kept off the network, in bytes. */
-  readonly saved = { down: 0, up: 0 };
-  hasSlowLink = false;
+  readonly compression: ContentCompression | undefined;
   readonly #port: () => number | undefined;
   readonly #parts: ConnectedParts;
   readonly #traffic: Traffic | undefined;
-  readonly #compressor: Compressor | undefined;
   readonly #faster: FasterNetwork;
   readonly #twins: TwinConnections;
   readonly #failover: Failover;
@@ -134,7 +131,7 @@ export class Connections implements SessionOwner, LinkOwner {
     this.upMeter = new SpeedMeter(now(), options.traffic?.upMeter);
     this.uploadLimiter = options.uploadLimiter;
     this.downloadLimiter = options.downloadLimiter;
-    this.#compressor = options.compressor;
+    this.compression = options.compressor && new ContentCompression(this, options.compressor);
     this.brake = new ReceiveBrake(options.downloadLimiter, this.scope);
     this.exchange = new PieceExchange(this, options, parts);
     if (!options.webSeeds?.length) return;
@@ -149,10 +146,6 @@ export class Connections implements SessionOwner, LinkOwner {
 
   get port(): number | undefined {
     return this.#port();
-  }
-
-  get compresses(): boolean {
-    return this.#compressor !== undefined;
   }
 
   get planner(): RequestPlanner {
@@ -340,17 +333,6 @@ export class Connections implements SessionOwner, LinkOwner {
   blockArrived(source: BlockSource, block: Block, others: readonly PeerNumber[]): void {
     this.exchange.blockArrived(source, block, others);
     this.webSeeds?.blockArrived(source, block.length);
-  }
-
-  slowLinkMeasured(): void {
-    if (this.hasSlowLink) return;
-    this.hasSlowLink = true;
-    for (const { compression } of this.sessions.values()) compression?.presumeSlow();
-  }
-
-  frameArrived(block: Block, frame: Uint8Array): void {
-    this.saved.down += block.length - frame.length;
-    if (this.sessions.size > 1) this.#compressor?.keep(formatInfoHash(this.download.info.infoHash), block, frame);
   }
 
   badBlockSent(session: PeerSession): void {

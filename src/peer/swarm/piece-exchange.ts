@@ -1,10 +1,9 @@
-import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { parseGaps, SK_PARTIAL } from '../../bittorrent/partial-pieces.ts';
 import type { Block } from '../../bittorrent/peer-wire.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import type { BlockSource } from './block-source.ts';
-import type { Compressor } from './compression/compressor.ts';
+import type { ContentCompression } from './compression/content-compression.ts';
 import { DamageCheck } from './damage-check.ts';
 import type { RateLimiter } from './exchange/rate-limiter.ts';
 import type { SpeedMeter } from './exchange/speed-meter.ts';
@@ -32,7 +31,7 @@ interface ExchangeOwner extends DemandOwner, JobOwner {
   readonly sessions: ReadonlyMap<PeerNumber, PeerSession>;
   readonly downMeter: SpeedMeter;
   readonly upMeter: SpeedMeter;
-  readonly saved: { up: number };
+  readonly compression: ContentCompression | undefined;
   helloHeard(): void;
 }
 
@@ -40,7 +39,6 @@ interface ExchangeOptions {
   readonly random: Random;
   readonly uploadSlots?: number | undefined;
   readonly uploadLimiter: RateLimiter;
-  readonly compressor?: Compressor | undefined;
 }
 
 export interface ExchangeParts {
@@ -89,13 +87,8 @@ export class PieceExchange {
       limiter: options.uploadLimiter,
       scope: owner.scope,
       damage: new DamageCheck(download, parts.uploaded),
-      compress: (blocks, bytes, linkBytesPerSecond) =>
-        options.compressor!.framesOf(
-          { sha1: formatInfoHash(download.info.infoHash), blocks, bytes },
-          linkBytesPerSecond,
-        ),
-      sent: (session, blocks, bytes, savedBytes = 0) => {
-        owner.saved.up += savedBytes;
+      compression: owner.compression,
+      sent: (session, blocks, bytes) => {
         session.upMeter.add(download.now(), bytes);
         owner.upMeter.add(download.now(), bytes);
         this.firstCopy.sent(session, blocks);

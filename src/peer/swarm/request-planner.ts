@@ -223,12 +223,9 @@ export class RequestPlanner {
   }
 
   #suitedTo(source: BlockSource, { bytes, requestBytes }: RequestBudget): RequestBudget {
-    const { firstWindow, requests } = source;
-    const pending = requests.pipeline.bytes;
-    const windowBytes = firstWindow === undefined ? bytes : pending > firstWindow / 2 ? 0 : firstWindow - pending;
-    const room = Math.min(bytes, windowBytes);
+    const room = Math.min(bytes, roomInFirstWindow(source));
     if (!source.isCompressing) return { bytes: room, requestBytes };
-    const blockBytes = Math.min(COMPRESSED_BLOCK_BYTES, this.#download.info.pieceLength);
+    const blockBytes = Math.min(COMPRESSED_BLOCK_BYTES, source.requestBytes, this.#download.info.pieceLength);
     return { bytes: Math.ceil(room / blockBytes) * blockBytes, requestBytes: blockBytes };
   }
 
@@ -296,6 +293,12 @@ export class RequestPlanner {
     const isTrusted = this.#judge.allowance(source, this.#sources) > 0;
     source.requests.setInterested(state === 'downloading' && this.#isInteresting(source) && isTrusted);
   }
+}
+
+function roomInFirstWindow({ firstWindow = Number.POSITIVE_INFINITY, requests }: BlockSource): number {
+  const pending = requests.pipeline.bytes;
+  // Requests leave in batches.
+  return pending > firstWindow / 2 ? 0 : firstWindow - pending;
 }
 
 function allOf({ pieceCount }: ContentLayout): PieceSet {

@@ -45,7 +45,7 @@ export class UploadSlots {
     for (const session of this.#sessions.values()) {
       if (!session.isNearby || !session.uploads.isInterested) continue;
       // A laptop that we choke would turn to other laptops, and those bytes would cross the air twice.
-      if (session.medium === 'wireless' && !session.isWirelessHere) laptops++;
+      if (session.medium === 'wireless' && !session.extensions.medium.isWirelessHere) laptops++;
       else nearby++;
     }
     return laptops + Math.max(UPLOAD_SLOTS, Math.min(NEARBY_UPLOAD_SLOTS, nearby));

@@ -70,7 +70,7 @@ function setting(given: Setting) {
     pieceLength: PIECE,
     limiter,
     scope: Scope.root({ clock: new TestClock() }),
-    compress: async (blocks) => blocks.map(() => Uint8Array.of(1, 2, 3)),
+    compression: { savedUp: 0, framesOf: async (blocks) => blocks.map(() => Uint8Array.of(1, 2, 3)) },
     sent: (_session, _blocks, bytes) => {
       total += bytes;
     },

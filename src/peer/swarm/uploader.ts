@@ -6,6 +6,7 @@ import { guardLink } from '../base/transport/link-guard.ts';
 import { type FileRange, WANTED_UNSENT_BYTES } from '../base/transport/peer-transport.ts';
 import { SharedBuffers } from '../store/threads/shared-buffers.ts';
 import { looksCompressible, SAMPLE_BYTES } from './compression/compressible.ts';
+import type { ContentCompression } from './compression/content-compression.ts';
 import type { Frame } from './compression/frame-cache.ts';
 import type { RateLimiter } from './exchange/rate-limiter.ts';
 import { RateQueue } from './rate-queue.ts';
@@ -49,13 +50,10 @@ export interface UploaderOptions {
   readonly scope: Scope;
   /** Hears of each block before it is read. */
   readonly damage?: { uploading(session: PeerSession, first: Block, bytes: number): void };
-  /** See `Compressor.framesOf`. It is called only for sessions with `compression`. */
-  readonly compress: (blocks: readonly Block[], bytes: Uint8Array, linkBytesPerSecond: number) => Promise<Frame[]>;
-  /**
-   * Called when bytes of the content were sent. It must not write to the session: a block may be half sent.
-   * @param savedBytes those of them that compression has kept off the network
-   */
-  readonly sent: (session: PeerSession, blocks: readonly Block[], bytes: number, savedBytes?: number) => void;
+  /** Defined if any session has `compression`. */
+  readonly compression?: Pick<ContentCompression, 'framesOf' | 'savedUp'> | undefined;
+  /** Called when bytes of the content were sent. It must not write to the session: a block may be half sent. */
+  readonly sent: (session: PeerSession, blocks: readonly Block[], bytes: number) => void;
 }
 
 /** A buffer and its number of current users. */
@@ -209,7 +207,7 @@ export class Uploader {
     inUse: BufferInUse,
     speed: number,
   ): Promise<void> {
-    const { content, compress, scope } = this.#options;
+    const { content, compression, scope } = this.#options;
     const bytes = inUse.bytes.subarray(0, bytesOf(run));
     const whole = { ...run[0], length: bytes.length };
     try {
@@ -218,7 +216,7 @@ export class Uploader {
       this.#failRun(session, run, inUse, error as Error);
       return;
     }
-    const frames = await compress(run, bytes, speed);
+    const frames = await compression!.framesOf(run, bytes, speed);
     guardLink(session.link, scope.logger, () => this.#send(session, run, bytes, inUse, frames));
     // Sessions that wait for the rate may now have the bytes that were saved.
     if (this.waiting.isHolding) this.waiting.retryAll();
@@ -250,8 +248,11 @@ export class Uploader {
       }
       at += block.length;
     }
-    this.#options.limiter.refund(savedBytes);
-    this.#options.sent(session, run, bytes.length, savedBytes);
+    if (savedBytes > 0) {
+      this.#options.limiter.refund(savedBytes);
+      this.#options.compression!.savedUp += savedBytes;
+    }
+    this.#options.sent(session, run, bytes.length);
     return this.#write(session, parts, inUse);
   }
 

@@ -58,9 +58,9 @@ describe('Between two peers, text', () => {
     it(`is compressed under a limit for ${limit}s, which counts the bytes on the wire`, async (t) => {
       const { seeder, leecher, counted } = await transfer(t, text, seederOptions, leecherOptions);
       const { size } = text.info;
-      const saved = leecher.connections.saved.down;
+      const saved = leecher.connections.compression.savedDown;
       assert.ok(saved > size / 2, `${saved} bytes were saved`);
-      assert.equal(seeder.connections.saved.up, saved);
+      assert.equal(seeder.connections.compression.savedUp, saved);
       assert.equal(counted.up, size - saved);
       assert.ok(counted.down - counted.up < 4 * KIB, `${counted.down} bytes arrived, of ${counted.up}`);
       // Trackers hear of the content's bytes.

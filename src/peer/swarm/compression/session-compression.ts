@@ -7,20 +7,15 @@ import {
   SK_ZSTD,
 } from '../../../bittorrent/compression-messages.ts';
 import { type Block, EXTENDED_HEADER_BYTES, writeExtendedHeader } from '../../../bittorrent/peer-wire.ts';
-import type { RateLimiter } from '../exchange/rate-limiter.ts';
 import type { SessionExtensions } from '../session/session-extensions.ts';
+import type { ContentCompression } from './content-compression.ts';
 import { FrameAssembly, interrupted } from './frame-assembly.ts';
 import { FAST_BYTES_PER_SECOND, LinkGauge } from './link-gauge.ts';
 
 /** The peer hears of a new speed only if it differs from the last by this factor. */
 const NOTABLE_FACTOR = 2;
 
-/** What the compression of a session needs from its download. */
-export interface CompressionOwner {
-  readonly uploadLimiter: Pick<RateLimiter, 'bytesPerSecond'>;
-  readonly downloadLimiter: Pick<RateLimiter, 'bytesPerSecond'>;
-  slowLinkMeasured(): void;
-}
+type Extensions = Pick<SessionExtensions, 'numberOf' | 'send' | 'medium'>;
 
 /** A part that has arrived, and what it adds to its block. */
 export interface ArrivedPart {
@@ -37,17 +32,19 @@ export interface ArrivedPart {
 export class SessionCompression {
   /** True if the last block from the peer was compressed. */
   isReceiving = false;
-  readonly #owner: CompressionOwner;
-  readonly #extensions: Pick<SessionExtensions, 'numberOf' | 'send'>;
+  readonly #content: ContentCompression;
+  readonly #extensions: Extensions;
   readonly #gauge = new LinkGauge();
   #toldSpeed = Number.POSITIVE_INFINITY;
   #heardSpeed = Number.POSITIVE_INFINITY;
   /** Defined between the parts of a block. */
   #assembly: FrameAssembly | undefined;
 
-  constructor(owner: CompressionOwner, extensions: Pick<SessionExtensions, 'numberOf' | 'send'>) {
-    this.#owner = owner;
+  constructor(content: ContentCompression, extensions: Extensions) {
+    this.#content = content;
     this.#extensions = extensions;
+    if (extensions.medium.crossesAir || content.hasSlowLink) this.#gauge.presumeSlow();
+    this.#tellSpeed();
   }
 
   /** The block of which only some parts have arrived. */
@@ -58,29 +55,25 @@ export class SessionCompression {
   /** The bytes per second at which our uploads reach the peer. Undefined if they should not be compressed. */
   get slowUploadSpeed(): number | undefined {
     if (this.#extensions.numberOf(SK_ZSTD) === undefined) return undefined;
-    const speed = Math.min(this.#heardSpeed, ifSlow(this.#owner.uploadLimiter.bytesPerSecond));
+    const speed = Math.min(this.#heardSpeed, ifSlow(this.#content.uploadLimit));
     return Number.isFinite(speed) ? speed : undefined;
   }
 
   /** Call this if the link is likely to be slow. A small job would be over before it is measured. */
   presumeSlow(): void {
     this.#gauge.presumeSlow();
-    this.tellSpeed();
+    this.#tellSpeed();
   }
 
-  /** See `LinkGauge.arrived`. */
-  measure(bytes: number, waitedMs: number | undefined): void {
-    if (this.#gauge.arrived(bytes, waitedMs)) this.#owner.slowLinkMeasured();
-    this.tellSpeed();
-  }
-
-  /** Tells the peer how slowly the link delivers, if that is news. */
-  tellSpeed(): void {
-    const speed = Math.min(this.#gauge.bytesPerSecond, ifSlow(this.#owner.downloadLimiter.bytesPerSecond));
-    const isNews = speed > this.#toldSpeed * NOTABLE_FACTOR || speed < this.#toldSpeed / NOTABLE_FACTOR;
-    if (!isNews) return;
-    this.#toldSpeed = speed;
-    this.#extensions.send(SK_ZSTD, encodeSpeed(speed));
+  /**
+   * Call this for all bytes that arrive, before they are parsed.
+   * @param waitedMs the time since the previous bytes
+   * @param isWithinMessage true if those ended within a message
+   */
+  measure(bytes: number, waitedMs: number, isWithinMessage: boolean): void {
+    const wasUnderWay = isWithinMessage || this.#assembly !== undefined;
+    if (this.#gauge.arrived(bytes, wasUnderWay ? waitedMs : undefined)) this.#content.slowLinkMeasured();
+    this.#tellSpeed();
   }
 
   /** Returns the messages that carry a frame; undefined if the peer has withdrawn the extension. */
@@ -109,6 +102,15 @@ export class SessionCompression {
   plainBlockHeard(): void {
     if (this.#assembly) throw interrupted();
     this.isReceiving = false;
+  }
+
+  /** Tells the peer how slowly the link delivers, if that is news. */
+  #tellSpeed(): void {
+    const speed = Math.min(this.#gauge.bytesPerSecond, ifSlow(this.#content.downloadLimit));
+    const isNews = speed > this.#toldSpeed * NOTABLE_FACTOR || speed < this.#toldSpeed / NOTABLE_FACTOR;
+    if (!isNews) return;
+    this.#toldSpeed = speed;
+    this.#extensions.send(SK_ZSTD, encodeSpeed(speed));
   }
 
   #add(part: CompressedPart): ArrivedPart {

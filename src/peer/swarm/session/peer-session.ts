@@ -32,7 +32,7 @@ import {
   WANTED_UNSENT_BYTES,
 } from '../../base/transport/peer-transport.ts';
 import type { BlockSource } from '../block-source.ts';
-import { type CompressionOwner, SessionCompression } from '../compression/session-compression.ts';
+import { SessionCompression } from '../compression/session-compression.ts';
 import type { Handover } from '../connecting/link-owner.ts';
 import type { DownloadStatus } from '../download-status.ts';
 import { SpeedMeter } from '../exchange/speed-meter.ts';
@@ -43,7 +43,6 @@ import type { ReceiveBrake } from '../rate-queue.ts';
 import { type ArrivalOwner, BlockArrival } from './block-arrival.ts';
 import { BlockRequests } from './block-requests.ts';
 import { BlockUploads } from './block-uploads.ts';
-import { WIRELESS } from './extension-numbers.ts';
 import { firstWindow } from './first-window.ts';
 import { MessageWriter } from './message-writer.ts';
 import { CLOSED_BEFORE_HANDSHAKE, CLOSED_BY_PEER, type EndCause, HANDSHAKE_MS } from './session-ends.ts';
@@ -63,14 +62,12 @@ export const MAX_UNREAD_BYTES = 4 * WANTED_UNSENT_BYTES;
 const OUR_FEATURES: PeerFeatures = { extended: true, fast: true, dht: false };
 
 /** What a session needs from its download. Each event goes to the part that handles it. */
-export interface SessionOwner extends ExtensionsOwner, ArrivalOwner, CompressionOwner {
+export interface SessionOwner extends ExtensionsOwner, ArrivalOwner {
   readonly scope: Scope;
   /** Our own, 20 bytes. */
   readonly peerId: Uint8Array;
   readonly exchange: SessionExchange<PeerSession>;
   readonly brake: ReceiveBrake;
-  /** True once any link has proved slow. The links of one network are usually alike. */
-  readonly hasSlowLink: boolean;
   /** The handshake is complete. @returns the reason to reject the peer; undefined accepts it */
   admit(session: PeerSession, peerId: Uint8Array): string | undefined;
   /** The peer's first extended handshake has arrived. */
@@ -80,8 +77,6 @@ export interface SessionOwner extends ExtensionsOwner, ArrivalOwner, Compression
   knownPeers(receiver: PeerSession): Iterable<ExchangedPeer>;
   /** A block has arrived completely. @param others peers that were asked for it too */
   blockArrived(session: PeerSession, block: Block, others: readonly PeerNumber[]): void;
-  /** A needed block has arrived in compressed form, and was unpacked. */
-  frameArrived(block: Block, frame: Uint8Array): void;
   /** The peer sent a block that cannot be unpacked. Its session is about to close. */
   badBlockSent(session: PeerSession): void;
   /** The peer announced which pieces it has. */
@@ -216,16 +211,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   get medium(): Medium | undefined {
-    if (!this.extensions.supports(WIRELESS) || !this.isNearby) return undefined;
-    return this.extensions.isWirelessThere ? 'wireless' : 'wired';
-  }
-
-  get isWirelessHere(): boolean {
-    return this.extensions.isWirelessHere;
-  }
-
-  get crossesAir(): boolean {
-    return this.extensions.isWirelessHere || this.extensions.isWirelessThere;
+    return this.isNearby ? this.extensions.medium.there : undefined;
   }
 
   get isExact(): boolean {
@@ -244,9 +230,9 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   }
 
   get firstWindow(): number | undefined {
-    const { crossesAir, isNearby, compression } = this;
-    if (!crossesAir && (!compression || compression.isReceiving)) return undefined;
-    return firstWindow({ crossesAir, isNearby, arrivedBytes: this.downMeter.total });
+    const { crossesAir } = this.extensions.medium;
+    if (!crossesAir && (!this.compression || this.isCompressing)) return undefined;
+    return firstWindow({ crossesAir, isNearby: this.isNearby, arrivedBytes: this.downMeter.total });
   }
 
   /** True if the peer has sent more than its handshake. */
@@ -522,7 +508,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   #hear(bytes: number, take: () => void): void {
     if (this.isClosed) return;
     const now = this.#download.now();
-    this.#measureLink(bytes, now - this.#heardMs);
+    this.compression?.measure(bytes, now - this.#heardMs, this.#parser.isWithinMessage);
     this.#heardMs = now;
     this.#heardBytes += bytes;
     try {
@@ -547,21 +533,11 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     else if (!this.isClosed) this.#owner.brake.received(this.link, bytes);
   }
 
-  #measureLink(bytes: number, waitedMs: number): void {
-    const { compression } = this;
-    if (!compression) return;
-    const wasUnderWay = this.#parser.isWithinMessage || compression.arriving !== undefined;
-    compression.measure(bytes, wasUnderWay ? waitedMs : undefined);
-  }
-
   #introduced(): void {
-    const owner = this.#owner;
-    if (owner.compresses && this.extensions.supports(SK_ZSTD)) {
-      this.compression = new SessionCompression(owner, this.extensions);
-      if (this.crossesAir || owner.hasSlowLink) this.compression.presumeSlow();
-      this.compression.tellSpeed();
-    }
-    owner.exchange.introduced(this);
+    const { compression, exchange } = this.#owner;
+    const { extensions } = this;
+    if (compression && extensions.supports(SK_ZSTD)) this.compression = new SessionCompression(compression, extensions);
+    exchange.introduced(this);
   }
 
   #airFound(): void {
@@ -577,7 +553,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     this.downMeter.add(this.#heardMs, this.requests.pipeline.has(block) ? part.blockBytes : part.wireBytes);
     const others = this.#arrival.takeCompressed(this.#heardMs, part);
     if (!others || !frame) return;
-    this.#owner.frameArrived(block, frame);
+    this.#owner.compression?.frameArrived(block, frame);
     this.#blockArrived(block, others);
   }
 

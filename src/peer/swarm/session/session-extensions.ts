@@ -22,13 +22,14 @@ import { SK_ADDRESSES } from '../../../bittorrent/other-addresses.ts';
 import { type ExchangedPeer, encodePeerExchange, parsePeerExchange } from '../../../bittorrent/peer-exchange.ts';
 import { readUint32 } from '../../../bittorrent/peer-wire.ts';
 import { withoutZone } from '../../../net/address.ts';
-import { ownMedia } from '../../../net/card-medium.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { BlobChannel, type BlobLink } from '../blobs/blob-channel.ts';
+import type { ContentCompression } from '../compression/content-compression.ts';
 import type { DownloadStatus } from '../download-status.ts';
 import { MAX_QUEUED_REQUESTS } from '../exchange/upload-queue.ts';
 import { PexReceiver } from '../pex/pex-receiver.ts';
 import { PexSender } from '../pex/pex-sender.ts';
+import { SessionMedium } from '../wireless/session-medium.ts';
 import {
   CLIENT_NAME,
   COMPLETE,
@@ -51,8 +52,8 @@ export interface ExtensionsOwner {
   readonly download: DownloadStatus;
   /** The port on which we listen. */
   readonly port: number | undefined;
-  /** False if the user has turned compression off. */
-  readonly compresses: boolean;
+  /** Undefined if the user has turned compression off. */
+  readonly compression: ContentCompression | undefined;
   /** A peer sent addresses of other peers to try. */
   peersTold(peers: readonly PeerEndpoint[]): void;
   /** A peer reported our address as it sees it (BEP 10). */
@@ -78,7 +79,7 @@ export interface ExtensionsEvents {
   introductionHeard(introduction: Introduction): void;
   /** `hasIntroduced` has become true. */
   introduced(): void;
-  /** `isWirelessHere` or `isWirelessThere` has become true. */
+  /** An end of the connection has proved to be wireless. */
   airFound(): void;
   compressionHeard(payload: Uint8Array): void;
   /** Any other message, which may be one of `EXCHANGE_NUMBERS`. */
@@ -107,9 +108,7 @@ export class SessionExtensions {
   isVisit = false;
   /** False while the peer says that nothing arrives from us. */
   hearsUs = true;
-  /** True if our end of the connection is known to be wireless, and if the peer says that of its end. */
-  isWirelessHere = false;
-  isWirelessThere = false;
+  readonly medium: SessionMedium;
   readonly #owner: ExtensionsOwner;
   readonly #events: ExtensionsEvents;
   readonly #remote: PeerEndpoint;
@@ -129,6 +128,12 @@ export class SessionExtensions {
     this.#owner = owner;
     this.#remote = remote;
     this.#events = events;
+    this.medium = new SessionMedium({
+      clock: events.scope.clock,
+      supports: (name) => this.supports(name),
+      send: (name, payload) => this.send(name, payload),
+      airFound: () => events.airFound(),
+    });
     if (!owner.download.info.isPrivate) this.#pex = { sender: new PexSender(), receiver: new PexReceiver() };
   }
 
@@ -172,8 +177,8 @@ export class SessionExtensions {
       [UT_PEX]: !info.isPrivate,
       [SK_NEIGHBOURS]: this.#allowsIntroductions,
       [COMPLETE]: have.isFull,
-      [SK_ZSTD]: this.#owner.compresses,
-      [WIRELESS]: ownMedia(this.#events.scope.clock).size > 0,
+      [SK_ZSTD]: this.#owner.compression !== undefined,
+      [WIRELESS]: this.medium.isKnownHere,
     };
     const extensions = new Map([...OUR_NUMBERS].filter(([name]) => applies[name] ?? true));
     // Our first handshake could not know that the content is private.
@@ -251,7 +256,7 @@ export class SessionExtensions {
     else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.#hearBlobs(payload);
     else if (extension === OUR_NUMBERS.get(SK_NEIGHBOURS)) this.#hearIntroduction(payload);
     else if (extension === OUR_NUMBERS.get(SK_ADDRESSES)) this.#owner.addressesTold(this, payload);
-    else if (extension === OUR_NUMBERS.get(WIRELESS)) this.#hearWireless();
+    else if (extension === OUR_NUMBERS.get(WIRELESS)) this.medium.hear();
     else if (extension === OUR_NUMBERS.get(HEARTBEAT)) this.hearsUs = payload[0] === 1;
     else if (extension === OUR_NUMBERS.get(LT_DONTHAVE) && payload.length === DONTHAVE_BYTES) {
       this.#events.pieceLost(readUint32(payload, 0));
@@ -274,7 +279,10 @@ export class SessionExtensions {
     if (handshake.client !== undefined) this.client = handshake.client;
     if (handshake.port !== undefined) this.listenPort = handshake.port;
     if (handshake.requestQueue !== undefined) this.#events.requestQueueTold(handshake.requestQueue);
-    if (handshake.yourHost !== undefined) this.#hearOwnHost(handshake.yourHost);
+    if (handshake.yourHost !== undefined) {
+      this.#owner.ownHostTold(handshake.yourHost);
+      this.medium.ownHostTold(handshake.yourHost);
+    }
     // Before the peer's manifest, which the version names.
     if (handshake.version && ++this.#versionsHeard <= MAX_VERSIONS_HEARD) {
       const sender = this.listenPort === undefined ? undefined : { host: this.#remote.host, port: this.listenPort };
@@ -288,21 +296,6 @@ export class SessionExtensions {
     this.hasIntroduced = true;
     this.#events.introduced();
     this.#events.statusTold();
-  }
-
-  /** A machine may have several cards, even in one network. Its address at the peer shows which one this is. */
-  #hearOwnHost(host: string): void {
-    this.#owner.ownHostTold(host);
-    if (this.isWirelessHere || ownMedia(this.#events.scope.clock).get(host) !== 'wireless') return;
-    this.isWirelessHere = true;
-    this.send(WIRELESS, new Uint8Array(0));
-    this.#events.airFound();
-  }
-
-  #hearWireless(): void {
-    if (this.isWirelessThere) return;
-    this.isWirelessThere = true;
-    this.#events.airFound();
   }
 
   #hearStatus(payload: Uint8Array): void {

@@ -30,7 +30,7 @@ export class AirSparing {
   /** The sessions with an end on the air. Our wireless neighbours are in the order in which they were last asked. */
   readonly #overAir = new LazyMap<PeerNumber, PeerSession>();
   readonly #batches = new LazyMap<PeerNumber, Batch>();
-  /** Defined once a wired source was asked, while any session crosses the air. */
+  /** Defined once a wired source was asked while a session crossed the air. */
   #trials: AirTrials | undefined;
   /** When a block last came from a wired source. */
   #suppliedMs = Number.NEGATIVE_INFINITY;
@@ -61,7 +61,7 @@ export class AirSparing {
 
   /** Returns whether a source gets no requests for now, so that it needs no share of them. */
   isLeftOut(source: BlockSource): boolean {
-    return source.medium === 'wireless' && this.#isFull && this.#hasWiredSupply;
+    return this.#isFull && source.medium === 'wireless' && this.#hasWiredSupply;
   }
 
   /** Returns whether we take any piece from this wired seeder, whether or not it has announced it. */
@@ -74,7 +74,7 @@ export class AirSparing {
 
   /** Returns whether to refuse a seeder's offers. Others would have to fetch those pieces from us, through the air. */
   refusesOffers(seeder: PeerSession): boolean {
-    if (!seeder.isWirelessHere || this.#trials?.isFree) return false;
+    if (!seeder.extensions.medium.isWirelessHere || this.#trials?.isFree) return false;
     return isWiredSeeder(seeder) || this.#owner.download.now() - this.#suppliedMs < SUPPLIED_MS;
   }
 
@@ -122,7 +122,7 @@ export class AirSparing {
 
   /** Returns undefined unless the source is spared. */
   #trialsFor(source: BlockSource): AirTrials | undefined {
-    return source.medium === 'wireless' && this.#hasWiredSupply ? this.#trials : undefined;
+    return this.#trials && source.medium === 'wireless' && this.#hasWiredSupply ? this.#trials : undefined;
   }
 
   #judge(number: PeerNumber, isQuick: boolean): void {
@@ -150,7 +150,7 @@ export class AirSparing {
 
 /** A seeder that we reach through the air, but that is not on it. */
 function isWiredSeeder(session: PeerSession): boolean {
-  return session.isWirelessHere && session.medium === 'wired' && session.hasAllPieces;
+  return session.extensions.medium.isWirelessHere && session.medium === 'wired' && session.hasAllPieces;
 }
 
 function isWiredReceiver(session: PeerSession): boolean {

@@ -31,7 +31,7 @@ const GROUPS: Readonly<Record<string, Summaries>> = {
   Files: {
     transfer: 'one large download, against other BitTorrent clients',
     'one-file': 'one file to one machine, against scp and croc',
-    crowd: 'a file or folder to many machines, wired or on Wi-Fi, against libtorrent, curl and rsync',
+    crowd: 'a file or folder to many machines, wired or on Wi-Fi',
     swarm: 'one file to 30 machines on slow links, against other clients',
     send: 'the time from typing `share --to all` until data arrives',
     url: '16 machines get the same URL, against curl',

@@ -1,4 +1,4 @@
-// Our own extension (BEP 10). A message begins with its type in one byte. Integers have 4 bytes and are big-endian.
+// Our own extension `sk_zstd` (BEP 10). A message begins with its type in one byte. Integers have 4 bytes and are big-endian.
 //
 //   0  speed  the bytes per second at which the link delivers to the sender of this message; 0 if it is fast
 //   1  part   the piece, offset and length of a block, the length of its zstd frame, and the next bytes of that frame
@@ -9,7 +9,6 @@ import { CodedError } from '../runtime/coded-error.ts';
 import { type Block, readUint32 } from './peer-wire.ts';
 import { MAX_BLOCK_BYTES } from './peer-wire-parser.ts';
 
-export const SK_ZSTD = 'sk_zstd';
 /** A frame travels in parts of this size, so that its receiver sees progress on the slowest link. */
 export const PART_BYTES = 16 * 1024;
 export const PART_HEADER_BYTES = 17;

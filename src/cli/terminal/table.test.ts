@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { type Column, formatBytes, tableLines } from './table.ts';
+import { type Column, formatBytes, formatSaving, tableLines } from './table.ts';
 import { textWidth } from './text-width.ts';
 
 test('makes columns as wide as their widest cell, without trailing spaces', () => {
@@ -81,4 +81,11 @@ test('formats sizes in the largest unit that gives at least 1', () => {
     [2 ** 60, '1024.0 PiB'],
   ];
   for (const [bytes, text] of cases) assert.equal(formatBytes(bytes), text);
+});
+
+test('mentions what compression saved only if that is notable', () => {
+  assert.equal(formatSaving(50 * 2 ** 20, 39.5 * 2 ** 20), 'compression saved 39.5 MiB (79%)');
+  assert.equal(formatSaving(50 * 2 ** 20, 4 * 2 ** 20), undefined);
+  assert.equal(formatSaving(100_000, 90_000), undefined);
+  assert.equal(formatSaving(0, undefined), undefined);
 });

@@ -140,4 +140,4 @@ function indented(text: string, room: number): string[] {
   return wrapped(text, room - GAP.length).map((line) => GAP + line);
 }
 
-export { formatBytes } from '../../runtime/text/format-bytes.ts';
+export { formatBytes, formatSaving } from '../../runtime/text/format-bytes.ts';

@@ -20,7 +20,6 @@ import { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { Storage } from '../store/storage.ts';
 import type { OpenContent } from '../store/threads/storage-messages.ts';
 import { BlobServer } from '../swarm/blobs/blob-server.ts';
-import { Compressor } from '../swarm/compression/compressor.ts';
 import type { KnownPeer } from '../swarm/connecting/candidates.ts';
 import { Handshakes } from '../swarm/connecting/handshakes.ts';
 import { IncomingHandshakes } from '../swarm/connecting/incoming-handshakes.ts';
@@ -119,7 +118,6 @@ export class DownloadManager implements ContentHost {
   readonly #incomingHandshakes: IncomingHandshakes;
   readonly #handshakes = new Handshakes();
   readonly #uploadLimiter: RateLimiter;
-  readonly #compressor: Compressor | undefined;
   readonly #dialer: Dialer;
   /** Owns the timer and the connections that have no content yet. It closes before the storage. */
   readonly #networkScope: Scope;
@@ -166,7 +164,6 @@ export class DownloadManager implements ContentHost {
     });
     this.#uploadLimiter = new RateLimiter(options.uploadRate ?? Number.POSITIVE_INFINITY, this.scope.clock.now());
     this.downloadLimiter = new RateLimiter(options.downloadRate ?? Number.POSITIVE_INFINITY, this.scope.clock.now());
-    if (options.compression !== false) this.#compressor = new Compressor(this.#networkScope);
     this.#blobServer = new BlobServer(this.#uploadLimiter, this.#networkScope);
     const accept = (infoHash: Uint8Array, link: PeerLink) => this.#accept(infoHash, link);
     this.#incomingHandshakes = new IncomingHandshakes(accept, this.pskTls, this.#networkScope);
@@ -269,7 +266,7 @@ export class DownloadManager implements ContentHost {
     const { candidates, versions } = content;
     const { choices } = options;
     const { storage } = this;
-    const { uploadSlots } = this.#options;
+    const { uploadSlots, compression = true } = this.#options;
     return {
       info: infoSavedAs(info, opened.savedAs, opened.renamed),
       storage,
@@ -301,7 +298,7 @@ export class DownloadManager implements ContentHost {
         random: this.scope.random.next,
         uploadLimiter: this.#uploadLimiter,
         downloadLimiter: this.downloadLimiter,
-        compressor: this.#compressor,
+        compressionScope: compression ? this.#networkScope : undefined,
         uploadSlots,
       },
     };

@@ -8,7 +8,7 @@ import { isSwarmkeeper } from '../base/new-peer-id.ts';
 import { describeLink, type PeerLink, type PeerTransport } from '../base/transport/peer-transport.ts';
 import type { BlobChannel } from './blobs/blob-channel.ts';
 import type { BlockSource } from './block-source.ts';
-import type { Compressor } from './compression/compressor.ts';
+import { compressorOf } from './compression/compressor.ts';
 import { ContentCompression } from './compression/content-compression.ts';
 import { AFTER_USE_MS, Candidates } from './connecting/candidates.ts';
 import { Failover, NO_DATA } from './connecting/failover.ts';
@@ -63,8 +63,8 @@ export interface ConnectionsOptions extends FasterNetworkOptions {
   readonly uploadSlots?: number | undefined;
   readonly uploadLimiter: RateLimiter;
   readonly downloadLimiter: RateLimiter;
-  /** Undefined turns compression off, in both directions. */
-  readonly compressor?: Compressor | undefined;
+  /** Owns the compressor that all contents share. Undefined turns compression off, in both directions. */
+  readonly compressionScope?: Scope | undefined;
   /** URLs of the torrent's web seeds (BEP 19). */
   readonly webSeeds?: readonly string[];
 }
@@ -131,7 +131,8 @@ export class Connections implements SessionOwner, LinkOwner {
     this.upMeter = new SpeedMeter(now(), options.traffic?.upMeter);
     this.uploadLimiter = options.uploadLimiter;
     this.downloadLimiter = options.downloadLimiter;
-    this.compression = options.compressor && new ContentCompression(this, options.compressor);
+    const { compressionScope } = options;
+    this.compression = compressionScope && new ContentCompression(this, compressorOf(compressionScope));
     this.brake = new ReceiveBrake(options.downloadLimiter, this.scope);
     this.exchange = new PieceExchange(this, options, parts);
     if (!options.webSeeds?.length) return;

@@ -3,12 +3,11 @@
 import { endsTheWait, pathOf } from '../../../peer/control/completion.ts';
 import type { ContentStatus, FollowingStatus, LeftOut } from '../../../peer/control/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
-import { formatBytes, resultLines } from '../../terminal/table.ts';
+import { formatBytes, formatSaving, resultLines } from '../../terminal/table.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
-import { savedText } from '../view/saved-bytes.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 
 const MS = 1_000;
@@ -102,7 +101,7 @@ export class FollowingNews {
     for (const line of notCopiedLines(shownPath(path), notCopied)) this.#view.warn(line);
     const seconds = Math.round(performance.now() - sinceMs) / MS;
     const saved = content.downloadSaved;
-    const amounts = [`downloaded ${formatBytes(fetched)}`, savedText(fetched, saved)].filter(Boolean);
+    const amounts = [`downloaded ${formatBytes(fetched)}`, formatSaving(fetched, saved)].filter(Boolean);
     const cost = fetched === 0 ? '' : `; ${amounts.join(', ')}`;
     const event = {
       event: 'updated',

@@ -4,11 +4,10 @@ import { resolve } from 'node:path';
 import { pathOf } from '../../../peer/control/completion.ts';
 import type { CompleteContent, ContentStatus } from '../../../peer/control/peer-control.ts';
 import { shownPath } from '../../terminal/output.ts';
-import { formatBytes, resultLines } from '../../terminal/table.ts';
+import { formatBytes, formatSaving, resultLines } from '../../terminal/table.ts';
 import { keptNews } from '../view/kept-lines.ts';
 import { missingManifest } from '../view/missing-manifest.ts';
 import { notCopiedLines } from '../view/not-copied-lines.ts';
-import { savedText } from '../view/saved-bytes.ts';
 import { averageRate } from '../view/transfer-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import type { GetOptions } from './get-choices.ts';
@@ -47,7 +46,7 @@ export function tellDone(content: CompleteContent, ms: number, options: GetOptio
   const isUpdated = update?.state === 'updated';
   const transfer = fetched + reused === 0 && !isUpdated ? 'already complete' : `${seconds} s, ${amounts}`;
   const how = options.previous ? 'previous version restored' : isUpdated ? `updated, ${transfer}` : transfer;
-  const summary = [how, savedText(fetched, saved)].filter(Boolean).join(', ');
+  const summary = [how, formatSaving(fetched, saved)].filter(Boolean).join(', ');
   view.say(resultLines(shownPath(path), `${formatBytes(bytes)}  done: ${summary}`), {
     event: 'done',
     id: content.id,

@@ -9,8 +9,7 @@ import { shownName } from '../../../runtime/text/visible-text.ts';
 import { firstAfter, NEWS_GAP_MS, Wakeup } from '../../../runtime/wakeup.ts';
 import { CommandError, EXIT_FAILED } from '../../command-error.ts';
 import { printJson, watchedTerminal } from '../../terminal/output.ts';
-import { formatBytes } from '../../terminal/table.ts';
-import { savedText } from '../view/saved-bytes.ts';
+import { formatBytes, formatSaving } from '../../terminal/table.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import {
   finalLines,
@@ -122,7 +121,7 @@ export class SendToMachines {
     const lines = watchedTerminal() ? ['', ...machineLines(rows)] : finalLines(rows);
     const { uploaded, saved } = this.#uploads();
     const event = { event: 'machines', machines: rows.length, complete, saved: saved || undefined };
-    const saving = savedText(uploaded, saved);
+    const saving = formatSaving(uploaded, saved);
     if (saving) this.#view.hint(`Sent ${formatBytes(uploaded)}; ${saving}.`);
     this.#view.say([...lines, ...keptLines(rows)], event);
     if (this.#purpose === 'wait') for (const download of this.#downloads()) this.#tellRemarks(download);

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { zstdCompressSync } from 'node:zlib';
-import { encodePartHeader, PART_BYTES, SK_ZSTD } from '../../../bittorrent/compression-messages.ts';
+import { encodePartHeader, PART_BYTES } from '../../../bittorrent/compression-messages.ts';
 import { encodeExtendedHandshake } from '../../../bittorrent/extension-protocol.ts';
 import { encodeExtended } from '../../../bittorrent/peer-wire.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
@@ -11,7 +11,7 @@ import { MemoryPeerNetwork } from '../../base/transport/testing/memory-peer-tran
 import { DownloadManager } from '../../content/download-manager.ts';
 import { inProcessScope } from '../../store/testing/in-process-machine.ts';
 import { testContent } from '../../store/testing/test-content.ts';
-import { OUR_NUMBERS } from '../session/extension-numbers.ts';
+import { OUR_NUMBERS, ZSTD } from '../session/extension-numbers.ts';
 import { hello, scene, until } from '../testing/test-download.ts';
 import { TestPeer } from '../testing/test-peer.ts';
 
@@ -87,7 +87,7 @@ describe('A peer that sends a compressed block', () => {
   const bytesOf = ({ piece, begin, length }) => text.piece(piece).subarray(begin, begin + length);
   const sendPart = (peer, block, data, frameBytes = data.length) => {
     const payload = Buffer.concat([encodePartHeader(block, frameBytes), data]);
-    peer.out.parts([encodeExtended(OUR_NUMBERS.get(SK_ZSTD), payload)]);
+    peer.out.parts([encodeExtended(OUR_NUMBERS.get(ZSTD), payload)]);
   };
 
   /** Connects a peer that has the extension, and answers requests with `act`. */
@@ -96,7 +96,7 @@ describe('A peer that sends a compressed block', () => {
     const link = await stage.network.transport('other').connect({ host: 'us', port: 6881 });
     const features = { extended: true, fast: true, dht: false };
     const peer = new TestPeer(link, { ...hello(text.info.infoHash), features }, act);
-    peer.out.parts([encodeExtended(0, encodeExtendedHandshake({ extensions: new Map([[SK_ZSTD, 1]]) }))]);
+    peer.out.parts([encodeExtended(0, encodeExtendedHandshake({ extensions: new Map([[ZSTD, 1]]) }))]);
     peer.pieces = Array.from({ length: text.info.pieceCount }, (_, piece) => piece);
     return { ...stage, peer };
   }

@@ -18,6 +18,14 @@ export interface Run {
   readonly bytes: Uint8Array;
 }
 
+const COMPRESSORS = new WeakMap<Scope, Compressor>();
+
+/** Returns the one compressor of a scope. So a peer without contents need not load this code. */
+export function compressorOf(scope: Scope): Compressor {
+  if (!COMPRESSORS.has(scope)) COMPRESSORS.set(scope, new Compressor(scope));
+  return COMPRESSORS.get(scope)!;
+}
+
 /** Compresses the uploads of all contents of a peer. A block that goes to several peers is compressed once. */
 export class Compressor {
   readonly #scope: Scope;

@@ -1,6 +1,6 @@
 // Finds out whether a link is the bottleneck, at its receiving end.
 //
-// A sender writes each message at once. So a wait between two messages may be due to the sender's disk or CPU, but a
+// A sender writes each message in one go. So a wait between two messages may be due to the sender's disk or CPU, but a
 // wait within a message is due to the link. The gauge adds up these waits, and subtracts the time that a fast link
 // would have needed for all bytes. The link is slow while a surplus remains.
 

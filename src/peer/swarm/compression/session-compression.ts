@@ -4,9 +4,9 @@ import {
   encodeSpeed,
   PART_BYTES,
   parseCompressionMessage,
-  SK_ZSTD,
 } from '../../../bittorrent/compression-messages.ts';
 import { type Block, EXTENDED_HEADER_BYTES, writeExtendedHeader } from '../../../bittorrent/peer-wire.ts';
+import { ZSTD } from '../session/extension-numbers.ts';
 import type { SessionExtensions } from '../session/session-extensions.ts';
 import type { ContentCompression } from './content-compression.ts';
 import { FrameAssembly, interrupted } from './frame-assembly.ts';
@@ -54,7 +54,7 @@ export class SessionCompression {
 
   /** The bytes per second at which our uploads reach the peer. Undefined if they should not be compressed. */
   get slowUploadSpeed(): number | undefined {
-    if (this.#extensions.numberOf(SK_ZSTD) === undefined) return undefined;
+    if (this.#extensions.numberOf(ZSTD) === undefined) return undefined;
     const speed = Math.min(this.#heardSpeed, ifSlow(this.#content.uploadLimit));
     return Number.isFinite(speed) ? speed : undefined;
   }
@@ -78,7 +78,7 @@ export class SessionCompression {
 
   /** Returns the messages that carry a frame; undefined if the peer has withdrawn the extension. */
   messagesOf(block: Block, frame: Uint8Array): Uint8Array[] | undefined {
-    const number = this.#extensions.numberOf(SK_ZSTD);
+    const number = this.#extensions.numberOf(ZSTD);
     if (number === undefined) return undefined;
     const partHeader = encodePartHeader(block, frame.length);
     const parts: Uint8Array[] = [];
@@ -110,7 +110,7 @@ export class SessionCompression {
     const isNews = speed > this.#toldSpeed * NOTABLE_FACTOR || speed < this.#toldSpeed / NOTABLE_FACTOR;
     if (!isNews) return;
     this.#toldSpeed = speed;
-    this.#extensions.send(SK_ZSTD, encodeSpeed(speed));
+    this.#extensions.send(ZSTD, encodeSpeed(speed));
   }
 
   #add(part: CompressedPart): ArrivedPart {

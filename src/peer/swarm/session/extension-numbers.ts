@@ -1,5 +1,4 @@
 import { SK_BLOBS } from '../../../bittorrent/blob-messages.ts';
-import { SK_ZSTD } from '../../../bittorrent/compression-messages.ts';
 import { LT_DONTHAVE, UT_METADATA, UT_PEX } from '../../../bittorrent/extension-protocol.ts';
 import { SK_NEIGHBOURS } from '../../../bittorrent/introductions.ts';
 import { SK_ADDRESSES } from '../../../bittorrent/other-addresses.ts';
@@ -24,6 +23,8 @@ export const HEARTBEAT = 'sk_heartbeat';
  * the sender's end of this connection is wireless.
  */
 export const WIRELESS = 'sk_wireless';
+/** Our own extension, see `SessionCompression`. */
+export const ZSTD = 'sk_zstd';
 /** The message IDs that peers must use for extensions when they write to us (BEP 10). */
 export const OUR_NUMBERS = new Map([
   [UT_METADATA, 1],
@@ -36,7 +37,7 @@ export const OUR_NUMBERS = new Map([
   [HEARTBEAT, 13],
   [SK_NEIGHBOURS, 7],
   [SK_ADDRESSES, 8],
-  [SK_ZSTD, 9],
+  [ZSTD, 9],
   [WIRELESS, 10],
   ...EXCHANGE_NUMBERS,
 ]);

@@ -1,4 +1,4 @@
-import { CompressionError, SK_ZSTD } from '../../../bittorrent/compression-messages.ts';
+import { CompressionError } from '../../../bittorrent/compression-messages.ts';
 import { pieceBytes } from '../../../bittorrent/content-layout.ts';
 import type { Introduction } from '../../../bittorrent/introductions.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
@@ -43,6 +43,7 @@ import type { ReceiveBrake } from '../rate-queue.ts';
 import { type ArrivalOwner, BlockArrival } from './block-arrival.ts';
 import { BlockRequests } from './block-requests.ts';
 import { BlockUploads } from './block-uploads.ts';
+import { ZSTD } from './extension-numbers.ts';
 import { firstWindow } from './first-window.ts';
 import { MessageWriter } from './message-writer.ts';
 import { CLOSED_BEFORE_HANDSHAKE, CLOSED_BY_PEER, type EndCause, HANDSHAKE_MS } from './session-ends.ts';
@@ -536,7 +537,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
   #introduced(): void {
     const { compression, exchange } = this.#owner;
     const { extensions } = this;
-    if (compression && extensions.supports(SK_ZSTD)) this.compression = new SessionCompression(compression, extensions);
+    if (compression && extensions.supports(ZSTD)) this.compression = new SessionCompression(compression, extensions);
     exchange.introduced(this);
   }
 

@@ -1,5 +1,4 @@
 import { encodeBlobMessage, parseBlobMessage, SK_BLOBS } from '../../../bittorrent/blob-messages.ts';
-import { SK_ZSTD } from '../../../bittorrent/compression-messages.ts';
 import {
   DONTHAVE_BYTES,
   EXTENDED_HANDSHAKE,
@@ -38,6 +37,7 @@ import {
   LARGE_REQUESTS,
   OUR_NUMBERS,
   WIRELESS,
+  ZSTD,
 } from './extension-numbers.ts';
 
 /** Longest request that all swarmkeeper peers accept. */
@@ -177,7 +177,7 @@ export class SessionExtensions {
       [UT_PEX]: !info.isPrivate,
       [SK_NEIGHBOURS]: this.#allowsIntroductions,
       [COMPLETE]: have.isFull,
-      [SK_ZSTD]: this.#owner.compression !== undefined,
+      [ZSTD]: this.#owner.compression !== undefined,
       [WIRELESS]: this.medium.isKnownHere,
     };
     const extensions = new Map([...OUR_NUMBERS].filter(([name]) => applies[name] ?? true));
@@ -250,7 +250,7 @@ export class SessionExtensions {
    */
   hear(extension: number, payload: Uint8Array): void {
     if (extension === EXTENDED_HANDSHAKE) this.#hearHello(parseExtendedHandshake(payload));
-    else if (extension === OUR_NUMBERS.get(SK_ZSTD)) this.#events.compressionHeard(payload);
+    else if (extension === OUR_NUMBERS.get(ZSTD)) this.#events.compressionHeard(payload);
     else if (extension === OUR_NUMBERS.get(UT_METADATA)) this.#serveMetadata(payload);
     else if (extension === OUR_NUMBERS.get(UT_PEX)) this.#hearPeers(payload);
     else if (extension === OUR_NUMBERS.get(SK_BLOBS)) this.#hearBlobs(payload);

@@ -16,8 +16,9 @@ async function answerIn(
   t: TestContext,
   group: { host: string; port: number },
   reply: (transactionId: number, n: number) => Uint8Array | undefined,
+  ownPort = 0,
 ): Promise<number> {
-  const socket = createSocket('udp4').bind(0, '127.0.0.1');
+  const socket = createSocket('udp4').bind(ownPort, '127.0.0.1');
   await once(socket, 'listening');
   let asked = 0;
   const heard = await openMulticastSocket({
@@ -92,14 +93,15 @@ test('a brief search finds a tracker that hears only broadcasts', async (t) => {
 
 test('a brief search waits for a tracker that has begun to answer', async (t) => {
   const { group } = testNetwork();
-  const port = await answerIn(t, group, connectReply);
   // It tells its identity only when a brief search in a silent group has ended.
   const server = createServer(async (_, response) => {
     await findTracker({ group: testNetwork().group, interfaces, isBrief: true }).catch(() => {});
     response.end('{}');
-  }).listen(port, '127.0.0.1');
+  }).listen(0, '127.0.0.1');
   t.after(() => server.close());
   await once(server, 'listening');
+  // TCP chooses the port, because the closed connections of other tests hold many of its ports for a minute.
+  const port = await answerIn(t, group, connectReply, server.address().port);
   assert.deepEqual(await findTracker({ group, interfaces, isBrief: true }), { host: '127.0.0.1', port });
 });
 

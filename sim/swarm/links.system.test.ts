@@ -54,6 +54,17 @@ describe('A room of laptops', () => {
     assertAtMost('the last machine with a wireless sender', Math.max(...fromLaptop.times), 1.25);
   });
 
+  it('does not wait long for a wired neighbour that is slow', async () => {
+    const slowNeighbour = { ...room, machines: 4, laptops: 3, slow: 1, bytes: 16 * MIB, uploadRate: 20_000 };
+    const links = { bytesPerSecond: 100 * MBIT, airBytesPerSecond: 100 * MBIT };
+    const { times } = await simulator.runSwarm({ ...slowNeighbour, ...links });
+    assertAtMost('the last laptop', Math.max(...times.slice(0, -1)), 1.5);
+    // A wireless sender that serves each laptop itself needs 1.5 times the bound.
+    const fromLaptop = { ...slowNeighbour, ...links, isSenderWireless: true, uploadRate: 300_000 };
+    const laptopTimes = (await simulator.runSwarm(fromLaptop)).times.slice(0, -1).toSorted((a, b) => a - b);
+    assertAtMost('the median laptop with a wireless sender', laptopTimes[1], 1.8);
+  });
+
   it("helps each other if the sender's own link is slow", async () => {
     const slowSender = { ...room, machines: 6, laptops: 6, bytes: 8 * MIB, airBytesPerSecond: 300 * MBIT };
     const { seederCopies, times } = await simulator.runSwarm({ ...slowSender, seederShare: 0.01 });

@@ -71,7 +71,7 @@ export class PieceExchange {
     this.#parts = parts;
     // As after a new peer's hello, all receivers that have no neighbours yet are introduced.
     this.#job = new JobSize(owner, () => owner.helloHeard());
-    this.#air = new AirSparing(owner);
+    this.#air = new AirSparing(owner, (seeder) => this.demand.isNeeded(seeder));
     this.demand = new SeederDemand(owner, this.#air);
     this.planner = new RequestPlanner(download, sources, parts.judge, downMeter, this.demand, this.#air);
     this.#partialSources = parts.partial && new PartialSources(owner, parts.partial.filler);

@@ -27,7 +27,8 @@ interface Batch {
 /** The receiver's rule: take nothing from wireless neighbours while wired sources keep up. `AirTrials` judges that. */
 export class AirSparing {
   readonly #owner: AirOwner;
-  /** The sessions with an end on the air. Our wireless neighbours are in the order in which they were last asked. */
+  readonly #isNeeded: (seeder: BlockSource) => boolean;
+  /** The sessions with an end on the air. They are asked in this order, and one that was slow moves to the end. */
   readonly #overAir = new LazyMap<PeerNumber, PeerSession>();
   readonly #batches = new LazyMap<PeerNumber, Batch>();
   /** Defined once a wired source was asked while a session crossed the air. */
@@ -35,8 +36,10 @@ export class AirSparing {
   /** When a block last came from a wired source. */
   #suppliedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(owner: AirOwner) {
+  /** @param isNeeded see `SeederDemand.isNeeded` */
+  constructor(owner: AirOwner, isNeeded: (seeder: BlockSource) => boolean) {
     this.#owner = owner;
+    this.#isNeeded = isNeeded;
   }
 
   /** Call this when an end of the session proves to be wireless. */
@@ -64,10 +67,13 @@ export class AirSparing {
     return this.#isFull && source.medium === 'wireless' && this.#hasWiredSupply;
   }
 
-  /** Returns whether we take any piece from this wired seeder, whether or not it has announced it. */
+  /** Returns whether we may ask this seeder for any piece, whether or not it has announced it. */
   takesAll(source: BlockSource): boolean {
     const session = this.#overAir.get(source.number);
-    if (!session || !isWiredSeeder(session) || this.#trials?.isFree) return false;
+    if (!session?.hasAllPieces || this.#trials?.isFree) return false;
+    // A wireless seeder whose offers we refuse must still get its trials.
+    if (!isWiredSeeder(session)) return this.#trialsFor(source) !== undefined && this.refusesOffers(session);
+    if (this.#isNeeded(source)) return true;
     // The wired machines of a mixed room need the seeder's link for their first copy, and pass that on to us.
     return !this.#owner.sessions.values().some((each) => isWiredReceiver(each) && each.pieces.isInteresting);
   }
@@ -96,9 +102,6 @@ export class AirSparing {
     const { bytes } = requests.pipeline;
     const timer = download.scope.after(trials.quickMs(download.now(), bytes), () => this.#judge(number, false));
     this.#batches.set(number, { bytes, timer });
-    const session = this.#overAir.get(number)!;
-    this.#overAir.delete(number);
-    this.#overAir.set(number, session);
   }
 
   blockArrived(source: BlockSource, bytes: number): void {
@@ -132,10 +135,17 @@ export class AirSparing {
     if (isQuick) trials.wasQuick(download.now());
     else trials.wasSlow(download.now(), this.#batches.get(number)!.bytes);
     this.#endBatch(number);
+    if (!isQuick) this.#moveToEnd(number);
     if (trials.isFree !== wasFree) {
       download.scope.logger.debug(`${download.info.name}: wireless neighbours are ${wasFree ? 'spared' : 'needed'}`);
     }
     this.#planAgain();
+  }
+
+  #moveToEnd(number: PeerNumber): void {
+    const session = this.#overAir.get(number)!;
+    this.#overAir.delete(number);
+    this.#overAir.set(number, session);
   }
 
   #endBatch(number: PeerNumber): void {

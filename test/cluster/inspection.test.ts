@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { startCluster } from '../harness/start-cluster.ts';
 import { newInfoHash, UdpClient } from '../harness/udp-client.ts';
 import { OpenClient } from './open-client.ts';
 import { sharedCluster } from './shared-cluster.ts';
@@ -75,7 +76,8 @@ describe('looking into a cluster', () => {
   });
 
   test('busy instances agree, until one of them loads a file that was altered', async () => {
-    const cluster = shared();
+    // The master warns of the altered instance at its next regular comparison, and a shared cluster must log nothing.
+    await using cluster = await startCluster();
     const master = await cluster.master();
     await whileBusy(master, async () => {
       for (const instance of cluster.instances) assert.deepEqual(await compared(instance), ['same', 'same']);

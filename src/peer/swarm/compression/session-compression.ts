@@ -52,6 +52,11 @@ export class SessionCompression {
     return this.#assembly?.block;
   }
 
+  /** True while the peer knows that it should compress what we request. */
+  get isInvited(): boolean {
+    return Number.isFinite(this.#toldSpeed);
+  }
+
   /** The bytes per second at which our uploads reach the peer. Undefined if they should not be compressed. */
   get slowUploadSpeed(): number | undefined {
     if (this.#extensions.numberOf(ZSTD) === undefined) return undefined;

@@ -232,7 +232,7 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
 
   get firstWindow(): number | undefined {
     const { crossesAir } = this.extensions.medium;
-    if (!crossesAir && (!this.compression || this.isCompressing)) return undefined;
+    if (!crossesAir && (!this.compression || this.compression.isInvited)) return undefined;
     return firstWindow({ crossesAir, isNearby: this.isNearby, arrivedBytes: this.downMeter.total });
   }
 

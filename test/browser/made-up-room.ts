@@ -1,6 +1,8 @@
 // A room of any size for the page of one real peer. The machines are made up, and the peer's own code joins them.
 
 import { tally } from '../../src/peer/control/deliveries/delivery-summary.ts';
+import { countOf } from '../../src/peer/control/deliveries/hand-in-counts.ts';
+import { collectionsOf } from '../../src/peer/control/deliveries/hand-ins.ts';
 import { roomOf } from '../../src/peer/control/deliveries/room.ts';
 import type { Page } from './browser.ts';
 
@@ -35,22 +37,30 @@ export async function showMadeUpRoom(page: Page, count: number, sender?, prefix 
   const finished = sender ? included.filter(({ seat }) => !RECIPIENTS[seat] && seat % 5 < 2) : [];
   const contents = finished.map(({ id, name }) => ({
     id,
+    sha1: id,
     name: 'answers.odt',
     sentBy: name,
     state: 'seeding',
     added: now,
   }));
   const offers = sender ? [{ from: `${prefix}8`, isPrivate: true }] : [];
-  const delivery = sender && { recipients, lines, handOuts: [] };
-  const room = roomOf({ machines, delivery, contents, offers, followers: [], today: now });
+  const delivery = sender && { recipients, lines };
+  const exam = { id: 'e'.repeat(32), path: '/exam', to: ['lab'], since: now, series: '', owed: [...lines.values()] };
+  const handOuts = sender ? [exam] : [];
+  const collections = collectionsOf({ machines, contents, offers, handOuts, ownLabels: [] }).ofHandOuts;
+  const room = {
+    machines: roomOf({ machines, delivery, contents, collections, followers: [] }),
+    handIns: collections.map(countOf),
+  };
   if (sender) {
     const { deliveries } = sender;
     const summary = deliveries.summary.bind(deliveries);
     deliveries.summary = (sha1) =>
       summary(sha1) && { ...summary(sha1), state: 'open', awaited: undefined, ...tally(recipients) };
   }
-  await page.route('**/api/v1/room*', (route) => route.fulfill({ json: { machines: room } }));
+  await page.route('**/api/v1/room*', (route) => route.fulfill({ json: room }));
   await page.reload();
+  if (!sender) await page.getByRole('button', { name: 'Show the room' }).click();
   await page.getByText(/^\d+ on, \d+ off$/).waitFor();
 }
 

@@ -1,59 +1,232 @@
-// What the sender stores about an exam, so that the room can count its answers.
+// Hand-outs and their answers, through corrections, restarts and new classes.
 
 import assert from 'node:assert/strict';
-import { DAY_MS, EXAM, Exam } from './exam.ts';
+import { DAY_MS, EXAM, Exam, NOTICED_MS, offersOf } from './exam.ts';
 import { simulate } from './simulate.ts';
 
-const send = ({ teacher }, to) => teacher.call((peer) => peer.send(EXAM, [to], { keepOthers: true, keepEdits: true }));
+const { collectionsNow } = await import('../../../src/peer/control/deliveries/collections-now.ts');
+const { countOf } = await import('../../../src/peer/control/deliveries/hand-in-counts.ts');
+
+const SOURCE = '/home/test';
+const COPY = '/downloads/from-teacher/test';
+const ANSWER = '/downloads/from-anna/test';
+
+async function lesson(lab, options?) {
+  const exam = await Exam.open(lab, options);
+  const { teacher } = exam;
+  const anna = await exam.pupil('anna');
+  lab.write(teacher, `${SOURCE}/questions`, '6 x 7?');
+  lab.write(teacher, `${SOURCE}/sheet`, 'Answer:');
+  const settle = async (share, receiver) => {
+    await lab.until('the hashing', () => share.state === 'done' || assert.equal(share.error, null));
+    await lab.sleep(NOTICED_MS / 3);
+    if (offersOf(receiver).length > 0) await exam.accept(receiver);
+    await lab.sleep(NOTICED_MS / 3);
+  };
+  const send = async (from, path, to, choices = {}) => {
+    const begin = async (_, { shares }) =>
+      shares.begin(path, { to: [to], keepEdits: true, keepOthers: true, ...choices });
+    await settle(await from.call(begin), from === teacher ? anna : teacher);
+  };
+  const collections = () => teacher.peek((peer, service) => collectionsNow(peer, service).ofHandOuts.map(countOf));
+  return {
+    exam,
+    teacher,
+    anna,
+    collections,
+    handOut: (again?) => send(teacher, SOURCE, 'room', { again }),
+    sendBack: (path, choices?) => send(anna, path, 'teacher', choices),
+    async handIn(savedAs = 'test') {
+      const { id } = anna.contents.find((each) => each.savedAs === savedAs);
+      await settle(await anna.call((_, service) => service.handIn(id)), teacher);
+    },
+    /** The latest first. */
+    counts: () => collections().map(({ done, unchanged }) => (unchanged ? 'unchanged' : done)),
+    text: (program, path) => lab.read(program, path)?.toString(),
+  };
+}
+
+simulate('a hand-out outlasts a restart, a correction and a night, but not its end or its removal', async (lab) => {
+  const { exam, teacher, anna, handOut, collections } = await lesson(lab);
+  const idAfter = async (again?) => {
+    await handOut(again);
+    assert.equal(anna.contents[0].handOut, collections()[0].handOut.id);
+    return anna.contents[0].handOut;
+  };
+  const first = await idAfter();
+  await exam.restart(DAY_MS);
+  lab.write(teacher, `${SOURCE}/questions`, 'Corrected questions');
+  assert.equal(await idAfter(), first);
+  for (const end of [(peer, { sha1 }) => peer.deliveries.withdraw(sha1), (peer, { id }) => peer.remove(id)]) {
+    const before = await idAfter();
+    await teacher.call((peer) => end(peer, peer.contents[0]));
+    assert.equal(await idAfter('correction'), before);
+    await teacher.call((peer) => end(peer, peer.contents[0]));
+    await exam.restart();
+    assert.notEqual(await idAfter(), before);
+  }
+  assert.equal(anna.contents.length, 1);
+});
+
+for (const options of [{}, { key: null }]) {
+  const how = 'key' in options ? 'without a key' : 'with a key';
+
+  simulate(`${how}, a new class gets clean copies, a new count, and its own corrections`, async (lab) => {
+    const { exam, teacher, anna, handOut, handIn, counts, text } = await lesson(lab, options);
+    await handOut();
+    lab.write(anna, `${COPY}/sheet`, 'first pupil');
+    lab.write(anna, `${COPY}/notes`, 'her notes');
+    await handIn();
+    await handOut('new-class');
+    assert.deepEqual(counts(), [0, 1]);
+    assert.deepEqual([text(anna, `${COPY} (2)/sheet`), text(anna, `${COPY} (2)/notes`)], ['Answer:', undefined]);
+    assert.equal(teacher.contents.filter(({ isShared }) => isShared).length, 1);
+
+    await Promise.all([exam.restart(), lab.stop(anna).then(() => anna.start())]);
+    lab.write(anna, `${COPY} (2)/sheet`, 'second pupil');
+    lab.write(teacher, `${SOURCE}/questions`, '6 x 8?');
+    await handOut();
+    assert.deepEqual([text(anna, `${COPY}/questions`), text(anna, `${COPY} (2)/questions`)], ['6 x 7?', '6 x 8?']);
+    await handIn('test (2)');
+    assert.deepEqual(counts(), [1, 1]);
+    assert.deepEqual(
+      [text(teacher, `${ANSWER}/sheet`), text(teacher, `${ANSWER} (2)/sheet`)],
+      ['first pupil', 'second pupil'],
+    );
+    assert.deepEqual([text(anna, `${COPY}/sheet`), text(anna, `${COPY}/notes`)], ['first pupil', 'her notes']);
+  });
+
+  simulate(`${how}, the same bytes can answer two hand-outs, and then no draft replaces them`, async (lab) => {
+    const { teacher, anna, handOut, handIn, counts, text } = await lesson(lab, options);
+    await handOut();
+    lab.write(anna, `${COPY}/sheet`, '42');
+    await handIn();
+    await teacher.call((peer) => peer.deliveries.withdraw(peer.contents.find(({ isShared }) => isShared).sha1));
+    await handOut();
+    assert.deepEqual(counts(), [0, 1]);
+    await handIn();
+    assert.deepEqual(counts(), [1, 1]);
+    lab.write(anna, `${COPY}/sheet`, '43');
+    await handIn();
+    assert.deepEqual([text(teacher, `${ANSWER}/sheet`), text(teacher, `${ANSWER} (2)/sheet`)], ['42', '43']);
+  });
+}
+
+simulate('a latecomer gets the copy of the new class from a restarted sender, and can answer it', async (lab) => {
+  const { exam, anna, handOut, handIn, counts } = await lesson(lab);
+  await handOut();
+  await anna.stop();
+  await handOut('new-class');
+  await exam.restart();
+  await anna.start();
+  await lab.sleep(NOTICED_MS);
+  await handIn('test (2)');
+  assert.deepEqual(counts(), ['unchanged', 0]);
+});
+
+simulate('a new class that cannot be sent leaves the present one as it is', async (lab) => {
+  const { teacher, anna, handOut, text } = await lesson(lab);
+  await handOut();
+  const checkSource = () => assert.fail('the files have changed');
+  const begin = async (_, { shares }) => shares.begin(SOURCE, { to: ['room'], again: 'new-class', checkSource });
+  const share = await teacher.call(begin);
+  await lab.until('the failure', () => share.error);
+  lab.write(teacher, `${SOURCE}/questions`, '6 x 8?');
+  await handOut();
+  assert.deepEqual([text(anna, `${COPY}/questions`), anna.contents.length], ['6 x 8?', 1]);
+});
+
+for (const [mode, choices] of Object.entries({ 'keep-edits': {}, plain: { keepEdits: false } })) {
+  for (const [what, folder] of Object.entries({
+    'the received folder': COPY,
+    'a folder elsewhere': '/home/own/test',
+  })) {
+    simulate(`${mode}: ${what} replaces its own draft, but no answer of an earlier class`, async (lab) => {
+      const { teacher, anna, handOut, sendBack, text } = await lesson(lab);
+      const answer = async (words) => {
+        lab.write(anna, `${folder}/sheet`, words);
+        await sendBack(folder, choices);
+      };
+      await handOut();
+      await answer('draft');
+      await answer('first pupil');
+      await handOut('new-class');
+      await answer('second pupil');
+      assert.deepEqual(
+        [text(teacher, `${ANSWER}/sheet`), text(teacher, `${ANSWER} (2)/sheet`)],
+        ['first pupil', 'second pupil'],
+      );
+    });
+  }
+}
+
+simulate('--update is refused rather than replace the answer of an earlier class', async (lab) => {
+  const { teacher, anna, handOut, sendBack, text } = await lesson(lab);
+  await handOut();
+  await sendBack(COPY, { keepEdits: false, update: true });
+  await handOut('new-class');
+  lab.write(anna, `${COPY}/sheet`, 'second pupil');
+  await sendBack(COPY, { keepEdits: false, update: true });
+  assert.equal(text(teacher, `${ANSWER}/sheet`), 'Answer:');
+  assert.match(anna.contents.find(({ delivery }) => delivery).delivery.missing[0].reason, /an earlier hand-in/);
+});
 
 simulate(
-  'the start of an exam outlasts a restart and a correction, but not a night, its end or its removal',
+  'what a colleague sends to the whole group is corrected in place, whatever this user hands out',
   async (lab) => {
-    const exam = await Exam.open(lab);
-    const handOut = async () => {
-      const { sha1 } = await send(exam, 'room');
-      return await exam.teacher.call(async (peer) => peer.deliveries.inRoom(sha1, []).handOuts[0].first);
-    };
-    const start = await handOut();
-    await exam.restart(DAY_MS / 24);
-    lab.write(exam.teacher, EXAM, 'Corrected questions');
-    assert.equal(await handOut(), start);
-    await exam.restart(DAY_MS);
-    assert.ok((await handOut()) > start + DAY_MS);
-    for (const end of [(peer, { sha1 }) => peer.deliveries.withdraw(sha1), (peer, { id }) => peer.remove(id)]) {
-      const before = await handOut();
-      await exam.teacher.call((peer) => end(peer, peer.contents[0]));
-      await exam.restart(DAY_MS / 24);
-      assert.ok((await handOut()) > before);
+    const { teacher, anna, handOut, text } = await lesson(lab);
+    await teacher.call((_, { settings }) => settings.setNames({ labels: ['room'] }));
+    for (const words of ['first', 'second']) {
+      lab.write(anna, '/home/plan', words);
+      await anna.call((peer) => peer.send('/home/plan', ['room'], { keepEdits: true }));
+      await handOut('new-class');
+      assert.equal(text(teacher, '/downloads/from-anna/plan'), words);
     }
   },
 );
 
-simulate(
-  'only the other handed-out folders are other tasks, because many tasks have the same file names',
-  async (lab) => {
-    const { teacher } = await Exam.open(lab);
-    for (const path of ['/tasks/essay/topic', '/tasks/quiz/questions', '/tasks/answers'])
-      lab.write(teacher, path, path);
-    const { otherFolders } = await teacher.call(async (peer) => {
-      await peer.send('/tasks/essay', ['room']);
-      await peer.send('/tasks/answers', ['room']);
-      const { sha1 } = await peer.send('/tasks/quiz', ['room']);
-      return peer.deliveries.inRoom(sha1, []);
-    });
-    assert.deepEqual([...otherFolders], ['essay']);
-  },
-);
+for (const [what, path, written, expected] of [
+  ['the untouched folder', '', {}, 'unchanged'],
+  ['an untouched file of it', '/sheet', { questions: 'edited' }, 'unchanged'],
+  ['a file that was saved with the same bytes', '', { sheet: 'Answer:' }, 'unchanged'],
+  ['a folder that is still open in an editor', '', { '.~lock.sheet#': 'anna' }, 'unchanged'],
+  ['an edit of the same length', '', { sheet: 'Answer?' }, 1],
+  ['a folder with one more file', '', { 'own/answer': '42' }, 1],
+  ['an added file', '/answer', { answer: '42' }, 1],
+] as const) {
+  simulate(`${what} counts as ${expected === 1 ? 'an answer' : expected}`, async (lab) => {
+    const { anna, handOut, sendBack, counts } = await lesson(lab);
+    await handOut();
+    for (const [name, words] of Object.entries(written)) lab.write(anna, `${COPY}/${name}`, words);
+    await sendBack(COPY + path);
+    assert.deepEqual(counts(), [expected]);
+  });
+}
+
+simulate('a hand-in waits for a teacher who is off, and reaches no namesake', async (lab) => {
+  const { teacher, anna, handOut, handIn, counts } = await lesson(lab);
+  const impostor = await lab.add('impostor', { labels: ['teacher'] });
+  await handOut();
+  await anna.call((peer) => peer.machines());
+  await teacher.stop();
+  await lab.sleep(NOTICED_MS);
+  lab.write(anna, `${COPY}/sheet`, '42');
+  await handIn();
+  await teacher.start();
+  await lab.sleep(NOTICED_MS);
+  assert.deepEqual([counts(), impostor.contents], [[1], []]);
+});
 
 simulate('a guest joins a finished exam, which stays closed to strangers', async (lab) => {
   const exam = await Exam.open(lab);
+  const send = (to) => exam.teacher.call((peer) => peer.send(EXAM, [to], { keepOthers: true, keepEdits: true }));
   const [anna] = await exam.known('anna');
   await anna.start();
-  await send(exam, 'room');
+  await send('room');
   await exam.reaches('complete', 1);
   const stranger = await exam.pupil('stranger');
   await exam.pupil('guest', []);
-  await send(exam, 'guest');
+  await send('guest');
   await exam.reaches('complete', 2);
   assert.ok(await exam.leavesOut(stranger));
 });

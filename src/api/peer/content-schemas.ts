@@ -118,6 +118,14 @@ export const PeerContentSchema = z
     sentBy: z.string().optional().meta({
       description: 'Only for a content that was sent privately: the name of the sending machine, as it claims',
     }),
+    handOut: z.string().optional().meta({
+      description:
+        "Only for a received content: the ID of the sender's hand-out. Its first half is the same for all classes that get one path",
+    }),
+    answerTo: z
+      .array(z.object({ handOut: z.string(), machine: z.string(), isUnchanged: z.boolean() }))
+      .optional()
+      .meta({ description: "Only for a hand-in: the hand-outs of this peer's user that it names" }),
     added: z
       .number()
       .nullable()

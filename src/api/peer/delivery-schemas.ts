@@ -1,7 +1,7 @@
 // The machines that lack a delivery, and those that have handed nothing in.
 
 import { z } from 'zod';
-import { count } from './field-schemas.ts';
+import { bytes, count } from './field-schemas.ts';
 
 const machine = { id: z.string(), name: z.string() };
 
@@ -14,6 +14,9 @@ export const DeliverySchema = z
       .meta({ description: 'If `to` has addresses: the same list, with the names of the machines that they mean' }),
     replaces: z.string().optional().meta({
       description: 'For an update: the path from which this name last went to such targets, if that is another one',
+    }),
+    isUnchanged: z.boolean().optional().meta({
+      description: 'True if it sends back a received item, or a part of it, with the same files as it came',
     }),
     mode: z.enum(['plain', 'update', 'mirror', 'keep-edits', 'follow']),
     state: z.enum(['open', 'held', 'complete', 'declined', 'expired', 'withdrawn']).meta({
@@ -38,20 +41,60 @@ export const DeliverySchema = z
   .meta({ id: 'Delivery' });
 export type DeliveryView = z.infer<typeof DeliverySchema>;
 
+export const HandOutIdSchema = z.string().regex(/^[0-9a-f]{32}$/);
+
+export const HandInCountSchema = z
+  .object({
+    label: z.string().optional().meta({ description: 'Only if it counts the machines of one label' }),
+    handOut: z
+      .object({ id: HandOutIdSchema, name: z.string(), path: z.string() })
+      .optional()
+      .meta({ description: 'Missing if the files answer no hand-out' }),
+    since: z.number().nullable().meta({
+      description:
+        'When the hand-out began; with `label`, when the oldest counted file came. Unix time in milliseconds',
+    }),
+    done: count.meta({ description: 'Machines whose answers have all arrived' }),
+    total: count.meta({
+      description: 'Machines from which an answer is expected. The logins of one machine count once',
+    }),
+    missing: z.array(z.object({ name: z.string(), reason: z.string() })),
+    unchanged: z
+      .array(z.string())
+      .optional()
+      .meta({ description: 'The machines among `done` that have only sent the hand-out back as it came' }),
+  })
+  .meta({ id: 'HandInCount' });
+export type HandInCountView = z.infer<typeof HandInCountSchema>;
+
 export const HandInsSchema = z
   .object({
-    labels: z.array(
-      z.object({
-        label: z.string(),
-        since: z
-          .number()
-          .nullable()
-          .meta({ description: 'When the oldest listed file came, Unix time in milliseconds' }),
-        done: count.meta({ description: 'Machines from which the list has a whole content of `send`' }),
-        total: count.meta({ description: 'Machines that were seen with this label in the last 8 days' }),
-        missing: z.array(z.object({ name: z.string(), reason: z.string() })),
-      }),
-    ),
+    labels: z.array(HandInCountSchema.extend({ label: z.string() })).meta({
+      description: 'For each label whose machines send files to this one: the hand-out that its latest file answers',
+    }),
+    handOuts: z
+      .array(HandInCountSchema)
+      .optional()
+      .meta({ description: 'Each hand-out that has an answer, the latest first. Missing up to release 0.6.0' }),
   })
   .meta({ id: 'HandIns' });
 export type HandInsView = z.infer<typeof HandInsSchema>;
+
+export const HandOutParamsSchema = z.object({ id: HandOutIdSchema });
+
+export const AnswersSchema = HandInCountSchema.extend({
+  answers: z.array(
+    z.object({
+      id: z.string().meta({ description: 'Of the received item' }),
+      from: z.string(),
+      path: z.string(),
+      size: bytes.nullable(),
+      added: z.number().nullable(),
+      hasArrived: z.boolean(),
+      isUnchanged: z.boolean(),
+      namesHandOut: z.boolean().meta({ description: 'If false, it counts only because of when it came' }),
+    }),
+  ),
+  classes: z.array(HandInCountSchema).meta({ description: 'The hand-outs of the same path, the latest first' }),
+}).meta({ id: 'Answers' });
+export type AnswersView = z.infer<typeof AnswersSchema>;

@@ -80,6 +80,15 @@ export const ContentFolderSchema = z
         description:
           'Files of the user that updates have renamed, in any folder. `getFileData` takes `path`. Folders and links have no size',
       }),
+    added: z
+      .object({
+        files: z.array(z.object({ path: z.string(), size: bytes })),
+        isComplete: z.boolean().meta({ description: 'False if the folder is too large to find them all' }),
+      })
+      .optional()
+      .meta({
+        description: 'Files that the user has added to a received folder, at any depth. `getFileData` takes `path`',
+      }),
     total: count,
     next: count.nullable().meta({ description: 'Value of `after` for the next page; null on the last page' }),
   })

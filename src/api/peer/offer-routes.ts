@@ -2,11 +2,9 @@
 
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
-import { handIns } from '../../peer/control/deliveries/hand-ins.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
 import { ErrorSchema, Sha1ParamsSchema } from '../schemas.ts';
-import { HandInsSchema } from './delivery-schemas.ts';
 import { NearbyMachinesSchema } from './machine-schemas.ts';
 import { isOwnProgram } from './peer-access.ts';
 import { refuse } from './peer-errors.ts';
@@ -31,22 +29,6 @@ export function offerRoutes(peer: LocalPeer, service: PeerService): FastifyPlugi
         response: { 200: NearbyMachinesSchema },
       },
       handler: async () => ({ machines: await peer.machines() }),
-    });
-
-    app.route({
-      method: 'GET',
-      url: '/api/v1/hand-ins',
-      schema: {
-        operationId: 'listHandIns',
-        summary: 'For each label whose machines send files to this one, list those that have not',
-        response: { 200: HandInsSchema },
-      },
-      handler: async () => {
-        const machines = peer.deliveries.remembered();
-        if (machines.every(({ labels }) => labels.length === 0)) return { labels: [] };
-        const ownLabels = service.status.machine?.labels ?? [];
-        return { labels: handIns({ machines, ownLabels, contents: peer.contents, offers: service.offers }) };
-      },
     });
 
     app.route({

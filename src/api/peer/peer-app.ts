@@ -15,6 +15,7 @@ import { downloadFolderRoutes } from './download-folder-routes.ts';
 import { EventStreams } from './event-stream.ts';
 import { fileDataRoutes } from './file-data-routes.ts';
 import { followingRoutes } from './following-routes.ts';
+import { handInRoutes } from './hand-in-routes.ts';
 import { linkRoutes } from './links/link-routes.ts';
 import type { Links } from './links/links.ts';
 import { offerRoutes } from './offer-routes.ts';
@@ -104,6 +105,7 @@ export async function buildPeerApp(
   await app.register(followingRoutes(peer, service));
   await app.register(linkRoutes(peer, service, links));
   await app.register(offerRoutes(peer, service));
+  await app.register(handInRoutes(peer, service));
   await app.register(roomRoutes(peer, service));
   await app.register(settingsRoutes(service));
   await app.register(statusRoutes(service, run, (response) => events.listen(streams.open(response)), onStop));

@@ -2,6 +2,8 @@
 
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
+import { collectionsNow } from '../../peer/control/deliveries/collections-now.ts';
+import { countOf } from '../../peer/control/deliveries/hand-in-counts.ts';
 import { roomOf } from '../../peer/control/deliveries/room.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
@@ -27,10 +29,14 @@ export function roomRoutes(peer: LocalPeer, service: PeerService): FastifyPlugin
         const sha1s = content === undefined ? [] : peer.sha1sOf(content).filter((sha1) => peer.has(sha1));
         const followers = sha1s.length === 0 ? [] : await peer.followers(sha1s[0]);
         const [delivery] = sha1s.flatMap((sha1) => deliveries.inRoom(sha1, followers) ?? []);
-        const today = new Date().setHours(0, 0, 0, 0);
+        const { ofHandOuts, ofLabels } = collectionsNow(peer, service);
+        const id = delivery?.handOut;
+        const collections = id === undefined ? ofLabels : ofHandOuts.filter(({ handOut }) => handOut!.id === id);
         const { contents } = peer;
-        const { offers } = service;
-        return { machines: roomOf({ machines, delivery, followers, today, contents, offers }) };
+        return {
+          machines: roomOf({ machines, delivery, followers, contents, collections }),
+          handIns: collections.map(countOf),
+        };
       },
     });
 

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { Sha1Schema } from '../schemas.ts';
+import { HandInCountSchema } from './delivery-schemas.ts';
 import { FollowersSchema } from './following-schemas.ts';
 import { MachinesSchema } from './share-schemas.ts';
 
@@ -22,7 +23,8 @@ const HandInSchema = z.object({
   state: z.enum(['none', 'offered', 'incomplete', 'ambiguous', 'done']).meta({
     description: '`offered`: its offer waits for the user. `ambiguous`: several machines have the name of the sender',
   }),
-  since: z.number().meta({ description: 'Earlier files do not count. Unix time in milliseconds' }),
+  since: z.number().meta({ description: 'When the hand-out or the collection began. Unix time in milliseconds' }),
+  isUnchanged: z.literal(true).optional().meta({ description: 'It has only sent the hand-out back as it came' }),
 });
 
 const RoomMachineSchema = z
@@ -44,11 +46,27 @@ const RoomMachineSchema = z
     follower: FollowersSchema.shape.followers.element.optional(),
     handIn: HandInSchema.optional().meta({ description: 'Missing if nothing is expected from it' }),
     received: z
-      .array(z.object({ id: z.string(), name: z.string().nullable(), added: z.number().nullable() }))
+      .array(
+        z.object({ id: z.string(), name: z.string().nullable(), added: z.number().nullable(), isCounted: z.boolean() }),
+      )
       .meta({ description: 'The last contents that were sent under its name, the newest first' }),
+    otherLogins: z
+      .array(z.object({ isPresent: z.boolean(), text: z.string().optional(), handIn: HandInSchema.optional() }))
+      .optional()
+      .meta({
+        description:
+          'The other fields describe the login that came last. These are the earlier ones, with their part in the delivery',
+      }),
   })
   .meta({ id: 'RoomMachine' });
 export type RoomMachineView = z.infer<typeof RoomMachineSchema>;
 
-export const RoomSchema = z.object({ machines: z.array(RoomMachineSchema) }).meta({ id: 'Room' });
+export const RoomSchema = z
+  .object({
+    machines: z.array(RoomMachineSchema),
+    handIns: z
+      .array(HandInCountSchema)
+      .meta({ description: 'The count of the hand-out; without one, that of each label' }),
+  })
+  .meta({ id: 'Room' });
 export type RoomView = z.infer<typeof RoomSchema>;

@@ -193,6 +193,10 @@ export const OfferSchema = z
     host: z.string().meta({ description: 'Address of the offering machine' }),
     isPrivate: z.literal(true).optional().meta({ description: 'It is sent privately, with `send`' }),
     code: z.string().optional().meta({ description: 'For a private offer: accept it only if the sender shows this' }),
+    answerTo: z
+      .string()
+      .optional()
+      .meta({ description: 'The ID of the hand-out that it answers, as the sender claims' }),
     isMirror: z.literal(true).optional().meta({
       description: 'The files that it replaces or deletes in an earlier delivery are not kept',
     }),

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import type { PeerContent } from '../content/peer-content.ts';
+import type { Receipt } from '../paths/entry-record.ts';
 import type { ContentStatus, TakenStatus } from './peer-control.ts';
 
 const MAX_TAKEN_LISTED = 100;
@@ -41,6 +42,7 @@ export interface ConnectedPeer {
 export function contentStatus(
   content: PeerContent,
   ofEntry: Pick<ContentStatus, 'id' | 'update' | 'kept' | 'publicIn' | 'copies' | 'following' | 'delivery'>,
+  receipt?: Receipt,
 ): ContentStatus {
   const { id, update, kept, publicIn, copies, following, delivery } = ofEntry;
   const { version, sharedPath } = content;
@@ -64,6 +66,8 @@ export function contentStatus(
     isPrivate,
     ...(sharedPath !== undefined && { isShared: true }),
     ...(content.sent && { sentBy: content.sent.from }),
+    ...(receipt?.handOut && { handOut: receipt.handOut }),
+    ...(receipt?.answerTo && { answerTo: [...receipt.answerTo] }),
     added: content.addedMs ?? null,
     bytesDone: download?.bytesDone ?? 0,
     bytesLeft: download ? (picker?.fileBytesLeft ?? 0) : null,

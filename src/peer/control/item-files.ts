@@ -4,6 +4,7 @@
 
 import { relative, sep } from 'node:path';
 import type { PeerContent } from '../content/peer-content.ts';
+import { type AddedFiles, findAddedFiles } from '../disk/added-files.ts';
 import { findUserFile, type ReadableFile } from '../disk/user-file.ts';
 import type { Entry } from '../paths/entry.ts';
 import type { FileConditions } from '../store/threads/storage-messages.ts';
@@ -23,6 +24,7 @@ export interface ContentFolder {
   readonly total: number;
   readonly next: number | null;
   readonly kept?: KeptRow[];
+  readonly added?: AddedFiles;
 }
 
 interface KeptRow {
@@ -63,18 +65,39 @@ export class ItemFiles {
     const conditions = await this.#checkedConditions([...new Set(byUrgency)]);
     const entries = page.map((child) => rowOf(download, child, conditions));
     const kept = await this.#keptRows();
+    const added = await this.#added();
     const next = after + limit < all.length ? after + limit : null;
-    return { path, entries, total: all.length, next, ...(kept.length > 0 && { kept }) };
+    return { path, entries, total: all.length, next, ...(kept.length > 0 && { kept }), ...(added && { added }) };
   }
 
-  /** Returns a file that the pieces cannot supply: an edited one, its neighbour, or a renamed one. Otherwise undefined. */
+  /** Returns a file that the pieces cannot supply: an edited one, its neighbour, a renamed or an added one. */
   async fromDisk(path: string): Promise<ReadableFile | undefined> {
     if (this.#entry?.kept.some(({ keptAs }) => this.#inside(keptAs) === path)) return await this.#find(path);
     const index = this.#download.info.files.findIndex((file) => file.kind === 'file' && file.path.join('/') === path);
-    if (index < 0) return undefined;
+    if (index < 0)
+      return (await this.#added())?.files.some((file) => file.path === path) ? await this.#find(path) : undefined;
     const state = (await this.#conditions([index])).get(index)?.state;
     const needsDisk = state === 'edited' || (state === 'untouched' && this.#lacksPieces(index));
     return needsDisk ? await this.#find(path) : undefined;
+  }
+
+  /** Yields each file of the item. One that is gone has no `file`. */
+  async *onDisk(): AsyncGenerator<{ path: string; file: ReadableFile | undefined }> {
+    for (const { kind, path: names } of this.#download.info.files) {
+      const path = names.join('/');
+      if (kind === 'file') yield { path, file: await this.#find(path) };
+    }
+  }
+
+  /** Only a received folder is handed in with all that is in it. Returns undefined if there is nothing to say. */
+  async #added(): Promise<AddedFiles | undefined> {
+    const { sent, folder, state } = this.#content;
+    const { info, isShared, savedAs } = this.#download;
+    if (!sent || isShared || !info.isFolder || state === 'downloading') return undefined;
+    const kept = this.#entry?.kept.map(({ keptAs }) => this.#inside(keptAs)) ?? [];
+    const known = new Set([...info.files.map(({ path }) => path.join('/')), ...kept]);
+    const added = await findAddedFiles({ folder, savedAs }, known);
+    return added.files.length > 0 || !added.isComplete ? added : undefined;
   }
 
   async #keptRows(): Promise<KeptRow[]> {

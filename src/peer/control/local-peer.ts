@@ -54,6 +54,7 @@ export interface LocalPeerOptions extends WebDownloadsOptions {
   readonly dataFolder: string;
   /** See `DeliveriesOptions`. */
   readonly userFolder?: string | undefined;
+  readonly receivingFolder?: string | undefined;
   /** Undefined if it has nothing to do with the user's other peers. */
   readonly user?: UserMemoryOptions | undefined;
   /** Called last, when the peer has closed. */
@@ -387,8 +388,7 @@ export class LocalPeer implements PeerControl {
 
   async #remove(sha1: string, deletesFiles: boolean): Promise<void> {
     if (this.#webStatus(sha1)) return await this.#web!.remove(sha1, deletesFiles);
-    await this.#peer.paths.remove(sha1, deletesFiles);
-    await this.deliveries.drained(sha1);
+    await this.deliveries.removeWith(sha1, () => this.#peer.paths.remove(sha1, deletesFiles));
   }
 
   async #share(path: string, options: Parameters<Hash>[1]): Promise<SharedContent> {

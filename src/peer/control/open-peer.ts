@@ -139,6 +139,7 @@ async function assemble(options: OpenPeerOptions, state: StateFolder): Promise<L
     key,
     dataFolder,
     userFolder: data,
+    receivingFolder: remembers ? dataFolder : lastingFolder(machineData),
     downloads: resolve(options.downloads),
     remembers,
     web: options.web,

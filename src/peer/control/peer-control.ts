@@ -107,6 +107,13 @@ export interface ContentStatus {
   readonly isPrivate: boolean;
   /** Only for a content of `send`: the name of the machine that sent it, as that machine claims. */
   readonly sentBy?: string | undefined;
+  /**
+   * Only for a received content of `send`: the ID of the sender's hand-out, which a hand-in repeats. It stays through
+   * corrections. Its first half is the same for all classes that get one path.
+   */
+  readonly handOut?: string | undefined;
+  /** Only for a hand-in: the hand-outs of this peer's user that it names. */
+  readonly answerTo?: AnsweredHandOut[] | undefined;
   /** Unix time in milliseconds; null if an earlier release added it. */
   readonly added: number | null;
   /** Present and verified. */
@@ -169,6 +176,15 @@ export interface ContentStatus {
   readonly web?: WebStatus | undefined;
 }
 
+/** As the sender of the hand-in claims. */
+export interface AnsweredHandOut {
+  readonly handOut: string;
+  /** Tells the logins of one machine apart. */
+  readonly machine: string;
+  /** True if it has the same files as the hand-out, or as that part of it. */
+  readonly isUnchanged: boolean;
+}
+
 export interface WebStatus {
   /**
    * Stands in `ContentStatus.sha1` while the file is no content, which has a torrent and peers. `choose` and `torrent`
@@ -202,6 +218,8 @@ export interface DeliverySummary {
   readonly toNames?: string[] | undefined;
   /** For an update: the path from which you last delivered this name to such targets, if that is another one. */
   readonly replaces?: string | undefined;
+  /** True if it sends back a received item, or a part of it, with the same files as it came. */
+  readonly isUnchanged?: boolean | undefined;
   /** `mirror` stands for the option `update` of a private delivery. */
   readonly mode: 'plain' | 'update' | 'mirror' | 'keep-edits' | 'follow';
   /**

@@ -1,5 +1,6 @@
 // What `share` and `send` start: the next version of a local path, and perhaps its watching or its delivery.
 
+import { resolve } from 'node:path';
 import { formatMagnet } from '../../bittorrent/magnet.ts';
 import type { Deliveries } from './deliveries/deliveries.ts';
 import { modeFrom } from './deliveries/delivery-request.ts';
@@ -38,6 +39,8 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   // The sender's name is part of the sha1, so a new name would end the delivery to the other machines.
   const sentBefore = to && options.keepOthers ? paths.entries.atPath(path).contents.filter(({ sent }) => sent) : [];
   const continued = sentBefore.find(({ sha1 }) => deliveries.continuesBeside(sha1, to!));
+  const { again } = options;
+  const series = to && peer.keys?.handOuts.seriesFor(resolve(path), again);
   const { content, skipped, leftOut } = await (isWatched
     ? paths.watch(path, { ...common, trackers })
     : paths.share(path, {
@@ -51,9 +54,10 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
         willOffer: order ? true : options.willOffer,
         sentBy: to && peer.discovery.network.name,
         formerlySentBy: continued?.sent,
+        series,
       }));
   const { infoHash, sha1, name = '', size = 0, tiers } = content;
-  const choices = { others, confirm, circle, keepOthers: options.keepOthers };
+  const choices = { others, confirm, circle, again, series, keepOthers: options.keepOthers };
   if (order) await deliveries.deliver(content, order.to, order.mode, choices, known);
   return {
     sha1,

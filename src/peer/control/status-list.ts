@@ -62,7 +62,7 @@ export class StatusList {
     const { sha1 } = content;
     const { paths } = this.#peer;
     const entry = paths.entries.of(content);
-    const status = contentStatus(content, {
+    const ofEntry = {
       id: entry?.id,
       kept: entry?.kept,
       publicIn: publicFolderOf(content, paths.entries),
@@ -72,7 +72,8 @@ export class StatusList {
       update: paths.updateOf(content),
       following: paths.statusOf(sha1),
       delivery: this.#deliveries.summary(sha1),
-    });
+    };
+    const status = contentStatus(content, ofEntry, entry?.saved?.receipts?.[sha1]);
     return this.#web()?.describe(content, status) ?? status;
   };
 

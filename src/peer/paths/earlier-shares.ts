@@ -41,8 +41,9 @@ export async function removeEarlier({ torrent, content, version }: NewShare, pee
     .sharedFrom(join(torrent.folder, content.name!))
     .filter((each) => each !== content)) {
     const manifest = () => manager.storage.manifestBytes(other.sha1);
-    if (hasKeyOf(other, version) || !(await hasSameFiles(other.download!.info, manifest, torrent, peer)))
-      replaced.push(other);
+    // Each class has another key.
+    const isSameAudience = hasKeyOf(other, version) || Boolean(other.sent && content.sent);
+    if (isSameAudience || !(await hasSameFiles(other.download!.info, manifest, torrent, peer))) replaced.push(other);
   }
   for (const other of replaced) {
     if (peer.contents.get(other.sha1) === other) await peer.remove(other.sha1);

@@ -121,6 +121,7 @@ export class Entries implements ContentOwner {
     const from = this.#bySha1.get(sha1)?.entry;
     this.#bySha1.set(sha1, { entry, content: contents.get(sha1) });
     if (from === entry) return;
+    const receipt = from?.saved?.receipts?.[sha1];
     const taken = from && this.#takeOut(sha1, from);
     // A download that moves is still the same item. Two shared paths with equal bytes are not.
     const { sharedMs, place } = (from?.place && contents.get(sha1)?.wanted) ?? {};
@@ -128,6 +129,7 @@ export class Entries implements ContentOwner {
     if (from && isSameItem && from.contents.length === 0 && !from.saved?.url) this.#passId(from, entry);
     entry.sha1s = entry.sha1s.concat(sha1);
     if (taken && sharedMs === undefined) records.set(entry, merged(entry.saved, taken));
+    if (receipt) records.set(entry, { ...entry.saved, receipts: withValue(entry.saved?.receipts, sha1, receipt) });
     if (!entry.place && entry.saved?.sha1 !== sha1) records.set(entry, { ...entry.saved, sha1 });
     if (!entry.saved) records.set(entry, NO_FIELDS);
     if (from && isSameItem) this.endIfEmpty(from);

@@ -30,13 +30,25 @@ export interface NameRequest {
   readonly publisher?: string | undefined;
 }
 
-/** The commands that have delivered an entry to the same targets. Unix times in milliseconds. */
-export interface HandOut {
-  readonly to: readonly string[];
-  readonly first: number;
-  readonly last: number;
-  /** True once the user has ended the delivery. The next command then begins a new task. */
-  readonly isEnded?: boolean;
+/** What the offer of a private content has said. */
+export interface Receipt {
+  /** The sender's address. */
+  readonly host: string;
+  /** The identity under which this peer has received it, in hex. Each login of a machine has its own. */
+  readonly machine: string;
+  /** The ID of the sender's hand-out. Releases up to 0.6.0 name none. */
+  readonly handOut?: string | undefined;
+  /** Only if it is a hand-in for this user. */
+  readonly answerTo?: readonly Answer[] | undefined;
+}
+
+/** What a hand-in says about itself. */
+export interface Answer {
+  /** These two are from the `Receipt` of the hand-out. */
+  readonly handOut: string;
+  readonly machine: string;
+  /** True if it has the same files as the hand-out, or as that part of it. */
+  readonly isUnchanged: boolean;
 }
 
 /** A delivery with `--update`. */
@@ -82,8 +94,10 @@ export interface EntryRecord {
   readonly deliveries?: Readonly<Record<string, object>> | undefined;
   /** For the keys of its present and its next version. */
   readonly receivedUpdates?: readonly ReceivedUpdate[] | undefined;
-  /** The latest comes last. Unlike a delivery, they outlast a version. */
-  readonly handOuts?: readonly HandOut[] | undefined;
+  /** By sha1, the latest last. One may outlast its content. */
+  readonly receipts?: Readonly<Record<string, Receipt>> | undefined;
+  /** Only from release 0.6.0: when its deliveries began, Unix times in milliseconds. */
+  readonly handOuts?: readonly { readonly first: number }[] | undefined;
   /**
    * The key that each `get --follow` has led to, by a hash of the command. So the same command continues without a
    * search: nobody may have its sha1 any more, and a stranger may have its name.

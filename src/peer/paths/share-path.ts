@@ -27,6 +27,8 @@ export interface SharePathOptions extends Omit<MakeTorrentOptions, 'scope' | 'se
   readonly sentBy?: string | undefined;
   /** The name under which the path was sent before. It stays if the files are the same, and so does their sha1. */
   readonly formerlySentBy?: Sent | undefined;
+  /** Only with `sentBy`. See `HandOut`. */
+  readonly series?: string | undefined;
   /** See `ShareOptions` of the library. */
   readonly willOffer?: boolean | undefined;
   /** True if this repeats a share whose `exclude` is unknown. It then stays unknown. */
@@ -104,9 +106,10 @@ export async function sharePath(path: string, options: SharePathOptions, peer: S
   });
 }
 
-function sentOf(info: Uint8Array, { sentBy, formerlySentBy: former }: SharePathOptions, { keys }: SharingPeer): Sent {
-  const hasSameFiles = former && Buffer.compare(keys!.sent(former.from, info).secret, former.secret) === 0;
-  return keys!.sent(hasSameFiles ? former.from : sentBy!, info);
+function sentOf(info: Uint8Array, options: SharePathOptions, { keys }: SharingPeer): Sent {
+  const { sentBy, formerlySentBy: former, series } = options;
+  const hasSameFiles = former && Buffer.compare(keys!.sent(former.from, info, series).secret, former.secret) === 0;
+  return keys!.sent(hasSameFiles ? former.from : sentBy!, info, series);
 }
 
 /**
@@ -136,7 +139,7 @@ async function addVersion(
   const { scope, manager, contents, publisher, twins } = peer;
   const { metainfo, manifest, folder, follows } = torrent;
   const sha1 = sha1Of(torrent);
-  const hashed = hashedPathOf(torrent);
+  const hashed = { ...hashedPathOf(torrent), series: options.series };
   const earlier = manager.contents.sharedFrom(hashed.path);
   const version = await publisher?.number(hashed, sha1, torrent.manifestHash, earlier);
   const share = { metainfo, manifest, follows, areCopies: options.areCopies, sharedMs: scope.clock.unixMs() };
@@ -199,7 +202,7 @@ async function publishVersion(
   const { torrent, content, version, how } = added;
   const { metainfo, manifest, skipped, leftOut } = torrent;
   const { sha1 } = content;
-  const hashed = hashedPathOf(torrent);
+  const hashed = { ...hashedPathOf(torrent), series: options.series };
   const isNew = how === 'new';
   // A content that was there before may be in a long re-check. A new one must not stay behind unpublished.
   const signal = isNew || !options.signal ? peer.closing : AbortSignal.any([peer.closing, options.signal]);

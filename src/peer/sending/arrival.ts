@@ -9,6 +9,7 @@ import type { PlacedEntry } from '../paths/entry.ts';
 import { destinationOf, isSenders, type OfferDestination } from './destination.ts';
 import type { KeyInquiry } from './key-inquiry.ts';
 import type { Arrival } from './offer-route.ts';
+import { noteReceipt } from './receipts.ts';
 import { hasBegun, publisherOf } from './received-content.ts';
 import { noteArrival, otherKeysOf, replacementIn } from './replaced-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
@@ -28,6 +29,8 @@ export type AskAboutKeys = KeyInquiry['ask'];
 export async function receive(peer: SendingPeer, arrival: Arrival, ask: AskAboutKeys): Promise<StartedArrival> {
   const { mode, wanted, options } = arrival;
   const started = await start(peer, arrival, ask);
+  if (started.action !== 'keep' || isSenders(arrival, started.content))
+    await noteReceipt(peer, started.content, arrival);
   if (mode === 'follow') await peer.paths.follow(started.content, { peers: wanted.peers }, options.publisher);
   else await noteArrival(peer, started.content, arrival);
   return started;
@@ -42,8 +45,10 @@ export async function recognize(peer: SendingPeer, arrival: Arrival): Promise<Pe
   const destination = await destinationOf(peer, arrival);
   if (destination.action !== 'keep') return undefined;
   const { content } = destination;
+  if (!isSenders(arrival, content)) return content;
   // The same files may come with other modes or links.
-  if (isSenders(arrival, content) && !content.versionDispute) content.expectVersion(arrival.options.version!);
+  if (!content.versionDispute) content.expectVersion(arrival.options.version!);
+  await noteReceipt(peer, content, arrival);
   return content;
 }
 

@@ -382,9 +382,10 @@ export class ContentOffers {
   #datagramOf(offered: Offered, to: readonly string[], machine?: KnownMachine): Offer {
     const offer = this.#offerOf(offered, to, machine);
     const { carrier } = offered;
-    return carrier
-      ? { ...offer, infoHash: carrier.id, name: '', size: 0, files: undefined, sequence: undefined, isInvitation: true }
-      : offer;
+    if (!carrier) return offer;
+    // Others can read an invitation, so it has only what a machine needs to connect.
+    const { kind, port, from, run, isResumed } = offer;
+    return { kind, port, from, run, isResumed, to, infoHash: carrier.id, name: '', size: 0, isInvitation: true };
   }
 
   #offerOf({ content, run }: Offered, to: readonly string[], machine?: KnownMachine): Offer {

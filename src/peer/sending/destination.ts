@@ -17,6 +17,7 @@ import { isExact } from './delivery-mode.ts';
 import { followedBy } from './followed-offer.ts';
 import { OfferError } from './offer-error.ts';
 import type { Arrival } from './offer-route.ts';
+import { isDraftOf } from './receipts.ts';
 import { changesOf, hasBegun, hasOwnName, nameOnDisk, publisherOf } from './received-content.ts';
 import { otherKeysOf, replacementIn, requireNoRival } from './replaced-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
@@ -116,10 +117,11 @@ function nameTaken(by: string): OfferError {
 }
 
 /** A followed path is left out, because its follower updates it. */
-function isEarlierDelivery({ paths }: SendingPeer, arrival: Arrival, content: PeerContent): boolean {
+function isEarlierDelivery(peer: SendingPeer, arrival: Arrival, content: PeerContent): boolean {
   const isProven = arrival.proven?.some(({ key }) => key === publisherOf(content)) === true;
   const isOfOtherFolder = isProven && !content.sharedPath && arrival.isInReach(content);
-  return (isSenders(arrival, content) || isOfOtherFolder) && !content.versionDispute && !paths.statusOf(content.sha1);
+  if (!isSenders(arrival, content) && !isOfOtherFolder) return false;
+  return !content.versionDispute && !peer.paths.statusOf(content.sha1) && isDraftOf(arrival, content, peer);
 }
 
 /** Chooses among the sender's earlier deliveries: by the name, the source path, the download folder, and then the latest. */
@@ -262,15 +264,17 @@ async function lookAtName(
   return (await readdir(entry.path).catch(unreadable)).length === 0 ? 'empty folder' : 'files';
 }
 
-function describeHolder({ paths }: SendingPeer, holder: PeerContent, { isPrivate, options }: Arrival): string {
+function describeHolder(peer: SendingPeer, holder: PeerContent, arrival: Arrival): string {
+  const { isPrivate, options } = arrival;
   if (holder.sharedPath) return 'something that its user shares';
-  if (paths.statusOf(holder.sha1)) return 'something that its user follows';
+  if (peer.paths.statusOf(holder.sha1)) return 'something that its user follows';
   if (hasOnlyUsersFiles(holder)) return BLOCKED;
   if (!holder.download && holder.reason !== undefined) return 'a download whose files cannot be opened';
   if (holder.isPrivate !== isPrivate) return `a download that \`${isPrivate ? 'send' : 'share'}\` cannot replace`;
   if (holder.versionDispute) return 'a download that two publishers claim';
   const publisher = publisherOf(holder);
   if (publisher === undefined) return 'a download that nobody has signed';
+  if (publisher === options.version?.key && !isDraftOf(arrival, holder, peer)) return 'an earlier hand-in';
   if (publisher === options.version?.key) return 'a delivery that only its original sender can update';
   return 'a delivery from another sender';
 }

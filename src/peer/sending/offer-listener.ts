@@ -89,6 +89,7 @@ export class OfferListener {
       hasKey: key !== null,
       keyMark: key === null ? undefined : keyMarkOf(key, this.#identity.instance),
       asksAboutKeys: true,
+      startedAt: Math.floor(options.scope.clock.unixMs() / 1_000),
       member: member === undefined ? undefined : Buffer.from(member, 'hex'),
       port,
     };
@@ -97,6 +98,11 @@ export class OfferListener {
 
   get named(): Named {
     return this.#options.named?.() ?? this.#options.machine;
+  }
+
+  /** The identity that it claims, in hex. */
+  get identity(): string {
+    return Buffer.from(this.#identity.machine).toString('hex');
   }
 
   async listen(): Promise<void> {

@@ -3,6 +3,8 @@ import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
 import { SENDER_BYTES } from '../../net/discovery/mdns-notice.ts';
 import { VERSION_BYTES } from '../base/versions/version.ts';
 import type { OfferedAs } from '../content/offered-as.ts';
+import { HAND_OUT_ID_BYTES } from '../content/signing/hand-outs.ts';
+import type { Answer } from '../paths/entry-record.ts';
 import { QUESTION_BYTES } from './key-question.ts';
 import * as field from './message-fields.ts';
 
@@ -92,6 +94,12 @@ const MESSAGES = {
     sequence: field.optional(field.integer('q')),
     /** In the reply to a report with a `question`. See `key-question.ts`. */
     answer: field.optional(field.bytes(undefined, 'a')),
+    /** Only for a private content: the ID of the hand-out that it is. */
+    handOut: field.optional(field.bytes(HAND_OUT_ID_BYTES, 'ho')),
+    /** Only for a private content inside a received item. See `Answer`. */
+    answerTo: field.optional(field.bytes(HAND_OUT_ID_BYTES, 'at')),
+    answerBy: field.optional(field.bytes(TOKEN_BYTES, 'ab')),
+    isUnchanged: field.flag('au'),
   },
   /**
    * A machine tells the sender of an offer how far it is. Release 0.2.0 sends none of the optional fields but `reason`.
@@ -165,6 +173,8 @@ const MESSAGES = {
     asksAboutKeys,
     /** For each of `addresses`, CARD_BYTES of a hash of its MAC address; no bytes if it has none. */
     cards: field.optional(field.list(field.bytes(undefined, 'c'), (cards) => cards.slice(0, MAX_CARDS))),
+    /** When its process began, Unix time in seconds. It orders the logins of one machine. */
+    startedAt: field.optional(field.integer('s')),
   },
 };
 
@@ -204,6 +214,18 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
   const values = fields && field.readFields(fields, dictionary);
   const message = values && ({ kind, ...values, ...(y === 'i' && { isInvitation: true }) } as Message);
   return message && letterOf(message) === y ? message : undefined;
+}
+
+/** Returns undefined unless the offer is a hand-in. */
+export function answerOf({ answerTo, answerBy, isUnchanged = false }: Offer): Answer | undefined {
+  if (!answerTo || !answerBy) return undefined;
+  const [handOut, machine] = [answerTo, answerBy].map((bytes) => Buffer.from(bytes).toString('hex'));
+  return { handOut, machine, isUnchanged };
+}
+
+/** The reverse of `answerOf`. */
+export function answerFields({ handOut, machine, isUnchanged }: Answer): Partial<Offer> {
+  return { answerTo: Buffer.from(handOut, 'hex'), answerBy: Buffer.from(machine, 'hex'), isUnchanged };
 }
 
 export function offeredAs({ name, size }: Offer): OfferedAs {

@@ -4,6 +4,7 @@
 import type { ContentGetOptions } from '../content/get-options.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { WantedContent } from '../content/wanted-content.ts';
+import type { Answer, Receipt } from '../paths/entry-record.ts';
 import type { DeliveryMode } from './delivery-mode.ts';
 import type { ProvenKey } from './key-question.ts';
 import type { Offer, Report } from './offer-messages.ts';
@@ -19,6 +20,12 @@ export interface Arrival {
   readonly options: Pick<ContentGetOptions, 'folder' | 'sent' | 'version' | 'publisher'>;
   /** See `Offer`. Only if the sender has proven the key of `version`. */
   readonly sequence?: number | undefined;
+  /** Only for a private offer. */
+  readonly receipt?: Receipt | undefined;
+  /** Only if it names a hand-out of this user. `isPresent` is false once that path has a later one. */
+  readonly answer?: { readonly said: Answer; readonly isPresent: boolean } | undefined;
+  /** Only if it names none, but counts as an answer to a hand-out: when that began, Unix time in milliseconds. */
+  readonly handedOutAt?: number | undefined;
   /** The keys of other folders that the sender has proven too. */
   readonly proven?: readonly ProvenKey[] | undefined;
   /** Returns whether the sender may learn that the peer has this content. */

@@ -9,14 +9,14 @@ import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { type AskAboutKeys, receive, recognize, type StartedArrival } from './arrival.ts';
-import { type DeliveryMode, modeOf } from './delivery-mode.ts';
+import { type DeliveryMode, isExact, modeOf } from './delivery-mode.ts';
 import { conflictOf, destinationOf, isCorrection } from './destination.ts';
 import { firstSha1, followedBy, followerProgress, isLater, keyOf, yieldToFollower } from './followed-offer.ts';
 import { KeyInquiry } from './key-inquiry.ts';
 import { OfferError } from './offer-error.ts';
 import type { OfferListener } from './offer-listener.ts';
-import type { Offer, Report } from './offer-messages.ts';
-import type { OfferRoute } from './offer-route.ts';
+import { ALL_MACHINES, answerOf, type Offer, type Report } from './offer-messages.ts';
+import type { Arrival, OfferRoute } from './offer-route.ts';
 import {
   checkAgain,
   editsOf,
@@ -28,6 +28,7 @@ import {
   type ReportedProgress,
 } from './received-content.ts';
 import type { SendingPeer } from './sending-peer.ts';
+import { answersTo } from './targets.ts';
 
 const ID_BYTES = 8;
 /** Targets of one offer that include this machine. */
@@ -43,6 +44,8 @@ const TEMPORARY_FAILURES: ReadonlySet<unknown> = new Set(['SENDER_GONE', 'BUSY']
 export interface ReceivingOptions {
   readonly key: MemberKey | null;
   readonly peer: SendingPeer;
+  /** See `Arrival`. @param from the name of a machine */
+  readonly handedOutAt?: ((from: string) => Promise<number | undefined>) | undefined;
   /** Called when an offer begins to wait for the user. */
   readonly onOffer?: ((offer: UndecidedOffer) => void) | undefined;
 }
@@ -66,6 +69,8 @@ export interface UndecidedOffer {
   readonly isPrivate?: true;
   /** For both users to compare, if it is private. */
   readonly code?: string;
+  /** The ID of the hand-out that it answers, as the sender claims. */
+  readonly answerTo?: string;
   /** True if the files that it replaces or deletes in an earlier delivery are not kept. */
   readonly isMirror?: true;
   /** The same for a public content. */
@@ -178,7 +183,8 @@ export class ReceivedOffer {
     const { host, isPrivate, code } = this.route;
     const { name, size, files, from } = this.offer;
     const details = { ...(files !== undefined && { files }), isCorrection: this.#isCorrection };
-    const sent = isPrivate && { isPrivate, ...(code && { code }) };
+    const answer = answerOf(this.offer);
+    const sent = isPrivate && { isPrivate, ...(code && { code }), ...(answer && { answerTo: answer.handOut }) };
     return { id, sha1, name, size, from, host, ...details, ...sent, ...SHOWN_MODES[this.mode] };
   }
 
@@ -370,7 +376,18 @@ export class ReceivedOffer {
       return 'hidden';
     }
     const ask: AskAboutKeys = (...question) => this.#inquiry.ask(...question);
-    return await route.withAccess(arrival, (admitted) => arrivals.run(offer.name, () => receive(peer, admitted, ask)));
+    const begin = async (admitted: Arrival) => {
+      const handedOutAt = this.#mayBeAnswer(admitted) ? await this.#reception.handedOutAt?.(offer.from) : undefined;
+      return await receive(peer, { ...admitted, handedOutAt }, ask);
+    };
+    return await route.withAccess(arrival, (admitted) => arrivals.run(offer.name, () => begin(admitted)));
+  }
+
+  /** Nobody hands in to a group, and `--update` means that the sender wants the earlier files replaced. */
+  #mayBeAnswer({ isPrivate, answer, mode }: Arrival): boolean {
+    const asGroup = { name: ALL_MACHINES, labels: this.#reception.listener.named.labels };
+    const isForGroup = this.#names.values().some((target) => answersTo(asGroup, target));
+    return isPrivate && !answer && !isExact(mode) && !isForGroup;
   }
 
   /** A refused version leaves the list before the sender hears of it. It has written nothing to the user's path. */

@@ -94,6 +94,7 @@ export class ReceivedOffers {
       ...options,
       scope,
       signingSenders,
+      identity: this.#listener.identity,
       hear: (...offer) => this.#hear(...offer),
     });
   }

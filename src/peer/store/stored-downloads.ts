@@ -27,12 +27,12 @@ const downloads = (key: string) => `SELECT sha1, folder, name, ifnull(added, 0) 
  * may be using the database. One that is missing, damaged or older than release 0.2.0 has none.
  */
 export function storedDownloads(dataFolder: string, name = '', sha1 = ''): StoredDownload[] {
-  const rows = read(dataFolder, (db) => db.prepare(downloads(keyOfEntries(db, 'main'))).all(name, sha1));
+  const rows = readOtherDatabase(dataFolder, (db) => db.prepare(downloads(keyOfEntries(db, 'main'))).all(name, sha1));
   return rows as unknown as StoredDownload[];
 }
 
 /** Returns no rows if the database is missing or damaged, or lacks a table. */
-function read<Row>(dataFolder: string, query: (db: DatabaseSync) => Row[]): Row[] {
+export function readOtherDatabase<Row>(dataFolder: string, query: (db: DatabaseSync) => Row[]): Row[] {
   const path = join(dataFolder, PEER_FILE);
   if (!existsSync(path)) return [];
   let db: DatabaseSync | undefined;
@@ -52,8 +52,8 @@ export function storedRequests(dataFolder: string, { folder, name }: StoredDownl
   const ofJobs =
     "SELECT id AS key, state ->> 'key' AS value FROM JOB WHERE kind = 'request' AND state ->> 'savedAs' = ?";
   const rows = [
-    ...read(dataFolder, (db) => db.prepare(ofJobs).all(name)),
-    ...read(dataFolder, (db) => db.prepare(ofEntry).all(folder, name)),
+    ...readOtherDatabase(dataFolder, (db) => db.prepare(ofJobs).all(name)),
+    ...readOtherDatabase(dataFolder, (db) => db.prepare(ofEntry).all(folder, name)),
   ];
   return Object.fromEntries(rows.map(({ key, value }) => [key, value]));
 }

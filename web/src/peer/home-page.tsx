@@ -3,19 +3,21 @@ import { Page } from '../components/page.tsx';
 import { Name } from '../components/text.tsx';
 import { DownloadsCard } from './downloads/downloads-card.tsx';
 import { AwaitedCard } from './following/awaited-card.tsx';
+import { ReceivedCard } from './hand-ins/received-card.tsx';
 import { peer } from './live/peer-live.ts';
 import { OffersCard } from './offers/offers-card.tsx';
 import { ReachBanner } from './reach.tsx';
 import { RoomCard } from './room/room-card.tsx';
 import { StopButton } from './stop.tsx';
 
-/** Shows this machine's name, the waiting offers, the room, and the user's files. */
+/** Shows this machine's name, the waiting offers, what a pupil has received, the room, and the user's files. */
 export function HomePage() {
   const name = useComputed(() => peer.status.value!.machine?.name ?? 'Home').value;
   return (
     <Page title={name} heading={<Name value={name} />} note={<About />} actions={<StopButton />}>
       {peer.contents.value.length === 0 && <ReachBanner />}
       <OffersCard />
+      <ReceivedCard />
       <RoomCard />
       <AwaitedCard />
       <DownloadsCard />

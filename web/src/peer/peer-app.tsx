@@ -13,6 +13,7 @@ import { useSignInAgain } from '../live/sign-in-again.ts';
 import { path } from '../routing/router.ts';
 import { ContentsPage } from './contents/contents-page.tsx';
 import { ContentPage } from './downloads/content-page.tsx';
+import { AnswersPage } from './hand-ins/answers-page.tsx';
 import { HomePage } from './home-page.tsx';
 import { connection, isKnown, peer } from './live/peer-live.ts';
 import { OpenPreviews } from './preview/preview-dialog.tsx';
@@ -81,6 +82,7 @@ function CurrentPage() {
     if (first === 'settings') return <SettingsPage />;
   }
   if (first === 'downloads' && second !== undefined && rest.length === 0) return <ContentPage sha1={second} />;
+  if (first === 'answers' && second !== undefined && rest.length === 0) return <AnswersPage key={second} id={second} />;
   return (
     <Page title="Page not found">
       <EmptyState

@@ -138,7 +138,7 @@ export class Seats {
   /** The user finds a machine's tile by the label of its seat. If the page has none to click, she types the name. */
   async byTile(user: User): Promise<Target> {
     const machines = (await this.#sender.give('look at the room', (peer) => peer.deliveries.knownMachines())) ?? [];
-    const facts = { machines, contents: [], offers: [], followers: [], delivery: undefined, today: 0 };
+    const facts = { machines, contents: [], followers: [], delivery: undefined, collections: [] };
     const tile = roomOf(facts).find(({ labels, target }) => target && labels.includes(seatOf(user)));
     if (!tile?.target) return this.byName(user);
     return { to: [tile.target], description: `the tile of ${user.machine.name}`, may: new Set([user]), must: [user] };

@@ -232,13 +232,12 @@ export class ConnectedPeer implements PeerControl {
     return names;
   }
 
-  async handIns(): Promise<HandInsView['labels']> {
-    const { labels } = await this.#json('GET', '/hand-ins', HandInsSchema).catch((error) => {
+  async handIns(): Promise<HandInsView> {
+    return await this.#json('GET', '/hand-ins', HandInsSchema).catch((error) => {
       // Release 0.4.0 lacks this route.
       if (error.code === 'NOT_FOUND') return { labels: [] };
       throw error;
     });
-    return labels;
   }
 
   /** Tells the releases apart whose notes do not name them. */

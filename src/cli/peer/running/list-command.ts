@@ -45,7 +45,7 @@ export function listCommand() {
       try {
         const own = presentVersions((await peer?.list()) ?? []);
         const awaited = (await peer?.awaitedNames()) ?? [];
-        const handIns = hasOthers && peer ? await peer.handIns() : [];
+        const { labels = [], handOuts = [] } = (hasOthers && (await peer?.handIns())) || {};
         const others = commands.flatMap(({ contents, ...command }) =>
           presentVersions(contents).map((content) => ({ ...content, command })),
         );
@@ -53,7 +53,8 @@ export function listCommand() {
         if (json) {
           for (const content of all) printJson({ ...content, path: pathOf(content) });
           for (const each of hasOthers ? awaited : []) printJson({ event: 'waiting', ...each });
-          for (const each of handIns) printJson({ event: 'hand-ins', ...each });
+          for (const each of labels) printJson({ event: 'hand-ins', ...each });
+          for (const each of handOuts) printJson({ event: 'answers', ...each });
           return;
         }
         const notes = [
@@ -64,7 +65,8 @@ export function listCommand() {
         ];
         if (all.length + notes.length > 0) printContents(all, own, notes);
         else printError('The peer has no files or folders. Add one with `swarmkeeper share --background PATH`.');
-        const blocks = [...all.map(deliveryLines), ...handIns.map(handInLines)].filter((lines) => lines.length > 0);
+        const counts = [...handOuts, ...labels.filter(({ handOut }) => !handOut)];
+        const blocks = [...all.map(deliveryLines), ...counts.map(handInLines)].filter((lines) => lines.length > 0);
         for (const lines of blocks) for (const line of ['', ...lines]) printLine(line);
       } finally {
         await peer?.close();

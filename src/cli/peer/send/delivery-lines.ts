@@ -1,7 +1,7 @@
 // What `list`, `stop` and `remove` say about deliveries, and about what other machines have handed in.
 
 import { pathOf } from '../../../peer/control/completion.ts';
-import type { HandIns } from '../../../peer/control/deliveries/hand-ins.ts';
+import type { HandInCount } from '../../../peer/control/deliveries/hand-in-counts.ts';
 import type { ContentStatus, DeliverySummary } from '../../../peer/control/peer-control.ts';
 import { localMinute } from '../../../runtime/text/local-time.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
@@ -59,10 +59,21 @@ export function awayFrom({ awaited, until }: DeliverySummary): { name: string; r
   return awaited.names.map((name) => ({ name, reason }));
 }
 
-export function handInLines({ label, since, done, total, missing }: HandIns): string[] {
-  const period = since === null ? '' : ` since ${localMinute(since)}; \`swarmkeeper remove --finished\` starts anew`;
-  const heading = `${shownName(label)}: ${done} of ${total} ${done === 1 ? 'has' : 'have'} handed in${period}`;
-  return [heading, ...byReason(missing)];
+export function handInLines({
+  label = '',
+  handOut,
+  since,
+  done,
+  total,
+  missing,
+  unchanged = [],
+}: HandInCount): string[] {
+  const count = `${done} of ${total} ${done === 1 ? 'has' : 'have'} handed in`;
+  const period = since === null ? '' : ` since ${localMinute(since)}`;
+  const advice = handOut || since === null ? '' : '; `swarmkeeper remove --finished` starts anew';
+  const heading = `${handOut ? shownPath(handOut.path) : shownName(label)}: ${count}${period}${advice}`;
+  const blank = unchanged.map((name) => ({ name, reason: 'handed in unchanged' }));
+  return [heading, ...byReason([...missing, ...blank])];
 }
 
 export function namesOf(machines: readonly { readonly name: string }[]): string {

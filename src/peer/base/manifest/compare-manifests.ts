@@ -31,6 +31,20 @@ export function haveSameChunks(one: Manifest, other: Manifest): boolean {
   return ours.size === theirs.size && ours.entries().every(([path, chunks]) => chunks && chunks === theirs.get(path));
 }
 
+/**
+ * Returns whether a version has the same files as a file or folder inside another one, by their chunks.
+ * @param inside its path there, with slashes; empty for the whole
+ * @param ignored paths that do not count if they are only in `part`
+ */
+export function hasSameFilesAt(whole: Manifest, inside: string, part: Manifest, ignored: RegExp): boolean {
+  const theirs = chunksByPath(whole);
+  const joined = (path: string) => (inside && path ? `${inside}/${path}` : inside || path);
+  const ours = [...chunksByPath(part)].filter(([path]) => theirs.has(joined(path)) || !ignored.test(path));
+  const isInside = (path: string) => inside === '' || path === inside || path.startsWith(`${inside}/`);
+  if ([...theirs.keys()].filter(isInside).length !== ours.length) return false;
+  return ours.every(([path, chunks]) => chunks !== undefined && chunks === theirs.get(joined(path)));
+}
+
 function statesByPath(manifest: Manifest): Map<string, string | undefined> {
   const { info, modes, links, folders } = manifest;
   const states = chunksByPath(manifest);

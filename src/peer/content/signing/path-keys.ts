@@ -16,6 +16,7 @@ import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import type { Version, VersionedContent } from '../../base/versions/version.ts';
 import { DeliveredPaths } from './delivered-paths.ts';
+import { HandOuts } from './hand-outs.ts';
 import { Lineages } from './lineages.ts';
 import { VERSIONS_FOLDER, VersionCounter } from './version-counter.ts';
 
@@ -26,6 +27,7 @@ const SECRET_BYTES = 32;
 const RECENT_KEYS = 256;
 /** In `VERSIONS_FOLDER`. */
 const DELIVERED_FOLDER = 'delivered';
+const HAND_OUTS_FOLDER = 'hand-outs';
 
 /** Who may get a content. A path has a key for each, so that public versions reveal nothing of the others. */
 export type Audience = 'public' | 'private' | 'sent';
@@ -34,6 +36,7 @@ export class PathKeys {
   /** The numbers of the published versions. They are kept beside the secret, because they belong to its keys. */
   readonly counter: VersionCounter;
   readonly deliveredPaths: DeliveredPaths;
+  readonly handOuts: HandOuts;
   readonly lineages: Lineages;
   /** The versions that only deliveries carry. Each counter continues above the other. */
   readonly #delivered: VersionCounter;
@@ -51,6 +54,8 @@ export class PathKeys {
     const versions = join(dirname(path), VERSIONS_FOLDER);
     this.counter = new VersionCounter(versions, scope);
     this.deliveredPaths = new DeliveredPaths(join(versions, DELIVERED_FOLDER), scope);
+    const tagOf = (path: string) => this.#hmac(`${path}\0hand-out`).digest('hex');
+    this.handOuts = new HandOuts(join(versions, HAND_OUTS_FOLDER), tagOf, scope);
     this.lineages = new Lineages(join(versions, DELIVERED_FOLDER), scope);
     this.#delivered = new VersionCounter(join(versions, DELIVERED_FOLDER), scope);
   }
@@ -74,14 +79,25 @@ export class PathKeys {
     return await this.#delivered.next(signer, { sha1, manifest, isPrivate }, published, 1);
   }
 
-  /** @param path of a file or folder */
-  keyOf(path: string, audience: Audience): SigningKey {
-    this.#secret ??= readOrCreate(this.#path, this.#scope);
+  /** @param path of a file or folder @param series see `HandOut` */
+  keyOf(path: string, audience: Audience, series = ''): SigningKey {
     // No path contains a zero byte.
-    const name = audience === 'public' ? path : `${path}\0${audience}`;
-    const key = this.#recent.get(name) ?? signingKey(createHmac('sha256', this.#secret).update(name).digest());
+    const name = audience === 'public' ? path : `${path}\0${audience}${series}`;
+    const key = this.#recent.get(name) ?? signingKey(this.#hmac(name).digest());
     this.#recent.set(name, key);
     return key;
+  }
+
+  /** Like `keyOf`, for the series that has this public key. */
+  keyLike(path: string, audience: Audience, publicKey: string | undefined): SigningKey {
+    const first = this.keyOf(path, audience);
+    if (audience !== 'sent' || hexOf(first) === publicKey) return first;
+    const keys = this.handOuts
+      .of(path)
+      .reverse()
+      .values()
+      .map(({ series }) => this.keyOf(path, audience, series));
+    return keys.find((key) => hexOf(key) === publicKey) ?? first;
   }
 
   /** Returns the public part of `keyOf`, as in a version. */
@@ -107,11 +123,16 @@ export class PathKeys {
    * that.
    * @param from the name of this machine
    * @param info the info dictionary without this
+   * @param series see `HandOut`
    */
-  sent(from: string, info: Uint8Array): Sent {
-    this.#secret ??= readOrCreate(this.#path, this.#scope);
+  sent(from: string, info: Uint8Array, series = ''): Sent {
     // No path begins with a zero byte, so no path has the same key.
-    return { from, secret: createHmac('sha256', this.#secret).update(`\0${from}\0`).update(info).digest() };
+    return { from, secret: this.#hmac(`\0${from}\0`).update(info).update(series).digest() };
+  }
+
+  #hmac(text: string): ReturnType<typeof createHmac> {
+    this.#secret ??= readOrCreate(this.#path, this.#scope);
+    return createHmac('sha256', this.#secret).update(text);
   }
 
   /** The disk may have been full when the secret was made. Without its file, no later run could update a delivery. */

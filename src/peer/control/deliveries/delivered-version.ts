@@ -39,14 +39,15 @@ export async function signDelivery(
 ): Promise<DeliveredVersion | undefined> {
   if (!keys || origin === undefined || !own || mode === 'follow') return undefined;
   const name = nameOf({ origin, version: own });
-  const key = keys.publicKeyOf(origin, name.audience);
+  const signer = keys.keyLike(origin, name.audience, own.key);
+  const key = Buffer.from(signer.publicKey).toString('hex');
   const { sequence, previous } = await keys.deliveredPaths.note(name, { key, sha1: own.sha1, path: origin, to });
   // A plain public offer carries no version, so its machines learn that of the content.
   if (name.audience === 'public' && mode === 'plain') return { origin, version: own, sequence };
   const isReplacing = isExact(mode) && previous && previous.path !== origin && overlap(previous.to, to);
   return {
     origin,
-    version: await keys.versionToDeliver(keys.keyOf(origin, name.audience), own),
+    version: await keys.versionToDeliver(signer, own),
     sequence,
     replaces: isReplacing ? previous.path : undefined,
     heldKeys: await heldKeysOf(keys, name, { source: origin, version: own, isExact: isExact(mode) }),
@@ -75,7 +76,8 @@ export function signerOf(
   signed: DeliveredVersion | undefined,
 ): SigningKey | undefined {
   const origin = signed?.origin ?? content.sharedPath;
-  return origin === undefined ? undefined : keys?.keyOf(origin, content.sent ? 'sent' : 'public');
+  const key = (signed?.version ?? content.version)?.key;
+  return origin === undefined ? undefined : keys?.keyLike(origin, content.sent ? 'sent' : 'public', key);
 }
 
 /** Returns the version that a run offers now, from `encodeVersion`. */

@@ -11,7 +11,9 @@ import { compareNames } from '../../../runtime/text/name-order.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { Wakeup } from '../../../runtime/wakeup.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
+import type { HandOutCommand } from '../../content/signing/hand-outs.ts';
 import { deliveryJobs } from '../../paths/entry-jobs.ts';
+import type { Answer } from '../../paths/entry-record.ts';
 import type { ContentOffers, ContentOffersOptions } from '../../sending/content-offers.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import type { KnownMachine, MachineTable } from '../../sending/machine-table.ts';
@@ -26,7 +28,7 @@ import type { Command, DeliveryLoop } from './delivery-loop.ts';
 import { type DeliveryOrder, type DeliveryRecord, ordersOf, RECORD_FORMAT } from './delivery-record.ts';
 import { requireDeliverable } from './delivery-request.ts';
 import type { DeliveryStatus } from './delivery-wait.ts';
-import { withHandOut } from './hand-outs.ts';
+import type { GivenHandOut } from './hand-ins.ts';
 import { latecomersOf } from './latecomers.ts';
 import { pinnedRecord } from './pinned-record.ts';
 import { seenFileIn } from './remembered-machines.ts';
@@ -40,9 +42,11 @@ const SAME_COMMAND_MS = 1_000;
 export interface DeliveriesOptions extends Pick<ContentOffersOptions, 'key'> {
   /** The folder for the data of all peers of the user, where the machines that were seen are remembered. */
   readonly userFolder?: string | undefined;
+  /** The data folder of the user's peer that receives offers. Without it, nothing that is sent names a hand-out. */
+  readonly receivingFolder?: string | undefined;
 }
 
-interface DeliverChoices extends Command, Pick<SendOptions, 'keepOthers'> {
+interface DeliverChoices extends Command, Pick<SendOptions, 'keepOthers'>, Pick<HandOutCommand, 'again' | 'series'> {
   /** `Deliveries.circle` at the time of the user's command. */
   readonly circle?: string;
   /** Further targets with modes of their own, as in `DeliveryRecord.earlier`. */
@@ -85,7 +89,7 @@ export class Deliveries {
     this.#jobs = deliveryJobs(this.#peer.paths.entries);
     for (const [id, record] of await this.#jobs.all()) {
       if (record.format > RECORD_FORMAT) this.#scope.logger.warn(`the delivery of ${id} needs a later release`);
-      else await this.#enqueue(id, async () => this.#loops.has(id) || (await this.#start(record)));
+      else await this.#enqueue(id, async () => this.#loops.has(id) || (await this.#resume(record)));
     }
   }
 
@@ -132,7 +136,7 @@ export class Deliveries {
     content: PeerContent,
     to: readonly string[],
     mode: DeliveryMode,
-    { keepOthers, circle = this.circle, others = [], ...command }: DeliverChoices = {},
+    { keepOthers, circle = this.circle, others = [], again, series, ...command }: DeliverChoices = {},
     known = this.knownBefore(),
   ): Promise<void> {
     const isFollowed = mode === 'follow';
@@ -158,16 +162,21 @@ export class Deliveries {
       await this.#opened();
       const { signDelivery } = await import('./delivered-version.ts');
       const { withEarlierTargets } = await import('./more-targets.ts');
+      const answer = await this.#answerIn(content);
+      // The key of a new class is found through this note.
+      const path = isFollowed ? undefined : this.#peer.paths.entries.of(content)?.path;
+      const about = { keepsEdits: mode === 'keep-edits', isAnswer: answer !== undefined };
+      if (path) await this.#handOuts?.note(path, { to: targets, again, series, ...about });
       const seen = this.#seen?.readAll() ?? [];
       const sign = (order: DeliveryOrder) => signDelivery(this.#peer, content, order);
       const signedOthers: DeliveryOrder[] = [];
       for (const order of others.toReversed()) signedOthers.unshift({ ...order, signed: await sign(order) });
       const signed = {
         ...record,
+        answer,
         signed: await sign({ to, mode }),
         ...(others.length > 0 && { earlier: signedOthers }),
       };
-      if (this.#jobs) await this.#noteHandOut(content, targets);
       const earlier = keepOthers && this.#loops.get(id)?.remainder;
       await this.#replace(earlier ? withEarlierTargets(signed, earlier, seen) : signed, command);
       if (this.#loops.get(id)!.isOrphan) {
@@ -181,12 +190,11 @@ export class Deliveries {
     this.#lastCommand = { known, atMs: this.#scope.clock.now() };
   }
 
-  /** Ends a delivery and its task. Machines that have begun to download continue. @throws {StoreError} */
+  /** Ends a delivery and its hand-out. Machines that have begun to download continue. @throws {StoreError} */
   async withdraw(sha1: string): Promise<void> {
     await this.#withdraw(sha1);
-    const entry = this.#peer.paths.entries.withSha1(sha1);
-    const handOuts = entry?.saved?.handOuts?.map((each) => ({ ...each, isEnded: true }));
-    if (entry && handOuts) await entry.save({ handOuts });
+    const path = this.#handedOutPath(sha1);
+    if (path) await this.#handOuts?.end(path);
   }
 
   async #withdraw(sha1: string): Promise<void> {
@@ -206,9 +214,12 @@ export class Deliveries {
     }
   }
 
-  /** Resolves when the commands for a content so far have taken effect. */
-  async drained(sha1: string): Promise<void> {
+  /** Lets the user remove a content, and resolves when its delivery and its hand-out have ended. @throws as `remove` */
+  async removeWith(sha1: string, remove: () => Promise<void>): Promise<void> {
+    const path = this.#handedOutPath(sha1);
+    await remove();
     await this.#commands.drained(sha1);
+    if (path) await this.#handOuts?.end(path);
   }
 
   /** Returns whom a content is delivered to, and how far the machines are; nobody if that was withdrawn. */
@@ -254,12 +265,39 @@ export class Deliveries {
     const loop = this.#loopOf(sha1);
     if (!loop) return undefined;
     const recipients = loop.summary.mode === 'follow' ? this.absentFollowers(sha1, followers) : loop.status().machines;
-    const handOuts = this.#peer.paths.entries.withSha1(sha1)?.saved?.handOuts ?? [];
-    const { contents } = this.#peer;
-    const folders = contents.all.filter((each) => each.download?.info.isFolder && this.#loopOf(each.sha1));
-    const ownName = contents.get(sha1)?.name;
-    const otherFolders = new Set(folders.map(({ name }) => name!).filter((name) => name !== ownName));
-    return { recipients, lines: loop.lines, handOuts, otherFolders };
+    const path = this.#handedOutPath(sha1);
+    return { recipients, lines: loop.lines, handOut: path && this.#handOuts?.of(path).at(-1)?.id };
+  }
+
+  /** Returns when a machine last got something to write in, with a group. Unix time in milliseconds. */
+  async handedOutAt(name: string): Promise<number | undefined> {
+    const { lastForGroup } = await import('./hand-ins.ts');
+    const written = this.handOuts().filter(({ keepsEdits }) => keepsEdits);
+    return written.length === 0 ? undefined : lastForGroup(name, written, this.remembered())?.since;
+  }
+
+  /** Returns all hand-outs of the paths that are being delivered, that a hand-in names, or that have one of these IDs. */
+  handOuts(others: readonly string[] = []): GivenHandOut[] {
+    const receipts = this.#peer.contents.all.map(
+      (each) => this.#peer.paths.entries.of(each)?.saved?.receipts?.[each.sha1],
+    );
+    const named = receipts.flatMap((receipt) => receipt?.answerTo ?? []).map(({ handOut }) => handOut);
+    const given = new Map<string, GivenHandOut>();
+    for (const [sha1, { record, lines }] of this.#loops) {
+      const path = this.#handedOutPath(sha1);
+      const all = (path && this.#handOuts?.of(path)) || [];
+      for (const each of all) if (!given.has(each.id)) given.set(each.id, each);
+      const present = given.get(all.at(-1)?.id ?? '');
+      if (!present) continue;
+      // A path that is both shared and sent has two deliveries.
+      const owed = [...(present.owed ?? []), ...lines.values()];
+      given.set(present.id, { ...present, owed, listedTo: [...(present.listedTo ?? []), ...record.to] });
+    }
+    for (const id of new Set([...named, ...others])) {
+      const ofPath = given.has(id) ? [] : (this.#handOuts?.beside(id) ?? []);
+      for (const each of ofPath) given.set(each.id, each);
+    }
+    return [...given.values()];
   }
 
   /** Like `machines`, with the absent ones. */
@@ -321,11 +359,31 @@ export class Deliveries {
     }
   }
 
-  /** It needs no sync, because the delivery's record is saved in the same row next. */
-  async #noteHandOut(content: PeerContent, to: readonly string[]): Promise<void> {
-    const entry = this.#peer.paths.entries.of(content);
-    const now = Math.floor(this.#scope.clock.unixMs());
-    await entry?.save({ handOuts: withHandOut(entry.saved?.handOuts ?? [], to, now) }, false);
+  get #handOuts() {
+    return this.#peer.keys?.handOuts;
+  }
+
+  /** Returns undefined unless the content has a delivery of its own. */
+  #handedOutPath(sha1: string): string | undefined {
+    return this.#loops.has(sha1) ? this.#peer.paths.entries.withSha1(sha1)?.path : undefined;
+  }
+
+  async #answerIn(content: PeerContent): Promise<Answer | undefined> {
+    const { receivingFolder } = this.#options;
+    if (!content.sent || content.sharedPath === undefined || receivingFolder === undefined) return undefined;
+    const { answerIn } = await import('./answered-hand-out.ts');
+    return await answerIn(content, receivingFolder, this.#peer);
+  }
+
+  /** Releases up to 0.6.0 noted no hand-out for a delivery. */
+  async #resume(record: DeliveryRecord): Promise<void> {
+    const { id, to, until, mode } = record;
+    const entry = this.#peer.paths.entries.withSha1(id);
+    if (until !== null && entry?.path && this.#handOuts?.of(entry.path).length === 0) {
+      const since = entry.saved?.handOuts?.[0]?.first ?? until - LIFETIME_MS;
+      await this.#handOuts.note(entry.path, { to, since, keepsEdits: mode === 'keep-edits' });
+    }
+    await this.#start(record);
   }
 
   /** A machine that returns must not get last night's build from another folder first. */

@@ -419,10 +419,19 @@ export class DeliveryLoop {
   }
 
   #summarize(machines: readonly MachineStatus[]): DeliverySummary {
-    const { to, mode, until, signed } = this.#wanted;
+    const { to, mode, until, signed, answer } = this.#wanted;
     const replaces = signed?.replaces !== undefined && { replaces: signed.replaces };
     const state = 'end' in this.#state ? this.#state.end : this.#state.name;
-    const summary = { ...shownTargets(to, this.lines), ...replaces, mode, state, until, ...tally(machines) };
+    const unchanged = answer?.isUnchanged && { isUnchanged: true };
+    const summary = {
+      ...shownTargets(to, this.lines),
+      ...replaces,
+      ...unchanged,
+      mode,
+      state,
+      until,
+      ...tally(machines),
+    };
     if (this.#state.name !== 'resting') return summary;
     const { open, known } = this.#awaited;
     return { ...summary, awaited: { labels: [...open], names: known.map(({ name }) => name).sort(compareNames) } };

@@ -1,5 +1,6 @@
 // What `peer.db` keeps of a delivery, as a job. Releases up to 0.4.0 neither read nor change these jobs.
 
+import type { Answer } from '../../paths/entry-record.ts';
 import type { StoredPins } from '../../sending/address-pins.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import type { OwedMachine } from '../../sending/recipients.ts';
@@ -23,6 +24,8 @@ export interface DeliveryRecord {
   readonly mode: DeliveryMode;
   /** Without it, the offers carry the content's own version. */
   readonly signed?: DeliveredVersion | undefined;
+  /** Only for a private path inside a received item. */
+  readonly answer?: Answer | undefined;
   /** Stands for the key for sending and the group. With others, the same targets would mean other machines. */
   readonly circle: string;
   /** True if the sender's user confirms each code. */

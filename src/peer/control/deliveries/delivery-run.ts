@@ -8,7 +8,7 @@ import type { ContentOffers, OfferedContent } from '../../sending/content-offers
 import { isExact } from '../../sending/delivery-mode.ts';
 import { judged } from '../../sending/judged-report.ts';
 import type { KnownMachine } from '../../sending/machine-table.ts';
-import type { Offer, Report } from '../../sending/offer-messages.ts';
+import { answerFields, type Offer, type Report } from '../../sending/offer-messages.ts';
 import { PrivateSender, type PrivateSenderOptions } from '../../sending/private/private-sender.ts';
 import type { Recipients } from '../../sending/recipients.ts';
 import type { SendingPeer } from '../../sending/sending-peer.ts';
@@ -50,17 +50,25 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
     return termsFor(calledAs, machine).ofChannel(machine);
   };
   const hasSeveralModes = orders.length > 1 && orders.some(({ mode }) => mode !== 'plain');
+  const ofHandOut = handOutFields(options);
   const offered: OfferedContent = {
     ...common,
     files: isFolder ? files.filter(({ kind }) => kind === 'file').length : undefined,
     isIndividual: hasSeveralModes || orders.some(({ signed }) => signed?.heldKeys?.length),
-    complete: (offer, machine) => termsFor(offer.to[0], machine).complete(offer, machine),
+    complete: (offer, machine) => ({ ...termsFor(offer.to[0], machine).complete(offer, machine), ...ofHandOut }),
     judge: (report, machine) => termsFor(report.calledAs, machine).judge(report, machine),
     answer: (report, machine) => termsFor(report.calledAs, machine).answer(report),
     expect: (receivers) => content.download?.connections.expect(receivers),
   };
   const carrier = content.sent && new PrivateSender({ peer, key, content, to: record.to, confirm, termsFor: termsAt });
   offers.offer(offered, recipients, carrier);
+}
+
+/** Anybody can read or forge a public offer, so it names no hand-out. */
+function handOutFields({ peer, record, content }: RunOptions): Partial<Offer> {
+  if (!content.sent || content.sharedPath === undefined) return {};
+  const id = peer.keys?.handOuts.of(content.sharedPath).at(-1)?.id;
+  return { ...(id && { handOut: Buffer.from(id, 'hex') }), ...(record.answer && answerFields(record.answer)) };
 }
 
 /** Returns how the machines of one command are offered the content, and how their reports count. */

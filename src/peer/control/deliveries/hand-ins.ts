@@ -1,60 +1,229 @@
-// Finds the machines of a label that have sent nothing to this one.
+// Who has handed in. The grid, the list of answers and `list` all show these counts.
+//
+// A hand-in names its hand-out. A file that names none, such as one from an older release, counts for the last
+// hand-out to a group with its machine. Without such a hand-out, it counts for the labels of that machine.
 
 import { compareNames } from '../../../runtime/text/name-order.ts';
+import type { HandOut } from '../../content/signing/hand-outs.ts';
+import { absentOf, type Likeness } from '../../discovery/machine-ids.ts';
 import type { UndecidedOffer } from '../../sending/received-offer.ts';
-import type { Named } from '../../sending/targets.ts';
+import type { OwedMachine } from '../../sending/recipients.ts';
+import { answersTo, isAddress, isAll, isSameAddress, type Named, pinOf, sentAs } from '../../sending/targets.ts';
+import { listedEntries } from '../listed-entries.ts';
 import type { ContentStatus } from '../peer-control.ts';
+import { byMachine } from './logins.ts';
 
-/** `HandInsSchema` describes the fields. */
-export interface HandIns {
-  readonly label: string;
-  readonly since: number | null;
-  readonly done: number;
-  readonly total: number;
-  readonly missing: { readonly name: string; readonly reason: string }[];
+export type HandInState = 'none' | 'offered' | 'incomplete' | 'ambiguous' | 'done';
+
+export interface GivenHandOut extends HandOut {
+  /** Only if this peer lists its delivery: the machines and the targets of that. */
+  readonly owed?: readonly OwedMachine[];
+  readonly listedTo?: readonly string[];
 }
+
+type Member = Likeness & Named;
 
 export interface HandInFacts {
   /** The machines that were seen lately. */
-  readonly machines: readonly Named[];
+  readonly machines: readonly Member[];
   readonly ownLabels: readonly string[];
   readonly contents: readonly ContentStatus[];
   readonly offers: readonly UndecidedOffer[];
+  readonly handOuts: readonly GivenHandOut[];
 }
 
-/** Returns the labels from which the user seems to collect. */
-export function handIns({ machines, ownLabels, contents, offers }: HandInFacts): HandIns[] {
-  const received = contents.filter(({ sentBy, isShared }) => sentBy !== undefined && !isShared);
-  const bySender = Map.groupBy(received, ({ sentBy }) => sentBy);
-  const waiting = new Set(offers.filter(({ isPrivate }) => isPrivate).map(({ from }) => from));
-  const namesakes = Map.groupBy(machines, ({ name }) => name);
-  const reasonOf = (name: string): string | undefined => {
-    const sent = bySender.get(name) ?? [];
-    if (sent.some(hasArrived)) return namesakes.get(name)!.length > 1 ? 'several machines have this name' : undefined;
-    if (waiting.has(name)) return 'its offer waits for you to accept it';
-    return sent.length > 0 ? 'its file has not arrived whole' : 'nothing has arrived';
-  };
+/** A received file or folder, or a waiting offer, as the answer to one hand-out or to none. */
+export interface HandIn {
+  readonly from: string;
+  /** The identity of the login that has received the hand-out, if it names one. */
+  readonly machine?: string | undefined;
+  readonly isUnchanged?: boolean | undefined;
+  /** Undefined for an offer. */
+  readonly content?: ContentStatus | undefined;
+}
+
+/** A machine from which an answer is expected, or has come. */
+export interface Answerer {
+  readonly name: string;
+  /** The first one is the latest. Empty if the sender of a hand-in is unknown. */
+  readonly logins: readonly Member[];
+  readonly handIns: readonly HandIn[];
+  /** Those of `handIns` that could also come from a namesake. */
+  readonly doubtful: readonly HandIn[];
+}
+
+/** The answers to one hand-out, or from one label. */
+export interface Collection {
+  readonly handOut: GivenHandOut | undefined;
+  readonly label?: string;
+  /** By name. */
+  readonly answerers: readonly Answerer[];
+}
+
+export interface Collections {
+  /** The latest first. One to a single machine is missing until an answer names it: it may be a pupil's own answer. */
+  readonly ofHandOuts: Collection[];
+  /** For each label from which the user seems to collect: its part in the collection that has its latest file. */
+  readonly ofLabels: Collection[];
+}
+
+export function collectionsOf(facts: HandInFacts): Collections {
+  const { machines, ownLabels } = facts;
+  const tasks = tasksOf(facts.handOuts, machines);
+  const loose = sortHandIns(facts, tasks);
+  const ofHandOuts = tasks
+    .filter(({ handOut, isForGroup, handIns }) => isForGroup || (handIns.length > 0 && !handOut.isAnswer))
+    .map(({ handOut, expected, handIns }) => ({ handOut, answerers: answerersOf(expected, handIns) }));
+  const all = [
+    ...ofHandOuts,
+    {
+      handOut: undefined,
+      answerers: answerersOf(
+        byMachine(machines, () => true),
+        loose,
+      ),
+    },
+  ];
   const labels = [...inLowerCase(machines.flatMap(({ labels }) => labels))].sort(compareNames);
-  return labels.flatMap((label) => {
-    const members = machines.filter(({ labels }) => inLowerCase(labels).has(label));
-    const names = members.map(({ name }) => name).sort(compareNames);
-    const senders = names.filter((name) => bySender.has(name) || waiting.has(name));
+  const ofLabels = labels.flatMap((label) => {
+    const [latest] = all.map((each) => partOf(each, label)).sort((a, b) => lastArrival(b) - lastArrival(a));
     // One file from a machine of the same room is no collection.
-    const least = inLowerCase(ownLabels).has(label) ? 2 : 1;
-    if (senders.length < least) return [];
-    const missing = names.flatMap((name) => {
-      const reason = reasonOf(name);
-      return reason === undefined ? [] : { name, reason };
-    });
-    const times = senders.flatMap((name) => bySender.get(name) ?? []).flatMap(({ added }) => added ?? []);
-    const since = times.length === 0 ? null : times.reduce((first, each) => Math.min(first, each));
-    return { label, since, done: names.length - missing.length, total: names.length, missing };
+    const least = inLowerCase(ownLabels).has(label) && !latest.handOut ? 2 : 1;
+    return latest.answerers.filter(({ handIns }) => handIns.length > 0).length < least ? [] : latest;
   });
+  return { ofHandOuts, ofLabels };
+}
+
+/** Returns the hand-out for which a file of this machine counts now, unless it names another. */
+export function lastForGroup(
+  name: string,
+  handOuts: readonly GivenHandOut[],
+  machines: readonly Member[],
+): HandOut | undefined {
+  return tasksOf(handOuts, machines).find((task) => isGroupWith(name, task))?.handOut;
+}
+
+/** @param login leaves out what other logins of the machine have handed in */
+export function stateOf(answerer: Answerer, login?: string): { state: HandInState; isUnchanged?: true } {
+  const handIns = answerer.handIns.filter(({ machine }) => !login || !machine || machine === login);
+  if (handIns.length === 0) return { state: 'none' };
+  if (handIns.some(({ content }) => !content)) return { state: 'offered' };
+  // The file that has arrived may be only a draft, or one of several.
+  if (!handIns.every(({ content }) => hasArrived(content!))) return { state: 'incomplete' };
+  if (handIns.every((each) => answerer.doubtful.includes(each))) return { state: 'ambiguous' };
+  return { state: 'done', ...(handIns.every(({ isUnchanged }) => isUnchanged) && { isUnchanged: true }) };
 }
 
 /** The user may have marked or moved it since. */
 export function hasArrived({ state, bytesDone, bytesLeft, taken }: ContentStatus): boolean {
   return state === 'seeding' || taken !== undefined || (state === 'paused' && bytesLeft === 0 && bytesDone > 0);
+}
+
+/** Returns the newest version of each item that another machine has sent. */
+export function receivedAmong(contents: readonly ContentStatus[]): ContentStatus[] {
+  const received = contents.filter(({ sentBy, isShared }) => sentBy !== undefined && !isShared);
+  return listedEntries(received).flatMap((entry) => entry.contents);
+}
+
+interface Task {
+  readonly handOut: GivenHandOut;
+  /** The logins of each machine. */
+  readonly expected: Member[][];
+  readonly isForGroup: boolean;
+  readonly handIns: HandIn[];
+}
+
+/** The latest first. */
+function tasksOf(handOuts: readonly GivenHandOut[], machines: readonly Member[]): Task[] {
+  const latestFirst = handOuts.toReversed().sort((a, b) => b.since - a.since);
+  return latestFirst.map((handOut) => taskOf(handOut, machines));
+}
+
+function isGroupWith(name: string, { isForGroup, expected }: Task): boolean {
+  return isForGroup && expected.some(([login]) => login.name === name);
+}
+
+function taskOf(handOut: GivenHandOut, machines: readonly Member[]): Task {
+  const { to, owed = [], listedTo = [] } = handOut;
+  const seenAs = (line: Likeness) =>
+    machines.find(({ machine, host }) => machine === line.machine && host === line.host);
+  const served = owed.map((line) => seenAs(line) ?? { ...line, labels: line.targets });
+  // These have got it from a command in a terminal, or before a correction.
+  const unlisted = to.filter((target) => !listedTo.includes(target));
+  const others = absentOf(
+    machines.filter((machine) => unlisted.some((target) => includes(target, machine))),
+    served,
+  );
+  const known = new Set(machines.map(({ machine }) => machine));
+  const expected = byMachine(withoutRepeats([...served, ...others]), ({ machine }) => known.has(machine));
+  const isPersonal = (target: string) =>
+    isAddress(target) || answersTo({ name: expected[0][0].name, labels: [] }, sentAs(target));
+  const isForGroup =
+    expected.length > 1 || (expected.length === 1 && to.some((target) => isAll(target) || !isPersonal(target)));
+  return { handOut, expected, isForGroup, handIns: [] };
+}
+
+/** Adds each hand-in to its task. @param tasks the latest first @returns those that belong to none */
+function sortHandIns({ contents, offers }: HandInFacts, tasks: readonly Task[]): HandIn[] {
+  const byId = new Map(tasks.map((task) => [task.handOut.id, task]));
+  const loose: HandIn[] = [];
+  const add = (handIn: HandIn, named: string | undefined, at: number) => {
+    const isLast = (task: Task) => task.handOut.since <= at && isGroupWith(handIn.from, task);
+    (byId.get(named ?? '') ?? tasks.find(isLast) ?? { handIns: loose }).handIns.push(handIn);
+  };
+  for (const content of receivedAmong(contents)) {
+    for (const { handOut, machine, isUnchanged } of content.answerTo ?? [NAMES_NONE]) {
+      add({ from: content.sentBy!, machine, isUnchanged, content }, handOut, content.added ?? 0);
+    }
+  }
+  for (const { from, answerTo, isPrivate } of offers) if (isPrivate) add({ from }, answerTo, Number.POSITIVE_INFINITY);
+  return loose;
+}
+
+const NAMES_NONE = { handOut: undefined, machine: undefined, isUnchanged: undefined };
+
+function answerersOf(expected: readonly Member[][], all: readonly HandIn[]): Answerer[] {
+  const answerer = (name: string, logins: readonly Member[]) => ({
+    name,
+    logins,
+    handIns: [] as HandIn[],
+    doubtful: [] as HandIn[],
+  });
+  const answerers = expected.map((logins) => answerer(logins[0].name, logins));
+  for (const handIn of all) {
+    const namesakes = answerers.filter(({ name }) => name === handIn.from);
+    const own = answerers.filter(({ logins }) => logins.some(({ machine }) => machine === handIn.machine));
+    // A machine may have been renamed, and clones differ only in their names.
+    const both = namesakes.filter((each) => own.includes(each));
+    const senders = [both, own, namesakes].find(({ length }) => length > 0) ?? [answerer(handIn.from, [])];
+    if (own.length + namesakes.length === 0) answerers.push(senders[0]);
+    for (const { handIns, doubtful } of senders) {
+      handIns.push(handIn);
+      if (senders.length > 1) doubtful.push(handIn);
+    }
+  }
+  return answerers.sort((a, b) => compareNames(a.name, b.name));
+}
+
+function partOf({ handOut, answerers }: Collection, label: string): Collection {
+  const hasLabel = ({ logins }: Answerer) => logins.some(({ labels }) => inLowerCase(labels).has(label));
+  return { handOut, label, answerers: answerers.filter(hasLabel) };
+}
+
+/** Returns -1 if nothing has come. */
+function lastArrival({ answerers }: Collection): number {
+  const handIns = answerers.flatMap((each) => each.handIns);
+  return handIns.reduce((last, { content }) => Math.max(last, content ? (content.added ?? 0) : Number.MAX_VALUE), -1);
+}
+
+function includes(target: string, machine: Member): boolean {
+  const pin = pinOf(target);
+  if (pin) return pin.machine === machine.machine && (pin.card ?? machine.card) === machine.card;
+  return isAddress(target) ? isSameAddress(machine.host, target) : answersTo(machine, sentAs(target));
+}
+
+function withoutRepeats(members: readonly Member[]): Member[] {
+  return [...new Map(members.map((each) => [`${each.machine} ${each.host}`, each])).values()];
 }
 
 function inLowerCase(texts: readonly string[]): Set<string> {

@@ -57,7 +57,7 @@ export class OtherFolders {
       const isContinued = path === held?.origin;
       if (path === undefined || !(this.#isExact || isContinued)) continue;
       this.#sources.set(key, isContinued ? held!.source : path);
-      owned.push({ signer: this.#keys.keyOf(path, audience), isContinued });
+      owned.push({ signer: this.#keys.keyLike(path, audience, key), isContinued });
     }
     return answerTo(report.question!, this.#signed.version.key, owned);
   }

@@ -1,24 +1,29 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withHandOut } from './hand-outs.ts';
+import { collectionsOf } from './hand-ins.ts';
 import { roomOf } from './room.ts';
 
-const HOUR = 3_600_000;
 const pc = (n, other = {}) => {
   const likeness = { machine: `m${n}`, name: `pc-${n}`, host: `10.0.0.${n}` };
   return { id: `m${n}`, ...likeness, labels: ['lab'], isPresent: true, contact: { hello: {} }, ...other };
 };
 const off = (n, other = {}) => pc(n, { id: `m${n}@10.0.0.${n}`, isPresent: false, contact: undefined, ...other });
-const answer = (n, hour, state = 'seeding') => ({ sha1: `${n} ${hour}`, sentBy: `pc-${n}`, added: hour * HOUR, state });
-const room = (facts) => roomOf({ followers: [], contents: [], offers: [], today: 0, ...facts });
-const handedIn = (facts) => room(facts).map(({ handIn }) => handIn?.state);
+const answer = (n, machine = `m${n}`) => {
+  const answerTo = [{ handOut: 'exam', machine, isUnchanged: false }];
+  return { sha1: machine, sentBy: `pc-${n}`, added: 2, state: 'seeding', answerTo };
+};
 
-/** @param commands targets by hour */
-function deliveryTo(machines, commands = { 9: 'lab' }) {
+function room({ machines, delivery, contents = [] }) {
+  const owed = [...(delivery?.lines.values() ?? [])];
+  const handOuts = [{ id: 'exam', path: '/exam', to: ['lab'], listedTo: ['lab'], since: 1, owed }];
+  const { ofHandOuts: collections } = collectionsOf({ machines, contents, handOuts, offers: [], ownLabels: [] });
+  return roomOf({ machines, delivery, contents, collections, followers: [] });
+}
+
+function deliveryTo(machines) {
   return {
     recipients: machines.map(({ id, name, state = 'done' }) => ({ id, name, state, reason: null })),
     lines: new Map(machines.map((each) => [each.id, { ...each, targets: ['lab'], outcome: {} }])),
-    handOuts: Object.entries(commands).reduce((all, [hour, to]) => withHandOut(all, [to], hour * HOUR), []),
   };
 }
 
@@ -34,7 +39,7 @@ test('a machine keeps its place, its ID and its outcome while it is off, and aft
 
 test('clones have their own outcomes, and a file under their name counts for neither', () => {
   const machines = [pc(1), pc(1, { id: 'm1-2', host: '10.0.0.2', state: 'declined' })];
-  const rows = room({ machines, delivery: deliveryTo(machines.toReversed()), contents: [answer(1, 10)] });
+  const rows = room({ machines, delivery: deliveryTo(machines.toReversed()), contents: [answer(1)] });
   const shown = rows.map(({ recipient, handIn }) => `${recipient.state} ${handIn.state}`);
   assert.deepEqual(shown, ['done ambiguous', 'declined ambiguous']);
 });
@@ -44,38 +49,27 @@ test('a namesake does not seem to have what another machine received', () => {
   assert.equal(rows.find(({ presence }) => presence === 'present').recipient, undefined);
 });
 
-for (const [story, commands, expected] of [
-  ['a correction keeps the hand-ins', { 9: 'lab', 11: 'lab' }, ['done', 'done']],
-  ['so does one to other targets', { 9: 'lab', 11: 'all' }, ['done', 'done']],
-  ['answers from before the exam do not count', { 11: 'lab' }, ['none', 'none']],
-  ['the same path on the next day is a new exam', { 9: 'lab', 33: 'lab' }, ['none', 'none']],
-  ['a resit on the next day concerns only its machine', { 9: 'lab', 33: 'pc-2' }, ['done', 'none']],
-]) {
-  test(story, () => {
-    const machines = [pc(1), pc(2)];
-    const contents = [answer(1, 10), answer(2, 10)];
-    assert.deepEqual(handedIn({ machines, delivery: deliveryTo(machines, commands), contents }), expected);
-  });
-}
-
-test('the folder of another task is no answer to this one', () => {
-  const machines = [pc(1), pc(2)];
-  const contents = ['exam', 'quiz'].map((name, index) => ({ ...answer(index + 1, 10), name }));
-  const delivery = { ...deliveryTo(machines), otherFolders: new Set(['exam']) };
-  assert.deepEqual(handedIn({ machines, delivery, contents }), ['none', 'done']);
+test('the next login takes the row of its machine, and inherits neither the exam nor the answer', () => {
+  for (const host of ['10.0.0.1', 'fe80::1']) {
+    const next = pc(1, { id: 'next', machine: 'next', host });
+    const [row, ...others] = room({ machines: [next], delivery: deliveryTo([off(1)]), contents: [answer(1)] });
+    assert.deepEqual([row.presence, row.recipient, row.handIn.state, others], ['present', undefined, 'none', []]);
+    assert.deepEqual(row.otherLogins, [{ isPresent: false, text: 'complete', handIn: { since: 1, state: 'done' } }]);
+  }
 });
 
-test('without a delivery, the whole files of today count', () => {
-  const contents = [answer(1, 10), answer(2, 34), answer(3, 34, 'downloading')];
-  const offers = [{ from: 'pc-4', isPrivate: true }];
-  const facts = { machines: [pc(1), pc(2), pc(3), pc(4)], contents, offers, today: 24 * HOUR };
-  assert.deepEqual(handedIn(facts), ['none', 'done', 'incomplete', 'offered']);
+test('of two peers that run on one machine, the row describes the one that has started last', () => {
+  const login = (id, startedAt) => pc(1, { id, machine: id, contact: { hello: { startedAt } } });
+  const logins = [login('anna', 100), login('ben', 200)];
+  for (const machines of [logins, logins.toReversed()]) {
+    const rows = room({ machines, delivery: deliveryTo(machines), contents: [answer(1, 'ben')] });
+    const shown = rows.map(({ target, handIn, otherLogins }) => [target, handIn.state, otherLogins[0].handIn.state]);
+    assert.deepEqual(shown, [['10.0.0.1@ben', 'done', 'none']]);
+  }
 });
 
-test('a pupil expects nothing from the teacher', () => {
-  assert.deepEqual(handedIn({ machines: [pc(1), pc(2)], contents: [answer(1, 10)] }), [undefined, undefined]);
-  const machines = [pc(1, { labels: [] })];
-  assert.deepEqual(handedIn({ machines, delivery: deliveryTo(machines), contents: [answer(1, 10)] }), [undefined]);
+test('two machines of one name have two rows', () => {
+  assert.equal(room({ machines: [pc(1), pc(2, { name: 'pc-1' })] }).length, 2);
 });
 
 test('no claimed name leads a file to other machines', () => {
@@ -85,13 +79,4 @@ test('no claimed name leads a file to other machines', () => {
     assert.equal(targetOf(off(1, { name })), '10.0.0.1@m1');
     assert.equal(targetOf(pc(1, { name, contact: undefined })), undefined);
   }
-});
-
-test('a file that has arrived does not hide one that is still missing', () => {
-  const machines = [pc(1), pc(2), pc(3)];
-  const drafts = [answer(1, 10), answer(2, 10), answer(3, 10, 'downloading')];
-  const contents = [answer(1, 11, 'downloading'), answer(3, 11), ...drafts];
-  const offers = [{ from: 'pc-2', isPrivate: true }];
-  const states = handedIn({ machines, delivery: deliveryTo(machines), contents, offers });
-  assert.deepEqual(states, ['incomplete', 'offered', 'incomplete']);
 });

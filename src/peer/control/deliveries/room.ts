@@ -1,19 +1,18 @@
 // The room: one row for each machine, with its part in one delivery and with what it has handed in.
 //
-// The table of machines and a delivery are joined by ID, or else by the rule for clones. Followers and received files
-// carry no ID on the wire, so they are joined by name. A file from a name that two machines have counts for neither.
+// The table of machines and a delivery are joined by ID, or else by the rule for clones. Followers carry no ID on the
+// wire, so they are joined by name. The row of a machine with several logins describes the one that came last.
 
 import { compareNames } from '../../../runtime/text/name-order.ts';
 import { absentIdOf, type Likeness, pairUp } from '../../discovery/machine-ids.ts';
-import type { HandOut } from '../../paths/entry-record.ts';
 import type { KnownMachine } from '../../sending/machine-table.ts';
 import type { OwedMachine } from '../../sending/recipients.ts';
 import { answersTo, isAddress, isAll, type Named, pinnedTarget, sentAs } from '../../sending/targets.ts';
-import { listedEntries } from '../listed-entries.ts';
 import type { ContentStatus, FollowerStatus, MachineStatus } from '../peer-control.ts';
 import { remarksOn, stateInWords } from './delivery-summary.ts';
-import { type HandInFacts, hasArrived } from './hand-ins.ts';
-import { handedOutAt } from './hand-outs.ts';
+import { countOf } from './hand-in-counts.ts';
+import { type Collection, type HandInState, receivedAmong, stateOf } from './hand-ins.ts';
+import { byMachine } from './logins.ts';
 
 /** For each machine. The list of contents has them all. */
 const MAX_RECEIVED = 10;
@@ -30,27 +29,38 @@ export interface RoomMachine {
   readonly target?: string | undefined;
   readonly recipient?: (MachineStatus & { text: string; remarks: string[] }) | undefined;
   readonly follower?: FollowerStatus | undefined;
-  readonly handIn?: { readonly state: HandInState; readonly since: number } | undefined;
-  readonly received: { id: string; name: string | null; added: number | null }[];
+  readonly handIn?: HandInMark | undefined;
+  readonly received: { id: string; name: string | null; added: number | null; isCounted: boolean }[];
+  readonly otherLogins?: OtherLogin[] | undefined;
 }
 
-type HandInState = 'none' | 'offered' | 'incomplete' | 'ambiguous' | 'done';
+interface HandInMark {
+  readonly state: HandInState;
+  readonly since: number;
+  readonly isUnchanged?: true;
+}
+
+interface OtherLogin {
+  readonly isPresent: boolean;
+  readonly text?: string | undefined;
+  readonly handIn?: HandInMark | undefined;
+}
 
 export interface RoomDelivery {
   readonly recipients: readonly MachineStatus[];
   /** By the IDs of the recipients. A target that nobody answers to has no line. */
   readonly lines: ReadonlyMap<string, OwedMachine>;
-  readonly handOuts: readonly HandOut[];
-  /** The names of the other folders that were handed out. One that comes back is no answer to this delivery. */
-  readonly otherFolders?: ReadonlySet<string | null>;
+  /** Its ID. A request to follow is none. */
+  readonly handOut?: string | undefined;
 }
 
-export interface RoomFacts extends Pick<HandInFacts, 'contents' | 'offers'> {
+export interface RoomFacts {
   readonly machines: readonly KnownMachine[];
   readonly delivery: RoomDelivery | undefined;
   readonly followers: readonly FollowerStatus[];
-  /** The last midnight. Hand-ins count from then on if nothing was handed out. */
-  readonly today: number;
+  readonly contents: readonly ContentStatus[];
+  /** The hand-ins that the rows show. */
+  readonly collections: readonly Collection[];
 }
 
 /** A machine while its sources are joined. */
@@ -66,13 +76,24 @@ export function roomOf(facts: RoomFacts): RoomMachine[] {
   const seats: Seat[] = facts.machines.map((known) => ({ ...known, addresses: known.contact?.hello.addresses, known }));
   if (facts.delivery) seatRecipients(seats, facts.delivery);
   seatFollowers(seats, facts.followers);
-  seats.sort((a, b) => compareNames(a.name, b.name) || compareNames(absentIdOf(a), absentIdOf(b)));
-  const handInOf = handInFinder(seats, facts);
-  const clones = Map.groupBy(seats, absentIdOf);
-  return seats.map((seat) => {
+  const machines = loginsOf(seats).sort(
+    ([a], [b]) => compareNames(a.name, b.name) || compareNames(absentIdOf(a), absentIdOf(b)),
+  );
+  const clones = Map.groupBy(machines, ([seat]) => absentIdOf(seat));
+  const bySender = Map.groupBy(receivedAmong(facts.contents), ({ sentBy }) => sentBy);
+  const handInsOf = handInFinder(facts.collections);
+  return machines.map((logins) => {
+    const [seat, ...others] = logins;
     const { name, host, labels, known, recipient, follower } = seat;
     const id = absentIdOf(seat);
-    const clone = clones.get(id)!.indexOf(seat);
+    const clone = clones.get(id)!.indexOf(logins);
+    const { mark, counted } = handInsOf(logins);
+    const otherLogins = others.map((other) => ({
+      isPresent: other.known?.isPresent ?? false,
+      text: other.recipient && stateInWords(other.recipient),
+      handIn: mark(other),
+    }));
+    const newestFirst = (bySender.get(name) ?? []).toSorted((a, b) => (b.added ?? 0) - (a.added ?? 0));
     return {
       id: clone === 0 ? id : `${id}-${clone + 1}`,
       name,
@@ -84,9 +105,22 @@ export function roomOf(facts: RoomFacts): RoomMachine[] {
       target: known && !known.refusal ? targetOf(known, facts.machines) : undefined,
       recipient: recipient && { ...recipient, text: stateInWords(recipient), remarks: remarksOn(recipient) },
       follower,
-      ...handInOf(seat),
+      handIn: mark(seat),
+      received: newestFirst
+        .slice(0, MAX_RECEIVED)
+        .map(({ id, sha1, name, added }) => ({ id: id ?? sha1, name, added, isCounted: counted.has(sha1) })),
+      otherLogins: others.length > 0 ? otherLogins : undefined,
     };
   });
+}
+
+/** Returns the seats of each machine. The first is whoever is there now: a peer may outlast the logout of its user. */
+function loginsOf(seats: readonly Seat[]): Seat[][] {
+  const isPeer = ({ known, line }: Seat) => known !== undefined || line !== undefined;
+  const rank = ({ known }: Seat) => (!known ? -2 : known.isPresent ? (known.contact?.hello.startedAt ?? 0) : -1);
+  const machines = byMachine(seats.filter(isPeer), ({ known }) => known !== undefined);
+  const latestFirst = machines.map((logins) => logins.sort((a, b) => rank(b) - rank(a)));
+  return [...latestFirst, ...seats.filter((seat) => !isPeer(seat)).map((seat) => [seat])];
 }
 
 function seatRecipients(seats: Seat[], { recipients, lines }: RoomDelivery): void {
@@ -142,50 +176,23 @@ function targetOf(machine: KnownMachine, all: readonly KnownMachine[]): string |
   return isUnique && !isAll(name) && !isAddress(name) ? name : undefined;
 }
 
-function handInFinder(
-  seats: readonly Seat[],
-  facts: RoomFacts,
-): (seat: Seat) => Pick<RoomMachine, 'handIn' | 'received'> {
-  const { delivery, offers, today } = facts;
-  const received = facts.contents.filter(({ sentBy, isShared }) => sentBy !== undefined && !isShared);
-  const bySender = Map.groupBy(received, ({ sentBy }) => sentBy);
-  const waiting = new Set(offers.filter(({ isPrivate }) => isPrivate).map(({ from }) => from));
-  const possibleSenders = seats.filter(({ known, line }) => line || !known?.refusal);
-  const namesakes = Map.groupBy(possibleSenders, ({ name }) => name);
-  const hasSentToday = ({ name }: Seat) => waiting.has(name) || addedSince(today, bySender.get(name) ?? []).length > 0;
-  const labelsOf = ({ labels }: Seat) => [...new Set(labels.map((label) => label.toLowerCase()))];
-  const senders = Map.groupBy(possibleSenders.filter(hasSentToday).flatMap(labelsOf), (label) => label);
-  // A single sender is more likely the teacher.
-  const isCollected = (label: string) => (senders.get(label)?.length ?? 0) > 1;
-
-  const sinceOf = (seat: Seat): number | undefined => {
-    const { name, labels, line, known } = seat;
-    if (!delivery) return !known?.refusal && labelsOf(seat).some(isCollected) ? today : undefined;
-    if (!line) return undefined;
-    // A pupil who sends her answers to one machine expects nothing back.
-    const isPersonal = line.targets.every((target) => !isAll(target) && !labelsOf(seat).includes(target.toLowerCase()));
-    if (delivery.lines.size === 1 && isPersonal) return undefined;
-    return handedOutAt(delivery.handOuts, { name, labels: [...labels, ...line.targets] }) ?? today;
+function handInFinder(collections: readonly Collection[]) {
+  const all = collections.flatMap((collection) => {
+    const since = collection.handOut?.since ?? countOf(collection).since ?? 0;
+    return collection.answerers.map((answerer) => ({ answerer, since }));
+  });
+  const byName = Map.groupBy(all, ({ answerer }) => answerer.name);
+  return (seats: readonly Seat[]) => {
+    const namesakes = byName.get(seats[0].name) ?? [];
+    const having = (isSame: (one: Likeness, other: Likeness) => boolean) =>
+      namesakes.find(({ answerer }) => answerer.logins.some((login) => seats.some((seat) => isSame(login, seat))));
+    const { answerer, since = 0 } =
+      having((one, other) => one.machine === other.machine && one.host === other.host) ??
+      having((one, other) => one.machine === other.machine) ??
+      namesakes.find((each) => each.answerer.logins.length === 0) ??
+      {};
+    const mark = (seat: Seat): HandInMark | undefined =>
+      answerer && { since, ...stateOf(answerer, seats.length > 1 ? seat.machine : undefined) };
+    return { mark, counted: new Set(answerer?.handIns.map(({ content }) => content?.sha1)) };
   };
-  const stateOf = (name: string, sent: readonly ContentStatus[]): HandInState => {
-    if (waiting.has(name)) return 'offered';
-    if (sent.length === 0) return 'none';
-    // The file that has arrived may be only a draft, or one of several.
-    if (!sent.every(hasArrived)) return 'incomplete';
-    return namesakes.get(name)!.length > 1 ? 'ambiguous' : 'done';
-  };
-  return (seat) => {
-    const sent = bySender.get(seat.name) ?? [];
-    const answers = sent.filter(({ name }) => !delivery?.otherFolders?.has(name));
-    const since = sinceOf(seat);
-    const items = listedEntries(sent).map(({ id, contents: [{ name, added }] }) => ({ id, name, added }));
-    return {
-      handIn: since === undefined ? undefined : { since, state: stateOf(seat.name, addedSince(since, answers)) },
-      received: items.sort((a, b) => (b.added ?? 0) - (a.added ?? 0)).slice(0, MAX_RECEIVED),
-    };
-  };
-}
-
-function addedSince(since: number, contents: readonly ContentStatus[]): ContentStatus[] {
-  return contents.filter(({ added }) => (added ?? 0) >= since);
 }

@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import type { Scope } from '../../../runtime/scope.ts';
+import type { SentAgain } from '../../content/signing/hand-outs.ts';
 import type { SharePathOptions } from '../../paths/share-path.ts';
 import type { PrivateSenderOptions } from '../../sending/private/private-sender.ts';
 import { shownTarget } from '../../sending/targets.ts';
@@ -47,6 +48,8 @@ export interface TorrentChoices
   readonly to?: readonly string[] | undefined;
   /** Delivers it to these targets, each in its mode. Without `to`, the content is public. */
   readonly orders?: readonly DeliveryOrder[];
+  /** Only with `to`. */
+  readonly again?: SentAgain | undefined;
   /** True if the peer copied the files from an upload. */
   readonly areCopies?: boolean;
 }

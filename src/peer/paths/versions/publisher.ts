@@ -26,6 +26,8 @@ export interface PublisherWarning {
 export interface HashedPath {
   readonly path: string;
   readonly audience: Audience;
+  /** See `HandOut`. */
+  readonly series?: string | undefined;
 }
 
 /** Numbers what the user shares, and keeps its number above all that the followers know. */
@@ -100,7 +102,7 @@ export class Publisher {
     if (this.#network.isPublishing(own)) this.publish(hashed, version, content, count + 1);
   }
 
-  #signer({ path, audience }: HashedPath): SigningKey {
-    return this.#pathKeys.keyOf(path, audience);
+  #signer({ path, audience, series }: HashedPath): SigningKey {
+    return this.#pathKeys.keyOf(path, audience, series);
   }
 }

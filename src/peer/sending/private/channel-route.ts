@@ -15,7 +15,15 @@ import { parseVersion, type Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { modeOf } from '../delivery-mode.ts';
 import { OfferError } from '../offer-error.ts';
-import { decodeMessage, encodeMessage, type Message, type Offer, offeredAs, type Report } from '../offer-messages.ts';
+import {
+  answerOf,
+  decodeMessage,
+  encodeMessage,
+  type Message,
+  type Offer,
+  offeredAs,
+  type Report,
+} from '../offer-messages.ts';
 import type { Arrival, OfferRoute, SuppliedContent } from '../offer-route.ts';
 import { folderOfSender } from '../sender-folder.ts';
 import type { SendingPeer } from '../sending-peer.ts';
@@ -34,6 +42,8 @@ export interface ChannelRouteOptions {
   /** The default download folder, an absolute path. */
   readonly downloads: string;
   readonly signingSenders: SigningSenders;
+  /** `Receipt.machine`. */
+  readonly identity: string;
   /** Receives each offer that arrives in a channel. */
   readonly hear: (offer: Offer, route: OfferRoute) => void;
 }
@@ -115,6 +125,7 @@ export class ChannelRoute implements OfferRoute {
     const { infoHash, name, size, from } = offer;
     const folder = chosen ?? join(this.#options.downloads, folderOfSender(from));
     const version = this.#ownVersion;
+    const handOut = offer.handOut && Buffer.from(offer.handOut).toString('hex');
     return {
       mode: modeOf(offer, true),
       isPrivate: true,
@@ -122,6 +133,8 @@ export class ChannelRoute implements OfferRoute {
       wanted: { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [] },
       options: { folder, version },
       sequence: this.#terms.hasSigned({ version }) ? offer.sequence : undefined,
+      receipt: { host: this.host, machine: this.#options.identity, handOut },
+      answer: this.#answerIn(offer),
       maySee: (content) => this.maySee(content),
       isInReach: (content) => chosen === undefined || content.folder === chosen,
       isOriginOf: (content) => content.sent !== undefined && this.#terms.isOriginOf(content, from),
@@ -155,6 +168,12 @@ export class ChannelRoute implements OfferRoute {
   get #content(): PeerContent | undefined {
     const content = this.#sha1 === undefined ? undefined : this.#options.peer.contents.get(this.#sha1);
     return content && this.maySee(content) ? content : undefined;
+  }
+
+  #answerIn(offer: Offer): Arrival['answer'] {
+    const said = answerOf(offer);
+    const ofPath = said && this.#options.peer.keys?.handOuts.beside(said.handOut);
+    return ofPath?.length ? { said: said!, isPresent: ofPath.at(-1)!.id === said!.handOut } : undefined;
   }
 
   #requireProof(): void {

@@ -13,6 +13,8 @@ import { navigate, path } from '../../routing/router.ts';
 import { FollowersCard } from '../following/followers-card.tsx';
 import { versionText } from '../following/following-words.ts';
 import { VersionsCard } from '../following/versions-card.tsx';
+import { HandInStatus } from '../hand-ins/hand-in.tsx';
+import { isHandInOf } from '../hand-ins/hand-in-words.ts';
 import { LinkCard } from '../links/link-card.tsx';
 import { peer } from '../live/peer-live.ts';
 import { idOf } from '../live/peer-state.ts';
@@ -70,6 +72,7 @@ function Content({ content }: { content: ReadonlySignal<PeerContentView> }) {
       actions={<ItemActions content={content} />}
     >
       <TroubleBanner content={content} />
+      {isReceived(content.value) && <HandInStatus content={content.value} />}
       {publicIn !== undefined && (
         <Banner tone="info" title="Sent privately, but also public">
           Everybody can get it from the shared folder <bdi class="wrap">{publicIn}</bdi>.
@@ -117,7 +120,7 @@ function Cards({ content }: { content: ReadonlySignal<PeerContentView> }) {
         <>
           <FollowersCard content={content} />
           <RecipientsCard content={content} />
-          {sent && sent !== content && <RecipientsCard content={sent} />}
+          {sent && sent !== content && !isHandInOf(content.value, sent.value) && <RecipientsCard content={sent} />}
           <UrlCard content={content} />
           <VersionsCard content={content} />
           <LinkCard content={content} />

@@ -12,11 +12,13 @@ import { DataTable, Pager } from '../../components/data-table.tsx';
 import { CheckBox } from '../../components/field.tsx';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { Crumbs } from '../crumbs.tsx';
+import { peer } from '../live/peer-live.ts';
 import { idOf } from '../live/peer-state.ts';
 import { usePolled } from '../live/use-polled.ts';
 import { chooseFiles } from '../peer-actions.ts';
 import { TallBox } from '../tall-box.tsx';
-import { isChangedOriginal, isFinished, isUndecided } from './content-words.ts';
+import { AddedFiles } from './added-files.tsx';
+import { isChangedOriginal, isFinished, isReceived, isUndecided } from './content-words.ts';
 import { lastName } from './edit-words.ts';
 import { FileActions } from './file-actions.tsx';
 import { checkedOf, type FileRow, fileColumns } from './file-columns.tsx';
@@ -25,7 +27,7 @@ import { KeptFiles } from './kept-files.tsx';
 const PAGE_SIZE = 50;
 
 export function FilesCard({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const id = idOf(content.peek());
+  const id = useComputed(() => filesIdOf(content.value)).value;
   const { isShared = false } = content.peek();
   const [folder, setFolder] = useState<string>();
   const [after, setAfter] = useState(0);
@@ -111,9 +113,16 @@ export function FilesCard({ content }: { content: ReadonlySignal<PeerContentView
           onNext={next === null || busy ? undefined : () => setAfter(next)}
         />
       )}
+      {data.added && <AddedFiles id={id} added={data.added} />}
       {hasBegun && <Location content={content} />}
     </Card>
   );
+}
+
+/** Once a received item is handed in, its ID stands for the files as they were sent back. */
+function filesIdOf(content: PeerContentView): string {
+  const isSentToo = isReceived(content) && peer.contents.value.length > 0 && peer.sent(idOf(content));
+  return isSentToo ? content.sha1 : idOf(content);
 }
 
 function noteOf(files: number, wanted: number, isWhole: boolean): string {

@@ -1,7 +1,8 @@
 // Builds the state of the pages from the events of a peer.
 //
 // The peer lists one status for each sha1, and the pages show one item for each entry. An item keeps its signal from version
-// to version, so a component re-renders only when its own item changes. A path that is both shared and sent has two signals.
+// to version, so a component re-renders only when its own item changes. A path has one signal each for what is
+// public, what was received privately, and what was sent.
 
 import { batch, computed, type ReadonlySignal, type Signal, signal } from '@preact/signals';
 import type {
@@ -19,13 +20,14 @@ export const MAX_SAMPLES = 600;
 /** This many former sha1s and IDs still lead to their item. */
 const MAX_FORMER = 1_000;
 const SENT = ' sent';
+const RECEIVED = ' received';
 
 export class PeerState {
   /** Undefined until the first snapshot. */
   readonly status = signal<PeerStatus | undefined>(undefined);
   /** The newest version of each item, for each audience. Newest first. Changes only when one is added or removed. */
   readonly contents: Signal<readonly ReadonlySignal<PeerContentView>[]> = signal([]);
-  /** Like `contents`, with only the public one of a path that is both shared and sent. */
+  /** Like `contents`, with one for each path: the public one, or else the received one. */
   readonly items = computed(() => this.contents.value.filter((each) => each === this.content(idOf(each.peek()))));
   /** In the order of the requests. */
   readonly shares = signal<readonly ShareView[]>([]);
@@ -45,10 +47,14 @@ export class PeerState {
 
   /** Returns the item with this ID or sha1. `contents` says when it appears or goes. */
   content(id: string): ReadonlySignal<PeerContentView> | undefined {
-    return this.#contents.get(this.#keys.get(id) ?? this.#former.get(id) ?? id) ?? this.sent(id);
+    return (
+      this.#contents.get(this.#keys.get(id) ?? this.#former.get(id) ?? id) ??
+      this.#contents.get(id + RECEIVED) ??
+      this.sent(id)
+    );
   }
 
-  /** Returns what was sent or received privately under this ID, even if the path is shared too. */
+  /** Returns what the user has sent privately under this ID, even if the path was received or is shared too. */
   sent(id: string): ReadonlySignal<PeerContentView> | undefined {
     return this.#contents.get(id + SENT);
   }
@@ -147,5 +153,6 @@ export function idOf({ id, sha1 }: Pick<PeerContentView, 'id' | 'sha1'>): string
 }
 
 function keyOf(content: PeerContentView): string {
-  return content.sentBy === undefined ? idOf(content) : idOf(content) + SENT;
+  if (content.sentBy === undefined) return idOf(content);
+  return idOf(content) + (content.isShared ? SENT : RECEIVED);
 }

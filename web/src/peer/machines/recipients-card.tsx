@@ -7,8 +7,9 @@ import { Card } from '../../components/card.tsx';
 import { CorrectionButton, UploadNote } from '../deliveries/correction.tsx';
 import { countText, hasEnded, outlookText } from '../deliveries/delivery-words.ts';
 import { isReceived } from '../downloads/content-words.ts';
+import { HandInCounts } from '../hand-ins/hand-in-counts.tsx';
 import type { Delivered } from '../room/chosen-delivery.ts';
-import { HandInCount, targetsText } from '../room/delivery-bar.tsx';
+import { targetsText } from '../room/delivery-bar.tsx';
 import { MachineGrid } from '../room/machine-grid.tsx';
 import { useRoom } from '../room/use-room.ts';
 import { EndDeliveryButton, OfferForm } from './offer-form.tsx';
@@ -31,7 +32,7 @@ export function RecipientsCard({ content }: { content: ReadonlySignal<PeerConten
 
 function Recipients({ content, canOffer }: { content: Delivered; canOffer: boolean }) {
   const { sha1, delivery } = content;
-  const { machines, error } = useRoom(sha1, isRecipient);
+  const { machines, handIns, error } = useRoom(sha1, isRecipient);
   const note = (
     <span class="wrap">
       To {targetsText(content)}: {countText(delivery)}
@@ -46,7 +47,7 @@ function Recipients({ content, canOffer }: { content: Delivered; canOffer: boole
   return (
     <Card title="Machines" note={note} actions={actions}>
       <div class="room">
-        <HandInCount machines={machines} />
+        <HandInCounts counts={handIns} isExpected={delivery.mode === 'keep-edits'} />
         {error && <p class="share-error">{error.message}</p>}
         <MachineGrid machines={machines} content={content} />
         {delivery.total === 0 && !hasEnded(delivery) && (
@@ -62,6 +63,6 @@ function Recipients({ content, canOffer }: { content: Delivered; canOffer: boole
   );
 }
 
-function isRecipient({ recipient }: RoomMachineView): boolean {
-  return recipient !== undefined;
+function isRecipient({ recipient, otherLogins = [] }: RoomMachineView): boolean {
+  return recipient !== undefined || otherLogins.some(({ text }) => text !== undefined);
 }

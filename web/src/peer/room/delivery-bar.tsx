@@ -1,14 +1,13 @@
 // The lines above the grid: the chosen delivery with its counts and actions, and the others that need attention.
 
-import type { RoomMachineView } from '../../../../src/api/peer/room-schemas.ts';
+import type { HandInCountView } from '../../../../src/api/peer/delivery-schemas.ts';
 import { shownName } from '../../../../src/runtime/text/visible-text.ts';
 import { Button, IconLink } from '../../components/button.tsx';
 import { Select } from '../../components/field.tsx';
-import { formatMinute } from '../../formatting/durations.ts';
 import { CorrectionButton } from '../deliveries/correction.tsx';
 import { countText, isEverywhere, needsAttention } from '../deliveries/delivery-words.ts';
+import { HandInCounts } from '../hand-ins/hand-in-counts.tsx';
 import { idOf } from '../live/peer-state.ts';
-import { howManyHave } from '../machines/machine-words.ts';
 import { EndDeliveryButton } from '../machines/offer-form.tsx';
 import {
   chooseDelivery,
@@ -23,9 +22,9 @@ import {
 const MAX_CHOICES = 50;
 const MAX_OTHERS = 3;
 
-export function DeliveryBar({ machines }: { machines: readonly RoomMachineView[] }) {
+export function DeliveryBar({ handIns }: { handIns: readonly HandInCountView[] }) {
   const chosen = chosenDelivery.value;
-  if (deliveries.value.length === 0) return <HandInCount machines={machines} />;
+  if (deliveries.value.length === 0) return <HandInCounts counts={handIns} />;
   const options = deliveries.value
     .filter((each, index) => index < MAX_CHOICES || each === chosen || needsAttention(each.delivery))
     .map((each) => ({ value: deliveryKey(each), label: `${each.name} to ${targetsText(each)}` }));
@@ -40,7 +39,7 @@ export function DeliveryBar({ machines }: { machines: readonly RoomMachineView[]
       {chosen && <IconLink icon="folder" href={`/downloads/${idOf(chosen)}`} label={`Open ${chosen.name}`} />}
       <div class="room-counts">
         {chosen && <strong>{countText(chosen.delivery)}</strong>}
-        <HandInCount machines={machines} isExpected={chosen?.delivery.mode === 'keep-edits'} />
+        <HandInCounts counts={handIns} isExpected={chosen?.delivery.mode === 'keep-edits'} />
       </div>
       {chosen && (
         <div class="card-actions" key={deliveryKey(chosen)}>
@@ -49,19 +48,6 @@ export function DeliveryBar({ machines }: { machines: readonly RoomMachineView[]
         </div>
       )}
     </div>
-  );
-}
-
-/** @param isExpected shows the count even before the first machine hands something in */
-export function HandInCount({ machines, isExpected }: { machines: readonly RoomMachineView[]; isExpected?: boolean }) {
-  const handIns = machines.flatMap(({ handIn }) => handIn ?? []);
-  if (!handIns.some(({ state }) => isExpected || state !== 'none')) return null;
-  const done = handIns.filter(({ state }) => state === 'done').length;
-  const since = Math.min(...handIns.map((each) => each.since));
-  return (
-    <p class="room-note">
-      <strong>{howManyHave(done, handIns.length, 'handed in')}</strong> since {formatMinute(since)}
-    </p>
   );
 }
 

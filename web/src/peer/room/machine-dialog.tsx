@@ -16,7 +16,7 @@ import { formatPlural } from '../../formatting/numbers.ts';
 import { canAddMachine } from '../deliveries/delivery-words.ts';
 import { type Destination, SendDialog } from '../machines/send-dialog.tsx';
 import { offerTo } from '../peer-actions.ts';
-import { capitalized, HAND_IN_WORDS, type TileLook } from './tile-words.ts';
+import { capitalized, handInWords, type TileLook } from './tile-words.ts';
 
 interface MachineProps {
   readonly machine: RoomMachineView;
@@ -72,6 +72,7 @@ export function MachineDialog(props: MachineProps & { content: PeerContentView |
         </div>
       )}
       <Received machine={machine} />
+      <OtherLogins machine={machine} />
       {isOff && (
         <p class="soft">Forget it if it is gone permanently. It stays in the deliveries that include it now.</p>
       )}
@@ -128,23 +129,37 @@ function Following({
   );
 }
 
+function OtherLogins({ machine: { otherLogins } }: { machine: RoomMachineView }) {
+  if (!otherLogins) return null;
+  return (
+    <div class="room-part">
+      <h3>Earlier logins on this machine</h3>
+      {otherLogins.map(({ isPresent, text, handIn }, index) => (
+        <p key={index}>
+          {isPresent ? 'Its peer still runs.' : 'Logged out.'} {text ? `Delivery: ${text.replaceAll('`', '"')}.` : ''}{' '}
+          {handIn && `${handInWords(handIn).text}.`}
+        </p>
+      ))}
+    </div>
+  );
+}
+
 function Received({ machine: { handIn, received } }: { machine: RoomMachineView }) {
   if (!handIn && received.length === 0) return null;
   return (
     <div class="room-part">
-      <h3>{handIn ? HAND_IN_WORDS[handIn.state].text : 'Received from it'}</h3>
-      {received.map(({ id, name, added }) => (
+      <h3>{handIn ? handInWords(handIn).text : 'Received from it'}</h3>
+      {received.map(({ id, name, added, isCounted }) => (
         <p key={id}>
           <a href={`/downloads/${id}`}>
             <bdi>{name ?? 'unnamed'}</bdi>
           </a>{' '}
           <span class="soft">
             {added !== null && formatMinute(added)}
-            {handIn && (added ?? 0) < handIn.since && ' (earlier, not counted)'}
+            {handIn && !isCounted && ' (not for this hand-out)'}
           </span>
         </p>
       ))}
-      {handIn && <p class="soft">Files count from {formatMinute(handIn.since)}.</p>}
     </div>
   );
 }

@@ -6,7 +6,7 @@ import type { RoomMachineView } from '../../../../src/api/peer/room-schemas.ts';
 import { Choice, SearchField } from '../../components/field.tsx';
 import { MachineDialog } from './machine-dialog.tsx';
 import { MachineTile } from './machine-tile.tsx';
-import { type TileLook, tileLook } from './tile-words.ts';
+import { handInWords, type TileLook, tileLook } from './tile-words.ts';
 
 /** This many fit on the screen of a laptop. */
 const MAX_UNFILTERED = 36;
@@ -20,7 +20,7 @@ const FILTERS: Readonly<Record<string, (tile: Tile) => boolean>> = {
   All: () => true,
   'Not arrived': ({ look }) => look.hasIt === false,
   Problems: ({ look }) => look.tone === 'warning' || look.tone === 'danger',
-  'Not handed in': ({ machine }) => machine.handIn !== undefined && machine.handIn.state !== 'done',
+  'Not handed in': ({ machine }) => machine.handIn !== undefined && handInWords(machine.handIn).kind !== 'done',
   Off: ({ machine }) => machine.presence === 'absent',
 };
 

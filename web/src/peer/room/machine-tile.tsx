@@ -3,7 +3,7 @@ import { shownName } from '../../../../src/runtime/text/visible-text.ts';
 import { Icon } from '../../components/icon.tsx';
 import { ShortCode } from '../machines/short-code.tsx';
 import { useDropTarget } from '../share/uploads.ts';
-import { HAND_IN_WORDS, type TileLook } from './tile-words.ts';
+import { handInWords, type TileLook } from './tile-words.ts';
 
 interface TileProps {
   readonly machine: RoomMachineView;
@@ -20,8 +20,8 @@ export function MachineTile({ machine, look, isTabStop, onFocus, onOpen }: TileP
   const { label, icon, tone, code, progress } = look;
   const name = shownName(machine.name);
   const shortName = withoutDomain(name);
-  const word = handIn && HAND_IN_WORDS[handIn.state].mark;
-  const mark = word && <span class={`room-mark room-mark-${handIn.state}`}>{word}</span>;
+  const words = handIn && handInWords(handIn);
+  const mark = words?.mark && <span class={`room-mark room-mark-${words.kind}`}>{words.mark}</span>;
   const isLabelShort = tone === 'ok';
   const { isOver, handlers } = useDropTarget(target);
   return (

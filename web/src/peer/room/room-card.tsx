@@ -1,6 +1,7 @@
 // The room on the first page: every machine that this one knows, with its part in the chosen delivery.
 //
-// A user who only receives needs her files first. For her, the grid folds to the machines that she exchanges files with.
+// A pupil has no use for it, so she gets only a button that opens it. For any other user who mostly downloads, a large
+// grid folds to the machines that she exchanges files with.
 
 import { computed } from '@preact/signals';
 import { useMemo, useState } from 'preact/hooks';
@@ -8,9 +9,12 @@ import type { RoomMachineView } from '../../../../src/api/peer/room-schemas.ts';
 import { Button } from '../../components/button.tsx';
 import { Card } from '../../components/card.tsx';
 import { outlookText } from '../deliveries/delivery-words.ts';
+import { isReceived } from '../downloads/content-words.ts';
+import { onlyReceives } from '../hand-ins/received-items.ts';
 import { peer } from '../live/peer-live.ts';
+import { idOf } from '../live/peer-state.ts';
 import { hasSendNews, SendNews } from '../share/shares-card.tsx';
-import { chosenDelivery, type Delivered, deliveries } from './chosen-delivery.ts';
+import { chosenDelivery, deliveries } from './chosen-delivery.ts';
 import { DeliveryBar, OtherDeliveries } from './delivery-bar.tsx';
 import { GroupButtons } from './group-buttons.tsx';
 import { MachineGrid } from './machine-grid.tsx';
@@ -22,18 +26,29 @@ const MAX_FOLDED = 6;
 const hasDownloads = computed(() => peer.contents.value.some((each) => !each.peek().isShared));
 const hasDeliveries = computed(() => deliveries.value.length > 0);
 const deliversToMany = computed(() => deliveries.value.some(({ delivery }) => delivery.total > 1));
+/** She has sent something that is no received item, so only the room shows how that goes. */
+const hasOtherSends = computed(() => deliveries.value.some((each) => !isReceived(peer.content(idOf(each))!.value)));
 const isAlone = computed(() => peer.status.value!.reach === 'machine');
 
 export function RoomCard() {
   const content = chosenDelivery.value;
-  const { machines, isLoaded, error } = useRoom(content?.sha1);
+  const { machines, handIns, isLoaded, error } = useRoom(content?.sha1);
   const [isUnfolded, setUnfolded] = useState(false);
   const partners = useMemo(() => partnersAmong(machines), [machines]);
-  const leadsRoom = deliversToMany.value || machines.some(({ handIn }) => handIn);
-  const hasHandIns = machines.some(({ handIn }) => handIn?.state === 'done');
+  const leadsRoom = deliversToMany.value || handIns.length > 0;
   const canFold = machines.length > MAX_FOLDED && hasDownloads.value && !leadsRoom;
   const isFolded = canFold && !isUnfolded;
   if (machines.length === 0 && isAlone.value && !hasDeliveries.value && !hasSendNews.value) return null;
+  const isCollecting = handIns.some(({ done, handOut }) => handOut !== undefined || done > 1);
+  if (onlyReceives.value && !isCollecting && !isUnfolded && !hasOtherSends.value) {
+    return (
+      <p>
+        <Button size="small" icon="peers" aria-expanded={false} onClick={() => setUnfolded(true)}>
+          Show the room
+        </Button>
+      </p>
+    );
+  }
   const actions = (
     <>
       {!isFolded && <GroupButtons machines={machines} />}
@@ -48,7 +63,7 @@ export function RoomCard() {
     <Card title="Room" note={presenceText(machines)} actions={actions}>
       <div class="room">
         <SendNews />
-        <DeliveryBar machines={machines} />
+        <DeliveryBar handIns={handIns} />
         <OtherDeliveries />
         {error && <p class="share-error">{error.message}</p>}
         {!error && machines.length === 0 && <NoMachines isLoaded={isLoaded} />}
@@ -57,11 +72,7 @@ export function RoomCard() {
           content={content}
           newest={content?.delivery.mode === 'follow' ? content.following?.version : undefined}
         />
-        {content && (
-          <p class="room-note">
-            {outlookText(content.delivery)} {hasHandIns && newCountText(content)}
-          </p>
-        )}
+        {content && <p class="room-note">{outlookText(content.delivery)}</p>}
         {machines.length > 0 && machines.every(({ refusal }) => refusal) && (
           <p class="room-note">
             To send files, both machines need <a href="/settings">the same key</a>.
@@ -79,11 +90,6 @@ function NoMachines({ isLoaded }: { isLoaded: boolean }) {
       No machines found. Run <code>swarmkeeper peer</code> on another machine to send files to it.
     </p>
   );
-}
-
-function newCountText({ delivery }: Delivered): string {
-  if (delivery.state === 'withdrawn') return 'Sending it again starts a new count of hand-ins.';
-  return 'For a new count of hand-ins, end the delivery and send it again.';
 }
 
 function partnersAmong(machines: readonly RoomMachineView[]): RoomMachineView[] {

@@ -6,7 +6,8 @@ import type { Look } from '../../components/badge.tsx';
 import { followerLook } from '../following/following-words.ts';
 
 type RoomRecipient = NonNullable<RoomMachineView['recipient']>;
-type HandInState = NonNullable<RoomMachineView['handIn']>['state'];
+type HandIn = NonNullable<RoomMachineView['handIn']>;
+type HandInKind = HandIn['state'] | 'unchanged';
 
 /** The item that the tiles are about. */
 export interface TileSubject {
@@ -24,19 +25,26 @@ export interface TileLook extends Look {
   readonly hasIt?: boolean;
 }
 
-export const HAND_IN_WORDS: Readonly<Record<HandInState, { mark?: string; text: string }>> = {
+const HAND_IN_WORDS: Readonly<Record<HandInKind, { mark?: string; text: string }>> = {
   none: { text: 'Nothing handed in' },
   offered: { mark: 'To accept', text: 'Its offer waits for you to accept it' },
   incomplete: { mark: 'Incomplete', text: 'What it hands in has not arrived completely' },
   ambiguous: { mark: 'Same name', text: 'Several machines have this name, and at least one has handed in' },
   done: { mark: 'Handed in', text: 'Handed in' },
+  unchanged: { mark: 'Unchanged', text: 'Handed in unchanged: these are your own files' },
 };
 
+export function handInWords({ state, isUnchanged }: HandIn): { kind: HandInKind; mark?: string; text: string } {
+  const kind = isUnchanged ? 'unchanged' : state;
+  return { kind, ...HAND_IN_WORDS[kind] };
+}
+
 const OTHER_KEY: Look = { label: 'Other key', icon: 'lock', tone: 'neutral' };
+const NEW_LOGIN: Look = { label: 'New login, not sent', icon: 'warning', tone: 'warning' };
 const OFF: Look = { label: 'Off', icon: 'power', tone: 'neutral' };
 
 export function tileLook(machine: RoomMachineView, subject: TileSubject | undefined): TileLook {
-  const { recipient, follower, refusal, presence, labels } = machine;
+  const { recipient, follower, refusal, presence, labels, otherLogins = [] } = machine;
   if (follower && subject?.newest !== undefined) {
     return { ...followerLook(follower, subject.newest), hasIt: follower.version === subject.newest };
   }
@@ -45,6 +53,7 @@ export function tileLook(machine: RoomMachineView, subject: TileSubject | undefi
   }
   if (refusal) return OTHER_KEY;
   if (presence === 'absent') return subject ? { ...OFF, label: 'Off, not included' } : OFF;
+  if (subject && otherLogins.some(({ text }) => text !== undefined)) return NEW_LOGIN;
   if (subject) return { label: 'Not included', icon: 'minus', tone: 'neutral' };
   return { label: withoutCodes(labels.join(', ')) || 'On', icon: 'system', tone: 'neutral' };
 }

@@ -8,8 +8,10 @@ import { peer } from '../live/peer-live.ts';
 import { useMachineSearch } from '../live/use-machines.ts';
 
 const received = computed(() => peer.contents.value.filter((each) => isReceived(each.peek())));
-const arrivals = computed(() => received.value.map(({ value }) => value.sha1 + value.state).join());
-const changes = computed(() => [peer.machineChanges.value, peer.offers.value, arrivals.value]);
+const arrivals = computed(() =>
+  received.value.map(({ value }) => value.sha1 + value.state + value.answerTo?.at(-1)?.handOut).join(),
+);
+export const handInChanges = computed(() => [peer.machineChanges.value, peer.offers.value, arrivals.value]);
 
 /**
  * @param sha1 of the content whose delivery and followers the machines show
@@ -17,7 +19,7 @@ const changes = computed(() => [peer.machineChanges.value, peer.offers.value, ar
  */
 export function useRoom(sha1: string | undefined, isShown?: (machine: RoomMachineView) => boolean) {
   const path = sha1 === undefined ? '/api/v1/room' : `/api/v1/room?content=${sha1}`;
-  const { data, error } = useMachineSearch<RoomView>(path, changes);
+  const { data, error } = useMachineSearch<RoomView>(path, handInChanges);
   const machines = useMemo(() => data?.machines.filter((each) => isShown?.(each) ?? true) ?? [], [data, isShown]);
-  return { machines, isLoaded: data !== undefined, error };
+  return { machines, handIns: data?.handIns ?? [], isLoaded: data !== undefined, error };
 }

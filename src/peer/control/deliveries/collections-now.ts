@@ -1,0 +1,16 @@
+import type { LocalPeer } from '../local-peer.ts';
+import type { PeerService } from '../service/peer-service.ts';
+import { type Collections, collectionsOf } from './hand-ins.ts';
+
+/**
+ * Counts the hand-ins of a peer. It asks no machine.
+ * @param asked the ID of a hand-out that may have neither a delivery nor an answer
+ */
+export function collectionsNow(peer: LocalPeer, service: PeerService, asked?: string): Collections {
+  const { contents, deliveries } = peer;
+  const { offers } = service;
+  const ids = [asked, ...offers.map(({ answerTo }) => answerTo)].filter((id) => id !== undefined);
+  const ownLabels = service.status.machine?.labels ?? [];
+  const handOuts = deliveries.handOuts(ids);
+  return collectionsOf({ machines: deliveries.remembered(), ownLabels, contents, offers, handOuts });
+}

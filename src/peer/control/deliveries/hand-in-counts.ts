@@ -1,0 +1,64 @@
+// A collection of hand-ins as the API, the pages and `list` show it.
+
+import { basename } from 'node:path';
+import { pathOf } from '../completion.ts';
+import { type Collection, type HandInState, hasArrived, stateOf } from './hand-ins.ts';
+
+/** `HandInCountSchema` describes the fields. */
+export interface HandInCount {
+  readonly label?: string | undefined;
+  readonly handOut?: { readonly id: string; readonly name: string; readonly path: string } | undefined;
+  readonly since: number | null;
+  readonly done: number;
+  readonly total: number;
+  readonly missing: { readonly name: string; readonly reason: string }[];
+  readonly unchanged?: string[] | undefined;
+}
+
+/** `AnswersSchema` describes the fields. */
+export interface ListedAnswer {
+  readonly id: string;
+  readonly from: string;
+  readonly path: string;
+  readonly size: number | null;
+  readonly added: number | null;
+  readonly hasArrived: boolean;
+  readonly isUnchanged: boolean;
+  readonly namesHandOut: boolean;
+}
+
+const REASONS: Readonly<Record<Exclude<HandInState, 'done'>, string>> = {
+  none: 'nothing has arrived',
+  offered: 'its offer waits for you to accept it',
+  incomplete: 'its file has not arrived whole',
+  ambiguous: 'several machines have this name',
+};
+
+export function countOf({ handOut, label, answerers }: Collection): HandInCount {
+  const states = answerers.map((each) => ({ name: each.name, ...stateOf(each) }));
+  const missing = states.flatMap(({ name, state }) => (state === 'done' ? [] : { name, reason: REASONS[state] }));
+  const unchanged = states.filter(({ isUnchanged }) => isUnchanged).map(({ name }) => name);
+  const times = answerers.flatMap(({ handIns }) => handIns).flatMap(({ content }) => content?.added ?? []);
+  const first = times.length === 0 ? null : times.reduce((least, each) => Math.min(least, each));
+  return {
+    ...(label !== undefined && { label }),
+    ...(handOut && { handOut: { id: handOut.id, name: basename(handOut.path), path: handOut.path } }),
+    since: label === undefined ? handOut!.since : first,
+    done: states.length - missing.length,
+    total: states.length,
+    missing,
+    ...(unchanged.length > 0 && { unchanged }),
+  };
+}
+
+/** By machine. */
+export function answersOf({ answerers }: Collection): ListedAnswer[] {
+  // Namesakes share their doubtful files.
+  const handIns = new Set(answerers.flatMap((each) => each.handIns));
+  return [...handIns].flatMap(({ from, machine, isUnchanged = false, content }) => {
+    if (!content) return [];
+    const { id = content.sha1, size, added } = content;
+    const about = { hasArrived: hasArrived(content), isUnchanged, namesHandOut: machine !== undefined };
+    return { id, from, path: pathOf(content), size, added, ...about };
+  });
+}

@@ -1,0 +1,45 @@
+// "Hand in" sends a received item back to the machine that it came from.
+
+import { shownName } from '../../../runtime/text/visible-text.ts';
+import { isAt } from '../../discovery/machine-ids.ts';
+import { mayExist } from '../../paths/may-exist.ts';
+import type { KnownMachine } from '../../sending/machine-table.ts';
+import { pinnedTarget } from '../../sending/targets.ts';
+import type { Peer } from '../peer.ts';
+import { PeerError, unknownContent } from '../peer-error.ts';
+import type { Deliveries } from './deliveries.ts';
+
+/**
+ * Returns the path of an item and the targets of its sender.
+ * @param id of its entry, or a sha1
+ * @throws {PeerError} NOT_FOUND, NOT_RECEIVED, NOT_COMPLETE, NO_SENDER
+ */
+export async function planToHandIn({ paths }: Peer, deliveries: Deliveries, id: string) {
+  const entry = paths.entries.get(id) ?? paths.entries.withSha1(id);
+  if (!entry) throw unknownContent(id);
+  const content = entry.contents.findLast(({ sent, sharedPath }) => sent && sharedPath === undefined);
+  const { path } = entry;
+  if (!content) throw new PeerError('NOT_RECEIVED', 'only an item that was sent to you can be handed in');
+  if (path === undefined || entry.next !== undefined || ['metadata', 'downloading'].includes(content.state)) {
+    throw new PeerError('NOT_COMPLETE', 'it is still arriving; hand it in afterwards');
+  }
+  if (!(await mayExist(path))) throw new PeerError('NOT_FOUND', `${path} is no longer there; put it back first`);
+  const sender = senderAmong(
+    await deliveries.knownMachines(),
+    content.sent!.from,
+    entry.saved?.receipts?.[content.sha1]?.host,
+  );
+  return { path, to: [pinnedTarget(sender)] };
+}
+
+/** A sender chooses its own name. As a target, that name could mean a label or all machines. */
+function senderAmong(machines: readonly KnownMachine[], from: string, host: string | undefined): KnownMachine {
+  const namesakes = machines.filter(({ name, refusal }) => name === from && !refusal);
+  const isThere = (each: KnownMachine) =>
+    host !== undefined && isAt({ ...each, addresses: each.contact?.hello.addresses }, host);
+  const [sender, other] = namesakes.some(isThere) ? namesakes.filter(isThere) : namesakes;
+  const name = shownName(from);
+  if (!sender) throw new PeerError('NO_SENDER', `${name} cannot receive files now; its peer must be running`);
+  if (other) throw new PeerError('NO_SENDER', `several peers are called ${name}; send it to the right one from Home`);
+  return sender;
+}

@@ -4,6 +4,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { dirname, join } from 'node:path';
 import { type PeerApi, startPeerApi } from '../../src/api/peer/peer-server.ts';
+import type { MemberKey } from '../../src/cluster/transport/member-key.ts';
 import type { LocalPeer } from '../../src/peer/control/local-peer.ts';
 import { openPeer } from '../../src/peer/control/open-peer.ts';
 import type { PeerService } from '../../src/peer/control/service/peer-service.ts';
@@ -31,6 +32,8 @@ async function actAs<Result>(name: string, act: () => Promise<Result>): Promise<
 export interface Machine {
   readonly name: string;
   readonly labels: string[];
+  /** The name of its user's folder. */
+  readonly home: string;
   readonly peer: LocalPeer;
   readonly service: PeerService;
 }
@@ -40,12 +43,16 @@ export class Classroom implements AsyncDisposable {
   readonly pupils: Machine[] = [];
   teacher!: Machine;
   readonly #folder: string;
+  readonly #key: MemberKey | null;
   readonly #cluster = { group: testNetwork().group, interfaces: [HOST] };
   readonly #open: (LocalPeer | PeerApi)[] = [];
 
-  /** @param labels one for each pupil. The pupils are called pc-01, pc-02 and so on */
-  static async open(labels: readonly string[]): Promise<Classroom> {
-    const room = new Classroom(await mkdtemp(join(os.tmpdir(), 'classroom-')));
+  /**
+   * @param labels one for each pupil. The pupils are called pc-01, pc-02 and so on
+   * @param key lets all machines accept without asking
+   */
+  static async open(labels: readonly string[], key: MemberKey | null = null): Promise<Classroom> {
+    const room = new Classroom(await mkdtemp(join(os.tmpdir(), 'classroom-')), key);
     try {
       room.teacher = await room.#start('teacher', []);
       for (const [i, label] of labels.entries()) {
@@ -59,8 +66,9 @@ export class Classroom implements AsyncDisposable {
     }
   }
 
-  private constructor(folder: string) {
+  private constructor(folder: string, key: MemberKey | null) {
     this.#folder = folder;
+    this.#key = key;
   }
 
   path(...names: string[]): string {
@@ -85,8 +93,13 @@ export class Classroom implements AsyncDisposable {
 
   /** Starts a machine again after its peer was closed. */
   async restart(machine: Machine): Promise<void> {
-    const { name, labels } = machine;
-    Object.assign(machine, await actAs(name, () => this.#start(name, labels)));
+    const { name, labels, home } = machine;
+    Object.assign(machine, await actAs(name, () => this.#start(name, labels, home)));
+  }
+
+  /** Lets another user log in at a machine, with a home folder of her own. The peer of the earlier one may still run. */
+  async logIn({ name, labels }: Machine, home: string): Promise<Machine> {
+    return await actAs(name, () => this.#start(name, labels, home));
   }
 
   /** Lets a pupil send new files, and waits until the teacher has their offers. */
@@ -112,13 +125,20 @@ export class Classroom implements AsyncDisposable {
     await rm(this.#folder, { recursive: true, force: true });
   }
 
-  async #start(name: string, labels: string[]): Promise<Machine> {
-    const [data, homeFolder] = [this.path(`${name}-data`), this.path(name)];
+  async #start(name: string, labels: string[], home = name): Promise<Machine> {
+    const [data, homeFolder] = [this.path(`${home}-data`), this.path(home)];
     const folders = { data, downloads: join(homeFolder, 'Downloads') };
     const environment = { machine: new InProcessMachine() };
-    const peer = await openPeer({ ...folders, keeps: 'everything', cluster: this.#cluster, host: HOST, environment });
+    const peer = await openPeer({
+      ...folders,
+      keeps: 'everything',
+      cluster: this.#cluster,
+      host: HOST,
+      environment,
+      key: this.#key,
+    });
     this.#open.push(peer);
     const service = await peer.serve({ uploadFolder: join(data, 'uploads'), homeFolder, machine: { name, labels } });
-    return { name, labels, peer, service };
+    return { name, labels, home, peer, service };
   }
 }

@@ -85,6 +85,7 @@ test('the pages show what they will send', { skip: browserMissing }, async (t) =
 
   await t.test("a pupil's dialog opens at what the teacher has sent", async () => {
     await browser.visit(await room.pagesOf(pupil), {}, async (page) => {
+      await click(page, 'Show the room');
       await page.getByRole('button', { name: /^teacher/ }).click();
       await click(page, 'Send files');
       await see(page, 'from-teacher');

@@ -67,15 +67,16 @@ test('a pupil finds and opens her answers, through corrections and restarts', { 
   await handOut('questions.txt');
   await rm(join(folder, 'exam/pictures/circuit.png'));
   await browser.visit(await room.pagesOf(pupil), {}, async (page) => {
-    await page.getByText('edits kept as answers (edited).txt').waitFor();
-    await page.getByRole('link', { name: 'exam' }).click();
+    const received = page.getByRole('region', { name: 'Sent to you' });
+    await received.getByText('edits kept as answers (edited).txt').waitFor();
+    await received.getByRole('link', { name: 'exam' }).click();
     await page.getByText('1 file moved or deleted').waitFor();
     await assertEdited(page, '43');
     assert.equal(await opened(page, 'answers (edited).txt'), '42');
     await page.getByText('Details', { exact: true }).click();
     await page.getByRole('img', { name: /^Pieces of exam/ }).waitFor();
     await assertAccessibleIn(page, VIEWS);
-    await page.getByRole('button', { name: 'Send back' }).click();
+    await page.getByRole('button', { name: 'Hand in other files' }).click();
     await page
       .getByRole('dialog', { name: 'Send to teacher' })
       .getByRole('button', { name: 'Send exam', exact: true })

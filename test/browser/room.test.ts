@@ -27,9 +27,9 @@ test('the room is a grid of machines', { skip: browserMissing }, async (t) => {
 
   await t.test('a pupil among thirty machines sees her exam on a phone', async () => {
     await browser.visit(await room.pagesOf(pupil), { width: 390, height: 720 }, async (page) => {
+      await assertOnScreen(page, page.getByRole('button', { name: 'Hand in: exam' }));
+      assert.equal(await page.getByRole('button', { name: /^Send to/ }).count(), 0);
       await showMadeUpRoom(page, 30);
-      await assertOnScreen(page, page.getByRole('link', { name: 'exam', exact: true }));
-      await page.getByRole('button', { name: 'Show all 30' }).click();
       await tile(page, 'pc-30').waitFor();
     });
   });

@@ -80,7 +80,11 @@ for (const options of [{}, { key: null }]) {
     await handOut('new-class');
     assert.deepEqual(counts(), [0, 1]);
     assert.deepEqual([text(anna, `${COPY} (2)/sheet`), text(anna, `${COPY} (2)/notes`)], ['Answer:', undefined]);
-    assert.equal(teacher.contents.filter(({ isShared }) => isShared).length, 1);
+    const sent = teacher.contents.filter(({ isShared }) => isShared);
+    assert.deepEqual(
+      sent.map(({ delivery }) => [delivery.copyNames, delivery.remarks]),
+      [[['test (2)'], []]],
+    );
 
     await Promise.all([exam.restart(), lab.stop(anna).then(() => anna.start())]);
     lab.write(anna, `${COPY} (2)/sheet`, 'second pupil');
@@ -215,6 +219,17 @@ simulate('a hand-in waits for a teacher who is off, and reaches no namesake', as
   await teacher.start();
   await lab.sleep(NOTICED_MS);
   assert.deepEqual([counts(), impostor.contents], [[1], []]);
+});
+
+simulate('no datagram reveals a hand-out or its answer', async (lab) => {
+  const { handOut, handIn, collections } = await lesson(lab, { key: null });
+  const heard = [];
+  lab.network.overhear = (bytes) => heard.push(Buffer.from(bytes));
+  await handOut();
+  await handIn();
+  const [{ handOut: given, done }] = collections();
+  assert.equal(done, 1);
+  assert.ok(heard.length > 0 && !heard.some((bytes) => bytes.includes(given.id, 0, 'hex')));
 });
 
 simulate('a guest joins a finished exam, which stays closed to strangers', async (lab) => {

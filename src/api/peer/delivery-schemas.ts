@@ -15,6 +15,10 @@ export const DeliverySchema = z
     replaces: z.string().optional().meta({
       description: 'For an update: the path from which this name last went to such targets, if that is another one',
     }),
+    copyNames: z.array(z.string()).optional().meta({
+      description:
+        'Only for a new class: what its copies are called on the machines where an earlier class has the name',
+    }),
     isUnchanged: z.boolean().optional().meta({
       description: 'True if it sends back a received item, or a part of it, with the same files as it came',
     }),

@@ -38,7 +38,6 @@ import { closedError, PeerError, unknownContent } from './peer-error.ts';
 import type { PeerService, ServiceOptions } from './service/peer-service.ts';
 import type { Hash } from './service/shares.ts';
 import { type LocalGetOptions, startDownload, type TorrentBytes } from './start-download.ts';
-import { startShare } from './start-share.ts';
 import { StatusList, type StatusWatch } from './status-list.ts';
 import { isWebUrl } from './torrent-path.ts';
 import { type Asked, UserMemory, type UserMemoryOptions } from './user-memory.ts';
@@ -438,8 +437,11 @@ export class LocalPeer implements PeerControl {
     return this.sha1sOf(id)[0];
   }
 
-  readonly #hash: Hash = (path, options) =>
-    startShare(this.#peer, this.deliveries, path, { ...options, signal: this.#signal(options.signal) });
+  readonly #hash: Hash = async (path, options) => {
+    // Many peers only receive.
+    const { startShare } = await import('./start-share.ts');
+    return await startShare(this.#peer, this.deliveries, path, { ...options, signal: this.#signal(options.signal) });
+  };
 
   async #shown(sha1: string): Promise<PeerContent> {
     return this.#existing((await this.#peer.paths.shown(this.#sha1Of(sha1)))?.sha1 ?? sha1);

@@ -218,6 +218,8 @@ export interface DeliverySummary {
   readonly toNames?: string[] | undefined;
   /** For an update: the path from which you last delivered this name to such targets, if that is another one. */
   readonly replaces?: string | undefined;
+  /** Only for a new class: what its copies are called on the machines where an earlier class has the name. */
+  readonly copyNames?: string[] | undefined;
   /** True if it sends back a received item, or a part of it, with the same files as it came. */
   readonly isUnchanged?: boolean | undefined;
   /** `mirror` stands for the option `update` of a private delivery. */

@@ -174,6 +174,7 @@ export class Deliveries {
       const signed = {
         ...record,
         answer,
+        isLaterClass: content.sent && path && this.#handOuts?.of(path).at(-1)?.series ? true : undefined,
         signed: await sign({ to, mode }),
         ...(others.length > 0 && { earlier: signedOthers }),
       };

@@ -20,7 +20,7 @@ import type { DeliverySummary, MachineStatus } from '../peer-control.ts';
 import { withOwnKey } from './delivered-version.ts';
 import type { DeliveryEnd, DeliveryRecord } from './delivery-record.ts';
 import { type RunOptions, sourceOf, startRun } from './delivery-run.ts';
-import { shownTargets, statusOfRow, tally, withoutRun, withoutSource } from './delivery-summary.ts';
+import { shownTargets, statusOfRow, tally, tallyOfLaterClass, withoutRun, withoutSource } from './delivery-summary.ts';
 import { type DeliveryStatus, DeliveryWait } from './delivery-wait.ts';
 import { type Latecomers, latecomersAmong, NO_LATECOMERS, stillAwaited, withoutForgotten } from './latecomers.ts';
 import type { OpenDelivery } from './more-targets.ts';
@@ -419,9 +419,10 @@ export class DeliveryLoop {
   }
 
   #summarize(machines: readonly MachineStatus[]): DeliverySummary {
-    const { to, mode, until, signed, answer } = this.#wanted;
+    const { to, mode, until, signed, answer, isLaterClass } = this.#wanted;
     const replaces = signed?.replaces !== undefined && { replaces: signed.replaces };
     const state = 'end' in this.#state ? this.#state.end : this.#state.name;
+    const counted = isLaterClass ? tallyOfLaterClass(machines) : tally(machines);
     const unchanged = answer?.isUnchanged && { isUnchanged: true };
     const summary = {
       ...shownTargets(to, this.lines),
@@ -430,7 +431,7 @@ export class DeliveryLoop {
       mode,
       state,
       until,
-      ...tally(machines),
+      ...counted,
     };
     if (this.#state.name !== 'resting') return summary;
     const { open, known } = this.#awaited;

@@ -24,6 +24,8 @@ export interface DeliveryRecord {
   readonly mode: DeliveryMode;
   /** Without it, the offers carry the content's own version. */
   readonly signed?: DeliveredVersion | undefined;
+  /** True if the machines may have the copy of an earlier class under its name. */
+  readonly isLaterClass?: boolean | undefined;
   /** Only for a private path inside a received item. */
   readonly answer?: Answer | undefined;
   /** Stands for the key for sending and the group. With others, the same targets would mean other machines. */

@@ -34,6 +34,14 @@ export function tally(
   };
 }
 
+/** Like `tally`. Another name is expected here, and so is no remark. */
+export function tallyOfLaterClass(
+  machines: readonly MachineStatus[],
+): ReturnType<typeof tally> & { copyNames: string[] } {
+  const copyNames = new Set(machines.flatMap(({ isBeside, savedAs }) => (isBeside && savedAs) || []));
+  return { ...tally(machines.map((each) => ({ ...each, isBeside: false }))), copyNames: [...copyNames] };
+}
+
 /** Describes what a machine is doing, or why it does not continue. */
 export function stateInWords(machine: MachineStatus): string {
   const { state, code, stall } = machine;

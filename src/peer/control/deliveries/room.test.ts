@@ -68,7 +68,8 @@ test('of two peers that run on one machine, the row describes the one that has s
   }
 });
 
-test('two machines of one name have two rows', () => {
+test('two machines of one name have two rows, and so have two peers with different labels', () => {
+  assert.equal(room({ machines: [pc(1), pc(1, { id: 'two', machine: 'two', labels: ['farm'] })] }).length, 2);
   assert.equal(room({ machines: [pc(1), pc(2, { name: 'pc-1' })] }).length, 2);
 });
 

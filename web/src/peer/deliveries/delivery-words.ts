@@ -47,8 +47,14 @@ export function countText({ done, total, mode }: DeliveryView): string {
   return howManyHave(done, total);
 }
 
-/** Says whether more machines can still get it. */
-export function outlookText({ state, until, awaited }: DeliveryView): string {
+/** Says whether more machines can still get it, and where a new class finds it. */
+export function outlookText(delivery: DeliveryView): string {
+  const names = delivery.copyNames?.map((name) => shownName(name)).join(' or ');
+  const copies = names ? `Where an earlier class had it, this class works in ${names}. ` : '';
+  return copies + whoStillGetsIt(delivery);
+}
+
+function whoStillGetsIt({ state, until, awaited }: DeliveryView): string {
   if (awaited && until !== null) {
     const who = [...awaited.names.map(shownName), ...othersOf(awaited.labels)].join(', ');
     return `Until ${formatMinute(until)}, it still goes to ${who}.`;

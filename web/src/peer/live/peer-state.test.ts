@@ -112,7 +112,7 @@ test('a correction keeps the row, and the earlier version returns if it is cance
 test('a path that is both shared and sent is one public item, whichever came first', () => {
   const both = [
     { id: 'e', sha1: 'shared' },
-    { id: 'e', sha1: 'sent', sentBy: 'me' },
+    { id: 'e', sha1: 'sent', sentBy: 'me', isShared: true },
   ] as PeerContentView[];
   for (const contents of [both, both.toReversed()]) {
     const state = new PeerState();

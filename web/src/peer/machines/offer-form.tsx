@@ -64,7 +64,7 @@ export function OfferForm({ content }: OfferProps) {
   );
 }
 
-/** Also for a delivery that is complete: it then needs no more attention, and the next one counts hand-ins anew. */
+/** Also for a delivery that is complete: it then needs no more attention. */
 export function EndDeliveryButton({ content: { sha1, delivery } }: OfferProps) {
   const [asking, setAsking] = useState(false);
   if (!delivery || delivery.state === 'withdrawn') return null;
@@ -82,7 +82,7 @@ export function EndDeliveryButton({ content: { sha1, delivery } }: OfferProps) {
         onClose={() => setAsking(false)}
       >
         <p>Delivered files stay. Machines that are off will not get it.</p>
-        {delivery.mode === 'keep-edits' && <p>If you send it again, the count of hand-ins starts at zero.</p>}
+        {delivery.mode === 'keep-edits' && <p>Pupils can still hand in.</p>}
       </ConfirmDialog>
     </>
   );

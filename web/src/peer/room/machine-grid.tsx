@@ -35,10 +35,11 @@ interface GridProps {
 export function MachineGrid({ machines, content, newest }: GridProps) {
   const [openId, open] = useState<string>();
   const size = content && (content.size ?? 0);
+  const isLaterClass = content?.delivery?.copyNames !== undefined;
   const tiles = useMemo(() => {
-    const subject = size === undefined ? undefined : { size, newest };
+    const subject = size === undefined ? undefined : { size, newest, isLaterClass };
     return machines.map((machine) => ({ machine, look: tileLook(machine, subject) }));
-  }, [machines, size, newest]);
+  }, [machines, size, newest, isLaterClass]);
   // The content changes ten times per second while it is uploaded.
   const grid = useMemo(() => <FilteredTiles tiles={tiles} onOpen={open} />, [tiles]);
   const opened = openId && tiles.find(({ machine }) => machine.id === openId);

@@ -12,6 +12,8 @@ type HandInKind = HandIn['state'] | 'unchanged';
 /** The item that the tiles are about. */
 export interface TileSubject {
   readonly size: number;
+  /** A copy beside that of an earlier class is no surprise. */
+  readonly isLaterClass?: boolean;
   /** Only if the tiles show followers. */
   readonly newest?: number | null | undefined;
 }
@@ -49,7 +51,7 @@ export function tileLook(machine: RoomMachineView, subject: TileSubject | undefi
     return { ...followerLook(follower, subject.newest), hasIt: follower.version === subject.newest };
   }
   if (recipient && subject) {
-    return { ...recipientLook(machine, recipient, subject.size), hasIt: recipient.state === 'done' };
+    return { ...recipientLook(machine, recipient, subject), hasIt: recipient.state === 'done' };
   }
   if (refusal) return OTHER_KEY;
   if (presence === 'absent') return subject ? { ...OFF, label: 'Off, not included' } : OFF;
@@ -58,9 +60,15 @@ export function tileLook(machine: RoomMachineView, subject: TileSubject | undefi
   return { label: withoutCodes(labels.join(', ')) || 'On', icon: 'system', tone: 'neutral' };
 }
 
-function recipientLook({ presence, refusal }: RoomMachineView, recipient: RoomRecipient, size: number): TileLook {
+function recipientLook(
+  { presence, refusal }: RoomMachineView,
+  recipient: RoomRecipient,
+  subject: TileSubject,
+): TileLook {
+  const { size, isLaterClass } = subject;
   const { state, code, stall, reason, mistake, bytesDone } = recipient;
-  if (state === 'done') return arrivedLook(recipient, presence === 'absent');
+  if (state === 'done')
+    return arrivedLook(isLaterClass ? { ...recipient, isBeside: false } : recipient, presence === 'absent');
   if (refusal || mistake === 'key') return { ...OTHER_KEY, tone: 'danger' };
   switch (state) {
     case 'silent':

@@ -3,7 +3,7 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { collectionsNow } from '../../peer/control/deliveries/collections-now.ts';
 import { answersOf, countOf } from '../../peer/control/deliveries/hand-in-counts.ts';
-import type { Collection } from '../../peer/control/deliveries/hand-ins.ts';
+import { type Collection, hasAnswers } from '../../peer/control/deliveries/hand-ins.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import { PeerError } from '../../peer/control/peer-error.ts';
 import type { PeerService } from '../../peer/control/service/peer-service.ts';
@@ -85,8 +85,4 @@ function classesOf(peer: LocalPeer, service: PeerService, id: string): Collectio
   const path = ofHandOuts.find(({ handOut }) => handOut!.id === id)?.handOut?.path;
   if (path === undefined) throw new PeerError('NOT_FOUND', 'this peer expects no answers to that hand-out');
   return ofHandOuts.filter(({ handOut }) => handOut!.path === path);
-}
-
-function hasAnswers({ answerers }: Collection): boolean {
-  return answerers.some(({ handIns }) => handIns.length > 0);
 }

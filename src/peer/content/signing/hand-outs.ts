@@ -111,7 +111,7 @@ export class HandOuts {
 
   #change(path: string, change: (all: HandOut[]) => HandOut[]): Promise<void> {
     return this.#writes.run(path, async () => {
-      const before = this.of(path);
+      const before = this.#load(this.#tagOf(path));
       const text = JSON.stringify(change(before));
       if (text === JSON.stringify(before)) return;
       await mkdir(this.#folder, { recursive: true, mode: PRIVATE_FOLDER });
@@ -121,10 +121,21 @@ export class HandOuts {
 
   #read(idOrTag: string): HandOut[] {
     try {
-      return (JSON.parse(readFileSync(this.#fileOf(idOrTag), 'utf8')) as unknown[]).filter(isHandOut);
+      return this.#load(idOrTag);
     } catch (error) {
-      if (codeOf(error) !== 'ENOENT') this.#warn(error as Error);
+      this.#warn(error as Error);
       return [];
+    }
+  }
+
+  /** A missing or damaged file has none, and may be replaced. @throws the system's error */
+  #load(idOrTag: string): HandOut[] {
+    try {
+      const stored: unknown = JSON.parse(readFileSync(this.#fileOf(idOrTag), 'utf8'));
+      return Array.isArray(stored) ? stored.filter(isHandOut) : [];
+    } catch (error) {
+      if (codeOf(error) === 'ENOENT' || error instanceof SyntaxError) return [];
+      throw error;
     }
   }
 

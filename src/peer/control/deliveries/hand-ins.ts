@@ -68,30 +68,19 @@ export interface Collections {
 }
 
 export function collectionsOf(facts: HandInFacts): Collections {
-  const { machines, ownLabels } = facts;
+  const { machines } = facts;
   const tasks = tasksOf(facts.handOuts, machines);
   const loose = sortHandIns(facts, tasks);
   const ofHandOuts = tasks
     .filter(({ handOut, isForGroup, handIns }) => isForGroup || (handIns.length > 0 && !handOut.isAnswer))
     .map(({ handOut, expected, handIns }) => ({ handOut, answerers: answerersOf(expected, handIns) }));
-  const all = [
-    ...ofHandOuts,
-    {
-      handOut: undefined,
-      answerers: answerersOf(
-        byMachine(machines, () => true),
-        loose,
-      ),
-    },
-  ];
-  const labels = [...inLowerCase(machines.flatMap(({ labels }) => labels))].sort(compareNames);
-  const ofLabels = labels.flatMap((label) => {
-    const [latest] = all.map((each) => partOf(each, label)).sort((a, b) => lastArrival(b) - lastArrival(a));
-    // One file from a machine of the same room is no collection.
-    const least = inLowerCase(ownLabels).has(label) && !latest.handOut ? 2 : 1;
-    return latest.answerers.filter(({ handIns }) => handIns.length > 0).length < least ? [] : latest;
-  });
-  return { ofHandOuts, ofLabels };
+  const everybody = byMachine(machines, () => true);
+  const unasked = { handOut: undefined, answerers: answerersOf(everybody, loose) };
+  return { ofHandOuts, ofLabels: byLabel([...ofHandOuts.filter(hasAnswers), unasked], facts) };
+}
+
+export function hasAnswers({ answerers }: Collection): boolean {
+  return answerers.some(({ handIns }) => handIns.length > 0);
 }
 
 /** Returns the hand-out for which a file of this machine counts now, unless it names another. */
@@ -203,6 +192,16 @@ function answerersOf(expected: readonly Member[][], all: readonly HandIn[]): Ans
     }
   }
   return answerers.sort((a, b) => compareNames(a.name, b.name));
+}
+
+function byLabel(all: readonly Collection[], { machines, ownLabels }: HandInFacts): Collection[] {
+  const labels = [...inLowerCase(machines.flatMap(({ labels }) => labels))].sort(compareNames);
+  return labels.flatMap((label) => {
+    const [latest] = all.map((each) => partOf(each, label)).sort((a, b) => lastArrival(b) - lastArrival(a));
+    // One file from a machine of the same room is no collection.
+    const least = inLowerCase(ownLabels).has(label) && !latest.handOut ? 2 : 1;
+    return latest.answerers.filter(({ handIns }) => handIns.length > 0).length < least ? [] : latest;
+  });
 }
 
 function partOf({ handOut, answerers }: Collection, label: string): Collection {

@@ -12,6 +12,7 @@ import { shownName } from '../../../runtime/text/visible-text.ts';
 import { Wakeup } from '../../../runtime/wakeup.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import type { HandOutCommand } from '../../content/signing/hand-outs.ts';
+import { absentOf } from '../../discovery/machine-ids.ts';
 import { deliveryJobs } from '../../paths/entry-jobs.ts';
 import type { Answer } from '../../paths/entry-record.ts';
 import type { ContentOffers, ContentOffersOptions } from '../../sending/content-offers.ts';
@@ -291,7 +292,7 @@ export class Deliveries {
       const present = given.get(all.at(-1)?.id ?? '');
       if (!present) continue;
       // A path that is both shared and sent has two deliveries.
-      const owed = [...(present.owed ?? []), ...lines.values()];
+      const owed = [...absentOf(present.owed ?? [], [...lines.values()]), ...lines.values()];
       given.set(present.id, { ...present, owed, listedTo: [...(present.listedTo ?? []), ...record.to] });
     }
     for (const id of new Set([...named, ...others])) {

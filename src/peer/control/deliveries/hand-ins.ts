@@ -5,7 +5,7 @@
 
 import { compareNames } from '../../../runtime/text/name-order.ts';
 import type { HandOut } from '../../content/signing/hand-outs.ts';
-import { absentOf, type Likeness } from '../../discovery/machine-ids.ts';
+import { absentIdOf, absentOf, type Likeness } from '../../discovery/machine-ids.ts';
 import type { UndecidedOffer } from '../../sending/received-offer.ts';
 import type { OwedMachine } from '../../sending/recipients.ts';
 import { answersTo, isAddress, isAll, isSameAddress, type Named, pinOf, sentAs } from '../../sending/targets.ts';
@@ -134,22 +134,21 @@ function isGroupWith(name: string, { isForGroup, expected }: Task): boolean {
 
 function taskOf(handOut: GivenHandOut, machines: readonly Member[]): Task {
   const { to, owed = [], listedTo = [] } = handOut;
-  const seenAs = (line: Likeness) =>
-    machines.find(({ machine, host }) => machine === line.machine && host === line.host);
-  const served = owed.map((line) => seenAs(line) ?? { ...line, labels: line.targets });
+  const seen = new Map(machines.map((each) => [absentIdOf(each), each]));
+  const served = owed.map((line) => seen.get(absentIdOf(line)) ?? { ...line, labels: line.targets });
   // These have got it from a command in a terminal, or before a correction.
   const unlisted = to.filter((target) => !listedTo.includes(target));
-  const others = absentOf(
-    machines.filter((machine) => unlisted.some((target) => includes(target, machine))),
-    served,
-  );
+  const others = machines.filter((machine) => unlisted.some((target) => includes(target, machine)));
   const known = new Set(machines.map(({ machine }) => machine));
-  const expected = byMachine(withoutRepeats([...served, ...others]), ({ machine }) => known.has(machine));
-  const isPersonal = (target: string) =>
-    isAddress(target) || answersTo({ name: expected[0][0].name, labels: [] }, sentAs(target));
-  const isForGroup =
-    expected.length > 1 || (expected.length === 1 && to.some((target) => isAll(target) || !isPersonal(target)));
-  return { handOut, expected, isForGroup, handIns: [] };
+  const expected = byMachine([...served, ...absentOf(others, served)], ({ machine }) => known.has(machine));
+  return { handOut, expected, isForGroup: isForGroup(handOut, expected), handIns: [] };
+}
+
+/** A label is a group even if only one machine has it so far, unless the user hands something in to it. */
+function isForGroup({ to, isAnswer }: HandOut, expected: readonly Member[][]): boolean {
+  if (expected.length !== 1) return expected.length > 1;
+  const byName = { name: expected[0][0].name, labels: [] };
+  return !isAnswer && to.some((target) => isAll(target) || !(isAddress(target) || answersTo(byName, sentAs(target))));
 }
 
 /** Adds each hand-in to its task. @param tasks the latest first @returns those that belong to none */
@@ -219,10 +218,6 @@ function includes(target: string, machine: Member): boolean {
   const pin = pinOf(target);
   if (pin) return pin.machine === machine.machine && (pin.card ?? machine.card) === machine.card;
   return isAddress(target) ? isSameAddress(machine.host, target) : answersTo(machine, sentAs(target));
-}
-
-function withoutRepeats(members: readonly Member[]): Member[] {
-  return [...new Map(members.map((each) => [`${each.machine} ${each.host}`, each])).values()];
 }
 
 function inLowerCase(texts: readonly string[]): Set<string> {

@@ -63,7 +63,7 @@ module.exports = {
       from: { path: '^web/src/' },
       to: {
         path: '^(src|sim|test|bench)/',
-        pathNot: [SCHEMAS, CONTENT, VISIBLE_TEXT, SHOWN_VALUES, ADDRESS, WARNINGS],
+        pathNot: [SCHEMAS, CONTENT, PEER_LIMITS, VISIBLE_TEXT, SHOWN_VALUES, ADDRESS, WARNINGS],
       },
     },
     {

@@ -49,6 +49,7 @@ const GROUPS: Readonly<Record<string, Summaries>> = {
   Other: {
     contents: 'a peer with thousands of shared files, against libtorrent',
     pages: "frames per second of a peer's pages",
+    preview: 'the preview of a folder with 100,000 files',
     release: 'CPU time and memory of the main jobs, against the last release',
   },
 };

@@ -5,7 +5,7 @@ import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { assertAccessibleIn, browserMissing, TestBrowser } from './browser.ts';
 import { Classroom } from './classroom.ts';
 import { assertOnScreen, tile } from './room-steps.ts';
-import { sendPath } from './send-steps.ts';
+import { confirmPreview, sendPath } from './send-steps.ts';
 
 const LAPTOP = { width: 1_280, height: 720 } as const;
 const VIEWS = [
@@ -60,8 +60,10 @@ test('a teacher needs only the pages for a whole lesson', { skip: browserMissing
       await go('Share');
       await page.getByRole('checkbox', { name: /Publish each change/ }).check();
       await click('Share lesson');
+      await confirmPreview(page);
       await card('Recently shared').getByRole('link', { name: 'Followers' }).click();
       await click('Ask all to follow');
+      await confirmPreview(page);
       await room.accept(pupils.slice(0, 2));
       await card('Followers').getByText('2 of 3 have version 1').waitFor();
       await card('Followers').getByRole('listitem').filter({ hasText: 'pc-03' }).getByText('Not accepted').waitFor();

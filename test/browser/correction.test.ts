@@ -14,6 +14,7 @@ const COPY = 'pc-01/Downloads/from-teacher/exam';
 
 const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
 const see = (page: Page, text: string) => page.getByRole('dialog').getByText(text).waitFor();
+const box = (page: Page, name: string) => page.getByRole('dialog').getByRole('checkbox', { name, exact: true });
 const listed = (page: Page, name: string, text: string) =>
   page.getByRole('dialog').getByRole('list', { name }).getByText(text).waitFor();
 
@@ -56,13 +57,15 @@ test('the pages show what they will send', { skip: browserMissing }, async (t) =
         await room.write('teacher/exam/questions', 100);
         await rm(room.path('teacher/exam/old'));
         await click(page, 'Check again');
-        await listed(page, '1 changed', 'questions');
-        await listed(page, '1 removed', 'old');
-        await see(page, 'solutions (they match --exclude)');
+        await see(page, '1 changed, 1 removed');
+        await see(page, 'Removed files stay on the machines');
+        await listed(page, 'Removed', 'old');
+        assert.equal(await box(page, 'solutions').isChecked(), false);
         await room.write('teacher/exam/hint', 10);
         await click(page, 'Send now');
         await see(page, 'The files have changed meanwhile');
-        await listed(page, '1 added', 'hint');
+        await see(page, '1 new, 1 changed, 1 removed');
+        assert.ok(await box(page, 'hint').isChecked());
         assert.deepEqual(pupil.service.offers, []);
         await assertAccessibleIn(page, VIEWS);
         await confirmPreview(page);
@@ -101,14 +104,14 @@ test('the pages show what they will send', { skip: browserMissing }, async (t) =
       await click(page, 'Send to lab');
       await choosePath(page, 'quiz');
       await see(page, 'may be secret');
-      await listed(page, '5 in total', 'solutions');
+      assert.ok(await box(page, 'solutions').isChecked());
       await listed(page, 'On now', 'pc-01');
       await click(page, 'Cancel');
       await dropFolder(page, 'wrong', 'id_rsa');
       await see(page, 'may be secret');
       await click(page, 'Cancel');
       await dropFolder(page, 'right', 'notes');
-      await listed(page, '1 in total', 'notes');
+      await box(page, 'right/notes').waitFor();
       await confirmPreview(page);
       await waitFor('the offer', () => pupil.service.offers[0]?.name === 'right');
     });

@@ -93,7 +93,7 @@ test('a pupil finds and opens her answers, through corrections and restarts', { 
     await page.getByRole('link', { name: 'Open answers.txt' }).click();
     await page.getByText('To teacher: 1 of 1 has it').waitFor();
     await page.getByRole('button', { name: 'Send to all' }).click();
-    await page.getByRole('dialog', { name: 'Send to all?' }).getByRole('button', { name: 'Cancel' }).click();
+    await page.getByRole('dialog', { name: 'Send to all' }).getByRole('button', { name: 'Cancel' }).click();
     assert.ok((await pupil.peer.list()).every(({ delivery }) => !delivery?.to.includes('all')));
   });
 

@@ -6,6 +6,7 @@ import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { SwarmkeeperProcess, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { formatGroup, testNetwork } from '../harness/test-network.ts';
 import { assertAccessible, browserMissing, TestBrowser } from './browser.ts';
+import { confirmPreview } from './send-steps.ts';
 
 describe('after `npm start`, a new user', { skip: browserMissing }, () => {
   let browser: TestBrowser;
@@ -15,7 +16,7 @@ describe('after `npm start`, a new user', { skip: browserMissing }, () => {
   });
   after(() => browser[Symbol.asyncDispose]());
 
-  test('can share and download with two clicks each from the printed URL', async () => {
+  test('can share with three clicks, and download with two, from the printed URL', async () => {
     await using folder = await temporaryFolder();
     const network = testNetwork();
     const group = ['--group', formatGroup(network.group)];
@@ -41,6 +42,7 @@ describe('after `npm start`, a new user', { skip: browserMissing }, () => {
       await assertAccessible(page);
       await page.getByRole('link', { name: 'Share a file' }).click();
       await page.getByRole('button', { name: 'Share mine.txt' }).click();
+      await confirmPreview(page);
       await page.getByRole('link', { name: 'mine.txt' }).waitFor();
 
       await page.goto(`${pages}contents`);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { Stage } from '../peer/stage.ts';
 import { assertAccessibleIn, browserMissing, TestBrowser } from './browser.ts';
 import { PeerDaemon } from './peer-daemon.ts';
-import { typePath } from './send-steps.ts';
+import { confirmPreview, typePath } from './send-steps.ts';
 
 const PHONE = [{ colorScheme: 'light', width: 390 }] as const;
 const VISIT = { width: 390 } as const;
@@ -23,6 +23,7 @@ test('a folder is watched on one page and followed on another', { skip: browserM
   await browser.visit(`${teacher.url}share`, VISIT, async (publishing) => {
     await publishing.getByRole('checkbox', { name: /Publish each change/ }).check();
     await typePath(publishing, stage.path('lesson'));
+    await confirmPreview(publishing);
     await pupil.download('lesson');
     await publishing.goto(`${teacher.url}downloads/${(await teacher.contents())[0].sha1}`);
     await publishing.getByText('No machine follows it yet').waitFor();

@@ -6,6 +6,7 @@ import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import { Stage } from '../peer/stage.ts';
 import { assertAccessibleIn, browserMissing, type Page, TestBrowser } from './browser.ts';
 import { PeerDaemon } from './peer-daemon.ts';
+import { confirmPreview } from './send-steps.ts';
 
 const VIEWS = [
   { colorScheme: 'dark', width: 1_280 },
@@ -136,6 +137,7 @@ test('a folder can be dropped on any page, and everything in it is shared', { sk
     await page.getByRole('heading', { level: 1, name: 'Transfer' }).waitFor();
     await dropFolder(page, 'holiday', { 'a.txt': 'one', 'b.txt': 'two' });
     await page.getByRole('heading', { level: 1, name: 'Share' }).waitFor();
+    await confirmPreview(page);
     await page.getByRole('link', { name: 'holiday' }).click();
     await page.getByText('3 files').waitFor();
     await page.getByRole('button', { name: 'inside' }).click();

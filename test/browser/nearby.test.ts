@@ -5,7 +5,7 @@ import type { Locator, Page } from 'playwright-core';
 import { Stage } from '../peer/stage.ts';
 import { assertAccessibleIn, browserMissing, TestBrowser } from './browser.ts';
 import { PeerDaemon } from './peer-daemon.ts';
-import { uploadFile } from './send-steps.ts';
+import { confirmPreview, uploadFile } from './send-steps.ts';
 
 const PHONE = { width: 390 } as const;
 const VIEWS = [
@@ -67,8 +67,10 @@ test('without a tracker, the pages send to a machine nearby, list what it shares
         .getByText('· Sent')
         .waitFor();
       await drop(page, machine, 'dropped.txt');
+      await confirmPreview(page);
       await page.getByRole('link', { name: 'Open dropped.txt' }).waitFor();
       await drop(page, page.getByRole('button', { name: 'Send to lab-a' }), 'for-the-lab.txt');
+      await confirmPreview(page);
       await page.getByRole('button', { name: /^dropped.txt ?: 0 of 1/ }).click();
       await page.getByRole('link', { name: 'Open dropped.txt' }).waitFor();
     });
@@ -103,6 +105,7 @@ test('without a tracker, the pages send to a machine nearby, list what it shares
     const sha1 = await mine.share(stage.path('site'), 'site');
     await browser.visit(`${mine.url}downloads/${sha1}`, PHONE, async (page) => {
       await page.getByRole('button', { name: 'Create a link' }).click();
+      await confirmPreview(page);
       const url = await page
         .getByRole('region', { name: /^Link for/ })
         .getByRole('link')

@@ -4,7 +4,7 @@ import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import { Stage } from '../peer/stage.ts';
 import { assertAccessibleIn, browserMissing, TestBrowser } from './browser.ts';
 import { PeerDaemon } from './peer-daemon.ts';
-import { endDelivery } from './send-steps.ts';
+import { confirmPreview, endDelivery } from './send-steps.ts';
 
 const VIEWS = [
   { colorScheme: 'dark', width: 1_280 },
@@ -36,6 +36,7 @@ test('a file can be shared with other machines from its page, whose users accept
     await page.getByRole('textbox', { name: 'Names of machines' }).fill('willing, unwilling');
     await assertAccessibleIn(page, VIEWS);
     await page.getByRole('button', { name: 'Share with these' }).click();
+    await confirmPreview(page);
     const machines = page.getByRole('region', { name: 'Machines', exact: true });
     await machines.getByText('Not accepted yet', { exact: true }).nth(1).waitFor();
 

@@ -10,6 +10,7 @@ import { startCluster, type TestCluster } from '../harness/start-cluster.ts';
 import { Stage } from '../peer/stage.ts';
 import { assertAccessible, assertAccessibleIn, browserMissing, type Page, TestBrowser, waitOnPage } from './browser.ts';
 import { PeerDaemon } from './peer-daemon.ts';
+import { confirmPreview } from './send-steps.ts';
 
 const MIB = 1024 * 1024;
 /** A limit in KiB/s, slow enough that a test can watch the download. */
@@ -53,6 +54,7 @@ test('a file can be shared on one page and downloaded on another, with a pause',
     const chooser = page.waitForEvent('filechooser');
     await page.getByRole('button', { name: 'Choose files' }).click();
     await (await chooser).setFiles(stage.path('film.mkv'));
+    await confirmPreview(page);
     await page.getByText('Shared', { exact: true }).waitFor();
     await page.getByRole('link', { name: 'film.mkv' }).click();
     await page.getByRole('heading', { name: 'film.mkv' }).waitFor();
@@ -151,6 +153,7 @@ test('dropped files are shared, whatever their names, and pages show names as te
       return data;
     }, names);
     await page.getByRole('region', { name: 'Files to share' }).dispatchEvent('drop', { dataTransfer: dropped });
+    await confirmPreview(page);
     for (const name of names) await page.getByRole('link', { name, exact: true }).waitFor();
     await assertAccessible(page);
     await page.getByRole('link', { name: names[0], exact: true }).click();
@@ -188,6 +191,7 @@ test('contents of the share folder can be chosen from a list, with only the keyb
     await page.getByRole('button', { name: 'one', exact: true }).waitFor();
     await assertAccessible(page);
     await press('Share one');
+    await press('Share now');
     await page.getByRole('link', { name: 'one', exact: true }).waitFor();
     await page.getByText('Shared', { exact: true }).waitFor();
     await press('open');

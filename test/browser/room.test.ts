@@ -6,6 +6,7 @@ import { assertAccessible, assertAccessibleIn, browserMissing, TestBrowser } fro
 import { Classroom } from './classroom.ts';
 import { EXAM_BYTES, showMadeUpRoom } from './made-up-room.ts';
 import { assertOnScreen, openTile, tile } from './room-steps.ts';
+import { confirmPreview } from './send-steps.ts';
 
 const VIEWS = [
   { colorScheme: 'light', width: 390 },
@@ -46,6 +47,7 @@ test('the room is a grid of machines', { skip: browserMissing }, async (t) => {
     await t.test('the teacher serves a guest, forgets a machine, and finds what a pupil handed in', async () => {
       await openTile(page, 'pc-02', 'not included');
       await click('Include this machine');
+      await confirmPreview(page);
       await room.accept([guest]);
       await tile(page, 'pc-02', 'Has it').waitFor();
       await page.getByText('1 of 2 has handed in').waitFor();

@@ -13,10 +13,10 @@ export async function choosePath(page: Page, path: string): Promise<void> {
   await button(dialog, `Send ${names.at(-1)}`).click();
 }
 
-/** Confirms the preview, and waits until the delivery has begun. */
+/** Confirms the preview, and waits until the share or the delivery has begun. */
 export async function confirmPreview(page: Page): Promise<void> {
   const dialog = page.getByRole('dialog');
-  await dialog.getByRole('button', { name: /^Send (now|again)$/ }).click();
+  await dialog.getByRole('button', { name: /^(Send now|Send again|Share now|Create the link)$/ }).click();
   await dialog.waitFor({ state: 'detached' });
 }
 
@@ -32,12 +32,13 @@ export async function sendCorrection(page: Page): Promise<void> {
   await confirmPreview(page);
 }
 
-/** In the open dialog, or on the page "Share". */
+/** In the open dialog, or on the page "Share". It confirms the preview too. */
 export async function uploadFile(page: Page, name: string, data: string | Buffer): Promise<void> {
   await button(page, 'Upload').click();
   const chooser = page.waitForEvent('filechooser');
   await button(page, 'Choose files').click();
   await (await chooser).setFiles({ name, mimeType: 'application/octet-stream', buffer: Buffer.from(data) });
+  await confirmPreview(page);
 }
 
 /** In the open dialog, or on the page "Share": chooses an absolute path. */

@@ -4,6 +4,7 @@ import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { TestPeerApi } from './testing/test-peer-api.ts';
 
 const token = '0'.repeat(64);
@@ -31,6 +32,7 @@ test('with a share folder, nothing outside it is listed, previewed or sent', asy
     assert.deepEqual([names(places), names(children)], [['shared'], ['inside']], path);
     assert.equal((await peer.ask('POST', '/previews', { path, to })).status, 403, path);
     assert.equal((await peer.ask('POST', '/previews/send', { path, to, token })).status, 403, path);
+    assert.equal((await peer.ask('POST', '/previews', { share: path })).status, 403, path);
   }
 });
 
@@ -49,9 +51,27 @@ test('the routes refuse pages of other sites, and bad input', async (t) => {
     [400, 'POST', '/previews', { upload: '..', to }],
     [400, 'POST', '/previews/send', { path, to }],
     [404, 'POST', '/previews', { upload: randomUUID(), to }],
+    [400, 'POST', '/previews', { share: path, to }],
+    [400, 'POST', '/previews', { share: path, ticks: [{ path: 'a' }] }],
+    [422, 'POST', '/previews/send', { share: path, token, treeId: 'forgotten' }],
+    [422, 'POST', '/previews/send', { share: path, token, ticks: [{ path: '', isTicked: false }] }],
+    [404, 'POST', '/previews', { content: 'a'.repeat(40) }],
+    [404, 'POST', '/shares/7/cancel'],
     [404, 'POST', '/previews', { correct: 'a'.repeat(40) }],
   ];
   for (const [status, ...request] of cases) {
     assert.equal((await peer.ask(...request)).status, status, JSON.stringify(request));
   }
+});
+
+test('a share takes tens of thousands of ticks, and its preview has a tree only on request', async (t) => {
+  const peer = await TestPeerApi.start(t);
+  for (const name of ['kept', 'file-7']) await peer.write(`many/${name}`, 10);
+  const share = peer.path('many');
+  assert.equal((await peer.ask('POST', '/previews', { share })).body.tree, undefined);
+  const { token, tree } = (await peer.ask('POST', '/previews', { share, withTree: true })).body;
+  const ticks = Array.from({ length: 50_000 }, (_, index) => ({ path: `file-${index}`, isTicked: false }));
+  const { id } = (await peer.ask('POST', '/previews/send', { share, token, treeId: tree.id, ticks })).body;
+  await waitFor('the share', async () => (await peer.ask('GET', `/shares/${id}`)).body.state === 'done');
+  assert.deepEqual((await peer.ask('POST', '/previews', { share })).body.files.paths, ['kept']);
 });

@@ -1,4 +1,4 @@
-// The three steps of sending on the pages: choose a path, see what would go to whom, and send exactly that.
+// The three steps of sharing and sending on the pages: choose a path, see what would go to whom, and send exactly that.
 
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { browseDisk } from '../../peer/control/service/disk-browser.ts';
@@ -14,7 +14,16 @@ import {
 } from './preview-schemas.ts';
 import { ShareSchema } from './share-schemas.ts';
 
-const REFUSALS = { 400: ErrorSchema, 403: ErrorSchema, 404: ErrorSchema, 422: ErrorSchema, 429: ErrorSchema };
+/** Bytes of a request. It may name many thousand files. */
+const bodyLimit = 16 << 20;
+const REFUSALS = {
+  400: ErrorSchema,
+  403: ErrorSchema,
+  404: ErrorSchema,
+  409: ErrorSchema,
+  422: ErrorSchema,
+  429: ErrorSchema,
+};
 
 export function previewRoutes(service: PeerService): FastifyPluginAsyncZod {
   return async (app) => {
@@ -33,9 +42,10 @@ export function previewRoutes(service: PeerService): FastifyPluginAsyncZod {
     app.route({
       method: 'POST',
       url: '/api/v1/previews',
+      bodyLimit,
       schema: {
         operationId: 'previewDelivery',
-        summary: 'Show what a delivery or a correction would send to whom. Nothing is sent',
+        summary: 'Show which files a share, a delivery, a correction or a link would give to whom. Nothing is sent',
         body: PreviewRequestSchema,
         response: { 200: PreviewSchema, ...REFUSALS },
       },
@@ -50,15 +60,17 @@ export function previewRoutes(service: PeerService): FastifyPluginAsyncZod {
     app.route({
       method: 'POST',
       url: '/api/v1/previews/send',
+      bodyLimit,
       schema: {
         operationId: 'sendPreviewed',
-        summary: 'Send what a preview has shown. The share fails with CHANGED if the files or targets differ by now',
+        summary:
+          'Share or send what a preview has shown. The share fails with CHANGED if the files or targets differ by now',
         body: SendPreviewedSchema,
         response: { 202: ShareSchema, ...REFUSALS },
       },
       handler: async ({ body }, reply) => {
         const previews = await service.previews();
-        return reply.status(202).send(await previews.send(body, body.token));
+        return reply.status(202).send(await previews.send(body, body.token, body.treeId));
       },
     });
   };

@@ -81,6 +81,19 @@ export function shareRoutes(service: PeerService): FastifyPluginAsyncZod {
     });
 
     app.route({
+      method: 'POST',
+      url: '/api/v1/shares/:id/cancel',
+      schema: {
+        operationId: 'cancelShare',
+        summary:
+          'Cancel a share, and wait until it has ended. If its state is then `done`, it is shared, and stays listed',
+        params: ShareParamsSchema,
+        response: { 200: ShareSchema, 400: ErrorSchema, 404: ErrorSchema },
+      },
+      handler: async ({ params: { id } }) => await shares.cancel(id),
+    });
+
+    app.route({
       method: 'GET',
       url: '/api/v1/folder',
       schema: {

@@ -19,3 +19,8 @@ export const MAX_AVAILABILITY = 253;
 
 /** A target of sending, as `sending/targets.ts` describes it. An IP address may have a zone. */
 export const TARGET_PATTERN = /^[\w.:%-]{1,100}(?:@[0-9a-f]{16}(?:-[0-9a-f]{8})?)?$/;
+
+/** Maximum number of ticks, or of dropped files, in the request of a preview. */
+export const MAX_TICKS = 50_000;
+/** What a preview knows about a file. Each is one bit of a number. */
+export const MARK = { unticked: 1, new: 2, changed: 4, secret: 8, received: 16, link: 32, folder: 64 } as const;

@@ -93,7 +93,12 @@ export class LocalPeer implements PeerControl {
   /** Resumes what belongs to this layer. Only for a peer that remembers. @throws {StoreError} */
   async restore(): Promise<void> {
     this.awaited.restore();
-    if (this.#peer.paths.entries.all.some(({ saved }) => saved?.url)) await this.#loadWeb();
+    const entries = this.#peer.paths.entries.all;
+    if (entries.some(({ saved }) => saved?.url)) await this.#loadWeb();
+    if (entries.some(({ saved }) => saved?.choices || saved?.source?.role === 'watch')) {
+      const { adoptStoredChoices } = await import('./exclusions/stored-choices.ts');
+      await adoptStoredChoices(this.#peer, this.#userFolder);
+    }
   }
 
   async share(path: string, options: ShareOptions = {}): Promise<SharedContent> {
@@ -440,8 +445,16 @@ export class LocalPeer implements PeerControl {
   readonly #hash: Hash = async (path, options) => {
     // Many peers only receive.
     const { startShare } = await import('./start-share.ts');
-    return await startShare(this.#peer, this.deliveries, path, { ...options, signal: this.#signal(options.signal) });
+    return await startShare(this.#peer, this.deliveries, path, {
+      ...options,
+      userFolder: this.#userFolder,
+      signal: this.#signal(options.signal),
+    });
   };
+
+  get #userFolder(): string {
+    return this.#options.userFolder ?? this.#options.dataFolder;
+  }
 
   async #shown(sha1: string): Promise<PeerContent> {
     return this.#existing((await this.#peer.paths.shown(this.#sha1Of(sha1)))?.sha1 ?? sha1);

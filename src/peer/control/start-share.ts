@@ -9,7 +9,12 @@ import type { ShareOptions } from './peer-control.ts';
 import { PeerError } from './peer-error.ts';
 import type { Hash, TorrentChoices } from './service/shares.ts';
 
-type Request = ShareOptions & TorrentChoices & { readonly signal: AbortSignal };
+type Request = ShareOptions &
+  TorrentChoices & {
+    readonly signal: AbortSignal;
+    /** The folder for the data of all peers of the user. */
+    readonly userFolder: string;
+  };
 
 /** @throws {PeerError} BAD_REQUEST; as `Paths.share` and `Deliveries.deliver` */
 export async function startShare(peer: Peer, deliveries: Deliveries, path: string, options: Request): ReturnType<Hash> {
@@ -30,9 +35,9 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   const known = order && deliveries.knownBefore();
   // The user may change the key while the files are hashed.
   const { circle } = deliveries;
-  const { onProgress, checkSource, areChoicesUnknown } = options;
+  const { onProgress, checkSource, ticks } = options;
   const onSecrets = to ? undefined : options.onSecrets;
-  const common = { exclude, followLinks, onSecrets, signal, ...(onProgress && { onProgress }) };
+  const common = { exclude, ticks, followLinks, checkSource, onSecrets, signal, ...(onProgress && { onProgress }) };
   // Otherwise the next change would be published with the old options, and with files that the user has just
   // excluded.
   const isWatched = options.watch || (isPublic && paths.isWatched(path));
@@ -48,8 +53,6 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
         trackers: trackers.length > 0 ? [trackers] : [],
         isPrivate,
         areCopies,
-        checkSource,
-        areChoicesUnknown,
         isUpdate: order !== undefined && order.mode !== 'plain',
         willOffer: order ? true : options.willOffer,
         sentBy: to && peer.discovery.network.name,
@@ -57,6 +60,11 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
         series,
       }));
   const { infoHash, sha1, name = '', size = 0, tiers } = content;
+  if (content.download?.info.isFolder !== false) {
+    const { choiceNotesOf } = await import('./exclusions/choice-notes.ts');
+    const notes = choiceNotesOf(peer, options.userFolder);
+    await notes.add(resolve(path), { sha1: options.areChoicesUnknown ? undefined : sha1, exclude, ticks, followLinks });
+  }
   const choices = { others, confirm, circle, again, series, keepOthers: options.keepOthers };
   if (order) await deliveries.deliver(content, order.to, order.mode, choices, known);
   return {

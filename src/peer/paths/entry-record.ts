@@ -9,13 +9,13 @@ import type { Logger } from '../../runtime/logger.ts';
 import type { Version } from '../base/versions/version.ts';
 import type { ContentJob } from '../content/content-job.ts';
 import type { FollowedLinks } from '../disk/file-layer.ts';
+import type { SourceChoices } from '../disk/tree/source.ts';
 import type { KeptFile } from '../disk/work-folders/kept-files.ts';
 import type { Place } from '../disk/work-folders/place.ts';
 import type { EntryRow } from '../store/entry-table.ts';
 import type { Storage } from '../store/storage.ts';
 import type { StoredUrlJob } from '../urls/url-job.ts';
 import type { SavedSource } from './following/version-source.ts';
-import type { KeptChoices } from './kept-choices.ts';
 import type { UpdateJob } from './update/update-job.ts';
 
 /** A request to follow a name that nobody has shared yet. `GetOptions` of the library describes the options. */
@@ -85,7 +85,8 @@ export interface EntryRecord {
   readonly update?: UpdateJob | undefined;
   /** The last files of the user that updates have renamed. */
   readonly kept?: readonly KeptFile[] | undefined;
-  readonly choices?: KeptChoices | undefined;
+  /** Only release 0.6.0 writes them: what the version `sha1` has left out. */
+  readonly choices?: Partial<Record<'sent' | 'shared', SourceChoices & { readonly sha1: string }>> | undefined;
   /** By sha1. */
   readonly contents?: Readonly<Record<string, ContentJob>> | undefined;
   /** By sha1. */

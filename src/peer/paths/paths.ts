@@ -19,7 +19,6 @@ import { type Entry, type EntryParts, PlacedEntry } from './entry.ts';
 import { EntryRecords } from './entry-record.ts';
 import type { FollowingState, SavedSource } from './following/version-source.ts';
 import type { WatchOptions } from './following/watcher.ts';
-import { withChoices } from './kept-choices.ts';
 import type { PathParts } from './path-parts.ts';
 import { ResumedUpdates } from './resumed-updates.ts';
 import type { SharedPath, SharePathOptions, SharingPeer } from './share-path.ts';
@@ -261,19 +260,8 @@ export class Paths {
         // A follower must still find its download.
         adopt: (content) => entry.source?.saved.role !== 'follow' && entry.versions.adoptShared(content),
       };
-      const shared = await sharePath(typed, { own, createdBy: 'Swarmkeeper', ...options, signal }, peer);
-      const keepsChoices = this.#remembers && !isWatcher && !options.areChoicesUnknown;
-      if (keepsChoices) this.#keepChoices(entry, shared.content, options);
-      return shared;
+      return await sharePath(typed, { own, createdBy: 'Swarmkeeper', ...options, signal }, peer);
     });
-  }
-
-  /** Most shares have no options, and cost no write. A delivery saves the same row durably. */
-  #keepChoices(entry: Entry, content: PeerContent, options: SharePathOptions): void {
-    if (this.entries.of(content) !== entry && !entry.twinSha1s.includes(content.sha1)) return;
-    const { records } = this.#parts;
-    records.set(entry, { ...entry.saved, choices: withChoices(entry.saved?.choices, content, options) });
-    if (options.exclude?.length || options.followLinks) records.write(false).catch(records.warn);
   }
 
   /** The next share must read a damaged source again. A watcher must not, or it would publish the damage unasked. */

@@ -31,8 +31,6 @@ export interface SharePathOptions extends Omit<MakeTorrentOptions, 'scope' | 'se
   readonly series?: string | undefined;
   /** See `ShareOptions` of the library. */
   readonly willOffer?: boolean | undefined;
-  /** True if this repeats a share whose `exclude` is unknown. It then stays unknown. */
-  readonly areChoicesUnknown?: boolean | undefined;
   /** See `AddOptions.areCopies`. */
   readonly areCopies?: boolean;
 }

@@ -7,17 +7,22 @@ import { readManifest } from '../base/manifest/parse-manifest.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { filesIn } from '../disk/tree/packed-files.ts';
 import { makeTorrent } from '../store/create-torrent/make-torrent.ts';
-import { findSource, type ScanOptions, type Source } from '../store/create-torrent/source-files.ts';
+import { findSource, type ScanOptions, type Source, SourceError } from '../store/create-torrent/source-files.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import type { PathParts } from './path-parts.ts';
 
-export interface PathSurveyOptions extends Pick<ScanOptions, 'exclude' | 'followLinks' | 'signal'> {
+export interface PathSurveyOptions extends Pick<ScanOptions, 'exclude' | 'followLinks' | 'ticks' | 'signal'> {
+  /** Asks for `PathSurvey.all`. */
+  readonly withExcluded?: boolean | undefined;
   /** The version to compare with. That needs hashing, because the time of a file says nothing about its bytes. */
   readonly earlier?: PeerContent | undefined;
 }
 
 export interface PathSurvey {
+  /** With `withExcluded`, it may have no files. */
   readonly source: Source;
+  /** The source with its excluded files too. Undefined if they cannot be listed, for example because they are too many. */
+  readonly all?: Source | undefined;
   /** Undefined without an earlier version, or if its list of files is lost. */
   readonly differences?: TreeDifferences;
 }
@@ -25,15 +30,27 @@ export interface PathSurvey {
 /** @throws as `makeTorrent` */
 export async function surveyPath(path: string, options: PathSurveyOptions, parts: PathParts): Promise<PathSurvey> {
   const { scope, own, hashes, manager } = parts;
-  const { earlier, signal } = options;
-  const source = await findSource(path, { ...options, scope, own });
-  const earlierInfo = earlier?.download?.info;
-  const stored = earlierInfo && (await manager.storage.manifestBytes(earlier.sha1));
-  if (!stored) return { source };
+  const { earlier, withExcluded, signal } = options;
+  const source = await findSource(path, { ...options, scope, own, mayExcludeAll: withExcluded });
+  const all = withExcluded ? await withExcludedFiles(path, source, { ...options, scope, own }) : undefined;
+  const earlierInfo = source.files.count > 0 ? earlier?.download?.info : undefined;
+  const stored = earlierInfo && (await manager.storage.manifestBytes(earlier!.sha1));
+  if (!stored) return { source, all };
   const { metainfo, manifest } = await makeTorrent(path, { source, scope, signal, memory: hashes });
   const before = await inSlices(readManifest(stored, earlierInfo), scope.clock);
   const after = await inSlices(readManifest(manifest, readMetainfo(metainfo).info), scope.clock);
-  return { source, differences: differencesOf(before, after) };
+  return { source, all, differences: differencesOf(before, after) };
+}
+
+async function withExcludedFiles(path: string, source: Source, options: ScanOptions): Promise<Source | undefined> {
+  if (!source.leftOut.some(({ reason }) => reason === 'excluded')) return source;
+  try {
+    return await findSource(path, { ...options, ticks: [{ path: '', isTicked: true }] }, source.files);
+  } catch (error) {
+    // The user may have excluded a folder because it cannot be shared.
+    if (!(error instanceof SourceError) || error.code === 'ABORTED' || source.files.count === 0) throw error;
+    return undefined;
+  }
 }
 
 /** Returns a text that changes with anything that the source shares. Files that are left out do not affect it. */

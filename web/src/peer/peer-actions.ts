@@ -91,16 +91,6 @@ export async function downloadTorrent(file: Blob, preview: boolean): Promise<Pee
   return await sendFile<PeerContentView>(`/api/v1/torrents?paused=${preview}`, file, 'application/x-bittorrent');
 }
 
-/** Shares a path of the peer's machine with everybody. @param watch also publishes each later change */
-export async function share(path: string, watch: boolean): Promise<void> {
-  await send('POST', '/api/v1/shares', { path, watch }).catch(toastError);
-}
-
-/** Cancels a share in progress, or removes a finished one from the list. */
-export async function dismissShare(id: number): Promise<void> {
-  await send('DELETE', `/api/v1/shares/${id}`).catch(toastError);
-}
-
 /** Uploads a file to the peer, without a time limit. @param to sends it privately to this target @throws {ApiFailure} */
 export async function upload(file: File, to: string | undefined): Promise<ShareView> {
   const only = to === undefined ? '' : `&to=${encodeURIComponent(to)}&keepEdits=true&keepOthers=true`;
@@ -115,14 +105,12 @@ export async function upload(file: File, to: string | undefined): Promise<ShareV
  * Uploads a folder to the peer, file by file, and shares it. Nothing of it stays if that fails.
  * @param to as for `upload`
  * @param progress called with the number of files that have arrived
- * @param confirm called with the ID of the complete upload. It is deleted unless this returns true
  * @throws {ApiFailure}
  */
 export async function uploadFolder(
   { name, files }: DroppedFolder,
   to: string | undefined,
   progress: (done: number) => void,
-  confirm: (id: string) => Promise<boolean>,
 ): Promise<void> {
   const id = crypto.randomUUID();
   const uploaded = `/api/v1/folder-uploads/${id}`;
@@ -132,7 +120,6 @@ export async function uploadFolder(
       await sendFile(`${uploaded}/files?path=${encodeURIComponent(path)}`, file, 'application/octet-stream');
     }
     progress(files.length);
-    if (!(await confirm(id))) return await send('DELETE', uploaded);
     const only = to === undefined ? {} : { to: [to], keepEdits: true, keepOthers: true };
     await send('POST', `${uploaded}/share`, { name, ...only });
   } catch (error) {
@@ -151,10 +138,14 @@ export async function declineOffer({ sha1, id }: OfferView): Promise<void> {
   await send('POST', `/api/v1/offers/${sha1}/decline?id=${id}`).catch(toastError);
 }
 
-/** Offers a complete content to other machines, and asks them to follow a watched one. @param to names, labels, or `all` */
+/**
+ * Offers a complete content to other machines, and asks them to follow a watched one.
+ * @param to names, labels, or `all`
+ * @throws {ApiFailure}
+ */
 export async function offerTo(content: PeerContentView, to: readonly string[]): Promise<void> {
   const body = { to, keepOthers: true, ...offerOptions(content) };
-  await send('PUT', `${CONTENTS}/${content.sha1}/machines`, body).catch(toastError);
+  await send('PUT', `${CONTENTS}/${content.sha1}/machines`, body);
 }
 
 export async function endDelivery(sha1: string): Promise<void> {

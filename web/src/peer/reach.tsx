@@ -7,6 +7,17 @@ const FINDERS = {
   machine: 'Only this machine can find what you share.',
 } as const;
 
+const GETTERS = {
+  network: 'Everyone in your network can find and download this.',
+  unlisted: 'Everyone who has its magnet link can download this.',
+  machine: 'Every user of this machine can download this, and so can your network once the peer serves it.',
+} as const;
+
+/** Says who can download something public. */
+export function whoGets(): string {
+  return GETTERS[peer.status.value!.reach];
+}
+
 /** Says who can find what this peer shares. */
 export function whoFinds(): string {
   return FINDERS[peer.status.value!.reach];

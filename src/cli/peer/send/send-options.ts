@@ -3,7 +3,7 @@ import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
 import type { OptionsOf } from '../../options/options-of.ts';
 import { peerRunningCommand } from '../peer-options.ts';
 import { withoutKeyOption } from '../sending-key.ts';
-import { excludeOption, followLinksOption } from '../share/source-options.ts';
+import { dryRunOption, excludeOption, followLinksOption } from '../share/source-options.ts';
 import { timeoutOption } from '../timeout-option.ts';
 import { keepEditsOption, mirrorOption, updateOption } from './delivery-options.ts';
 import { machineTargets } from './machine-targets.ts';
@@ -19,6 +19,7 @@ export function declareSend() {
     )
     .addOption(excludeOption())
     .addOption(followLinksOption())
+    .addOption(dryRunOption())
     .option(
       '--key-file <file>',
       `Key for sending (or set ${KEY_VARIABLE}): machines with the same key accept without asking. Make it with \`swarmkeeper keygen\`, and do not use the key of the tracker`,

@@ -10,6 +10,7 @@ import { shownPath } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { keyHints, sendingKey } from '../sending-key.ts';
+import { lookFirst } from '../share/look-first.ts';
 import { forEachPath, type SourcePeer, withSourcePeer } from '../source-peer.ts';
 import { refuseTimeout } from '../timeout-option.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
@@ -30,6 +31,8 @@ export async function sendPaths(
   if (options.confirm && key) command.error('error: with a key there is no code to confirm; leave out --confirm');
   const resolved = [...new Set(paths.map((path) => resolve(path)))];
   if (options.update) refuseSameNames(resolved, command);
+  await lookFirst(resolved, options, command, key);
+  if (options.dryRun) return;
   await withSourcePeer(options, command, key, (source) => sendAll(resolved, source, options));
 }
 

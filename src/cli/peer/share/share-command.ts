@@ -51,6 +51,7 @@ function checkPipe(paths: readonly string[], options: ShareOptions, command: Com
   if (!isPiped && options.name !== undefined && options.name !== START_ENVIRONMENT.SWARMKEEPER_NAME) {
     command.error('error: --name is only for -; files and folders are shared under their own names');
   }
+  if (isPiped && options.dryRun) command.error('error: --dry-run does not work with -; it lists files on the disk');
   if (isPiped && options.background && options.announce) {
     command.error('error: - with --background does not work with --announce; save the input, and share that file');
   }

@@ -8,7 +8,7 @@ import { keepEditsOption, mirrorOption, updateOption } from '../send/delivery-op
 import { machineTargets } from '../send/machine-targets.ts';
 import { withoutKeyOption } from '../sending-key.ts';
 import { timeoutOption } from '../timeout-option.ts';
-import { excludeOption, followLinksOption } from './source-options.ts';
+import { dryRunOption, excludeOption, followLinksOption } from './source-options.ts';
 
 export function declareShare() {
   return peerRunningCommand('share')
@@ -21,6 +21,7 @@ export function declareShare() {
     )
     .addOption(excludeOption())
     .addOption(followLinksOption())
+    .addOption(dryRunOption())
     .option(
       '--link',
       'Also serve it by HTTP at a secret address, for phones and machines without Swarmkeeper, and print a QR code',

@@ -34,6 +34,7 @@ import { forEachPath, type SourcePeer, withSourcePeer } from '../source-peer.ts'
 import { saveStandardInput } from '../standard-input.ts';
 import { tellLeftOut } from '../view/left-out-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
+import { lookFirst } from './look-first.ts';
 import { secretsWarning } from './secret-lines.ts';
 import type { ShareOptions } from './share-options.ts';
 
@@ -68,6 +69,13 @@ async function run(
   const resolved = [...new Set(paths.map((path) => (path === PIPE ? piped! : resolve(path))))];
   if (options.update) refuseSameNames(resolved, command);
   if (options.torrents !== undefined) checkTorrentsFolder(resolve(options.torrents));
+  await lookFirst(
+    resolved.filter((path) => path !== piped),
+    options,
+    command,
+    key,
+  );
+  if (options.dryRun) return;
   await withSourcePeer(options, command, key, async (source) => {
     const { isOwn, peer, view, signal } = source;
     if (piped) await saveStandardInput(piped, signal);

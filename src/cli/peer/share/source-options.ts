@@ -9,6 +9,10 @@ export function excludeOption() {
   ).argParser(patterns);
 }
 
+export function dryRunOption() {
+  return new Option('--dry-run', 'List the files and say who would get them, but change nothing');
+}
+
 export function followLinksOption() {
   return new Option(
     '--follow-links',

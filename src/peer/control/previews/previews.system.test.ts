@@ -137,7 +137,8 @@ describe('a preview', { concurrency: true }, () => {
     // Keep only what release 0.5.0 stored.
     const record = { ...teacher.control.deliveries.recordOf(sha1), signed: undefined, latecomers: undefined };
     await teacher.control.deliveries.close();
-    await teacher.peer.paths.entries.get(id)!.save({ choices: undefined, deliveries: { [sha1]: record } });
+    await teacher.peer.paths.entries.get(id)!.save({ deliveries: { [sha1]: record } });
+    await rm(room.path('teacher-data/versions/choices'), { recursive: true });
     await restart();
     await room.write('exam/questions', 'corrected');
     assert.equal(await send(teacher, { correct: id }), undefined);

@@ -1,82 +1,116 @@
-// Shows what a delivery would send to whom, and then sends exactly that.
+// Shows which files would go to whom, and then shares or sends exactly those.
 //
-// Nothing is stored between the two steps. A preview has a token, which is a hash of the plan and of the state of each
-// file. The share computes the token again from its own scan, and fails before it hashes anything if the two differ.
+// A preview has a token, which is a hash of the plan and of the state of each file. The share computes the token again
+// from its own scan, and fails before it hashes anything if the two differ. A preview with tick boxes stays in memory
+// for a while, and the share compares its scan with the files that are ticked in the end.
 
 import { hash } from 'node:crypto';
 import { basename } from 'node:path';
-import type { TreeDifferences } from '../../base/manifest/compare-manifests.ts';
-import { filesIn } from '../../disk/tree/packed-files.ts';
-import type { Source } from '../../disk/tree/source.ts';
+import { RecentMap } from '../../../runtime/recent-map.ts';
+import { sharedPathOf } from '../../base/manifest/manifest.ts';
+import type { Source, Tick } from '../../disk/tree/source.ts';
+import { Ticks } from '../../disk/tree/ticks.ts';
+import { pathOfPlace } from '../../disk/work-folders/place.ts';
 import { mayExist } from '../../paths/may-exist.ts';
 import { type PathSurvey, sourceDigest } from '../../paths/survey-path.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import { coversTarget, shownTarget } from '../../sending/targets.ts';
 import type { Deliveries } from '../deliveries/deliveries.ts';
+import { type ChoiceNotes, choiceNotesOf } from '../exclusions/choice-notes.ts';
 import { firstPaths, groupLeftOut, type LeftOutGroup } from '../left-out.ts';
+import { MARK } from '../limits.ts';
 import type { Peer } from '../peer.ts';
-import { PeerError } from '../peer-error.ts';
+import { PeerError, unknownContent } from '../peer-error.ts';
 import type { Shares, ShareView } from '../service/shares.ts';
 import { type Addressee, addresseesOf } from './addressees.ts';
-import { planToCorrect, planToSend, type SendPlan } from './send-plan.ts';
+import { byFolder, type Leaf, leavesOf, pathsIn, type TreeFolder, withMarks } from './file-tree.ts';
+import { describeFiles, type PreviewFiles } from './preview-files.ts';
+import { getsDownloads, type Inbox, looksReceived, receivedIn } from './received-files.ts';
+import { planToCorrect, planToSend, planToShare, type SendPlan } from './send-plan.ts';
+import { hasTickedFile, isAsShown, type ShownFiles } from './shown-files.ts';
 
-/** Paths that one list of a preview names. */
-const MAX_LISTED = 200;
 /** Previews that are prepared at the same time. Each may hash a large folder. */
 const MAX_UNDER_WAY = 4;
+/** Trees that stay in memory, and for how long. One of 100,000 files takes about 10 MB. */
+const MAX_TREES = 8;
+const TREE_MS = 60 * 60_000;
+const TREE_ID_BYTES = 16;
 
-export type SendRequest = { readonly path: string; readonly to: readonly string[] } | { readonly correct: string };
-export type PreviewRequest = SendRequest | { readonly upload: string; readonly to: readonly string[] };
+/** `PreviewRequestSchema` describes the fields. */
+export type SendRequest = (
+  | { readonly path: string; readonly to: readonly string[] }
+  | { readonly correct: string }
+  | { readonly share: string; readonly watch?: boolean | undefined }
+) & { readonly ticks?: readonly Tick[] | undefined };
 
-interface FirstPaths {
-  readonly count: number;
-  readonly paths: string[];
-}
+type UploadRequest = { readonly upload: string; readonly to: readonly string[] };
+type ContentRequest = { readonly content: string; readonly to?: readonly string[] | undefined };
+type DropRequest = { readonly dropped: readonly Omit<Leaf, 'marks'>[]; readonly to?: readonly string[] | undefined };
+export type PreviewRequest =
+  | ((SendRequest | UploadRequest) & { readonly withTree?: boolean | undefined })
+  | ContentRequest
+  | DropRequest;
 
 /** `PreviewSchema` describes the fields. */
-export interface SendPreview {
+export interface SendPreview extends PreviewFiles {
   readonly token: string;
   readonly path: string;
   readonly isFolder: boolean;
-  readonly size: number;
-  readonly files: FirstPaths;
   readonly leftOut: LeftOutGroup[];
-  readonly secrets: FirstPaths;
-  readonly changes: Record<keyof TreeDifferences, FirstPaths> | null;
   readonly wasSentUnlisted: boolean;
   readonly isPublic: boolean;
+  readonly isWatched: boolean;
+  readonly getsDownloads: boolean;
   readonly targets: { to: string[]; mode: DeliveryMode }[];
   readonly machines: Addressee[];
   readonly dropped: string[];
+  readonly otherTargets: string[];
+  readonly tree?: { readonly id?: string; readonly folders: TreeFolder[] };
 }
 
 /** The parts of `PeerService` that previews need. */
 interface SharingService {
   readonly shares: Shares;
+  readonly status: { readonly downloadFolders: readonly string[] };
   toShare(path: string): Promise<string>;
   requireFreeLinks(): void;
+}
+
+interface KeptTree extends ShownFiles {
+  readonly token: string;
+  /** See `#planText`. */
+  readonly plan: string;
+  /** The exclusions that it has started from. Another command may note new ones before the user confirms. */
+  readonly choices: SendPlan['choices'];
 }
 
 export class Previews {
   readonly #peer: Peer;
   readonly #deliveries: Deliveries;
   readonly #service: SharingService;
+  readonly #notes: ChoiceNotes;
+  readonly #trees = new RecentMap<string, KeptTree>(MAX_TREES);
   #underWay = 0;
 
-  constructor(peer: Peer, deliveries: Deliveries, service: SharingService) {
+  constructor(peer: Peer, deliveries: Deliveries, service: SharingService, userFolder: string) {
     this.#peer = peer;
     this.#deliveries = deliveries;
     this.#service = service;
+    this.#notes = choiceNotesOf(peer, userFolder);
   }
 
-  /** @throws {PeerError} TOO_MANY, UNKNOWN_OPTIONS, and as `send`; as `Paths.survey` */
+  /** @throws {PeerError} TOO_MANY, UNKNOWN_OPTIONS, NOT_COMPLETE, and as `send`; as `Paths.survey` */
   async preview(request: PreviewRequest, signal: AbortSignal): Promise<SendPreview> {
     if (this.#underWay >= MAX_UNDER_WAY) {
       throw new PeerError('TOO_MANY', `${MAX_UNDER_WAY} previews are already in progress; wait until one is finished`);
     }
     this.#underWay++;
     try {
-      return await this.#describe(await this.#plan(request), signal);
+      if ('content' in request) return await this.#describeContent(request);
+      if ('dropped' in request) return await this.#describeDrop(request);
+      const plan = await this.#plan(request);
+      const ticks = 'upload' in request ? [] : request.ticks;
+      return await this.#describe({ ...plan, choices: withTicks(plan.choices, ticks) }, request.withTree, signal);
     } finally {
       this.#underWay--;
     }
@@ -84,80 +118,190 @@ export class Previews {
 
   /**
    * Starts the share of a preview. That share fails with CHANGED if the preview is out of date.
-   * @throws {PeerError} NOT_FOUND; as `planToCorrect`, `PeerService.toShare` and `Shares.begin`
+   * @param treeId of the preview's tree. With it, the request may have further ticks
+   * @throws {PeerError} NOT_FOUND, CHANGED, EMPTY; as `planToCorrect`, `PeerService.toShare` and `Shares.begin`
    */
-  async send(request: SendRequest, token: string): Promise<ShareView> {
+  async send(request: SendRequest, token: string, treeId?: string): Promise<ShareView> {
     const plan = await this.#plan(request);
-    const { path, isPublic, orders, choices, earlier } = plan;
+    const { path, isPublic, isWatched, orders, areChoicesUnknown, earlier } = plan;
+    const { ticks = [] } = request;
+    const tree = treeId === undefined ? undefined : this.#trees.get(treeId);
+    const planText = this.#planText(plan);
+    if (treeId !== undefined && (tree?.token !== token || tree.plan !== planText)) throw outOfDate(path);
+    const choices = withTicks(tree?.choices ?? plan.choices, ticks);
+    if (tree ? !hasTickedFile(tree, ticks) : isAllUnticked(choices))
+      throw new PeerError('EMPTY', 'no file is ticked; tick at least one');
+    const trackers = 'correct' in request ? earlier?.tiers.flat() : undefined;
+    const audience = isPublic ? { trackers, watch: isWatched } : { to: targetsOf(plan) };
     return this.#service.shares.begin(path, {
-      ...(isPublic ? { trackers: earlier!.tiers.flat() } : { to: targetsOf(plan) }),
+      ...audience,
+      ...choices,
       orders,
       keepOthers: 'path' in request,
-      exclude: choices?.exclude,
-      followLinks: choices?.followLinks,
-      areChoicesUnknown: choices === undefined,
+      areChoicesUnknown,
       checkSource: (source) => {
-        if (this.#tokenOf(plan, source) === token) return;
-        throw new PeerError('CHANGED', `${path} has changed since the preview, so nothing was sent; look at it again`);
+        const isSame = tree ? isAsShown(source, tree, ticks, isWatched) : this.#tokenOf(plan, source) === token;
+        if (!isSame) throw outOfDate(path);
       },
     });
   }
 
-  async #plan(request: PreviewRequest): Promise<SendPlan> {
+  async #plan(request: SendRequest | UploadRequest): Promise<SendPlan> {
     const service = this.#service;
     if ('upload' in request) {
       const path = service.shares.uploadedFolder(request.upload);
-      return { path, isPublic: false, orders: [{ to: request.to, mode: 'keep-edits' }], choices: {} };
+      return { path, isPublic: false, isWatched: false, orders: [{ to: request.to, mode: 'keep-edits' }], choices: {} };
     }
-    const plan =
-      'correct' in request
-        ? planToCorrect(this.#peer, this.#deliveries, request.correct)
-        : planToSend(this.#peer, await service.toShare(request.path), request.to);
+    const plan = await this.#planOfPath(request);
     // The operator may have set a share folder since the first delivery.
     await service.toShare(plan.path);
-    if (plan.choices?.followLinks) service.requireFreeLinks();
+    if (plan.choices.followLinks) service.requireFreeLinks();
     if (plan.earlier && !(await mayExist(plan.path))) {
       throw new PeerError('NOT_FOUND', `${plan.path} is no longer there; put it back, or connect its disk`);
     }
     return plan;
   }
 
-  async #describe(plan: SendPlan, signal: AbortSignal): Promise<SendPreview> {
-    const { path, isPublic, orders, choices, earlier } = plan;
-    this.#deliveries.prepare();
-    const survey = await this.#peer.paths.survey(path, { ...choices, earlier, signal });
-    if (!choices) requireNoOptions(survey);
-    const { source, differences } = survey;
-    // A single file has an empty path.
-    const listed = (paths: readonly string[], count = paths.length): FirstPaths => ({
-      count,
-      paths: paths.slice(0, MAX_LISTED).map((each) => each || source.name),
+  async #planOfPath(request: SendRequest): Promise<SendPlan> {
+    const parts = { peer: this.#peer, notes: this.#notes };
+    if ('correct' in request) return await planToCorrect(parts, this.#deliveries, request.correct);
+    if ('path' in request) return await planToSend(parts, await this.#service.toShare(request.path), request.to);
+    const plan = await planToShare(parts, await this.#service.toShare(request.share), request.watch === true);
+    const received = (await receivedIn(plan.path, this.#inbox)).list.filter(({ isTicked }) => isTicked);
+    const unticked = received.map(({ path }) => ({ path, isTicked: false }));
+    return { ...plan, choices: withTicks(plan.choices, unticked) };
+  }
+
+  async #describe(plan: SendPlan, withTree: boolean | undefined, signal: AbortSignal): Promise<SendPreview> {
+    const { path, isPublic, isWatched, orders, choices, earlier } = plan;
+    if (orders.length > 0) this.#deliveries.prepare();
+    const survey = await this.#peer.paths.survey(path, { ...choices, earlier, withExcluded: withTree, signal });
+    if (plan.areChoicesUnknown) requireNoOptions(survey);
+    const { source, all = source, differences } = survey;
+    const { name, secrets } = source;
+    const isFolder = source.folders.length > 0;
+    const inbox = this.#inbox;
+    const received = await receivedIn(path, inbox);
+    const included = leavesOf(source);
+    const paths = pathsIn(included);
+    const isSingleUnticked = !isFolder && isAllUnticked(choices);
+    const leaves = withMarks(all === source ? included : leavesOf(all), {
+      name,
+      differences,
+      isReceived: (each) => received.at(each) === true,
+      isTicked: (each) => paths.has(each) && !isSingleUnticked,
     });
-    const firstFiles = Array.from(filesIn(source.files).take(MAX_LISTED), (file) => file.path.join('/'));
+    const token = this.#tokenOf(plan, source);
     const { added = [], changed = [], removed = [] } = differences ?? {};
-    const hasChanges = added.length + changed.length + removed.length > 0;
+    const otherTargets = this.#droppedBy(plan);
+    // The tree shows the excluded files, unless there are too many.
+    const leftOut = withTree && survey.all ? all.leftOut : source.leftOut;
     return {
-      token: this.#tokenOf(plan, source),
+      token,
       path,
-      isFolder: source.folders.length > 0,
-      size: filesIn(source.files).reduce((sum, { length }) => sum + length, 0),
-      files: listed(firstFiles, source.files.count),
-      leftOut: groupLeftOut(source.leftOut),
-      secrets: listed(source.secrets),
-      changes: differences ? { added: listed(added), changed: listed(changed), removed: listed(removed) } : null,
-      wasSentUnlisted: !earlier && (await this.#wasSent(path)),
+      isFolder,
+      ...describeFiles(leaves, { name, secrets, differences }),
+      leftOut: groupLeftOut(leftOut),
+      wasSentUnlisted: !earlier && !isPublic && (await this.#wasSent(path)),
       isPublic,
-      targets: orders.map(({ to, mode }) => ({ to: to.map(shownTarget), mode })),
-      machines: addresseesOf(targetsOf(plan), await this.#deliveries.searchedTable()),
-      dropped: hasChanges ? this.#droppedBy(plan) : [],
+      isWatched,
+      getsDownloads: isFolder && getsDownloads(path, inbox),
+      ...(await this.#audience(orders)),
+      dropped: added.length + changed.length + removed.length > 0 ? otherTargets : [],
+      otherTargets,
+      ...(withTree && { tree: { id: this.#keepTree(plan, token, all, leaves), folders: byFolder(leaves) } }),
     };
   }
 
-  #tokenOf({ path, isPublic, orders, earlier }: SendPlan, source: Source): string {
+  /** Its files are fixed by its sha1, so there is nothing to tick or to check. */
+  async #describeContent({ content: sha1, to }: ContentRequest): Promise<SendPreview> {
+    const content = await this.#peer.paths.shown(sha1);
+    if (!content) throw unknownContent(sha1);
+    const { download, place, sent } = content;
+    if (!download || !place) throw new PeerError('NOT_COMPLETE', 'its files are not known yet; wait for the download');
+    const path = pathOfPlace(place);
+    const inbox = this.#inbox;
+    const received = await receivedIn(path, inbox);
+    const files = download.info.files.filter(({ kind }) => kind === 'file');
+    const leaves = withMarks(
+      files.map((file) => ({ path: sharedPathOf(file).join('/'), size: file.length, marks: 0 })),
+      { name: place.savedAs, isReceived: (each) => received.at(each) === true },
+    );
+    const isWatched = !sent && this.#peer.paths.isWatched(path);
+    const { isFolder } = download.info;
+    const fixed = await this.#describeFixed(leaves, place.savedAs, to);
+    return { ...fixed, path, isFolder, isPublic: !sent, isWatched, getsDownloads: getsDownloads(path, inbox) };
+  }
+
+  /** The browser then uploads only the ticked files. */
+  async #describeDrop({ dropped, to }: DropRequest): Promise<SendPreview> {
+    const inbox = this.#inbox;
+    const isReceived = (path: string) => looksReceived(path, inbox);
+    const isTicked = (path: string) => to !== undefined || !isReceived(path);
+    const leaves = dropped.map((each) => ({ ...each, marks: 0 }));
+    return await this.#describeFixed(withMarks(leaves, { name: '', isReceived, isTicked }), '', to);
+  }
+
+  /** Describes files that `send` cannot send. */
+  async #describeFixed(leaves: readonly Leaf[], name: string, to: readonly string[] | undefined): Promise<SendPreview> {
+    return {
+      token: hash('sha256', ''),
+      path: '',
+      isFolder: true,
+      ...describeFiles(leaves, { name }),
+      leftOut: [],
+      wasSentUnlisted: false,
+      isPublic: to === undefined,
+      isWatched: false,
+      getsDownloads: false,
+      ...(await this.#audience(to ? [{ to, mode: 'plain' }] : [])),
+      dropped: [],
+      otherTargets: [],
+      tree: { folders: byFolder(leaves) },
+    };
+  }
+
+  async #audience(orders: SendPlan['orders']): Promise<Pick<SendPreview, 'targets' | 'machines'>> {
+    const to = targetsOf({ orders });
+    return {
+      targets: orders.map(({ to, mode }) => ({ to: to.map(shownTarget), mode })),
+      machines: to.length > 0 ? addresseesOf(to, await this.#deliveries.searchedTable()) : [],
+    };
+  }
+
+  /** Returns its ID. */
+  #keepTree(plan: SendPlan, token: string, all: Source, leaves: readonly Leaf[]): string {
+    const { scope } = this.#peer;
+    const id = scope.random.bytes(TREE_ID_BYTES).toString('hex');
+    const unticked = new Set(leaves.filter(({ marks }) => marks & MARK.unticked).map(({ path }) => path));
+    this.#trees.set(id, { all, unticked, token, plan: this.#planText(plan), choices: plan.choices });
+    this.#forgetLater(id);
+    return id;
+  }
+
+  /** A method of its own, so that the timer holds on to no tree. */
+  #forgetLater(id: string): void {
+    this.#peer.scope.after(TREE_MS, () => this.#trees.delete(id)).unref();
+  }
+
+  get #inbox(): Inbox {
+    const downloads = this.#peer.contents.all.flatMap(({ place, sharedPath, sent }) =>
+      place && sharedPath === undefined ? { ...place, sentBy: sent?.from } : [],
+    );
+    return { folders: this.#service.status.downloadFolders, downloads };
+  }
+
+  #tokenOf(plan: SendPlan, source: Source): string {
+    return hash('sha256', this.#planText(plan) + sourceDigest(source));
+  }
+
+  /** Changes with everything but the files. */
+  #planText({ path, isPublic, isWatched, orders, earlier }: SendPlan): string {
     const { circle } = this.#deliveries;
     // The delivery may pin an address between the two steps.
     const targets = orders.map(({ to, mode }) => [mode, ...new Set(to.map(shownTarget))]);
-    return hash('sha256', JSON.stringify([path, isPublic, targets, circle, earlier?.sha1, sourceDigest(source)]));
+    // A watcher replaces the earlier version by itself.
+    return JSON.stringify([path, isPublic, targets, circle, isWatched || earlier?.sha1]);
   }
 
   /** All commands of the user note their deliveries, also those that had a peer of their own. */
@@ -178,6 +322,15 @@ export class Previews {
   }
 }
 
+function withTicks(choices: SendPlan['choices'], ticks: readonly Tick[] = []): SendPlan['choices'] {
+  return { ...choices, ticks: new Ticks([...(choices.ticks ?? []), ...ticks]).list };
+}
+
+/** The scan of a single file ignores ticks, so it would not notice. */
+function isAllUnticked({ ticks = [] }: SendPlan['choices']): boolean {
+  return new Ticks(ticks).at('') === false && !ticks.some(({ isTicked }) => isTicked);
+}
+
 /** Refuses a version that may differ from the earlier one only because `--exclude` or `--follow-links` is missing. */
 function requireNoOptions({ source, differences }: PathSurvey): void {
   const links = source.leftOut.filter(({ reason }) => reason === 'outside-link').map(({ path }) => path);
@@ -191,6 +344,10 @@ function requireNoOptions({ source, differences }: PathSurvey): void {
   );
 }
 
-function targetsOf({ orders }: SendPlan): string[] {
+function outOfDate(path: string): PeerError {
+  return new PeerError('CHANGED', `${path} has changed since the preview, so nothing was sent; look at it again`);
+}
+
+function targetsOf({ orders }: Pick<SendPlan, 'orders'>): string[] {
   return orders.flatMap(({ to }) => to);
 }

@@ -1,39 +1,59 @@
-// Decides what the pages send, to whom, and with which options. A correction repeats the commands of its delivery. A
-// path that the user chooses again goes to the new targets, but still leaves out what its last share has left out.
+// Decides what the pages share or send, to whom, and with which options. A correction repeats the commands of its
+// delivery. A path that the user chooses again goes to the new targets, but still leaves out what was excluded before.
 
 import type { PeerContent } from '../../content/peer-content.ts';
 import type { SourceChoices } from '../../disk/tree/source.ts';
-import { choicesOf } from '../../paths/kept-choices.ts';
+import type { Entry } from '../../paths/entry.ts';
 import type { Deliveries } from '../deliveries/deliveries.ts';
 import { type DeliveryOrder, ordersOf } from '../deliveries/delivery-record.ts';
 import { pinnedRecord } from '../deliveries/pinned-record.ts';
+import type { ChoiceNotes } from '../exclusions/choice-notes.ts';
+import { startingChoices } from '../exclusions/starting-choices.ts';
+import { storedChoicesOf } from '../exclusions/stored-choices.ts';
 import type { Peer } from '../peer.ts';
 import { PeerError, unknownContent } from '../peer-error.ts';
 
 export interface SendPlan {
   readonly path: string;
   readonly isPublic: boolean;
-  /** The latest first. */
+  /** True if each later change is published too. */
+  readonly isWatched: boolean;
+  /** The latest first. A plain share has none. */
   readonly orders: readonly DeliveryOrder[];
-  /** Undefined if nobody knows what `earlier` has left out. */
-  readonly choices: SourceChoices | undefined;
+  readonly choices: SourceChoices;
+  /** True if machines have `earlier`, and nobody knows what it has left out. */
+  readonly areChoicesUnknown?: boolean;
   /** The version that this one replaces. */
   readonly earlier?: PeerContent | undefined;
 }
 
-export function planToSend({ paths }: Peer, path: string, to: readonly string[]): SendPlan {
-  const entry = paths.entries.atPath(path);
-  const kept = entry.saved?.choices;
-  // The entry may also have a received content, which is no version of this sender.
-  const earlier = entry.contents.findLast(({ sent, download }) => sent && download?.isShared !== false);
-  const source = entry.source?.saved;
-  const published = source?.role === 'watch' ? source : kept?.shared;
-  const choices = earlier ? choicesOf(kept, earlier) : (kept?.sent ?? published ?? {});
-  return { path: entry.path, isPublic: false, orders: [{ to, mode: 'keep-edits' }], choices, earlier };
+export interface PlanParts {
+  readonly peer: Peer;
+  readonly notes: ChoiceNotes;
+}
+
+export async function planToSend({ peer, notes }: PlanParts, path: string, to: readonly string[]): Promise<SendPlan> {
+  const entry = peer.paths.entries.atPath(path);
+  const earlier = ownVersions(entry).findLast(({ sent }) => sent);
+  const choices = await choicesFor(entry, notes, earlier);
+  const orders = [{ to, mode: 'keep-edits' } as const];
+  return { path: entry.path, isPublic: false, isWatched: false, orders, ...choices, earlier };
+}
+
+export async function planToShare({ peer, notes }: PlanParts, path: string, watch: boolean): Promise<SendPlan> {
+  const entry = peer.paths.entries.atPath(path);
+  const versions = ownVersions(entry);
+  const earlier = versions.findLast(({ isPrivate }) => !isPrivate) ?? versions.at(-1);
+  const isWatched = watch || peer.paths.isWatched(path);
+  return { path: entry.path, isPublic: true, isWatched, orders: [], ...(await choicesFor(entry, notes)), earlier };
 }
 
 /** @param id a sha1, or the ID of an entry @throws {PeerError} NOT_FOUND, NOT_CORRECTABLE */
-export function planToCorrect({ paths }: Peer, deliveries: Deliveries, id: string): SendPlan {
+export async function planToCorrect(
+  { peer: { paths }, notes }: PlanParts,
+  deliveries: Deliveries,
+  id: string,
+): Promise<SendPlan> {
   const named = paths.entries.get(id);
   const entry = named ?? paths.entries.withSha1(id);
   if (!entry) throw unknownContent(id);
@@ -52,7 +72,26 @@ export function planToCorrect({ paths }: Peer, deliveries: Deliveries, id: strin
   if (isPublic && orders.every(({ mode }) => mode === 'plain')) {
     throw notCorrectable('it was shared without --update or --keep-edits; share it again with one of them');
   }
-  return { path, isPublic, orders, choices: choicesOf(entry.saved?.choices, earlier), earlier };
+  return { path, isPublic, isWatched: false, orders, ...(await choicesFor(entry, notes, earlier)), earlier };
+}
+
+/** The entry may also have a received content, which is no version of this user. */
+function ownVersions({ contents }: Entry): PeerContent[] {
+  return contents.filter(({ download, sent }) => download?.isShared ?? sent !== undefined);
+}
+
+/** @param delivered the version that machines have */
+async function choicesFor(
+  entry: Entry,
+  notes: ChoiceNotes,
+  delivered?: PeerContent,
+): Promise<Pick<SendPlan, 'choices' | 'areChoicesUnknown'>> {
+  const all = [...storedChoicesOf(entry), ...(await notes.of(entry.path!))];
+  const own = all.findLast(({ sha1 = '' }) => (delivered ? sha1 === delivered.sha1 : entry.sha1s.includes(sha1)));
+  const isDelivered = delivered !== undefined;
+  // A single file leaves nothing out, and has no notes.
+  const areChoicesUnknown = isDelivered && !own && delivered.download?.info.isFolder !== false;
+  return { choices: startingChoices(all, own, isDelivered), areChoicesUnknown };
 }
 
 function notCorrectable(why: string): PeerError {

@@ -88,6 +88,7 @@ export class PeerService {
   readonly #shareFolder: ShareFolder | undefined;
   readonly #browsed: ShareFolder | undefined;
   readonly #uploads: UploadFolder;
+  readonly #userFolder: string;
   readonly #scope: Scope;
   readonly #surroundings: Surroundings;
   readonly #settings: MachineSettings | undefined;
@@ -125,6 +126,7 @@ export class PeerService {
         isPreparingToSend: () => this.shares.isPreparingToSend,
       });
     this.#peer = peer;
+    this.#userFolder = userFolder;
     this.#deliveries = parts.deliveries;
     this.#downloads = [downloads, ...otherFolders];
     this.#shareFolder = shareFolder === undefined ? undefined : new ShareFolder(shareFolder);
@@ -188,7 +190,7 @@ export class PeerService {
   /** Loads them on demand, because many peers only receive. */
   async previews(): Promise<Previews> {
     const { Previews } = await import('../previews/previews.ts');
-    this.#previews ??= new Previews(this.#peer, this.#deliveries, this);
+    this.#previews ??= new Previews(this.#peer, this.#deliveries, this, this.#userFolder);
     return this.#previews;
   }
 

@@ -43,7 +43,9 @@ export interface TorrentChoices
   extends Pick<ShareOptions, 'trackers' | 'isPrivate' | 'exclude' | 'followLinks' | 'watch' | 'willOffer'>,
     Pick<PrivateSenderOptions, 'confirm'>,
     Pick<SendOptions, 'update' | 'mirror' | 'keepEdits' | 'keepOthers'>,
-    Pick<SharePathOptions, 'checkSource' | 'areChoicesUnknown'> {
+    Pick<SharePathOptions, 'checkSource' | 'ticks'> {
+  /** True if this repeats a share whose `exclude` is unknown. It then stays unknown. */
+  readonly areChoicesUnknown?: boolean | undefined;
   /** Sends it privately to these machines, instead of sharing it with everybody. */
   readonly to?: readonly string[] | undefined;
   /** Delivers it to these targets, each in its mode. Without `to`, the content is public. */
@@ -179,6 +181,19 @@ export class Shares {
     if (!job) throw noShare(id);
     this.#unlist(id);
     void job.scope.close();
+  }
+
+  /**
+   * Cancels a share, and returns it once it has ended. If it is done nevertheless, it stays in the list.
+   * @throws {PeerError} NOT_FOUND
+   */
+  async cancel(id: number): Promise<ShareView> {
+    const job = this.#jobs.get(id);
+    if (!job) throw noShare(id);
+    await job.scope.close();
+    if (job.view.state === 'done') return job.view;
+    this.#unlist(id);
+    return { ...job.view, state: 'failed' };
   }
 
   #requireRoom(): void {

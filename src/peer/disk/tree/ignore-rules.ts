@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { GitPatterns } from './git-patterns.ts';
 import { isOwnName } from './own-names.ts';
-import type { Source } from './source.ts';
+import type { Source, Tick } from './source.ts';
+import { Ticks } from './ticks.ts';
 import { meaningsOf, nameIn } from './typed-patterns.ts';
 
 /** Lists what is not shared of its folder, in the syntax of `.gitignore`. */
@@ -15,26 +16,36 @@ interface Level {
   readonly patterns: GitPatterns;
 }
 
-/** The patterns that hold in one folder. As in git, those of the command line decide first, and then the nearest ignore file. */
+/** The patterns that hold in one folder. Ticks decide first, then as in git the command line, and then the nearest ignore file. */
 export class IgnoreRules {
   /** In the order of their precedence. */
   readonly #levels: readonly Level[];
+  readonly #ticks: Ticks | undefined;
 
   /** Returns the rules of a shared folder before its ignore file is read. @param root its absolute path */
-  static of(root: string, exclude: readonly string[] = []): IgnoreRules {
-    if (exclude.length === 0) return new IgnoreRules([]);
+  static of(root: string, exclude: readonly string[] = [], tickList: readonly Tick[] = []): IgnoreRules {
+    const ticks = tickList.length > 0 ? new Ticks(tickList) : undefined;
+    if (exclude.length === 0) return new IgnoreRules([], ticks);
     const patterns = GitPatterns.of(exclude.flatMap((pattern) => meaningsOf(pattern, root)));
-    return new IgnoreRules([{ reason: 'excluded', depth: 0, patterns }]);
+    return new IgnoreRules([{ reason: 'excluded', depth: 0, patterns }], ticks);
   }
 
-  private constructor(levels: readonly Level[]) {
+  private constructor(levels: readonly Level[], ticks: Ticks | undefined) {
+    this.#ticks = ticks;
     this.#levels = levels;
   }
 
-  /** Returns why an entry of this folder is left out; undefined if it is not. @param path inside the shared folder */
-  test(path: readonly string[], isFolder: boolean): Level['reason'] | undefined {
+  /**
+   * Returns why an entry of this folder is left out; undefined if it is not.
+   * @param path inside the shared folder
+   * @param mayBeFolder true also for a link that has yet to be followed
+   */
+  test(path: readonly string[], isFolder: boolean, mayBeFolder = isFolder): Level['reason'] | undefined {
+    const isTicked = this.#isTicked(path, mayBeFolder);
+    if (isTicked === false) return 'excluded';
     for (const level of this.#levels) {
       const isIgnored = level.patterns.ignores(textOf(path, level, isFolder));
+      if (isIgnored && isTicked && level.reason === 'excluded') continue;
       if (isIgnored !== undefined) return isIgnored ? level.reason : undefined;
     }
     return undefined;
@@ -43,6 +54,8 @@ export class IgnoreRules {
   /** Returns the rules inside a folder that is not left out. @param listed the patterns of its ignore file, if it has one */
   inside(folder: readonly string[], listed: readonly string[] | undefined): IgnoreRules {
     const levels = this.#levels.map((level) => {
+      // An excluded folder is entered only for its ticked entries. The others stay excluded.
+      if (level.reason === 'excluded') return level;
       const path = textOf(folder, level, true);
       if (folder.length === level.depth || !level.patterns.ignores(path)) return level;
       // Other patterns have brought the folder back. These would still ignore everything in it.
@@ -52,7 +65,13 @@ export class IgnoreRules {
       const patterns = GitPatterns.of(listed);
       levels.splice(levels[0]?.reason === 'excluded' ? 1 : 0, 0, { reason: 'ignored', depth: folder.length, patterns });
     }
-    return new IgnoreRules(levels);
+    return new IgnoreRules(levels, this.#ticks);
+  }
+
+  #isTicked(path: readonly string[], mayBeFolder: boolean): boolean | undefined {
+    if (!this.#ticks) return undefined;
+    const text = path.join('/');
+    return (mayBeFolder && this.#ticks.hasTickedBelow(text)) || this.#ticks.at(text);
   }
 }
 
@@ -61,7 +80,7 @@ export function ignoreRules(
   source: Pick<Source, 'folder' | 'name' | 'choices' | 'ignoreFiles' | 'leftOut'>,
 ): (path: readonly string[], isFolder: boolean) => boolean {
   const listed = new Map(source.ignoreFiles.map(({ folder, patterns }) => [folder.join('/'), patterns]));
-  const top = IgnoreRules.of(join(source.folder, source.name), source.choices.exclude);
+  const top = IgnoreRules.of(join(source.folder, source.name), source.choices.exclude, source.choices.ticks);
   const known = new Map<string, IgnoreRules>();
   // A data folder changes all the time.
   const own = new Set(source.leftOut.filter(({ reason }) => reason === 'own-data').map(({ path }) => path));

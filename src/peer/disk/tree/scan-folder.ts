@@ -161,11 +161,11 @@ class Scan {
   }
 
   run(): ScannedFolder {
-    const { path, exclude } = this.#scan;
+    const { path, exclude, ticks } = this.#scan;
     const whole = resolve(path);
     const root = { fullPath: realPathOf(whole) ?? whole, path: [] };
     try {
-      this.#enter(root, IgnoreRules.of(whole, exclude), [root]);
+      this.#enter(root, IgnoreRules.of(whole, exclude, ticks), [root]);
     } catch (cause) {
       throw notReadable(path, cause);
     }
@@ -222,7 +222,7 @@ class Scan {
     const name = listed.name.toString();
     const [path, fullPath] = [[...folder.path, name], folder.fullPath + sep + name];
     const isFolder = listed.isDirectory();
-    const unwanted = folder.rules.test(path, isFolder);
+    const unwanted = folder.rules.test(path, isFolder, isFolder || listed.isSymbolicLink());
     if (unwanted) return this.#leaveOut(path, unwanted);
     const isValid = isText(listed.name) && isStorable(name, LOCAL_PATHS) && utf8Bytes(name) <= folder.room;
     if (!isValid) return this.#leaveOut(path, 'invalid-name');

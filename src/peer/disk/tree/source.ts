@@ -11,6 +11,8 @@ import type { Tree } from './tree.ts';
 export interface SourceChoices {
   readonly exclude?: readonly string[] | undefined;
   readonly followLinks?: boolean | undefined;
+  /** Only previews have these. They overrule `exclude`, but no ignore file. */
+  readonly ticks?: readonly Tick[] | undefined;
 }
 
 export interface LeftOut {
@@ -30,6 +32,13 @@ export type LeftOutReason =
   | 'busy'
   | 'excluded'
   | 'ignored';
+
+/** The state of a tick box in a preview. See `Ticks`. */
+export interface Tick {
+  /** A literal path inside the shared folder, with slashes. The empty one stands for all of it. */
+  readonly path: string;
+  readonly isTicked: boolean;
+}
 
 export interface ScanChoices extends SourceChoices {
   readonly own?: OwnData | undefined;

@@ -8,10 +8,10 @@ import type { SharedPath, SharePathOptions } from '../share-path.ts';
 import { WatchedSource, type WatchParts } from './source/watched-source.ts';
 import type { SavedWatch, VersionSource } from './version-source.ts';
 
-/** `onProgress` and `signal` apply only to the first version. */
+/** `onProgress`, `checkSource` and `signal` apply only to the first version. */
 export interface WatchOptions
-  extends Pick<SavedWatch, 'exclude' | 'followLinks' | 'trackers'>,
-    Pick<SharePathOptions, 'onProgress' | 'onSecrets' | 'signal'>,
+  extends Pick<SavedWatch, 'exclude' | 'ticks' | 'followLinks' | 'trackers'>,
+    Pick<SharePathOptions, 'onProgress' | 'checkSource' | 'onSecrets' | 'signal'>,
     Pick<WatchParts, 'pace' | 'watchFolder'> {}
 
 export interface WatcherParts extends Pick<PathParts, 'scope' | 'contents' | 'versions' | 'own' | 'hashes' | 'keys'> {
@@ -43,6 +43,7 @@ export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: Watch
       return key !== undefined && (await keys?.counter.later({ key, number: 0 })) !== undefined;
     },
     publish: async (source, signal) => {
+      if (first) options.checkSource?.(source);
       const onProgress = first && options.onProgress;
       const how = { exclude, followLinks, onSecrets, source, signal };
       const tiers = trackers.length > 0 ? [trackers] : [];

@@ -28,6 +28,8 @@ export interface ScanOptions extends ScanChoices {
   readonly signal?: AbortSignal | undefined;
   /** Gets the absolute path of a folder before another thread scans it. This thread is free meanwhile. */
   readonly onScan?: ((path: string) => void) | undefined;
+  /** True if a folder is no mistake when all its files are excluded. */
+  readonly mayExcludeAll?: boolean | undefined;
 }
 
 /**
@@ -36,12 +38,12 @@ export interface ScanOptions extends ScanChoices {
  * @throws {SourceError}
  */
 export async function findSource(path: string, options: ScanOptions = {}, earlier?: PackedFiles): Promise<Source> {
-  const { followLinks, own, signal, scope = Scope.root() } = options;
+  const { followLinks, ticks, own, signal, scope = Scope.root() } = options;
   const whole = resolve(path);
   const beganNs = nowNs(machineOf(scope).clock);
   const { stats, isLink } = await lookAt(path);
   const exclude = options.exclude?.length ? await withSpellingsOf(whole, options.exclude) : undefined;
-  const choices = { exclude, followLinks, own };
+  const choices = { exclude, followLinks, ...(ticks?.length && { ticks }), own };
   const top = {
     name: basename(whole),
     folder: dirname(whole),
@@ -70,7 +72,8 @@ export async function findSource(path: string, options: ScanOptions = {}, earlie
     hasHardLinks: _,
     ...scanned
   } = await scan(scope, { ...choices, path, beganNs }, signal, earlier);
-  if (scanned.files.count === 0) throw noFiles(path, scanned.leftOut);
+  const mayBeEmpty = options.mayExcludeAll && scanned.leftOut.some(({ reason }) => reason === 'excluded');
+  if (scanned.files.count === 0 && !mayBeEmpty) throw noFiles(path, scanned.leftOut);
   return { ...top, ...scanned, secrets: asSecret ?? scanned.secrets, ...(hasFollowed && { follows: 'all' }) };
 }
 

@@ -30,6 +30,7 @@ export function VersionsCard({ content }: { content: ReadonlySignal<PeerContentV
     return (
       <Card title="Versions" actions={stop}>
         <Versions following={following} />
+        {following.role === 'watch' && <p class="soft">If you stop watching, the last version stays public.</p>}
         {following.problem?.code === 'EDITED' && (
           <div class="link-text">
             <p class="soft">

@@ -9,28 +9,36 @@ import { CopyButton } from '../../components/text.tsx';
 import { toastError } from '../../components/toasts.tsx';
 import { idOf } from '../live/peer-state.ts';
 import { usePolled } from '../live/use-polled.ts';
+import { showPreview } from '../preview/open-previews.ts';
 import { QrCode } from './qr-code.tsx';
 
 const TITLE = 'Link for phones and browsers';
 
 /** Creates, shows and ends the link of a complete content. */
 export function LinkCard({ content }: { content: ReadonlySignal<PeerContentView> }) {
-  const { state, size, bytesDone, sentBy, following } = content.value;
+  const { sha1, state, size, bytesDone, sentBy, following } = content.value;
   const [busy, setBusy] = useState(false);
   const path = `/api/v1/contents/${idOf(content.value)}/link`;
   // A paused content keeps its link, so the user must still be able to end it.
   const mayHave = sentBy === undefined && (state === 'seeding' || state === 'paused');
   const { data, reload } = usePolled<ContentLinkView>(mayHave ? path : undefined);
   if (!data || !mayHave) return null;
-  const change = async (method: 'PUT' | 'DELETE') => {
+  const create = async () => {
+    // Under the ID, the peer may have a later version than the preview has shown.
+    await send('PUT', `/api/v1/contents/${sha1}/link`);
+    await reload();
+  };
+  const ask = () =>
+    showPreview({ title: 'Create a link', request: { content: sha1 }, action: { isLink: true, run: create } });
+  const endLink = async () => {
     setBusy(true);
-    await send(method, path).catch(toastError);
+    await send('DELETE', path).catch(toastError);
     await reload();
     setBusy(false);
   };
   if (data.link) {
     const end = (
-      <Button size="small" busy={busy} onClick={() => change('DELETE')}>
+      <Button size="small" busy={busy} onClick={endLink}>
         End the link
       </Button>
     );
@@ -48,7 +56,7 @@ export function LinkCard({ content }: { content: ReadonlySignal<PeerContentView>
           With a link, people can download this without Swarmkeeper.
           {following && ' The link ends with the next version.'}
         </p>
-        <Button icon="link" busy={busy} onClick={() => change('PUT')}>
+        <Button icon="link" onClick={ask}>
           Create a link
         </Button>
       </div>

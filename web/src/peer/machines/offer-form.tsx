@@ -4,8 +4,9 @@ import { Button } from '../../components/button.tsx';
 import { ConfirmDialog } from '../../components/dialog.tsx';
 import { TextField } from '../../components/field.tsx';
 import { useNearbyMachines } from '../live/use-machines.ts';
-import { endDelivery, offerTo } from '../peer-actions.ts';
+import { endDelivery } from '../peer-actions.ts';
 import { groupsOf } from './machine-words.ts';
+import { previewOffer } from './offer-preview.ts';
 
 interface OfferProps {
   readonly content: PeerContentView;
@@ -15,23 +16,19 @@ interface OfferProps {
 export function OfferForm({ content }: OfferProps) {
   const { data } = useNearbyMachines();
   const [names, setNames] = useState('');
-  const [group, setGroup] = useState<string>();
   const named = names.split(/[\s,]+/).filter((name) => name !== '');
-  const offer = (to: readonly string[]) => offerTo(content, to);
-  // One stray click must not give a pupil's answers to the whole room.
-  const chooseGroup = (target: string) => (content.sentBy === undefined ? offer([target]) : setGroup(target));
   const words = (whom: string) => {
     if (content.following?.role === 'watch') return `Ask ${whom} to follow`;
     return content.sentBy === undefined ? `Share with ${whom}` : `Send to ${whom}`;
   };
   const submit = (event: Event) => {
     event.preventDefault();
-    void offer(named);
+    previewOffer(words(named.join(', ')), content, named);
   };
   return (
     <div class="offer-form">
       {groupsOf(data?.machines ?? []).map(({ target }) => (
-        <Button key={target} onClick={() => chooseGroup(target)}>
+        <Button key={target} onClick={() => previewOffer(words(target), content, [target])}>
           {words(target)}
         </Button>
       ))}
@@ -47,25 +44,12 @@ export function OfferForm({ content }: OfferProps) {
           {words('these')}
         </Button>
       </form>
-      {group !== undefined && (
-        <ConfirmDialog
-          open
-          title={`${words(group)}?`}
-          confirm="Send now"
-          onConfirm={() => offer([group])}
-          onClose={() => setGroup(undefined)}
-        >
-          <p class="wrap">
-            Each of these machines can then read <bdi>{content.name}</bdi>. You cannot take it back.
-          </p>
-        </ConfirmDialog>
-      )}
     </div>
   );
 }
 
 /** Also for a delivery that is complete: it then needs no more attention. */
-export function EndDeliveryButton({ content: { sha1, delivery } }: OfferProps) {
+export function EndDeliveryButton({ content: { sha1, delivery, isPrivate } }: OfferProps) {
   const [asking, setAsking] = useState(false);
   if (!delivery || delivery.state === 'withdrawn') return null;
   return (
@@ -82,6 +66,7 @@ export function EndDeliveryButton({ content: { sha1, delivery } }: OfferProps) {
         onClose={() => setAsking(false)}
       >
         <p>Delivered files stay. Machines that are off will not get it.</p>
+        {!isPrivate && <p>It stays public. To stop sharing it, press “Remove” on its page.</p>}
         {delivery.mode === 'keep-edits' && <p>Pupils can still hand in.</p>}
       </ConfirmDialog>
     </>

@@ -1,5 +1,5 @@
-// The previews that belong to no page. A correction replaces the item whose button has opened it, and an upload may end
-// while the user is elsewhere.
+// The previews that belong to no page. A correction replaces the item whose button has opened it, and a drop may lead
+// to another page.
 
 import { signal } from '@preact/signals';
 import type { PreviewRequestBody } from '../../../../src/api/peer/preview-schemas.ts';
@@ -7,22 +7,24 @@ import type { PreviewRequestBody } from '../../../../src/api/peer/preview-schema
 export interface PreviewQuestion {
   readonly title: string;
   readonly request: PreviewRequestBody;
-  /** Only for an upload, whose path has no name yet. */
-  readonly uploadName?: string;
-  /** An upload that the user has confirmed is still to be sent by the caller. */
+  /** For a content or a drop, which the preview cannot send itself. */
+  readonly action?: PreviewAction;
   readonly onClose: (isConfirmed: boolean) => void;
+}
+
+export interface PreviewAction {
+  /** True if it creates a link. Otherwise it shares or sends. */
+  readonly isLink?: boolean;
+  /** @param unticked the paths of the files to leave out @throws to keep the dialog open, with the reason */
+  run(unticked: ReadonlySet<string>): Promise<unknown> | undefined;
 }
 
 /** The first one is on the screen. */
 export const openPreviews = signal<readonly PreviewQuestion[]>([]);
 
-/** Resolves when the dialog closes, with true if the user has confirmed it. */
-export function showPreview(question: Omit<PreviewQuestion, 'onClose'>): Promise<boolean> {
-  return new Promise((resolve) => {
-    const onClose = (isConfirmed: boolean) => {
-      openPreviews.value = openPreviews.value.filter((each) => each.onClose !== onClose);
-      resolve(isConfirmed);
-    };
-    openPreviews.value = [...openPreviews.value, { ...question, onClose }];
-  });
+export function showPreview(question: Omit<PreviewQuestion, 'onClose'>): void {
+  const onClose = () => {
+    openPreviews.value = openPreviews.value.filter((each) => each.onClose !== onClose);
+  };
+  openPreviews.value = [...openPreviews.value, { ...question, onClose }];
 }

@@ -1,22 +1,33 @@
-// Shows what goes to whom, and sends it when the user confirms. The dialog stays until the delivery has begun, because
-// the peer refuses files that have changed since the preview. It then shows them again.
+// The one question before any file leaves this machine: which files, and who can get them. The dialog stays until the
+// share has begun, because the peer refuses files that have changed since the preview. It then shows them again.
 
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { ShareView } from '../../../../src/api/peer/peer-schemas.ts';
-import type { PreviewView } from '../../../../src/api/peer/preview-schemas.ts';
+import type { PreviewView, TickBody } from '../../../../src/api/peer/preview-schemas.ts';
+import { MAX_TICKS } from '../../../../src/peer/control/limits.ts';
 import { send } from '../../api/api-client.ts';
 import { useResource } from '../../api/use-resource.ts';
 import { Banner } from '../../components/banner.tsx';
 import { Button } from '../../components/button.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { ProgressBar } from '../../components/progress-bar.tsx';
+import { formatCount } from '../../formatting/numbers.ts';
+import { lastName } from '../downloads/edit-words.ts';
 import { peer } from '../live/peer-live.ts';
-import { dismissShare } from '../peer-actions.ts';
+import { cancelShare, dismissShare } from '../share/share-actions.ts';
+import { FileTree, type TreeNode } from './file-tree.ts';
 import { openPreviews, type PreviewQuestion } from './open-previews.ts';
 import { isUnchanged, PreviewSummary } from './preview-summary.tsx';
+import { selectionOf } from './selection.ts';
 
 /** For a correction, the peer hashes the changed files first. */
 const PREVIEW_MS = 60 * 60_000;
+const TOO_MANY = `A folder can have at most ${formatCount(MAX_TICKS)} exceptions. Tick or untick whole folders instead.`;
+
+interface Failure {
+  readonly code?: string;
+  readonly message: string;
+}
 
 /** Shows the dialogs of `showPreview`. */
 export function OpenPreviews() {
@@ -25,27 +36,51 @@ export function OpenPreviews() {
 }
 
 export function PreviewDialog(props: PreviewQuestion & { readonly onBack?: () => void }) {
-  const { title, request, uploadName, onBack, onClose } = props;
-  const [attempt, setAttempt] = useState(0);
-  const [sending, setSending] = useState<{ readonly shareId?: number }>();
-  const [failure, setFailure] = useState<{ readonly code?: string; readonly message: string }>();
-  const { data, error, busy } = useResource(String(attempt), (signal) =>
-    send<PreviewView>('POST', '/api/v1/previews', request, PREVIEW_MS, signal),
-  );
+  const { title, request, action, onBack, onClose } = props;
+  /** The ticks of the earlier attempts are the start of this one. */
+  const [attempt, setAttempt] = useState({ number: 0, ticks: [] as readonly TickBody[] });
+  const [clicks, setClicks] = useState(0);
+  const [sending, setSending] = useState<{ readonly begun?: Promise<ShareView>; readonly shareId?: number }>();
+  const [failure, setFailure] = useState<Failure>();
+  const { data, error, busy } = useResource(String(attempt.number), (signal) => {
+    const body = action ? request : { ...request, ticks: attempt.ticks, withTree: true };
+    return send<PreviewView>('POST', '/api/v1/previews', body, PREVIEW_MS, signal);
+  });
   const preview = busy || error ? undefined : data;
+  const tree = useMemo(() => preview && new FileTree(lastName(preview.path), preview.tree!.folders), [preview]);
+  const selection = useMemo(() => tree && selectionOf(tree, preview!.changes), [tree, clicks]);
   const share = sending && peer.shares.value.find(({ id }) => id === sending.shareId);
+  const isCorrection = 'correct' in request;
 
-  const lookAgain = (why?: typeof failure) => {
+  const allTicks = () => [...attempt.ticks, ...(tree?.ticks() ?? [])];
+  const lookAgain = (why?: Failure) => {
     setSending(undefined);
     setFailure(why);
-    setAttempt(attempt + 1);
+    setAttempt({ number: attempt.number + 1, ticks: action ? [] : allTicks() });
+  };
+  const tick = (node: TreeNode, isTicked: boolean) => {
+    tree!.setTicked(node, isTicked);
+    setClicks((count) => count + 1);
+  };
+  const runAction = async () => {
+    setSending({});
+    try {
+      await action!.run(new Set(tree!.leaves.filter(({ ticked }) => ticked === 0).map(({ path }) => path)));
+      onClose(true);
+    } catch (why) {
+      setSending(undefined);
+      setFailure(why as Failure);
+    }
   };
   const confirm = () => {
-    if ('upload' in request) return onClose(true);
-    setSending({});
     setFailure(undefined);
-    const begun = send<ShareView>('POST', '/api/v1/previews/send', { ...request, token: preview!.token });
-    begun.then(({ id }) => setSending({ shareId: id }), lookAgain);
+    if (action) return void runAction();
+    const ticks = allTicks();
+    if (ticks.length > MAX_TICKS) return setFailure({ message: TOO_MANY });
+    const body = { ...request, ticks, token: preview!.token, treeId: preview!.tree!.id };
+    const begun = send<ShareView>('POST', '/api/v1/previews/send', body);
+    setSending({ begun });
+    begun.then(({ id }) => setSending({ begun, shareId: id }), lookAgain);
   };
   useEffect(() => {
     if (share?.state === 'done') onClose(true);
@@ -54,25 +89,41 @@ export function PreviewDialog(props: PreviewQuestion & { readonly onBack?: () =>
     lookAgain(share.error);
   }, [share?.state]);
 
-  const close = () => onClose(false);
-  const hasNoNews = preview !== undefined && 'correct' in request && isUnchanged(preview);
+  const cancel = () => {
+    // A refused request has begun nothing.
+    sending?.begun?.then(
+      ({ id }) => cancelShare(id, isCorrection),
+      () => {},
+    );
+    onClose(false);
+  };
+  const isPublic = preview?.isPublic ?? 'share' in request;
+  const hasNoNews = isCorrection && selection !== undefined && isUnchanged(preview!, selection);
+  const verb = isPublic && !isCorrection ? 'Share' : 'Send';
   const actions = (
     <>
       {onBack && !sending && <Button onClick={onBack}>Back</Button>}
-      <Button onClick={close}>{sending ? 'Hide' : 'Cancel'}</Button>
+      {!(action && sending) && <Button onClick={cancel}>Cancel</Button>}
+      {sending?.shareId !== undefined && <Button onClick={() => onClose(true)}>Continue in the background</Button>}
       {(error || hasNoNews) && !sending && <Button onClick={() => lookAgain()}>Check again</Button>}
-      {preview && (
-        <Button variant={hasNoNews ? 'secondary' : 'primary'} icon="send" busy={!!sending} onClick={confirm}>
-          {hasNoNews ? 'Send again' : 'Send now'}
+      {selection && (
+        <Button
+          variant={hasNoNews ? 'secondary' : isPublic && selection.received.count > 0 ? 'danger' : 'primary'}
+          icon={action?.isLink ? 'link' : verb === 'Share' ? 'share' : 'send'}
+          busy={!!sending}
+          disabled={selection.files === 0}
+          onClick={confirm}
+        >
+          {action?.isLink ? 'Create the link' : hasNoNews ? 'Send again' : `${verb} now`}
         </Button>
       )}
     </>
   );
   const problem = error ?? failure;
   return (
-    <Dialog open title={title} onClose={close} actions={actions}>
+    <Dialog open title={title} onClose={cancel} actions={actions}>
       {problem && (
-        <Banner tone="danger" title="Nothing was sent">
+        <Banner tone="danger" title={verb === 'Share' ? 'Nothing was shared' : 'Nothing was sent'}>
           {!error && failure?.code === 'CHANGED'
             ? 'The files have changed meanwhile. Check them again.'
             : problem.message}
@@ -80,11 +131,18 @@ export function PreviewDialog(props: PreviewQuestion & { readonly onBack?: () =>
       )}
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling region must be focusable */}
       <section class="preview" aria-label="Preview" tabIndex={0} hidden={error !== undefined}>
-        {preview ? (
-          <PreviewSummary preview={preview} uploadName={uploadName} />
+        {preview && tree && selection ? (
+          <PreviewSummary
+            preview={preview}
+            tree={tree}
+            selection={selection}
+            isLink={action?.isLink === true}
+            isBusy={!!sending}
+            onTick={'content' in request ? undefined : tick}
+          />
         ) : (
           <p class="soft" role="status">
-            Checking the files and the machines …
+            Checking the files …
           </p>
         )}
       </section>

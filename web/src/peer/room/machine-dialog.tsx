@@ -14,8 +14,8 @@ import { formatRate } from '../../formatting/bytes.ts';
 import { formatMinute } from '../../formatting/durations.ts';
 import { formatPlural } from '../../formatting/numbers.ts';
 import { canAddMachine } from '../deliveries/delivery-words.ts';
+import { previewOffer } from '../machines/offer-preview.ts';
 import { type Destination, SendDialog } from '../machines/send-dialog.tsx';
-import { offerTo } from '../peer-actions.ts';
 import { capitalized, handInWords, type TileLook } from './tile-words.ts';
 
 interface MachineProps {
@@ -33,6 +33,10 @@ export function MachineDialog(props: MachineProps & { content: PeerContentView |
   const facts = [isOff && 'Off', host, withoutCodes(labels.join(', ')), version && `version ${withoutCodes(version)}`];
   const hasStopped = recipient?.state === 'declined' || recipient?.state === 'paused';
   const forget = () => send('DELETE', `/api/v1/room/${encodeURIComponent(id)}`).then(onClose, toastError);
+  const include = (item: PeerContentView, to: string) => {
+    onClose();
+    previewOffer(`${item.sentBy === undefined ? 'Share with' : 'Send to'} ${name}`, item, [to]);
+  };
   const actions = (
     <>
       <Button onClick={onClose}>Close</Button>
@@ -65,7 +69,7 @@ export function MachineDialog(props: MachineProps & { content: PeerContentView |
           </h3>
           <Outcome machine={machine} look={look} />
           {target && canAddMachine(content.delivery) && (look.hasIt === undefined || hasStopped) && (
-            <Button size="small" onClick={() => offerTo(content, [target]).then(onClose)}>
+            <Button size="small" onClick={() => include(content, target)}>
               {hasStopped ? 'Offer it again' : 'Include this machine'}
             </Button>
           )}

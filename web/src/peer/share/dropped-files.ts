@@ -44,6 +44,19 @@ export function chosenFolder(files: readonly File[]): DroppedFolder | undefined 
   );
 }
 
+/** Returns its files for a preview. Their paths begin with its own name. */
+export function filesIn(item: Dropped): { path: string; size: number }[] {
+  if (item instanceof File) return [{ path: item.name, size: item.size }];
+  return item.files.map(({ path, file }) => ({ path: `${item.name}/${path}`, size: file.size }));
+}
+
+/** Returns what is left of it; undefined if nothing is. @param paths as in `filesIn` */
+export function without(item: Dropped, paths: ReadonlySet<string>): Dropped | undefined {
+  if (item instanceof File) return paths.has(item.name) ? undefined : item;
+  const files = item.files.filter(({ path }) => !paths.has(`${item.name}/${path}`));
+  return files.length > 0 ? folderOf(item.name, files) : undefined;
+}
+
 async function readFolder(top: FileSystemDirectoryEntry): Promise<DroppedFolder> {
   const files: { path: string; file: File }[] = [];
   const visit = async (folder: FileSystemDirectoryEntry, path: string): Promise<void> => {

@@ -1,9 +1,9 @@
-// Shares with everybody what the user chooses in the picker, or drops on the page.
+// Shares with everybody what the user chooses in the picker, or drops on the page, after its preview.
 
 import { useState } from 'preact/hooks';
 import { CheckBox } from '../../components/field.tsx';
 import { Page } from '../../components/page.tsx';
-import { share } from '../peer-actions.ts';
+import { showPreview } from '../preview/open-previews.ts';
 import { ReachBanner, whoFinds } from '../reach.tsx';
 import { FilePicker } from './file-picker.tsx';
 import { SharesCard } from './shares-card.tsx';
@@ -18,7 +18,9 @@ export function SharePage() {
         checked={watches}
         onChange={setWatches}
       />
-      <FilePicker onChoose={(path) => share(path, watches)} />
+      <FilePicker
+        onChoose={(path) => showPreview({ title: 'Share with everybody', request: { share: path, watch: watches } })}
+      />
       <SharesCard />
     </Page>
   );

@@ -3,7 +3,7 @@
 import { computed } from '@preact/signals';
 import type { PeerContentView, ShareView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Badge } from '../../components/badge.tsx';
-import { IconButton, LinkButton } from '../../components/button.tsx';
+import { Button, IconButton, LinkButton } from '../../components/button.tsx';
 import { Card } from '../../components/card.tsx';
 import { ProgressBar } from '../../components/progress-bar.tsx';
 import { Name } from '../../components/text.tsx';
@@ -11,7 +11,8 @@ import { formatBytes } from '../../formatting/bytes.ts';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { peer } from '../live/peer-live.ts';
 import { idOf } from '../live/peer-state.ts';
-import { dismissShare } from '../peer-actions.ts';
+import { leftOutWhy } from './left-out-words.ts';
+import { cancelShare, dismissShare, stopSharing } from './share-actions.ts';
 import { uploadedFolder, uploads } from './uploads.ts';
 
 const NAMED_SECRETS = 5;
@@ -51,6 +52,34 @@ function isNews(share: ShareView): boolean {
 
 function contentOf({ sha1 }: ShareView): PeerContentView | undefined {
   return sha1 !== null && peer.contents.value.length > 0 ? peer.content(sha1)?.value : undefined;
+}
+
+/** Returns the version of a share, or the later one that has taken its place. */
+function stillSharedOf(share: ShareView): PeerContentView | undefined {
+  const isAtPath = ({ folder, savedAs, isShared, sentBy }: PeerContentView) =>
+    isShared && sentBy === undefined && withSlashes(`${folder}/${savedAs}`) === withSlashes(share.path);
+  const content = contentOf(share);
+  // Under a former sha1, the list may find a private send of the same path.
+  if (content && content.sentBy === undefined) return content;
+  return peer.contents.value.map((each) => each.peek()).find(isAtPath);
+}
+
+function withSlashes(path: string): string {
+  return path
+    .split(/[\\/]+/)
+    .filter(Boolean)
+    .join('/');
+}
+
+/** Stops it, and removes all rows that stand for it. */
+function stop({ sha1 }: PeerContentView): Promise<void> {
+  const rows = peer.shares.value.filter(
+    (each) => each.state === 'done' && !each.to && stillSharedOf(each)?.sha1 === sha1,
+  );
+  return stopSharing(
+    sha1,
+    rows.map(({ id }) => id),
+  );
 }
 
 function ShareList({ shares, waiting, upload }: NonNullable<ReturnType<typeof rowsOf>>) {
@@ -100,10 +129,11 @@ function Share({ share }: { share: ShareView }) {
       .split(/[\\/]/)
       .at(-1) ?? path;
   const content = contentOf(share);
+  const shared = state === 'done' && !to ? stillSharedOf(share) : undefined;
   const leftOut = share.leftOut?.map(({ reason, why, count, paths }) => (
     <span key={reason} class="cell-sub share-left-out">
       {to ? 'Not sent' : 'Not shared'}: <Name value={paths.join(', ')} />
-      {count > paths.length && ` and ${formatCount(count - paths.length)} more`}; {why}
+      {count > paths.length && ` and ${formatCount(count - paths.length)} more`}; {leftOutWhy({ reason, why })}
     </span>
   ));
   const isWatched = content?.following?.role === 'watch';
@@ -124,8 +154,7 @@ function Share({ share }: { share: ShareView }) {
         {share.secrets !== undefined && share.secrets.length > 0 && (
           <span class="cell-sub share-left-out">
             Shared, but may be secret: <Name value={share.secrets.slice(0, NAMED_SECRETS).join(', ')} />
-            {share.secrets.length > NAMED_SECRETS && ' and more'}; to leave it out, list it in .swarmkeeperignore and
-            share again
+            {share.secrets.length > NAMED_SECRETS && ' and more'}; to leave it out, share again and untick it
           </span>
         )}
         {leftOut}
@@ -141,8 +170,8 @@ function Share({ share }: { share: ShareView }) {
         </LinkButton>
       )}
       {state === 'done' && !to && (
-        <Badge tone="ok" icon="check">
-          {content?.isPrivate ? 'Private' : 'Shared'}
+        <Badge tone={shared ? 'ok' : 'neutral'} icon={shared ? 'check' : 'minus'}>
+          {!shared ? 'No longer shared' : shared.isPrivate ? 'Private' : 'Shared'}
         </Badge>
       )}
       {state === 'failed' && (
@@ -150,11 +179,17 @@ function Share({ share }: { share: ShareView }) {
           Failed
         </Badge>
       )}
-      <IconButton
-        icon="cross"
-        label={isOver ? `Remove ${name} from this list` : `Cancel ${to ? 'sending' : 'sharing'} ${name}`}
-        onClick={() => dismissShare(id)}
-      />
+      {shared ? (
+        <Button size="small" aria-label={`Stop sharing ${name}`} onClick={() => stop(shared)}>
+          Stop sharing
+        </Button>
+      ) : (
+        <IconButton
+          icon="cross"
+          label={isOver ? `Remove ${name} from this list` : `Cancel ${to ? 'sending' : 'sharing'} ${name}`}
+          onClick={() => (isOver ? dismissShare(id) : cancelShare(id))}
+        />
+      )}
     </li>
   );
 }

@@ -1,13 +1,14 @@
 // Uploads what the user drops on any of these pages, or chooses on the page "Share" or for a machine.
-// A folder for other machines is uploaded first, so that the peer can list it. It is sent once the user confirms that list.
+// The user first confirms one preview for the whole drop. Files without a tick never leave the browser.
 
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
+import { MAX_TICKS } from '../../../../src/peer/control/limits.ts';
 import { toast, toastError } from '../../components/toasts.tsx';
 import { navigate, path } from '../../routing/router.ts';
 import { upload, uploadFolder } from '../peer-actions.ts';
 import { showPreview } from '../preview/open-previews.ts';
-import { type Dropped, type DroppedFolder, readDropped } from './dropped-files.ts';
+import { type Dropped, type DroppedFolder, filesIn, readDropped, without } from './dropped-files.ts';
 import { UploadQueue } from './upload-queue.ts';
 
 /** The folder that is being uploaded now, and how many of its files have arrived. */
@@ -28,16 +29,33 @@ export const uploads = new UploadQueue<Upload>(async ({ dropped, to }) => {
   const progress = (done: number) => {
     uploadedFolder.value = { folder: dropped as DroppedFolder, to, done };
   };
-  const confirm = async (id: string) =>
-    to === undefined ||
-    (await showPreview({ title: 'Send a folder', request: { upload: id, to: [to] }, uploadName: dropped.name }));
-  await (dropped instanceof File ? upload(dropped, to) : uploadFolder(dropped, to, progress, confirm)).catch(
-    toastError,
-  );
+  await (dropped instanceof File ? upload(dropped, to) : uploadFolder(dropped, to, progress)).catch(toastError);
   uploadedFolder.value = undefined;
 });
 
+/** Uploads the files that the user confirms. @param to as in `Upload` */
 export function addUploads(items: readonly Dropped[], to?: string): void {
+  if (items.length === 0) return;
+  const dropped = items.flatMap(filesIn);
+  if (dropped.length === 0 || dropped.length > MAX_TICKS) {
+    const why = dropped.length === 0 ? 'it has no files' : 'it has too many files. Choose it from your folders instead';
+    toast(`Nothing was uploaded, because ${why}`, 'danger');
+    return;
+  }
+  showPreview({
+    title: to === undefined ? 'Share with everybody' : 'Send privately',
+    request: { dropped, ...(to !== undefined && { to: [to] }) },
+    action: {
+      run: (unticked) =>
+        void enqueue(
+          items.flatMap((item) => without(item, unticked) ?? []),
+          to,
+        ),
+    },
+  });
+}
+
+function enqueue(items: readonly Dropped[], to: string | undefined): void {
   const refused = uploads.add(items.map((dropped) => ({ dropped, to })));
   if (refused > 0) toast(`Too many files: ${refused} not added. Add the rest when these are done`, 'danger');
 }

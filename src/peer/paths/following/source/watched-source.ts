@@ -86,7 +86,7 @@ export class WatchedSource implements VersionSource {
 
   /** @param saved with an empty sha1 if nothing is published yet */
   constructor(saved: SavedWatch, parts: WatchParts) {
-    const { path, exclude, followLinks } = saved;
+    const { path, exclude, ticks, followLinks } = saved;
     const { own, hashes, watchFolder } = parts;
     this.#saved = saved;
     this.#parts = parts;
@@ -96,7 +96,7 @@ export class WatchedSource implements VersionSource {
     this.#copies = hashes && new QuietCopies(path, hashes);
     this.#scanner = new SourceScanner(
       path,
-      { exclude, followLinks, own },
+      { exclude, ticks, followLinks, own },
       this.#pace,
       (changed) => this.#heard(changed),
       parts.scope,

@@ -1,0 +1,145 @@
+// `--dry-run`: prints who would get which files. It opens no peer, writes no file and sends nothing to other machines.
+// If the user's peer is running, its list tells which files are new, and which were received.
+
+import { findPeer } from '../../../api/peer/client/find-peer.ts';
+import { pathOf } from '../../../peer/control/completion.ts';
+import { firstPaths, groupLeftOut } from '../../../peer/control/left-out.ts';
+import { MARK } from '../../../peer/control/limits.ts';
+import type { PeerControl } from '../../../peer/control/peer-control.ts';
+import { lastingFolder } from '../../../peer/control/peer-folder.ts';
+import { type Leaf, leavesOf, withMarks } from '../../../peer/control/previews/file-tree.ts';
+import { type Inbox, receivedIn } from '../../../peer/control/previews/received-files.ts';
+import type { LeftOut } from '../../../peer/control/previews/scan-path.ts';
+import { printJson, printLine, shownPath } from '../../terminal/output.ts';
+import { formatBytes } from '../../terminal/table.ts';
+import { allOrReport, printFailure } from '../all-or-report.ts';
+import { readKeptOptions } from '../running/kept-options.ts';
+import { dataOfPeer } from '../running/peer-data.ts';
+import { defaultDownloadFolders } from '../serve/download-folders.ts';
+import type { PathScans, SourceOptions } from './path-scans.ts';
+
+/** In the order in which their files are listed. */
+const NOTES = [
+  { mark: MARK.received, field: 'isReceived', text: 'received privately' },
+  { mark: MARK.secret, field: 'isSecret', text: 'may be secret' },
+  { mark: MARK.new, field: 'isNew', text: 'new' },
+] as const;
+
+interface Preview {
+  readonly path: string;
+  readonly isPublic: boolean;
+  readonly isWatched: boolean;
+  readonly to: readonly string[];
+  readonly leaves: readonly Leaf[];
+  /** The files that only the listed version has. */
+  readonly removed: readonly string[];
+  readonly leftOut: readonly LeftOut[];
+}
+
+/** @throws as `allOrReport` and `findPeer` */
+export async function printPreviews(paths: readonly string[], scans: PathScans, isSent: boolean): Promise<void> {
+  const data = await dataOfPeer(scans.options);
+  const peer = (await findPeer(data))?.peer;
+  try {
+    await printAll(paths, scans, isSent, peer, await downloadFoldersOf(data));
+  } finally {
+    await peer?.close();
+  }
+}
+
+async function printAll(
+  paths: readonly string[],
+  scans: PathScans,
+  isSent: boolean,
+  peer: PeerControl | undefined,
+  folders: readonly string[],
+): Promise<void> {
+  const { options } = scans;
+  const json = options.json === true;
+  const listed = (await peer?.list()) ?? [];
+  const downloads = listed.flatMap(({ folder, savedAs, sentBy, isShared }) =>
+    savedAs === null || isShared ? [] : { folder, savedAs, sentBy },
+  );
+  const inbox = { folders, downloads };
+  const jobs = paths.map((path) => async () => {
+    const own = listed.filter((each) => each.isShared && pathOf(each) === path);
+    const earlier = own.findLast(({ sentBy }) => (sentBy !== undefined) === isSent);
+    const isWatched = !isSent && Boolean(options.background && earlier?.following?.role === 'watch');
+    const preview = {
+      path,
+      isPublic: !isSent,
+      isWatched: isWatched || ('watch' in options && options.watch === true),
+      to: options.to ?? [],
+      ...(await filesOf(path, scans, inbox, earlier && (await namesIn(peer!, earlier.sha1)))),
+    };
+    if (json) printJson(asEvent(preview));
+    else for (const line of asLines(preview, options)) printLine(line);
+  });
+  await allOrReport(jobs, (error) => printFailure(error, json), 1);
+  if (!json) printLine(`Nothing was ${isSent ? 'sent' : 'shared'}, because of --dry-run.`);
+}
+
+async function downloadFoldersOf(data: string | undefined): Promise<string[]> {
+  const { settings } = await readKeptOptions(data);
+  return [...(settings['--downloads'] ?? []), ...defaultDownloadFolders(lastingFolder(data), data !== undefined)];
+}
+
+/** Returns the paths of the files inside a listed version. */
+async function namesIn(peer: PeerControl, sha1: string): Promise<Set<string>> {
+  return new Set((await peer.files(sha1)).map(({ path }) => path.split('/').slice(1).join('/')));
+}
+
+async function filesOf(path: string, scans: PathScans, inbox: Inbox, earlier: ReadonlySet<string> | undefined) {
+  const source = await scans.of(path);
+  const received = await receivedIn(path, inbox);
+  const found = leavesOf(source);
+  const now = new Set(found.filter(({ marks }) => marks === 0).map((each) => each.path));
+  const removed = [...(earlier?.difference(now) ?? [])];
+  const differences = earlier && { added: [...now.difference(earlier)], changed: [], removed };
+  const { name, leftOut } = source;
+  const marked = withMarks(found, { name, differences, isReceived: (each) => received.at(each) === true });
+  const leaves = marked.map((each) => ({ ...each, path: each.path || name })).sort((a, b) => rankOf(a) - rankOf(b));
+  return { leaves, removed, leftOut };
+}
+
+function rankOf({ marks }: Leaf): number {
+  const index = NOTES.findIndex(({ mark }) => marks & mark);
+  return index < 0 ? NOTES.length : index;
+}
+
+function asEvent({ leaves, ...preview }: Preview): object {
+  const files = leaves.map(({ path, size, marks }) => ({
+    path,
+    kind: marks & MARK.link ? 'link' : marks & MARK.folder ? 'folder' : 'file',
+    size,
+    ...Object.fromEntries(NOTES.filter(({ mark }) => marks & mark).map(({ field }) => [field, true])),
+  }));
+  return { event: 'preview', ...preview, size: sizeOf(leaves), files };
+}
+
+function* asLines(preview: Preview, options: SourceOptions): Generator<string> {
+  const { path, leaves, removed, leftOut } = preview;
+  const count = leaves.filter(({ marks }) => !(marks & (MARK.link | MARK.folder))).length;
+  yield `${shownPath(path)}: ${count} ${count === 1 ? 'file' : 'files'}, ${formatBytes(sizeOf(leaves))}`;
+  yield whoGetsIt(preview, options);
+  for (const { path, size, marks } of leaves) {
+    const notes = NOTES.filter(({ mark }) => marks & mark).map(({ text }) => text);
+    const amount = marks & MARK.link ? 'link' : marks & MARK.folder ? 'folder' : formatBytes(size);
+    yield `  ${amount.padStart(9)}  ${path}${notes.length > 0 ? `  (${notes.join(', ')})` : ''}`;
+  }
+  for (const group of groupLeftOut(leftOut)) yield `Left out: ${firstPaths(group.paths, group.count)}; ${group.why}`;
+  if (removed.length > 0)
+    yield `No longer included: ${firstPaths(removed)}; machines that have them can still read them`;
+}
+
+function whoGetsIt({ isPublic, isWatched, to }: Preview, options: SourceOptions): string {
+  if (!isPublic) return `Private: only ${to.join(', ')} would get it.`;
+  if ('private' in options && options.private) return 'Everybody who has its torrent file could get it.';
+  const offered = to.length > 0 ? ` It would be offered to ${to.join(', ')}.` : '';
+  const later = isWatched ? ' Files that are added later would become public too.' : '';
+  return `Public: everybody in the network could get it.${offered}${later}`;
+}
+
+function sizeOf(leaves: readonly Leaf[]): number {
+  return leaves.reduce((sum, { size }) => sum + size, 0);
+}

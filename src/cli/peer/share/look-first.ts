@@ -1,0 +1,29 @@
+import type { CommandUnknownOpts } from '@commander-js/extra-typings';
+import type { MemberKey } from '../../../cluster/transport/member-key.ts';
+import { Scope } from '../../../runtime/scope.ts';
+import { warnOfExclusions } from './exclusion-warnings.ts';
+import { PathScans, type SourceOptions } from './path-scans.ts';
+
+/**
+ * What `share` and `send` do before they have a peer: they warn of exclusions, and with --dry-run print the preview.
+ * @param paths absolute
+ * @throws as `printPreviews`
+ */
+export async function lookFirst(
+  paths: readonly string[],
+  options: SourceOptions,
+  command: CommandUnknownOpts,
+  key: MemberKey | null,
+): Promise<void> {
+  if (paths.length === 0) return;
+  const scope = Scope.root();
+  try {
+    const scans = new PathScans(options, key, scope);
+    await warnOfExclusions(paths, scans);
+    if (!options.dryRun) return;
+    const { printPreviews } = await import('./dry-run.ts');
+    await printPreviews(paths, scans, command.name() === 'send');
+  } finally {
+    await scope.close();
+  }
+}

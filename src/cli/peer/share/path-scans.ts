@@ -1,0 +1,44 @@
+// Lets `share` and `send` look at their paths before they have a peer.
+
+import type { MemberKey } from '../../../cluster/transport/member-key.ts';
+import { peerFolder } from '../../../peer/control/peer-folder.ts';
+import { type Source, scanPath } from '../../../peer/control/previews/scan-path.ts';
+import type { Scope } from '../../../runtime/scope.ts';
+import { dataOfPeer } from '../running/peer-data.ts';
+import { secretPaths } from '../secret-paths.ts';
+import type { SendOptions } from '../send/send-options.ts';
+import type { ShareOptions } from './share-options.ts';
+
+export type SourceOptions = ShareOptions | SendOptions;
+
+/** Scans each path at most once, as the share would. */
+export class PathScans {
+  readonly options: SourceOptions;
+  readonly #key: MemberKey | null;
+  readonly #scope: Scope;
+  readonly #scans = new Map<string, Promise<Source>>();
+
+  constructor(options: SourceOptions, key: MemberKey | null, scope: Scope) {
+    this.options = options;
+    this.#key = key;
+    this.#scope = scope;
+  }
+
+  /** Returns the folder for the data of the peer that would share the paths. */
+  async userFolder(): Promise<string> {
+    const { options } = this;
+    return peerFolder(options.background ? await dataOfPeer(options) : options.data);
+  }
+
+  /** @param path absolute @throws {SourceError} */
+  of(path: string): Promise<Source> {
+    if (!this.#scans.has(path)) this.#scans.set(path, this.#scan(path));
+    return this.#scans.get(path)!;
+  }
+
+  async #scan(path: string): Promise<Source> {
+    const { exclude, followLinks } = this.options;
+    const own = { paths: [await this.userFolder(), ...(await secretPaths(this.options))], key: this.#key };
+    return await scanPath(path, { exclude, followLinks, own, scope: this.#scope });
+  }
+}

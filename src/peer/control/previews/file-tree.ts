@@ -1,0 +1,103 @@
+// The files of a preview as the pages get them: all of them in one reply, so that ticking a box needs no request.
+
+import type { TreeDifferences } from '../../base/manifest/compare-manifests.ts';
+import { filesIn } from '../../disk/tree/packed-files.ts';
+import type { Source } from '../../disk/tree/source.ts';
+import { foldersAbove } from '../../disk/tree/ticks.ts';
+import { secretPattern } from '../../disk/tree/well-known-secrets.ts';
+import { MARK } from '../limits.ts';
+
+/** A file, a link or an empty folder. */
+export interface Leaf {
+  /** With slashes. Empty for a single file. */
+  readonly path: string;
+  /** Bytes. */
+  readonly size: number;
+  /** A sum of `MARK`. */
+  readonly marks: number;
+}
+
+/** The leaves of one folder, in columns. Rows would repeat the path and the names of the fields for each file. */
+export interface TreeFolder {
+  readonly path: string;
+  readonly names: string[];
+  readonly sizes: number[];
+  readonly marks: number[];
+}
+
+export interface LeafFacts {
+  /** The name of the shared file or folder. */
+  readonly name: string;
+  isReceived(path: string): boolean;
+  /** Default: all are. */
+  isTicked?(path: string): boolean;
+  /** Between the earlier version and the ticked leaves. */
+  readonly differences?: TreeDifferences | undefined;
+}
+
+export function leavesOf({ files, links, folders }: Source): Leaf[] {
+  const leaves = Array.from(filesIn(files), ({ path, length }) => ({ path: path.join('/'), size: length, marks: 0 }));
+  for (const { path } of links) leaves.push({ path: path.join('/'), size: 0, marks: MARK.link });
+  const inner = folders.slice(1).map(({ path }) => path.join('/'));
+  const filled = new Set([...leaves.map(({ path }) => path), ...inner].map((path) => splitPath(path).folder));
+  for (const path of inner) if (!filled.has(path)) leaves.push({ path, size: 0, marks: MARK.folder });
+  return leaves;
+}
+
+export function withMarks(leaves: readonly Leaf[], { name, isReceived, isTicked, differences }: LeafFacts): Leaf[] {
+  const setOf = (paths: readonly string[] = []) => new Set(paths.map((path) => path.replace(/\/$/, '')));
+  const added = setOf(differences?.added);
+  const changed = setOf(differences?.changed);
+  const removed = setOf(differences?.removed);
+  const secretFolders = new Map([['', secretPattern(name) !== undefined]]);
+  const isSecretFolder = (folder: string): boolean => {
+    if (!secretFolders.has(folder)) secretFolders.set(folder, isSecret(folder));
+    return secretFolders.get(folder)!;
+  };
+  const isSecret = (path: string): boolean => {
+    const parts = splitPath(path);
+    return secretPattern(parts.name) !== undefined || isSecretFolder(parts.folder);
+  };
+  return leaves.map(({ path, size, marks }) => {
+    const isOut = isTicked?.(path) === false;
+    const isNew = differences !== undefined && (isOut ? !removed.has(path) : added.has(path));
+    const more =
+      (isOut ? MARK.unticked : 0) |
+      (isNew ? MARK.new : 0) |
+      (changed.has(path) ? MARK.changed : 0) |
+      (isSecret(path) ? MARK.secret : 0) |
+      (isReceived(path) ? MARK.received : 0);
+    return { path, size, marks: marks | more };
+  });
+}
+
+/** Returns the paths of all that a source has, folders included. */
+export function pathsIn(leaves: readonly Leaf[]): Set<string> {
+  const paths = new Set<string>();
+  for (const { path } of leaves) {
+    paths.add(path);
+    for (const folder of foldersAbove(path)) {
+      if (paths.has(folder)) break;
+      paths.add(folder);
+    }
+  }
+  return paths;
+}
+
+export function byFolder(leaves: readonly Leaf[]): TreeFolder[] {
+  const folders = new Map<string, TreeFolder>();
+  for (const { path, size, marks } of leaves) {
+    const { folder, name } = splitPath(path);
+    const columns = folders.get(folder) ?? { path: folder, names: [], sizes: [], marks: [] };
+    folders.set(folder, columns);
+    columns.names.push(name);
+    columns.sizes.push(size);
+    columns.marks.push(marks);
+  }
+  return [...folders.values()];
+}
+
+function splitPath(path: string): { folder: string; name: string } {
+  const slash = path.lastIndexOf('/');
+  return { folder: path.slice(0, Math.max(0, slash)), name: path.slice(slash + 1) };
+}

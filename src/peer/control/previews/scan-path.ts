@@ -1,0 +1,13 @@
+// The scan of a share, for commands that look at a path before they have a peer.
+
+import type { Source } from '../../disk/tree/source.ts';
+import type { ScanOptions } from '../../store/create-torrent/source-files.ts';
+
+export { type LeftOut, type Source, SourceError, type SourceErrorCode } from '../../disk/tree/source.ts';
+
+/** @throws {SourceError} */
+export async function scanPath(path: string, options: ScanOptions): Promise<Source> {
+  // Most commands with --background scan nothing themselves.
+  const { findSource } = await import('../../store/create-torrent/source-files.ts');
+  return await findSource(path, options);
+}

@@ -46,7 +46,7 @@ test('a teacher needs only the pages for a whole lesson', { skip: browserMissing
 
       await room.write('teacher/exam/task', 200);
       await click('Send to lab-a');
-      await sendPath(page, 'exam');
+      await sendPath(page, 'exam', 'A correction');
       await waitFor('the correction', () => pupils.slice(0, 2).every(({ service }) => service.offers[0]?.size === 200));
       await room.accept(pupils.slice(0, 2));
       await assertCopy('pc-02/Downloads/from-teacher/exam/task', 'teacher/exam/task');

@@ -18,6 +18,13 @@ const HOST = '127.0.0.1';
 // Peers tell each other their host names, and all of these have the same host. So only one at a time starts or offers something.
 let acting = 'teacher';
 os.hostname = () => acting;
+// Peers without a MAC address are never taken for the logins of one machine.
+const { networkInterfaces } = os;
+os.networkInterfaces = () => {
+  const all = networkInterfaces();
+  for (const each of Object.values(all).flat()) if (each?.address === HOST) each.mac = '02:00:00:00:00:01';
+  return all;
+};
 syncBuiltinESMExports();
 
 async function actAs<Result>(name: string, act: () => Promise<Result>): Promise<Result> {
@@ -95,6 +102,12 @@ export class Classroom implements AsyncDisposable {
   async restart(machine: Machine): Promise<void> {
     const { name, labels, home } = machine;
     Object.assign(machine, await actAs(name, () => this.#start(name, labels, home)));
+  }
+
+  /** Switches all machines off, and then starts these again. */
+  async overnight(machines: readonly Machine[]): Promise<void> {
+    await Promise.all(this.#open.splice(0).map((each) => each.close()));
+    for (const machine of machines) await this.restart(machine);
   }
 
   /** Lets another user log in at a machine, with a home folder of her own. The peer of the earlier one may still run. */

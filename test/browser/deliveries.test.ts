@@ -95,7 +95,7 @@ test('the pages tell the truth about an exam', { skip: browserMissing }, async (
       await endDelivery(page);
       await see(page, 'Room', 'The delivery has ended');
       await click(page, 'Send to lab');
-      await sendPath(page, 'exam');
+      await sendPath(page, 'exam', 'A new class');
       await see(page, 'Room', '0 of 2 have handed in');
     });
 

@@ -46,6 +46,8 @@ test('the preview of a share', { skip: browserMissing }, async (t) => {
       await page.getByRole('checkbox', { name: /Publish each change/ }).check();
       await button(page, 'Share Downloads').click();
       await see(page, 'Files that other machines send you privately are saved here');
+      await box(page, 'from-pc-01').check();
+      assert.ok(await button(page, 'Share now').isDisabled());
     });
     assert.deepEqual(publicItems(), []);
   });

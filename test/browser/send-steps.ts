@@ -20,9 +20,10 @@ export async function confirmPreview(page: Page): Promise<void> {
   await dialog.waitFor({ state: 'detached' });
 }
 
-/** Like `choosePath`, and sends it. */
-export async function sendPath(page: Page, path: string): Promise<void> {
+/** Like `choosePath`, and sends it. @param again the answer for a path that was sent before */
+export async function sendPath(page: Page, path: string, again?: 'A correction' | 'A new class'): Promise<void> {
   await choosePath(page, path);
+  if (again) await page.getByRole('radio', { name: again }).check();
   await confirmPreview(page);
 }
 

@@ -38,7 +38,7 @@ async function lesson(lab, options?) {
     sendBack: (path, choices?) => send(anna, path, 'teacher', choices),
     async handIn(savedAs = 'test') {
       const { id } = anna.contents.find((each) => each.savedAs === savedAs);
-      await settle(await anna.call((_, service) => service.handIn(id)), teacher);
+      await settle(await anna.call(async (_, service) => (await service.previews()).handIn(id)), teacher);
     },
     /** The latest first. */
     counts: () => collections().map(({ done, unchanged }) => (unchanged ? 'unchanged' : done)),
@@ -98,6 +98,23 @@ for (const options of [{}, { key: null }]) {
       ['first pupil', 'second pupil'],
     );
     assert.deepEqual([text(anna, `${COPY}/sheet`), text(anna, `${COPY}/notes`)], ['first pupil', 'her notes']);
+  });
+
+  simulate(`${how}, a correction that meets a hand-in arrives after it`, async (lab) => {
+    const { exam, teacher, anna, handOut, text } = await lesson(lab, options);
+    await handOut();
+    lab.write(anna, `${COPY}/sheet`, 200_000);
+    await anna.call(async (peer, service) => {
+      service.setRates({ upload: 1_000 });
+      await peer.send(COPY, ['teacher'], { keepEdits: true });
+    });
+    if ('key' in options) await exam.accept(teacher);
+    lab.write(teacher, `${SOURCE}/questions`, '6 x 8?');
+    await handOut();
+    assert.match(teacher.contents.find(({ delivery }) => delivery).delivery.missing[0].reason, /until it is handed in/);
+    await anna.call(async (_, service) => service.setRates({ upload: null }));
+    await lab.until('the correction', () => text(anna, `${COPY}/questions`) === '6 x 8?');
+    assert.deepEqual(lab.read(teacher, `${ANSWER}/sheet`), lab.read(anna, `${COPY}/sheet`));
   });
 
   simulate(`${how}, the same bytes can answer two hand-outs, and then no draft replaces them`, async (lab) => {
@@ -207,6 +224,23 @@ for (const [what, path, written, expected] of [
   });
 }
 
+simulate('a file from elsewhere can name a hand-out that is not the latest', async (lab) => {
+  const { teacher, anna, handOut, collections } = await lesson(lab);
+  await handOut();
+  await teacher.call((peer) => peer.send(EXAM, ['room']));
+  lab.write(anna, '/home/answers', '42');
+  const request = { path: '/home/answers', to: ['teacher'], answerTo: anna.contents[0].id };
+  await anna.call(async (_, service) => {
+    const previews = await service.previews();
+    await previews.send(request, (await previews.preview(request, new AbortController().signal)).token);
+  });
+  await lab.sleep(NOTICED_MS);
+  assert.deepEqual(
+    collections().map(({ handOut, done }) => `${handOut.name} ${done}`),
+    ['exam 0', 'test 1'],
+  );
+});
+
 simulate('a hand-in waits for a teacher who is off, and reaches no namesake', async (lab) => {
   const { teacher, anna, handOut, handIn, counts } = await lesson(lab);
   const impostor = await lab.add('impostor', { labels: ['teacher'] });
@@ -219,6 +253,34 @@ simulate('a hand-in waits for a teacher who is off, and reaches no namesake', as
   await teacher.start();
   await lab.sleep(NOTICED_MS);
   assert.deepEqual([counts(), impostor.contents], [[1], []]);
+});
+
+simulate('the next login gets nothing from an open delivery, until the teacher names it', async (lab) => {
+  const { exam, teacher, anna, handOut, text } = await lesson(lab);
+  await exam.known('broken');
+  await handOut();
+  const logIn = async (home) => {
+    await anna.stop();
+    anna.settings = { ...anna.settings, data: `/${home}/data`, downloads: `/${home}/downloads` };
+    await anna.start();
+    await lab.sleep(NOTICED_MS);
+  };
+  await logIn('ben');
+  await exam.restart();
+  await lab.sleep(NOTICED_MS);
+  const guest = await exam.pupil('guest', []);
+  await teacher.call((peer) => peer.offer(peer.contents[0].sha1, ['guest'], { keepEdits: true, keepOthers: true }));
+  await lab.sleep(NOTICED_MS);
+  assert.deepEqual([exam.summary.state, anna.contents, guest.contents.length], ['open', [], 1]);
+  await handOut('correction');
+  assert.equal(text(anna, '/ben/downloads/from-teacher/test/sheet'), 'Answer:');
+  await logIn('cleo');
+  await handOut('new-class');
+  assert.equal(text(anna, '/cleo/downloads/from-teacher/test/sheet'), 'Answer:');
+  assert.deepEqual(
+    exam.summary.missing.map(({ name }) => name),
+    ['broken'],
+  );
 });
 
 simulate('no datagram reveals a hand-out or its answer', async (lab) => {

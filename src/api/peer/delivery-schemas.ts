@@ -19,8 +19,9 @@ export const DeliverySchema = z
       description:
         'Only for a new class: what its copies are called on the machines where an earlier class has the name',
     }),
+    answerTo: z.string().optional().meta({ description: 'Only for a hand-in: the ID of its hand-out' }),
     isUnchanged: z.boolean().optional().meta({
-      description: 'True if it sends back a received item, or a part of it, with the same files as it came',
+      description: 'With `answerTo`: it has the same files as the hand-out, or as that part of it',
     }),
     mode: z.enum(['plain', 'update', 'mirror', 'keep-edits', 'follow']),
     state: z.enum(['open', 'held', 'complete', 'declined', 'expired', 'withdrawn']).meta({

@@ -24,7 +24,10 @@ export function handInRoutes(peer: LocalPeer, service: PeerService): FastifyPlug
         params: ContentParamsSchema,
         response: { 202: ShareSchema, 403: ErrorSchema, 404: ErrorSchema, 409: ErrorSchema, 422: ErrorSchema },
       },
-      handler: async ({ params: { sha1 } }, reply) => reply.status(202).send(await service.handIn(sha1).catch(refuse)),
+      handler: async ({ params: { sha1 } }, reply) => {
+        const previews = await service.previews();
+        return reply.status(202).send(await previews.handIn(sha1).catch(refuse));
+      },
     });
 
     app.route({

@@ -35,6 +35,13 @@ const ticks = z.array(TickSchema).max(MAX_TICKS).optional().meta({
 });
 const ofPath = SendSchema.extend({
   path: text.meta({ description: 'An absolute path, to send with `keepEdits`' }),
+  again: z.enum(['correction', 'new-class']).optional().meta({
+    description:
+      'If the path was sent before. A new class gets clean copies and a new count of hand-ins. By default it is a correction, which counts anew after the delivery was ended',
+  }),
+  answerTo: Sha1Schema.optional().meta({
+    description: 'The ID of a received item, if the path answers it from outside',
+  }),
   ticks,
 });
 const ofCorrection = z.strictObject({
@@ -111,6 +118,7 @@ export const PreviewSchema = z
     changes: z.object({ added: firstPaths, changed: firstPaths, removed: firstPaths }).nullable().meta({
       description: 'Files, links and folders since the last delivery; null if there is none to compare with',
     }),
+    wasSent: z.boolean().meta({ description: 'The path was sent privately before, so `again` matters' }),
     wasSentUnlisted: z.boolean().meta({
       description: 'The path was sent before, but the peer does not list that delivery, and may not know its options',
     }),

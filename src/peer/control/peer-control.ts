@@ -220,7 +220,8 @@ export interface DeliverySummary {
   readonly replaces?: string | undefined;
   /** Only for a new class: what its copies are called on the machines where an earlier class has the name. */
   readonly copyNames?: string[] | undefined;
-  /** True if it sends back a received item, or a part of it, with the same files as it came. */
+  /** Only for a hand-in: the ID of its hand-out, and whether it has the same files as that, or as that part of it. */
+  readonly answerTo?: string | undefined;
   readonly isUnchanged?: boolean | undefined;
   /** `mirror` stands for the option `update` of a private delivery. */
   readonly mode: 'plain' | 'update' | 'mirror' | 'keep-edits' | 'follow';

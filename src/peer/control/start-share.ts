@@ -44,7 +44,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   // The sender's name is part of the sha1, so a new name would end the delivery to the other machines.
   const sentBefore = to && options.keepOthers ? paths.entries.atPath(path).contents.filter(({ sent }) => sent) : [];
   const continued = sentBefore.find(({ sha1 }) => deliveries.continuesBeside(sha1, to!));
-  const { again } = options;
+  const { again, answeredItem } = options;
   const series = to && peer.keys?.handOuts.seriesFor(resolve(path), again);
   const { content, skipped, leftOut } = await (isWatched
     ? paths.watch(path, { ...common, trackers })
@@ -65,7 +65,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
     const notes = choiceNotesOf(peer, options.userFolder);
     await notes.add(resolve(path), { sha1: options.areChoicesUnknown ? undefined : sha1, exclude, ticks, followLinks });
   }
-  const choices = { others, confirm, circle, again, series, keepOthers: options.keepOthers };
+  const choices = { others, confirm, circle, again, series, answeredItem, keepOthers: options.keepOthers };
   if (order) await deliveries.deliver(content, order.to, order.mode, choices, known);
   return {
     sha1,

@@ -15,7 +15,7 @@ import { mayExist } from '../paths/may-exist.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
 import { isExact } from './delivery-mode.ts';
 import { followedBy } from './followed-offer.ts';
-import { OfferError } from './offer-error.ts';
+import { HandingInError, OfferError } from './offer-error.ts';
 import type { Arrival } from './offer-route.ts';
 import { isDraftOf } from './receipts.ts';
 import { changesOf, hasBegun, hasOwnName, nameOnDisk, publisherOf } from './received-content.ts';
@@ -188,10 +188,11 @@ async function updateOf(
 ): Promise<OfferDestination> {
   const shared = entry.contents.filter(({ sharedPath }) => sharedPath !== undefined);
   // A pupil may have handed in the whole folder. Once that is over, it gives way. No mode deletes her edits.
-  const isHandedIn = ({ sent, sha1 }: PeerContent): boolean => sent !== undefined && isDeliveryOver(entry, sha1);
-  if (!shared.every(isHandedIn)) {
+  if (!shared.every(({ sent, sha1 }) => sent && entry.saved?.deliveries?.[sha1])) {
     throw new OfferError('SHARED', 'its user shares the earlier version, so nobody else may change it');
   }
+  const areHandedIn = () => shared.every(({ sha1 }) => !entry.sha1s.includes(sha1) || isDeliveryOver(entry, sha1));
+  if (!areHandedIn()) throw new HandingInError(areHandedIn);
   // The user may have begun a public download without any offer.
   if (!isPrivate && entry.contents.some(({ isPausedByHand }) => isPausedByHand)) {
     throw new OfferError('PAUSED', 'its user has paused the earlier version');

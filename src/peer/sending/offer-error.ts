@@ -17,3 +17,13 @@ export class OfferError extends CodedError<
 > {
   override readonly name = 'OfferError';
 }
+
+/** The user is handing in the files that the offer would change. The offer stays accepted, and begins afterwards. */
+export class HandingInError extends OfferError {
+  readonly isOver: () => boolean;
+
+  constructor(isOver: () => boolean) {
+    super('SHARED', 'its user shares the earlier version until it is handed in, so the new one must wait');
+    this.isOver = isOver;
+  }
+}

@@ -13,7 +13,7 @@ import { type DeliveryMode, isExact, modeOf } from './delivery-mode.ts';
 import { conflictOf, destinationOf, isCorrection } from './destination.ts';
 import { firstSha1, followedBy, followerProgress, isLater, keyOf, yieldToFollower } from './followed-offer.ts';
 import { KeyInquiry } from './key-inquiry.ts';
-import { OfferError } from './offer-error.ts';
+import { HandingInError, OfferError } from './offer-error.ts';
 import type { OfferListener } from './offer-listener.ts';
 import { ALL_MACHINES, answerOf, type Offer, type Report } from './offer-messages.ts';
 import type { Arrival, OfferRoute } from './offer-route.ts';
@@ -126,6 +126,8 @@ interface Accepted extends Findings, Pick<StartedArrival, 'remark' | 'replacedKe
   readonly key?: string | undefined;
   /** That of the `failure`. */
   readonly code?: unknown;
+  /** Only if it waits for a hand-in: when to accept it again, and into which folder. */
+  readonly retry?: { readonly isDue: () => boolean; readonly chosen: string | undefined } | undefined;
 }
 
 /** When the user of the other machine sends again, that is another one. */
@@ -200,6 +202,8 @@ export class ReceivedOffer {
     const mayWorkNow = route !== this.route || TEMPORARY_FAILURES.has(this.#accepted?.code);
     if (mayWorkNow && this.#accepted?.failure !== undefined) this.#enter({ name: 'new' });
     this.route = route;
+    const retry = this.#accepted?.retry;
+    if (retry?.isDue()) this.acceptUnattended(retry.chosen);
     this.#consider();
     this.#report();
   }
@@ -213,7 +217,8 @@ export class ReceivedOffer {
     const starting = this.#enter({ name: 'starting' });
     this.#acceptedRoute = this.route;
     const started = await this.#start(chosen).catch((error: Error) => {
-      this.#leave(starting, failedWith(error));
+      const retry = error instanceof HandingInError ? { isDue: error.isOver, chosen } : undefined;
+      this.#leave(starting, { ...failedWith(error), retry });
       throw error;
     });
     if (started === 'hidden') throw this.#hide();

@@ -64,6 +64,8 @@ export interface RecipientsOptions {
   readonly until?: number | null;
   /** Followers keep reporting, and are done only while they follow. */
   readonly isFollowed?: boolean;
+  /** The next login of a served machine may belong to the next class, so it gets nothing unless the user names it. */
+  readonly isForOneClass?: boolean;
   /** Returns whether a machine that these targets include may get a line. By default, all may. */
   readonly isWelcome?: (machine: Likeness, targets: readonly string[]) => boolean;
 }
@@ -310,7 +312,17 @@ export class Recipients {
     if (!this.#isDoneFinal || this.#lines.has(machine.id)) return true;
     if (targets.some(pinOf)) return true;
     const lines = [...this.#lines.values()];
+    if (this.#options.isForOneClass && this.#isNextLogin(machine, lines)) return false;
     return (this.#options.isWelcome?.(machine, targets) ?? true) || isAmong(machine, lines);
+  }
+
+  /** A login that answers during the search was there at the command. Peers on loopback have no card, and are no logins. */
+  #isNextLogin(present: KnownMachine, lines: readonly Line[]): boolean {
+    const { machine, name, card, contact } = present;
+    if (card === undefined || lines.some((line) => line.machine === machine)) return false;
+    const here = { ...present, addresses: contact?.hello.addresses };
+    const earlier = lines.filter((line) => line.name === name && isAt(here, line.host));
+    return earlier.some(({ outcome, last }) => outcome?.state === 'done' && (!last || this.#hasSearched));
   }
 
   /** Returns the line of a present machine: its own, that of its former self, or a new one. */

@@ -23,6 +23,15 @@ test('a missing clone is absent; a machine with a new address or data folder is 
   assert.deepEqual(hosts(absentOf(before, now)), ['1']);
 });
 
+test('a machine is remembered once for all its logins, but clones and peers with other labels separately', () => {
+  const file = new SeenMachines(join(temporaryFolder(), 'machines.json'), 'own', Scope.root());
+  const login = (machine, host, more = {}) => seen('pc', host, { machine, card: 'one', ...more });
+  file.add([login('anna', '1'), login('ben', '1')]);
+  assert.equal(file.read().length, 1);
+  file.add([login('ben', '1'), login('ben', '2', { card: 'two' }), login('farm', '3', { labels: ['farm'] })]);
+  assert.deepEqual(hosts(file.read()), ['1', '2', '3']);
+});
+
 test('machines are remembered for each key, until they are forgotten or too old', () => {
   const path = join(temporaryFolder(), 'data', 'machines.json');
   const own = new SeenMachines(path, 'own', Scope.root());

@@ -12,7 +12,7 @@ import type { Environment } from '../../runtime/scope.ts';
 import { absentOf, type Likeness } from '../discovery/machine-ids.ts';
 import { MAX_TEXT_BYTES } from './message-fields.ts';
 import { TOKEN_BYTES } from './offer-messages.ts';
-import { answersTo, isSameAddress, type Named, sentAs } from './targets.ts';
+import { answersTo, hasSameLabels, isSameAddress, type Named, sentAs } from './targets.ts';
 
 /** A machine that has not answered for this long is still known, but no longer missed. It covers a weekly lesson. */
 export const REMEMBERED_MS = 8 * 24 * 3_600_000;
@@ -62,8 +62,8 @@ export class SeenMachines {
     if (lines === undefined) return false;
     const circle = this.#circle;
     const own = lines.filter((each) => each.circle === circle);
-    const kept = [...lines.filter((each) => each.circle !== circle), ...absentOf(own, present)];
-    return this.#tryToWrite([...present.map((each) => ({ ...each, circle })), ...kept]);
+    const latest = oneLoginEach([...present.map((each) => ({ ...each, circle })), ...absentOf(own, present)]);
+    return this.#tryToWrite([...latest, ...lines.filter((each) => each.circle !== circle)]);
   }
 
   /** Removes the former address of a machine, unless fewer than `least` of its clones would remain. */
@@ -135,6 +135,18 @@ export class SeenMachines {
 export function circleOf(group: PeerEndpoint, key: MemberKey | null): string {
   const print = key === null ? '' : deriveKey(key, '', 'seen machines').toString('hex', 0, TOKEN_BYTES);
   return `${group.host}:${group.port} ${print}`;
+}
+
+/**
+ * Keeps the first login of each machine. Otherwise the others would be missed although their machine is on. Peers on
+ * loopback have no card, and each stands for a machine.
+ */
+function oneLoginEach(lines: readonly Line[]): Line[] {
+  const namesakes = Map.groupBy(lines, ({ name }) => name);
+  return lines.filter((line) => {
+    const isSameMachine = (other: Line) => other.card === line.card && hasSameLabels(other, line);
+    return line.card === undefined || namesakes.get(line.name)!.find(isSameMachine)!.machine === line.machine;
+  });
 }
 
 function isLine(value: unknown): value is Line {

@@ -67,6 +67,15 @@ export function answersTo(machine: Named, target: string): boolean {
   return targetsOf(machine).has(target.toLowerCase());
 }
 
+export function hasSameLabels(one: Named, other: Named): boolean {
+  const textOf = ({ labels }: Named) =>
+    labels
+      .map((label) => label.toLowerCase())
+      .sort()
+      .join();
+  return textOf(one) === textOf(other);
+}
+
 /** Returns all that `answersTo` accepts, in lower case. */
 function targetsOf(machine: Named): ReadonlySet<string> {
   let targets = knownTargets.get(machine);

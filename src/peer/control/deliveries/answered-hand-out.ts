@@ -15,15 +15,21 @@ import { realFolder } from '../peer-folder.ts';
 /** Editors and file managers leave these in a folder that was only opened. A pupil who forgot to save has them. */
 const LITTER = /(?:^|\/)(?:\.~lock\..*#|~\$[^/]*|\.[^/]*\.swp|\.DS_Store|Thumbs\.db|desktop\.ini)$/;
 
-/** @param content was sent from a path @param dataFolder that of the background peer */
+/**
+ * @param content was sent from a path
+ * @param dataFolder that of the background peer
+ * @param named the path of the item that the user answers, if the content may be outside it
+ */
 export async function answerIn(
   content: PeerContent,
   dataFolder: string,
   peer: SendingPeer,
+  named?: string,
 ): Promise<Answer | undefined> {
-  const item = itemAround(content.sharedPath!, dataFolder);
+  const item =
+    itemAround(content.sharedPath!, dataFolder) ?? (named === undefined ? undefined : itemAround(named, dataFolder));
   const [sha1, receipt] = Object.entries(item?.receipts ?? {}).at(-1) ?? [];
-  if (!item || !receipt?.handOut) return undefined;
+  if (!receipt?.handOut) return undefined;
   const { handOut, machine } = receipt;
   const received = storedVersion(dataFolder, sha1!);
   const sent = received && (await peer.manager.storage.manifestBytes(content.sha1));
@@ -31,7 +37,7 @@ export async function answerIn(
   const { clock } = peer.scope;
   const ours = await inSlices(readManifest(sent, content.download.info), clock);
   const theirs = await inSlices(readManifest(received.manifest, readMetainfo(received.metainfo).info), clock);
-  return { handOut, machine, isUnchanged: hasSameFilesAt(theirs, item.inside, ours, LITTER) };
+  return { handOut, machine, isUnchanged: hasSameFilesAt(theirs, item!.inside, ours, LITTER) };
 }
 
 /** Returns the nearest one. `inside` is the path from the item, with slashes. */

@@ -50,6 +50,8 @@ export interface DeliveriesOptions extends Pick<ContentOffersOptions, 'key'> {
 interface DeliverChoices extends Command, Pick<SendOptions, 'keepOthers'>, Pick<HandOutCommand, 'again' | 'series'> {
   /** `Deliveries.circle` at the time of the user's command. */
   readonly circle?: string;
+  /** See `TorrentChoices`. */
+  readonly answeredItem?: string | undefined;
   /** Further targets with modes of their own, as in `DeliveryRecord.earlier`. */
   readonly others?: readonly DeliveryOrder[];
 }
@@ -137,7 +139,7 @@ export class Deliveries {
     content: PeerContent,
     to: readonly string[],
     mode: DeliveryMode,
-    { keepOthers, circle = this.circle, others = [], again, series, ...command }: DeliverChoices = {},
+    { keepOthers, circle = this.circle, others = [], again, series, answeredItem, ...command }: DeliverChoices = {},
     known = this.knownBefore(),
   ): Promise<void> {
     const isFollowed = mode === 'follow';
@@ -163,7 +165,7 @@ export class Deliveries {
       await this.#opened();
       const { signDelivery } = await import('./delivered-version.ts');
       const { withEarlierTargets } = await import('./more-targets.ts');
-      const answer = await this.#answerIn(content);
+      const answer = await this.#answerIn(content, answeredItem);
       // The key of a new class is found through this note.
       const path = isFollowed ? undefined : this.#peer.paths.entries.of(content)?.path;
       const about = { keepsEdits: mode === 'keep-edits', isAnswer: answer !== undefined };
@@ -370,11 +372,11 @@ export class Deliveries {
     return this.#loops.has(sha1) ? this.#peer.paths.entries.withSha1(sha1)?.path : undefined;
   }
 
-  async #answerIn(content: PeerContent): Promise<Answer | undefined> {
+  async #answerIn(content: PeerContent, item: string | undefined): Promise<Answer | undefined> {
     const { receivingFolder } = this.#options;
     if (!content.sent || content.sharedPath === undefined || receivingFolder === undefined) return undefined;
     const { answerIn } = await import('./answered-hand-out.ts');
-    return await answerIn(content, receivingFolder, this.#peer);
+    return await answerIn(content, receivingFolder, this.#peer, item);
   }
 
   /** Releases up to 0.6.0 noted no hand-out for a delivery. */

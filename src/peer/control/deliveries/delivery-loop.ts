@@ -112,6 +112,7 @@ export class DeliveryLoop {
       hasSeveralOrders: Boolean(record.earlier?.length),
       isStored: parts.jobs !== undefined,
       isFollowed: record.mode === 'follow',
+      isForOneClass: record.mode === 'keep-edits' && this.source?.isPrivate === true,
       until: record.until,
       isWelcome: (machine, targets) => this.#isWelcome(machine, targets),
     });
@@ -423,11 +424,11 @@ export class DeliveryLoop {
     const replaces = signed?.replaces !== undefined && { replaces: signed.replaces };
     const state = 'end' in this.#state ? this.#state.end : this.#state.name;
     const counted = isLaterClass ? tallyOfLaterClass(machines) : tally(machines);
-    const unchanged = answer?.isUnchanged && { isUnchanged: true };
+    const answered = answer && { answerTo: answer.handOut, isUnchanged: answer.isUnchanged };
     const summary = {
       ...shownTargets(to, this.lines),
       ...replaces,
-      ...unchanged,
+      ...answered,
       mode,
       state,
       until,

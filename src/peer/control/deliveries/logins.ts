@@ -3,7 +3,7 @@
 // two running peers with different labels, because the user addresses them separately.
 
 import type { Likeness } from '../../discovery/machine-ids.ts';
-import type { Named } from '../../sending/targets.ts';
+import { hasSameLabels, type Named } from '../../sending/targets.ts';
 
 /**
  * Returns the logins of each machine.
@@ -27,15 +27,6 @@ export function byMachine<Login extends Likeness & Named>(
     }
     return machines;
   });
-}
-
-function hasSameLabels(one: Named, other: Named): boolean {
-  const textOf = ({ labels }: Named) =>
-    labels
-      .map((label) => label.toLowerCase())
-      .sort()
-      .join();
-  return textOf(one) === textOf(other);
 }
 
 function isSamePlace(one: Likeness, other: Likeness): boolean {

@@ -8,6 +8,7 @@ import { hash } from 'node:crypto';
 import { basename } from 'node:path';
 import { RecentMap } from '../../../runtime/recent-map.ts';
 import { sharedPathOf } from '../../base/manifest/manifest.ts';
+import type { SentAgain } from '../../content/signing/hand-outs.ts';
 import type { Source, Tick } from '../../disk/tree/source.ts';
 import { Ticks } from '../../disk/tree/ticks.ts';
 import { pathOfPlace } from '../../disk/work-folders/place.ts';
@@ -16,6 +17,7 @@ import { type PathSurvey, sourceDigest } from '../../paths/survey-path.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import { coversTarget, shownTarget } from '../../sending/targets.ts';
 import type { Deliveries } from '../deliveries/deliveries.ts';
+import { planToHandIn } from '../deliveries/send-back.ts';
 import { type ChoiceNotes, choiceNotesOf } from '../exclusions/choice-notes.ts';
 import { firstPaths, groupLeftOut, type LeftOutGroup } from '../left-out.ts';
 import { MARK } from '../limits.ts';
@@ -38,10 +40,17 @@ const TREE_ID_BYTES = 16;
 
 /** `PreviewRequestSchema` describes the fields. */
 export type SendRequest = (
-  | { readonly path: string; readonly to: readonly string[] }
+  | PathRequest
   | { readonly correct: string }
   | { readonly share: string; readonly watch?: boolean | undefined }
 ) & { readonly ticks?: readonly Tick[] | undefined };
+
+interface PathRequest {
+  readonly path: string;
+  readonly to: readonly string[];
+  readonly again?: SentAgain | undefined;
+  readonly answerTo?: string | undefined;
+}
 
 type UploadRequest = { readonly upload: string; readonly to: readonly string[] };
 type ContentRequest = { readonly content: string; readonly to?: readonly string[] | undefined };
@@ -57,6 +66,7 @@ export interface SendPreview extends PreviewFiles {
   readonly path: string;
   readonly isFolder: boolean;
   readonly leftOut: LeftOutGroup[];
+  readonly wasSent: boolean;
   readonly wasSentUnlisted: boolean;
   readonly isPublic: boolean;
   readonly isWatched: boolean;
@@ -119,7 +129,7 @@ export class Previews {
   /**
    * Starts the share of a preview. That share fails with CHANGED if the preview is out of date.
    * @param treeId of the preview's tree. With it, the request may have further ticks
-   * @throws {PeerError} NOT_FOUND, CHANGED, EMPTY; as `planToCorrect`, `PeerService.toShare` and `Shares.begin`
+   * @throws {PeerError} NOT_FOUND, CHANGED, EMPTY, NOT_ALLOWED; as `planToCorrect`, `PeerService.toShare` and `Shares.begin`
    */
   async send(request: SendRequest, token: string, treeId?: string): Promise<ShareView> {
     const plan = await this.#plan(request);
@@ -131,6 +141,8 @@ export class Previews {
     const choices = withTicks(tree?.choices ?? plan.choices, ticks);
     if (tree ? !hasTickedFile(tree, ticks) : isAllUnticked(choices))
       throw new PeerError('EMPTY', 'no file is ticked; tick at least one');
+    if ('share' in request && request.watch && getsDownloads(path, this.#inbox)) throw publishesArrivals(path);
+    const { again, answerTo = '' } = 'path' in request ? request : {};
     const trackers = 'correct' in request ? earlier?.tiers.flat() : undefined;
     const audience = isPublic ? { trackers, watch: isWatched } : { to: targetsOf(plan) };
     return this.#service.shares.begin(path, {
@@ -138,12 +150,24 @@ export class Previews {
       ...choices,
       orders,
       keepOthers: 'path' in request,
+      again,
+      answeredItem: this.#peer.paths.entries.get(answerTo)?.path,
       areChoicesUnknown,
       checkSource: (source) => {
         const isSame = tree ? isAsShown(source, tree, ticks, isWatched) : this.#tokenOf(plan, source) === token;
         if (!isSame) throw outOfDate(path);
       },
     });
+  }
+
+  /**
+   * Sends a received item back without a preview. It leaves out what the user has excluded before, and its share says so.
+   * @throws as `planToHandIn`, `PeerService.toShare` and `Shares.begin`
+   */
+  async handIn(id: string): Promise<ShareView> {
+    const request = await planToHandIn(this.#peer, this.#deliveries, id);
+    const { path, choices } = await this.#plan(request);
+    return this.#service.shares.begin(path, { ...choices, to: request.to, keepEdits: true, keepOthers: true });
   }
 
   async #plan(request: SendRequest | UploadRequest): Promise<SendPlan> {
@@ -194,6 +218,7 @@ export class Previews {
     const token = this.#tokenOf(plan, source);
     const { added = [], changed = [], removed = [] } = differences ?? {};
     const otherTargets = this.#droppedBy(plan);
+    const wasSent = !isPublic && (earlier !== undefined || (await this.#wasSent(path)));
     // The tree shows the excluded files, unless there are too many.
     const leftOut = withTree && survey.all ? all.leftOut : source.leftOut;
     return {
@@ -202,7 +227,8 @@ export class Previews {
       isFolder,
       ...describeFiles(leaves, { name, secrets, differences }),
       leftOut: groupLeftOut(leftOut),
-      wasSentUnlisted: !earlier && !isPublic && (await this.#wasSent(path)),
+      wasSent,
+      wasSentUnlisted: wasSent && !earlier,
       isPublic,
       isWatched,
       getsDownloads: isFolder && getsDownloads(path, inbox),
@@ -250,6 +276,7 @@ export class Previews {
       isFolder: true,
       ...describeFiles(leaves, { name }),
       leftOut: [],
+      wasSent: false,
       wasSentUnlisted: false,
       isPublic: to === undefined,
       isWatched: false,
@@ -342,6 +369,11 @@ function requireNoOptions({ source, differences }: PathSurvey): void {
     'UNKNOWN_OPTIONS',
     `your peer does not know with which options you sent ${source.name}, so it cannot tell whether to send ${firstPaths(doubtful)}; repeat your command once, or remove ${source.name} from your list and send it anew`,
   );
+}
+
+function publishesArrivals(path: string): PeerError {
+  const why = 'because files that other machines send you privately are saved there';
+  return new PeerError('NOT_ALLOWED', `each change of ${path} cannot be published, ${why}; choose another folder`);
 }
 
 function outOfDate(path: string): PeerError {

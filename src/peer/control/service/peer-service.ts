@@ -13,7 +13,7 @@ import { freeBytes } from './folder-contents.ts';
 import { MachineSettings, type MachineSettingsStatus } from './machine-settings.ts';
 import { type Reach, reachOf, type Surroundings } from './reach.ts';
 import { ShareFolder } from './share-folder.ts';
-import { type Hash, Shares, type ShareView } from './shares.ts';
+import { type Hash, Shares } from './shares.ts';
 import { TransferHistory } from './transfer-history.ts';
 import { UploadFolder } from './upload-folder.ts';
 
@@ -192,13 +192,6 @@ export class PeerService {
     const { Previews } = await import('../previews/previews.ts');
     this.#previews ??= new Previews(this.#peer, this.#deliveries, this, this.#userFolder);
     return this.#previews;
-  }
-
-  /** Sends a received item back, with all that the user has done in it. @throws as `planToHandIn` and `toShare` */
-  async handIn(id: string): Promise<ShareView> {
-    const { planToHandIn } = await import('../deliveries/send-back.ts');
-    const { path, to } = await planToHandIn(this.#peer, this.#deliveries, id);
-    return this.shares.begin(await this.toShare(path), { to, keepEdits: true, keepOthers: true });
   }
 
   /** The folder in which the pages look for files to share. @throws {PeerError} NOT_ALLOWED if there is none */

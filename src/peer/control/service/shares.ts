@@ -52,6 +52,8 @@ export interface TorrentChoices
   readonly orders?: readonly DeliveryOrder[];
   /** Only with `to`. */
   readonly again?: SentAgain | undefined;
+  /** The path of the received item that this answers. By default, the item that contains it. */
+  readonly answeredItem?: string | undefined;
   /** True if the peer copied the files from an upload. */
   readonly areCopies?: boolean;
 }

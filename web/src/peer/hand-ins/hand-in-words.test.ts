@@ -1,17 +1,29 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { handInLook, presentItems } from './hand-in-words.ts';
+import { handInLook, isHandInOf, presentItems } from './hand-in-words.ts';
 
-const received = { sha1: 'a', sentBy: 'teacher', added: 1 };
-const sent = (delivery) => ({ added: 2, delivery: { to: ['teacher'], done: 1, missing: [], ...delivery } });
+const received = { id: 'exam', sentBy: 'teacher', handOut: 'first', added: 1 };
+const sent = (delivery, id = 'exam') => ({
+  id,
+  name: 'answers.odt',
+  isShared: true,
+  added: 2,
+  delivery: { to: ['teacher'], done: 1, missing: [], ...delivery },
+});
 
-test('only what has reached the sender of an item counts as handed in', () => {
-  assert.equal(handInLook(received, sent({})).tone, 'ok');
-  assert.equal(handInLook(received, sent({ to: ['10.0.0.1'], toNames: ['teacher'] })).tone, 'ok');
-  assert.equal(handInLook(received, sent({ to: ['neighbour'] })), undefined);
-  assert.equal(handInLook(received, sent({ to: ['teacher', 'neighbour'] })), undefined);
+test('a hand-in is the item or names its hand-out, and goes only to its sender', () => {
+  assert.ok(isHandInOf(received, sent({})));
+  assert.ok(isHandInOf(received, sent({ to: ['10.0.0.1'], toNames: ['teacher'] })));
+  assert.ok(isHandInOf(received, sent({ answerTo: 'first' }, 'other')));
+  assert.ok(!isHandInOf(received, sent({ answerTo: 'second' }, 'other')));
+  assert.ok(!isHandInOf({ ...received, handOut: undefined }, sent({}, 'other')));
+  assert.ok(!isHandInOf(received, sent({ to: ['teacher', 'neighbour'] })));
+});
+
+test('only what has arrived counts as handed in', () => {
+  assert.match(handInLook(received, sent({}, 'other')).label, /^Handed in answers\.odt as it was at/);
   const waiting = sent({ done: 0, missing: [{ reason: 'no answer' }] });
-  assert.equal(handInLook(received, waiting).label, 'Not handed in yet. teacher: no answer');
+  assert.equal(handInLook(received, waiting).label, 'Not yet handed in. teacher: no answer');
   assert.match(handInLook(received, sent({ isUnchanged: true })).label, /changed nothing/);
 });
 

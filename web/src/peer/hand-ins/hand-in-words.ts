@@ -12,29 +12,27 @@ export function canHandIn(content: PeerContentView): boolean {
   return isReceived(content) && !content.answerTo && isFinished(content) && !isGone(content);
 }
 
-/** Returns whether the user has sent a received item back to its sender, and to nobody else. */
-export function isHandInOf(received: PeerContentView, { delivery }: PeerContentView): boolean {
-  const names = delivery?.toNames ?? delivery?.to ?? [];
-  return isReceived(received) && names.length > 0 && names.every((name) => name === received.sentBy);
+/** Returns whether a content is the item itself or an answer to it, and goes only to the item's sender. */
+export function isHandInOf(received: PeerContentView, { id, isShared, delivery }: PeerContentView): boolean {
+  if (!isReceived(received) || !isShared || !delivery) return false;
+  const isAnswer = id === received.id || (delivery.answerTo !== undefined && delivery.answerTo === received.handOut);
+  return isAnswer && (delivery.toNames ?? delivery.to).every((name) => name === received.sentBy);
 }
 
-/** @param sent the same path, if the user has sent it. @returns undefined if it is not handed in */
-export function handInLook(received: PeerContentView, sent: PeerContentView | undefined): Look | undefined {
-  if (!sent?.delivery || !isHandInOf(received, sent)) return undefined;
-  const { done, missing, isUnchanged } = sent.delivery;
+/** @param sent a hand-in of the item */
+export function handInLook(received: PeerContentView, sent: PeerContentView): Look {
+  const { done, missing, isUnchanged } = sent.delivery!;
+  const what = sent.id === received.id ? '' : ` ${sent.name}`;
   if (done === 0) {
     const why = missing[0]?.reason.replaceAll('`', '"') ?? 'looking for the machine';
-    return { label: `Not handed in yet. ${received.sentBy}: ${why}`, icon: 'clock', tone: 'warning' };
+    return { label: `Not yet handed in${what}. ${received.sentBy}: ${why}`, icon: 'clock', tone: 'warning' };
   }
   if (isUnchanged) {
-    return {
-      label: 'Handed in, but you have changed nothing. Save your work, and hand in again.',
-      icon: 'warning',
-      tone: 'warning',
-    };
+    const label = `Handed in${what}, but you have changed nothing. Save your work, and hand in again.`;
+    return { label, icon: 'warning', tone: 'warning' };
   }
   const when = sent.added === null ? '' : ` as it was at ${formatMinute(sent.added)}`;
-  return { label: `Handed in${when}`, icon: 'check', tone: 'ok' };
+  return { label: `Handed in${what}${when}`, icon: 'check', tone: 'ok' };
 }
 
 /** Leaves out the copies of earlier classes. @returns the newest first */

@@ -8,7 +8,10 @@ import { Button } from '../../components/button.tsx';
 import { Icon } from '../../components/icon.tsx';
 import { peer } from '../live/peer-live.ts';
 import { idOf } from '../live/peer-state.ts';
-import { handInLook } from './hand-in-words.ts';
+import { inOneLine } from '../preview/preview-warnings.tsx';
+import { deliveries } from '../room/chosen-delivery.ts';
+import { leftOutWhy } from '../share/left-out-words.ts';
+import { handInLook, isHandInOf } from './hand-in-words.ts';
 
 /** The peer may have to look for the sender first. */
 const REQUEST_MS = 60_000;
@@ -31,8 +34,8 @@ export function HandInButton({ content }: { content: PeerContentView }) {
       (error: Error) => note({ problem: error.message }),
     );
   };
-  const isDone = look?.tone === 'ok';
-  const label = isDone ? 'Hand in again' : 'Hand in';
+  const isDone = handInsOf(content).some((each) => handInLook(content, each).tone === 'ok');
+  const label = look?.tone === 'ok' ? 'Hand in again' : 'Hand in';
   return (
     <Button
       variant={isDone ? 'secondary' : 'primary'}
@@ -47,23 +50,27 @@ export function HandInButton({ content }: { content: PeerContentView }) {
 }
 
 export function HandInStatus({ content }: { content: PeerContentView }) {
-  const look = lookOf(content);
+  const others = handInsOf(content).filter(({ id }) => id !== content.id);
+  const looks = [lookOf(content) ?? [], ...others.map((each) => handInLook(content, each))].flat();
   const leftOut = shareOf(content)?.leftOut?.filter(({ reason }) => reason !== 'temporary') ?? [];
   return (
     <div class="hand-in-status" role="status">
-      {look && (
-        <p class={`tone-${look.tone}`}>
+      {looks.map((look, index) => (
+        <p key={index} class={`tone-${look.tone}`}>
           <Icon name={look.icon} /> <bdi>{look.label}</bdi>
         </p>
-      )}
-      {leftOut.map(({ reason, paths, count, why }) => (
-        <p key={reason} class="tone-warning">
-          Not handed in: <bdi>{paths.join(', ')}</bdi>
-          {count > paths.length && ' and more'}; {why}
+      ))}
+      {leftOut.map((group) => (
+        <p key={group.reason} class="tone-warning">
+          Not handed in: <bdi>{inOneLine(group)}</bdi>; {leftOutWhy(group)}
         </p>
       ))}
     </div>
   );
+}
+
+function handInsOf(content: PeerContentView): PeerContentView[] {
+  return deliveries.value.filter((each) => isHandInOf(content, each));
 }
 
 function shareOf(content: PeerContentView): ShareView | undefined {
@@ -79,6 +86,6 @@ function lookOf(content: PeerContentView): Look | undefined {
   if (problem !== undefined) return { label: `Not handed in: ${problem}`, icon: 'error', tone: 'danger' };
   const isUnderWay = attempt && (attempt.share ? share && share.state !== 'done' : true);
   if (isUnderWay) return PREPARING;
-  // Reading `contents` renders this again when the hand-in is added or removed.
-  return handInLook(content, peer.contents.value.length > 0 ? peer.sent(id)?.value : undefined);
+  const sent = handInsOf(content).find((each) => idOf(each) === id);
+  return sent && handInLook(content, sent);
 }

@@ -5,10 +5,12 @@ import { getJson } from '../../api/api-client.ts';
 import { Button } from '../../components/button.tsx';
 import { toastError } from '../../components/toasts.tsx';
 import { navigate } from '../../routing/router.ts';
+import { idOf } from '../live/peer-state.ts';
 import { type Destination, SendDialog } from '../machines/send-dialog.tsx';
 
 /** Lets the user choose files for the sender of an item: marked answers, or her own answers to a PDF. */
-export function SendBackButton({ content: { sentBy, folder, answerTo } }: { content: PeerContentView }) {
+export function SendBackButton({ content }: { content: PeerContentView }) {
+  const { sentBy, folder, answerTo } = content;
   const [busy, setBusy] = useState(false);
   const [destination, setDestination] = useState<Destination>();
   const open = async () => {
@@ -25,6 +27,7 @@ export function SendBackButton({ content: { sentBy, folder, answerTo } }: { cont
         <SendDialog
           destination={destination}
           startIn={folder}
+          answerTo={idOf(content)}
           // Home shows whether it has arrived.
           onSent={() => navigate('/')}
           onClose={() => setDestination(undefined)}

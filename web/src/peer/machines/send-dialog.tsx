@@ -19,11 +19,14 @@ interface SendDialogProps {
   readonly destination: Destination;
   /** The absolute folder to open. By default, that of the files which the destination has sent, if there are any. */
   readonly startIn?: string | undefined;
+  /** The ID of the received item that the files answer. */
+  readonly answerTo?: string | undefined;
   readonly onSent?: () => void;
   readonly onClose: () => void;
 }
 
-export function SendDialog({ destination: { to, name, about }, startIn, onSent, onClose }: SendDialogProps) {
+export function SendDialog({ destination, startIn, answerTo, onSent, onClose }: SendDialogProps) {
+  const { to, name, about } = destination;
   const [folder, setFolder] = useState(() => startIn ?? folderOfFilesFrom(name));
   const [path, setPath] = useState<string>();
   const title = `Send to ${name}`;
@@ -43,7 +46,7 @@ export function SendDialog({ destination: { to, name, about }, startIn, onSent, 
     onClose();
     if (isSent) onSent?.();
   };
-  return <PreviewDialog title={title} request={{ path, to: [to] }} onBack={back} onClose={close} />;
+  return <PreviewDialog title={title} request={{ path, to: [to], answerTo }} onBack={back} onClose={close} />;
 }
 
 function folderOfFilesFrom(machine: string): string | undefined {

@@ -11,8 +11,7 @@ const ADDRESS = /^[\d.]+$|:/;
 
 const EXACT = 'Each copy becomes exactly yours. Edited files get another name, and replaced files are not kept.';
 const EFFECTS: Partial<Record<PreviewView['targets'][number]['mode'], string>> = {
-  'keep-edits':
-    'Edits on those machines stay. An edited file gets another name only if you changed it too. To start with clean copies, send it under a new name.',
+  'keep-edits': 'Edits on those machines stay. An edited file gets another name only if you changed it too.',
   update: EXACT,
   mirror: EXACT,
   plain:

@@ -15,6 +15,7 @@ import { formatCount } from '../../formatting/numbers.ts';
 import { lastName } from '../downloads/edit-words.ts';
 import { peer } from '../live/peer-live.ts';
 import { cancelShare, dismissShare } from '../share/share-actions.ts';
+import { type Again, AgainQuestion, mayBeNewClass } from './again-question.tsx';
 import { FileTree, type TreeNode } from './file-tree.ts';
 import { openPreviews, type PreviewQuestion } from './open-previews.ts';
 import { isUnchanged, PreviewSummary } from './preview-summary.tsx';
@@ -41,14 +42,18 @@ export function PreviewDialog(props: PreviewQuestion & { readonly onBack?: () =>
   const [attempt, setAttempt] = useState({ number: 0, ticks: [] as readonly TickBody[] });
   const [clicks, setClicks] = useState(0);
   const [sending, setSending] = useState<{ readonly begun?: Promise<ShareView>; readonly shareId?: number }>();
+  const [again, setAgain] = useState<Again>();
   const [failure, setFailure] = useState<Failure>();
   const { data, error, busy } = useResource(String(attempt.number), (signal) => {
     const body = action ? request : { ...request, ticks: attempt.ticks, withTree: true };
     return send<PreviewView>('POST', '/api/v1/previews', body, PREVIEW_MS, signal);
   });
-  const preview = busy || error ? undefined : data;
-  const tree = useMemo(() => preview && new FileTree(lastName(preview.path), preview.tree!.folders), [preview]);
-  const selection = useMemo(() => tree && selectionOf(tree, preview!.changes), [tree, clicks]);
+  const loaded = busy || error ? undefined : data;
+  const asksAgain = loaded !== undefined && mayBeNewClass(request, loaded);
+  // A new class has nothing to compare with.
+  const preview = loaded && again === 'new-class' ? { ...loaded, changes: null, wasSentUnlisted: false } : loaded;
+  const tree = useMemo(() => loaded && new FileTree(lastName(loaded.path), loaded.tree!.folders), [loaded]);
+  const selection = useMemo(() => tree && selectionOf(tree, preview!.changes), [tree, clicks, again]);
   const share = sending && peer.shares.value.find(({ id }) => id === sending.shareId);
   const isCorrection = 'correct' in request;
 
@@ -77,7 +82,7 @@ export function PreviewDialog(props: PreviewQuestion & { readonly onBack?: () =>
     if (action) return void runAction();
     const ticks = allTicks();
     if (ticks.length > MAX_TICKS) return setFailure({ message: TOO_MANY });
-    const body = { ...request, ticks, token: preview!.token, treeId: preview!.tree!.id };
+    const body = { ...request, ticks, again, token: preview!.token, treeId: preview!.tree!.id };
     const begun = send<ShareView>('POST', '/api/v1/previews/send', body);
     setSending({ begun });
     begun.then(({ id }) => setSending({ begun, shareId: id }), lookAgain);
@@ -99,6 +104,7 @@ export function PreviewDialog(props: PreviewQuestion & { readonly onBack?: () =>
   };
   const isPublic = preview?.isPublic ?? 'share' in request;
   const hasNoNews = isCorrection && selection !== undefined && isUnchanged(preview!, selection);
+  const publishesArrivals = 'share' in request && request.watch === true && preview?.getsDownloads === true;
   const verb = isPublic && !isCorrection ? 'Share' : 'Send';
   const actions = (
     <>
@@ -111,7 +117,7 @@ export function PreviewDialog(props: PreviewQuestion & { readonly onBack?: () =>
           variant={hasNoNews ? 'secondary' : isPublic && selection.received.count > 0 ? 'danger' : 'primary'}
           icon={action?.isLink ? 'link' : verb === 'Share' ? 'share' : 'send'}
           busy={!!sending}
-          disabled={selection.files === 0}
+          disabled={selection.files === 0 || (asksAgain && !again) || publishesArrivals}
           onClick={confirm}
         >
           {action?.isLink ? 'Create the link' : hasNoNews ? 'Send again' : `${verb} now`}
@@ -131,12 +137,14 @@ export function PreviewDialog(props: PreviewQuestion & { readonly onBack?: () =>
       )}
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling region must be focusable */}
       <section class="preview" aria-label="Preview" tabIndex={0} hidden={error !== undefined}>
+        {asksAgain && <AgainQuestion value={again} disabled={!!sending} onChange={setAgain} />}
         {preview && tree && selection ? (
           <PreviewSummary
             preview={preview}
             tree={tree}
             selection={selection}
             isLink={action?.isLink === true}
+            isNewClass={again === 'new-class'}
             isBusy={!!sending}
             onTick={'content' in request ? undefined : tick}
           />

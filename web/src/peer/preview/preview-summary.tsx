@@ -17,6 +17,7 @@ interface SummaryProps {
   readonly tree: FileTree;
   readonly selection: Selection;
   readonly isLink: boolean;
+  readonly isNewClass: boolean;
   readonly isBusy: boolean;
   /** Undefined if the files are fixed. */
   readonly onTick: ((node: TreeNode, isTicked: boolean) => void) | undefined;
@@ -26,10 +27,11 @@ export function isUnchanged({ changes }: PreviewView, { added, changed, removed 
   return changes !== null && added + changed + removed.count === 0;
 }
 
-export function PreviewSummary({ preview, tree, selection, isLink, isBusy, onTick }: SummaryProps) {
+export function PreviewSummary({ preview, tree, selection, isLink, isNewClass, isBusy, onTick }: SummaryProps) {
   const { path, isPublic, leftOut, targets } = preview;
   const { root } = tree;
   const { files, size } = selection;
+  const isNewVersion = isNewClass || (preview.changes !== null && !isUnchanged(preview, selection));
   return (
     <>
       <div class="preview-item">
@@ -54,7 +56,7 @@ export function PreviewSummary({ preview, tree, selection, isLink, isBusy, onTic
       </p>
       <Warnings preview={preview} root={root} />
       {(root.children || root.tickedAtStart === 0) && <TreeView tree={tree} onTick={onTick} disabled={isBusy} />}
-      <SelectionWarnings preview={preview} selection={selection} isUnchanged={isUnchanged(preview, selection)} />
+      <SelectionWarnings preview={preview} selection={selection} isNewVersion={isNewVersion} />
       {preview.changes && <Changes preview={preview} selection={selection} />}
       {leftOut.length > 0 && (
         <div>

@@ -15,7 +15,7 @@ interface WarningsProps {
   readonly preview: PreviewView;
   readonly selection: Selection;
   readonly root: TreeNode;
-  readonly isUnchanged: boolean;
+  readonly isNewVersion: boolean;
 }
 
 /** Those that depend on the ticks stand below the tree, so that a click does not move the boxes. */
@@ -29,7 +29,7 @@ export function Warnings({ preview, root }: Pick<WarningsProps, 'preview' | 'roo
       {isWatched && (
         <Banner tone={getsDownloads ? 'danger' : 'warning'} title="Each later change becomes public too">
           {root.children ? 'That includes files that you add, without a preview.' : 'You will not be asked again.'}
-          {getsDownloads && ' Files that other machines send you privately are saved here, and may become public too.'}
+          {getsDownloads && ' Files that other machines send you privately are saved here, so choose another folder.'}
         </Banner>
       )}
       {withheld > 0 && (
@@ -49,16 +49,16 @@ export function Warnings({ preview, root }: Pick<WarningsProps, 'preview' | 'roo
         </Banner>
       )}
       {wasSentUnlisted && (
-        <Banner tone="warning" title="You have sent this before">
-          This corrects those copies. That delivery is not in your list, so the changes are not marked.
+        <Banner tone="info" title="Changes are not marked">
+          The earlier delivery is not in your list.
         </Banner>
       )}
     </>
   );
 }
 
-export function SelectionWarnings({ preview, selection, isUnchanged }: Omit<WarningsProps, 'root'>) {
-  const { isPublic, targets, changes, otherTargets } = preview;
+export function SelectionWarnings({ preview, selection, isNewVersion }: Omit<WarningsProps, 'root'>) {
+  const { isPublic, targets, otherTargets } = preview;
   const { received, secrets, broughtBack } = selection;
   // A pupil hands in what she has received, which needs no warning.
   const passesOn = received.count > 0 && (isPublic || preview.machines.length > 1);
@@ -79,7 +79,7 @@ export function SelectionWarnings({ preview, selection, isUnchanged }: Omit<Warn
           <bdi>{inOneLine(broughtBack)}</bdi>
         </Banner>
       )}
-      {changes && !isUnchanged && otherTargets.length > 0 && (
+      {isNewVersion && otherTargets.length > 0 && (
         <Banner tone="warning" title="This ends an earlier delivery">
           It went to <bdi>{otherTargets.join(', ')}</bdi>.
           {targets.length > 0 && ' Only the machines below get these changes.'}

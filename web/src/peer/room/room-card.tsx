@@ -9,10 +9,9 @@ import type { RoomMachineView } from '../../../../src/api/peer/room-schemas.ts';
 import { Button } from '../../components/button.tsx';
 import { Card } from '../../components/card.tsx';
 import { outlookText } from '../deliveries/delivery-words.ts';
-import { isReceived } from '../downloads/content-words.ts';
-import { onlyReceives } from '../hand-ins/received-items.ts';
+import { isHandInOf } from '../hand-ins/hand-in-words.ts';
+import { onlyReceives, receivedItems } from '../hand-ins/received-items.ts';
 import { peer } from '../live/peer-live.ts';
-import { idOf } from '../live/peer-state.ts';
 import { hasSendNews, SendNews } from '../share/shares-card.tsx';
 import { chosenDelivery, deliveries } from './chosen-delivery.ts';
 import { DeliveryBar, OtherDeliveries } from './delivery-bar.tsx';
@@ -26,8 +25,10 @@ const MAX_FOLDED = 6;
 const hasDownloads = computed(() => peer.contents.value.some((each) => !each.peek().isShared));
 const hasDeliveries = computed(() => deliveries.value.length > 0);
 const deliversToMany = computed(() => deliveries.value.some(({ delivery }) => delivery.total > 1));
-/** She has sent something that is no received item, so only the room shows how that goes. */
-const hasOtherSends = computed(() => deliveries.value.some((each) => !isReceived(peer.content(idOf(each))!.value)));
+/** She has sent something that is no hand-in, so only the room shows how that goes. */
+const hasOtherSends = computed(() =>
+  deliveries.value.some((sent) => !receivedItems.value.some((item) => isHandInOf(item, sent))),
+);
 const isAlone = computed(() => peer.status.value!.reach === 'machine');
 
 export function RoomCard() {

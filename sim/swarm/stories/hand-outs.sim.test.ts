@@ -110,7 +110,9 @@ for (const options of [{}, { key: null }]) {
     });
     if ('key' in options) await exam.accept(teacher);
     lab.write(teacher, `${SOURCE}/questions`, '6 x 8?');
-    await handOut();
+    // A pupil who accepts it hears that it must wait.
+    await ('key' in options ? assert.rejects(handOut(), { code: 'SHARED' }) : handOut());
+    await lab.sleep(NOTICED_MS);
     assert.match(teacher.contents.find(({ delivery }) => delivery).delivery.missing[0].reason, /until it is handed in/);
     await anna.call(async (_, service) => service.setRates({ upload: null }));
     await lab.until('the correction', () => text(anna, `${COPY}/questions`) === '6 x 8?');

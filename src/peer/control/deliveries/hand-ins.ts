@@ -1,4 +1,4 @@
-// Who has handed in. The grid, the list of answers and `list` all show these counts.
+// Counts the machines that have handed in. The grid, the list of answers and `list` all show these counts.
 //
 // A hand-in names its hand-out. A file that names none, such as one from an older release, counts for the last
 // hand-out to a group with its machine. Without such a hand-out, it counts for the labels of that machine.

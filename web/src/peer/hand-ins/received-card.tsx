@@ -1,4 +1,4 @@
-// What a pupil sees first: who has sent what, with the two things that she does with it.
+// A pupil's first card: each received item with its sender, and the buttons to open it and to hand it in.
 
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
 import { Badge } from '../../components/badge.tsx';

@@ -10,3 +10,4 @@ export function isCalled({ name, host }: { readonly name: string; readonly host:
     isSameAddress(host, text) || (target.toLowerCase() !== ALL_MACHINES && answersTo({ name, labels: [] }, target))
   );
 }
+export { folderOfSender } from '../sending/sender-folder.ts';

@@ -139,7 +139,7 @@ export const FAULTS = {
     check: 'foreign-version',
     edits: {
       'paths/versions/publisher.ts': [
-        { right: 'keyOf(path, audience)', wrong: "keyOf(path.split('/').at(-1), audience)" },
+        { right: 'keyOf(path, audience,', wrong: "keyOf(path.split('/').at(-1), audience," },
       ],
       'control/deliveries/delivered-version.ts': [
         {

@@ -188,8 +188,11 @@ for (const finishes of [true, false]) {
       const first = () => late.contents.find((content) => content.sha1 === sha1);
       const mayFinish = Promise.withResolvers<void>();
       const { finish } = DownloadFiles.prototype;
-      const finishing = t.mock.method(DownloadFiles.prototype, 'finish');
-      finishing.mock.mockImplementationOnce(async function () {
+      let isFinishing = false;
+      t.mock.method(DownloadFiles.prototype, 'finish', async function (...what) {
+        // The early follower may be checking its files at the same time.
+        if (isFinishing || currentProcess().machine !== late.machine) return await finish.apply(this, what);
+        isFinishing = true;
         if (finishes) return await mayFinish.promise.then(() => finish.call(this));
         await currentProcess().until(() => first()?.reasonCode === 'UPDATING');
         return [];
@@ -203,7 +206,7 @@ for (const finishes of [true, false]) {
         return await update.apply(this, what);
       });
       await late.call((peer) => peer.get(sha1, { follow: true }));
-      await lab.until('all pieces', () => finishing.mock.callCount() > 0);
+      await lab.until('all pieces', () => isFinishing);
       await addFilm(2);
       await fetches(late, 2);
       await teacher.stop();

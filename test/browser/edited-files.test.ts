@@ -89,8 +89,8 @@ test('a pupil finds and opens her answers, through corrections and restarts', { 
     await page.getByRole('heading', { name: 'To teacher', exact: true }).waitFor();
     await confirmPreview(page);
     await room.accept([room.teacher]);
-    await page.getByRole('button', { name: 'teacher Has it' }).waitFor();
-    await page.getByRole('link', { name: 'Open answers.txt' }).click();
+    await received.getByText('Handed in answers.txt as it was').waitFor();
+    await page.getByRole('link', { name: 'answers.txt' }).click();
     await page.getByText('To teacher: 1 of 1 has it').waitFor();
     await page.getByRole('button', { name: 'Send to all' }).click();
     await page.getByRole('dialog', { name: 'Send to all' }).getByRole('button', { name: 'Cancel' }).click();

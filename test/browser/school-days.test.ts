@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
+import type { Locator } from 'playwright-core';
 import { generateMemberKey } from '../../src/cluster/transport/member-key.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { missingPrograms } from '../harness/programs.ts';
@@ -19,7 +20,7 @@ const VIEWS = [
 ] as const;
 const FORM = 'Answer:';
 
-const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
+const button = (page: Page | Locator, name: string) => page.getByRole('button', { name, exact: true });
 const card = (page: Page, name: string) => page.getByRole('region', { name, exact: true });
 const solutions = (page: Page) => page.getByRole('dialog').getByRole('checkbox', { name: 'solutions.txt' });
 
@@ -94,7 +95,7 @@ for (const accounts of ['shared accounts', 'personal logins']) {
         await card(page, 'Room').getByText('2 of 2 have it').waitFor();
         await answer(pupils[0], 1, 'anna;');
         await answer(pupils[1], 1);
-        await card(page, 'Room').getByText('2 of 2 have handed in, 1 unchanged').waitFor();
+        await card(page, 'Room').getByText('2 of 2 have handed in (1 unchanged)').waitFor();
         await tile(page, 'pc-01', 'Handed in').waitFor();
         await tile(page, 'pc-02', 'Unchanged').waitFor();
       });
@@ -127,15 +128,30 @@ for (const accounts of ['shared accounts', 'personal logins']) {
         assert.ok(await button(page, 'Share now').isDisabled());
         await button(page, 'Cancel').click();
         await page.goBack();
+        await button(page, 'Send to lab').click();
+        await choosePath(page, 'Downloads');
+        await page.getByText('No file is ticked').waitFor();
+        await button(page, 'Cancel').click();
+        await tile(page, 'pc-01').click();
+        await button(page, 'Send files').click();
+        await button(page, 'Send Downloads').waitFor();
+        await button(page.getByRole('list', { name: 'Files and folders' }), 'Downloads').click();
+        await choosePath(page, 'from-pc-01/exam');
+        await page.getByText('This passes on files that came to you privately').waitFor();
+        await button(page, 'Cancel').click();
         assert.ok(teacher.peer.contents.every(({ isPrivate }) => isPrivate));
       });
 
       await t.test('the second class gets clean copies, and has its own answers', async () => {
         await nextClass(2);
-        if (!isShared) for (const { name } of pupils) await tile(page, name, 'New login').waitFor();
+        if (!isShared) {
+          for (const { name } of pupils) await tile(page, name, 'New login').waitFor();
+          await card(page, 'Room').getByText('0 of 2 have it').waitFor();
+        }
         await sendToNewClass(page);
         await answer(pupils[1], 2, 'cleo;');
         await card(page, 'Room').getByText('1 of 2 has handed in').waitFor();
+        await card(page, 'Room').getByText('2 of 2 have it').waitFor();
         await tile(page, 'pc-02', 'Handed in').waitFor();
         await tile(page, 'pc-01', /Has it$/).waitFor();
         assert.equal(await page.locator('.room-tile').count(), 2);
@@ -159,6 +175,7 @@ for (const accounts of ['shared accounts', 'personal logins']) {
         assert.equal(await savedAnswers(page), 'dora;');
         await card(page, 'Other classes').getByRole('link').last().click();
         await page.getByRole('heading', { name: '2 of 2 have handed in' }).waitFor();
+        await page.getByText('Replaces an earlier hand-in, which is kept in exam (replaced').waitFor();
         assert.equal(await savedAnswers(page), 'anna;ben;');
       });
       const written = read('pc-*/Downloads/from-teacher/*/answers.txt').filter((text) => text !== FORM);

@@ -226,17 +226,30 @@ for (const [what, path, written, expected] of [
   });
 }
 
+async function handInOther(lab, pupil, path, answerTo) {
+  const request = { path, to: ['teacher'], answerTo };
+  await pupil.call(async (_, service) => {
+    const previews = await service.previews();
+    await previews.send(request, (await previews.preview(request, new AbortController().signal)).token);
+  });
+  await lab.sleep(NOTICED_MS);
+}
+
+simulate('a pupil who has worked in the copy of the earlier class can hand that in for her own', async (lab) => {
+  const { anna, handOut, counts } = await lesson(lab);
+  await handOut();
+  await handOut('new-class');
+  lab.write(anna, `${COPY}/sheet`, '42');
+  await handInOther(lab, anna, COPY, anna.contents.find(({ savedAs }) => savedAs === 'test (2)').id);
+  assert.deepEqual(counts(), [1, 0]);
+});
+
 simulate('a file from elsewhere can name a hand-out that is not the latest', async (lab) => {
   const { teacher, anna, handOut, collections } = await lesson(lab);
   await handOut();
   await teacher.call((peer) => peer.send(EXAM, ['room']));
   lab.write(anna, '/home/answers', '42');
-  const request = { path: '/home/answers', to: ['teacher'], answerTo: anna.contents[0].id };
-  await anna.call(async (_, service) => {
-    const previews = await service.previews();
-    await previews.send(request, (await previews.preview(request, new AbortController().signal)).token);
-  });
-  await lab.sleep(NOTICED_MS);
+  await handInOther(lab, anna, '/home/answers', anna.contents[0].id);
   assert.deepEqual(
     collections().map(({ handOut, done }) => `${handOut.name} ${done}`),
     ['exam 0', 'test 1'],

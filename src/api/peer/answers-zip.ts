@@ -2,7 +2,12 @@
 // text file in the archive names whatever is not in it.
 
 import { basename } from 'node:path';
-import { answersOf, countOf, type ListedAnswer } from '../../peer/control/deliveries/hand-in-counts.ts';
+import {
+  answersOf,
+  countOf,
+  earlierVersionsOf,
+  type ListedAnswer,
+} from '../../peer/control/deliveries/hand-in-counts.ts';
 import type { Collection } from '../../peer/control/deliveries/hand-ins.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import { folderOfSender } from '../../peer/control/machine-names.ts';
@@ -29,7 +34,11 @@ export async function zipAnswers(
   const notes = countOf(collection).missing.map(({ name, reason }) => `${shownName(name)}: ${reason}`);
   const files: ZippedFile[] = [];
   const taken = new Set<string>();
-  for (const answer of answersOf(collection)) {
+  const answers = answersOf(collection);
+  const earlier = await earlierVersionsOf(answers);
+  for (const answer of answers) {
+    for (const folder of earlier.get(answer.id)!)
+      notes.push(`${shownName(answer.from)}: an earlier hand-in is in ${folder}`);
     if (!answer.hasArrived || !peer.content(answer.id).layout) {
       notes.push(`${shownName(answer.path)} is incomplete, or cannot be opened`);
       continue;

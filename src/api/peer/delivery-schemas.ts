@@ -97,6 +97,7 @@ export const AnswersSchema = HandInCountSchema.extend({
       added: z.number().nullable(),
       hasArrived: z.boolean(),
       isUnchanged: z.boolean(),
+      earlierIn: z.array(z.string()).meta({ description: 'The folders with the files that it has replaced' }),
       namesHandOut: z.boolean().meta({ description: 'If false, it counts only because of when it came' }),
     }),
   ),

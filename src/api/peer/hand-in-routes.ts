@@ -2,7 +2,7 @@
 
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { collectionsNow } from '../../peer/control/deliveries/collections-now.ts';
-import { answersOf, countOf } from '../../peer/control/deliveries/hand-in-counts.ts';
+import { answersOf, countOf, earlierVersionsOf } from '../../peer/control/deliveries/hand-in-counts.ts';
 import { type Collection, hasAnswers } from '../../peer/control/deliveries/hand-ins.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import { PeerError } from '../../peer/control/peer-error.ts';
@@ -58,7 +58,10 @@ export function handInRoutes(peer: LocalPeer, service: PeerService): FastifyPlug
         const classes = classesOf(peer, service, id);
         const own = classes.find(({ handOut }) => handOut!.id === id)!;
         const shown = classes.filter((each, index) => index === 0 || each === own || hasAnswers(each));
-        return { ...countOf(own), answers: answersOf(own), classes: shown.map(countOf) };
+        const listed = answersOf(own);
+        const earlier = await earlierVersionsOf(listed);
+        const answers = listed.map((each) => ({ ...each, earlierIn: earlier.get(each.id)! }));
+        return { ...countOf(own), answers, classes: shown.map(countOf) };
       },
     });
 

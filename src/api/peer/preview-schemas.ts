@@ -40,7 +40,7 @@ const ofPath = SendSchema.extend({
       'If the path was sent before. A new class gets clean copies and a new count of hand-ins. By default it is a correction, which counts anew after the delivery was ended',
   }),
   answerTo: Sha1Schema.optional().meta({
-    description: 'The ID of a received item, if the path answers it from outside',
+    description: 'The ID of the received item that it answers. By default, the item around the path',
   }),
   ticks,
 });

@@ -392,7 +392,8 @@ export class LocalPeer implements PeerControl {
 
   async #remove(sha1: string, deletesFiles: boolean): Promise<void> {
     if (this.#webStatus(sha1)) return await this.#web!.remove(sha1, deletesFiles);
-    await this.deliveries.removeWith(sha1, () => this.#peer.paths.remove(sha1, deletesFiles));
+    await this.deliveries.handOuts.end(sha1, () => this.#peer.paths.remove(sha1, deletesFiles));
+    await this.deliveries.drained(sha1);
   }
 
   async #share(path: string, options: Parameters<Hash>[1]): Promise<SharedContent> {

@@ -101,7 +101,16 @@ function Waiting() {
   if (error instanceof ApiFailure && error.status === 401) return <SignIn />;
   return (
     <Page title="Home">
-      {error !== undefined && <Banner tone="danger" title={error.message} />}
+      {error !== undefined && (
+        <Banner tone="danger" title={error.message}>
+          {error instanceof ApiFailure && error.status === 403 && (
+            <>
+              If an earlier user has left a peer running here, yours has another address.{' '}
+              <code>swarmkeeper peer --background</code> prints it.
+            </>
+          )}
+        </Banner>
+      )}
       <EmptyState icon="activity" title="Connecting to the peer …" />
     </Page>
   );

@@ -92,7 +92,7 @@ async function* partsOf(entries: Entries, comment: string, signal: AbortSignal):
       yield inBlocks(entry, read, part);
       read += part.length;
     }
-    if (read !== size) throw new Error(`${path} has another number of bytes than its torrent says`);
+    if (read !== size) throw new Error(`${path} has another number of bytes than expected`);
     const end = descriptor(entry, crc);
     yield end;
     written.push({ crc, offset });

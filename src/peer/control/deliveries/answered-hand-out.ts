@@ -18,7 +18,7 @@ const LITTER = /(?:^|\/)(?:\.~lock\..*#|~\$[^/]*|\.[^/]*\.swp|\.DS_Store|Thumbs\
 /**
  * @param content was sent from a path
  * @param dataFolder that of the background peer
- * @param named the path of the item that the user answers, if the content may be outside it
+ * @param named the path of the item that the user answers. By default, that is the item around the content
  */
 export async function answerIn(
   content: PeerContent,
@@ -26,8 +26,8 @@ export async function answerIn(
   peer: SendingPeer,
   named?: string,
 ): Promise<Answer | undefined> {
-  const item =
-    itemAround(content.sharedPath!, dataFolder) ?? (named === undefined ? undefined : itemAround(named, dataFolder));
+  const around = itemAround(content.sharedPath!, dataFolder);
+  const item = named === undefined ? around : itemAround(named, dataFolder);
   const [sha1, receipt] = Object.entries(item?.receipts ?? {}).at(-1) ?? [];
   if (!receipt?.handOut) return undefined;
   const { handOut, machine } = receipt;
@@ -37,7 +37,7 @@ export async function answerIn(
   const { clock } = peer.scope;
   const ours = await inSlices(readManifest(sent, content.download.info), clock);
   const theirs = await inSlices(readManifest(received.manifest, readMetainfo(received.metainfo).info), clock);
-  return { handOut, machine, isUnchanged: hasSameFilesAt(theirs, item!.inside, ours, LITTER) };
+  return { handOut, machine, isUnchanged: hasSameFilesAt(theirs, around?.inside ?? '', ours, LITTER) };
 }
 
 /** Returns the nearest one. `inside` is the path from the item, with slashes. */

@@ -11,10 +11,7 @@ import { compareNames } from '../../../runtime/text/name-order.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { Wakeup } from '../../../runtime/wakeup.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
-import type { HandOutCommand } from '../../content/signing/hand-outs.ts';
-import { absentOf } from '../../discovery/machine-ids.ts';
 import { deliveryJobs } from '../../paths/entry-jobs.ts';
-import type { Answer } from '../../paths/entry-record.ts';
 import type { ContentOffers, ContentOffersOptions } from '../../sending/content-offers.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import type { KnownMachine, MachineTable } from '../../sending/machine-table.ts';
@@ -25,11 +22,11 @@ import type { Peer } from '../peer.ts';
 import type { DeliverySummary, FollowerStatus, MachineStatus, NearbyMachine, SendOptions } from '../peer-control.ts';
 import { closedError, PeerError, unknownContent } from '../peer-error.ts';
 import { absentFollowers } from './absent-followers.ts';
+import { DeliveredHandOuts, type HandOutChoices } from './delivered-hand-outs.ts';
 import type { Command, DeliveryLoop } from './delivery-loop.ts';
 import { type DeliveryOrder, type DeliveryRecord, ordersOf, RECORD_FORMAT } from './delivery-record.ts';
 import { requireDeliverable } from './delivery-request.ts';
 import type { DeliveryStatus } from './delivery-wait.ts';
-import type { GivenHandOut } from './hand-ins.ts';
 import { latecomersOf } from './latecomers.ts';
 import { pinnedRecord } from './pinned-record.ts';
 import { seenFileIn } from './remembered-machines.ts';
@@ -47,11 +44,9 @@ export interface DeliveriesOptions extends Pick<ContentOffersOptions, 'key'> {
   readonly receivingFolder?: string | undefined;
 }
 
-interface DeliverChoices extends Command, Pick<SendOptions, 'keepOthers'>, Pick<HandOutCommand, 'again' | 'series'> {
+interface DeliverChoices extends Command, Pick<SendOptions, 'keepOthers'>, HandOutChoices {
   /** `Deliveries.circle` at the time of the user's command. */
   readonly circle?: string;
-  /** See `TorrentChoices`. */
-  readonly answeredItem?: string | undefined;
   /** Further targets with modes of their own, as in `DeliveryRecord.earlier`. */
   readonly others?: readonly DeliveryOrder[];
 }
@@ -60,6 +55,7 @@ interface DeliverChoices extends Command, Pick<SendOptions, 'keepOthers'>, Pick<
 export class Deliveries {
   /** Emits when the table of machines, the `status` of a delivery or any followers have changed. */
   readonly changes = new Emitter();
+  readonly handOuts: DeliveredHandOuts;
   readonly #wakeup: Wakeup;
   readonly #peer: Peer;
   readonly #scope: Scope;
@@ -82,6 +78,7 @@ export class Deliveries {
     this.#scope = peer.scope.child();
     this.#options = options;
     this.#key = options.key;
+    this.handOuts = new DeliveredHandOuts(peer, this.#loops, options.receivingFolder);
     peer.paths.twins.isDelivered = (sha1) => this.#loops.has(sha1) || !this.#commands.isIdle(sha1);
     this.#wakeup = new Wakeup(this.#scope, () => this.changes.emit());
     this.#scope.defer(peer.versions.onMachines(() => this.changes.hasListeners && this.#wakeup.news()));
@@ -165,19 +162,14 @@ export class Deliveries {
       await this.#opened();
       const { signDelivery } = await import('./delivered-version.ts');
       const { withEarlierTargets } = await import('./more-targets.ts');
-      const answer = await this.#answerIn(content, answeredItem);
-      // The key of a new class is found through this note.
-      const path = isFollowed ? undefined : this.#peer.paths.entries.of(content)?.path;
-      const about = { keepsEdits: mode === 'keep-edits', isAnswer: answer !== undefined };
-      if (path) await this.#handOuts?.note(path, { to: targets, again, series, ...about });
+      const ofHandOut = await this.handOuts.note(content, record, { again, series, answeredItem });
       const seen = this.#seen?.readAll() ?? [];
       const sign = (order: DeliveryOrder) => signDelivery(this.#peer, content, order);
       const signedOthers: DeliveryOrder[] = [];
       for (const order of others.toReversed()) signedOthers.unshift({ ...order, signed: await sign(order) });
       const signed = {
         ...record,
-        answer,
-        isLaterClass: content.sent && path && this.#handOuts?.of(path).at(-1)?.series ? true : undefined,
+        ...ofHandOut,
         signed: await sign({ to, mode }),
         ...(others.length > 0 && { earlier: signedOthers }),
       };
@@ -196,9 +188,7 @@ export class Deliveries {
 
   /** Ends a delivery and its hand-out. Machines that have begun to download continue. @throws {StoreError} */
   async withdraw(sha1: string): Promise<void> {
-    await this.#withdraw(sha1);
-    const path = this.#handedOutPath(sha1);
-    if (path) await this.#handOuts?.end(path);
+    await this.handOuts.end(sha1, () => this.#withdraw(sha1));
   }
 
   async #withdraw(sha1: string): Promise<void> {
@@ -218,12 +208,9 @@ export class Deliveries {
     }
   }
 
-  /** Lets the user remove a content, and resolves when its delivery and its hand-out have ended. @throws as `remove` */
-  async removeWith(sha1: string, remove: () => Promise<void>): Promise<void> {
-    const path = this.#handedOutPath(sha1);
-    await remove();
+  /** Resolves when the commands for a content so far have taken effect. */
+  async drained(sha1: string): Promise<void> {
     await this.#commands.drained(sha1);
-    if (path) await this.#handOuts?.end(path);
   }
 
   /** Returns whom a content is delivered to, and how far the machines are; nobody if that was withdrawn. */
@@ -269,39 +256,7 @@ export class Deliveries {
     const loop = this.#loopOf(sha1);
     if (!loop) return undefined;
     const recipients = loop.summary.mode === 'follow' ? this.absentFollowers(sha1, followers) : loop.status().machines;
-    const path = this.#handedOutPath(sha1);
-    return { recipients, lines: loop.lines, handOut: path && this.#handOuts?.of(path).at(-1)?.id };
-  }
-
-  /** Returns when a machine last got something to write in, with a group. Unix time in milliseconds. */
-  async handedOutAt(name: string): Promise<number | undefined> {
-    const { lastForGroup } = await import('./hand-ins.ts');
-    const written = this.handOuts().filter(({ keepsEdits }) => keepsEdits);
-    return written.length === 0 ? undefined : lastForGroup(name, written, this.remembered())?.since;
-  }
-
-  /** Returns all hand-outs of the paths that are being delivered, that a hand-in names, or that have one of these IDs. */
-  handOuts(others: readonly string[] = []): GivenHandOut[] {
-    const receipts = this.#peer.contents.all.map(
-      (each) => this.#peer.paths.entries.of(each)?.saved?.receipts?.[each.sha1],
-    );
-    const named = receipts.flatMap((receipt) => receipt?.answerTo ?? []).map(({ handOut }) => handOut);
-    const given = new Map<string, GivenHandOut>();
-    for (const [sha1, { record, lines }] of this.#loops) {
-      const path = this.#handedOutPath(sha1);
-      const all = (path && this.#handOuts?.of(path)) || [];
-      for (const each of all) if (!given.has(each.id)) given.set(each.id, each);
-      const present = given.get(all.at(-1)?.id ?? '');
-      if (!present) continue;
-      // A path that is both shared and sent has two deliveries.
-      const owed = [...absentOf(present.owed ?? [], [...lines.values()]), ...lines.values()];
-      given.set(present.id, { ...present, owed, listedTo: [...(present.listedTo ?? []), ...record.to] });
-    }
-    for (const id of new Set([...named, ...others])) {
-      const ofPath = given.has(id) ? [] : (this.#handOuts?.beside(id) ?? []);
-      for (const each of ofPath) given.set(each.id, each);
-    }
-    return [...given.values()];
+    return { recipients, lines: loop.lines, handOut: this.handOuts.idOf(sha1) };
   }
 
   /** Like `machines`, with the absent ones. */
@@ -363,30 +318,8 @@ export class Deliveries {
     }
   }
 
-  get #handOuts() {
-    return this.#peer.keys?.handOuts;
-  }
-
-  /** Returns undefined unless the content has a delivery of its own. */
-  #handedOutPath(sha1: string): string | undefined {
-    return this.#loops.has(sha1) ? this.#peer.paths.entries.withSha1(sha1)?.path : undefined;
-  }
-
-  async #answerIn(content: PeerContent, item: string | undefined): Promise<Answer | undefined> {
-    const { receivingFolder } = this.#options;
-    if (!content.sent || content.sharedPath === undefined || receivingFolder === undefined) return undefined;
-    const { answerIn } = await import('./answered-hand-out.ts');
-    return await answerIn(content, receivingFolder, this.#peer, item);
-  }
-
-  /** Releases up to 0.6.0 noted no hand-out for a delivery. */
   async #resume(record: DeliveryRecord): Promise<void> {
-    const { id, to, until, mode } = record;
-    const entry = this.#peer.paths.entries.withSha1(id);
-    if (until !== null && entry?.path && this.#handOuts?.of(entry.path).length === 0) {
-      const since = entry.saved?.handOuts?.[0]?.first ?? until - LIFETIME_MS;
-      await this.#handOuts.note(entry.path, { to, since, keepsEdits: mode === 'keep-edits' });
-    }
+    if (record.until !== null) await this.handOuts.adopt(record, record.until - LIFETIME_MS);
     await this.#start(record);
   }
 

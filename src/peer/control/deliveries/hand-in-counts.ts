@@ -1,6 +1,7 @@
 // A collection of hand-ins as the API, the pages and `list` show it.
 
-import { basename } from 'node:path';
+import { readdir } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
 import { pathOf } from '../completion.ts';
 import { type Collection, type HandInState, hasArrived, stateOf } from './hand-ins.ts';
 
@@ -26,6 +27,9 @@ export interface ListedAnswer {
   readonly isUnchanged: boolean;
   readonly namesHandOut: boolean;
 }
+
+/** What an update adds to the name of the folder with the files that it has replaced. */
+const REPLACED = / \(replaced \d{4}-\d\d-\d\d(?:, \d+)?\)/;
 
 const REASONS: Readonly<Record<Exclude<HandInState, 'done'>, string>> = {
   none: 'nothing has arrived',
@@ -61,4 +65,23 @@ export function answersOf({ answerers }: Collection): ListedAnswer[] {
     const about = { hasArrived: hasArrived(content), isUnchanged, namesHandOut: machine !== undefined };
     return { id, from, path: pathOf(content), size, added, ...about };
   });
+}
+
+/** Returns the folders in which later hand-ins have kept the replaced files of each answer, by its ID. */
+export async function earlierVersionsOf(answers: readonly ListedAnswer[]): Promise<Map<string, string[]>> {
+  const found = new Map<string, string[]>();
+  for (const [folder, some] of Map.groupBy(answers, ({ path }) => dirname(path))) {
+    // The user may have moved the folder, and the answer says so.
+    const names = await readdir(folder).catch((): string[] => []);
+    const replaced = Map.groupBy(
+      names.filter((name) => REPLACED.test(name)),
+      (name) => name.replace(REPLACED, ''),
+    );
+    for (const { id, path } of some)
+      found.set(
+        id,
+        (replaced.get(basename(path)) ?? []).map((name) => join(folder, name)),
+      );
+  }
+  return found;
 }

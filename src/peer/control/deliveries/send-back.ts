@@ -14,7 +14,11 @@ import type { Deliveries } from './deliveries.ts';
  * @param id of its entry, or a sha1
  * @throws {PeerError} NOT_FOUND, NOT_RECEIVED, NOT_COMPLETE, NO_SENDER
  */
-export async function planToHandIn({ paths }: Peer, deliveries: Deliveries, id: string) {
+export async function planToHandIn(
+  { paths }: Peer,
+  deliveries: Deliveries,
+  id: string,
+): Promise<{ path: string; to: string[] }> {
   const entry = paths.entries.get(id) ?? paths.entries.withSha1(id);
   if (!entry) throw unknownContent(id);
   const content = entry.contents.findLast(({ sent, sharedPath }) => sent && sharedPath === undefined);

@@ -3,6 +3,7 @@
 import { compareNames } from '../../../runtime/text/name-order.ts';
 import type { KnownMachine, MachineTable } from '../../sending/machine-table.ts';
 import { shownTarget } from '../../sending/targets.ts';
+import { byMachine } from '../deliveries/logins.ts';
 
 export interface Addressee {
   readonly name: string;
@@ -14,7 +15,7 @@ export function addresseesOf(to: readonly string[], table: MachineTable): Addres
   const meant = table.list().filter((machine) => to.some((target) => table.includes(machine, target)));
   const unknown = to.filter((target) => !meant.some((machine) => table.includes(machine, target)));
   return [
-    ...meant.map((machine) => ({ name: machine.name, state: stateOf(machine) })),
+    ...byMachine(meant, () => true).map((logins) => ({ name: logins[0].name, state: stateOf(logins[0]) })),
     ...unknown.map((target) => ({ name: shownTarget(target), state: 'unknown' as const })),
   ].sort((a, b) => compareNames(a.name, b.name));
 }

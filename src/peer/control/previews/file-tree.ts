@@ -7,6 +7,9 @@ import { foldersAbove } from '../../disk/tree/ticks.ts';
 import { secretPattern } from '../../disk/tree/well-known-secrets.ts';
 import { MARK } from '../limits.ts';
 
+/** The copies that editors leave beside a file. The one of an excluded file is as secret as that file. */
+const BACKUP = /~$|\.(?:bak|orig)$|(?:^|\/)(?:#[^/]+#|\.[^/]+\.sw[op])$/i;
+
 /** A file, a link or an empty folder. */
 export interface Leaf {
   /** With slashes. Empty for a single file. */
@@ -65,7 +68,7 @@ export function withMarks(leaves: readonly Leaf[], { name, isReceived, isTicked,
       (isOut ? MARK.unticked : 0) |
       (isNew ? MARK.new : 0) |
       (changed.has(path) ? MARK.changed : 0) |
-      (isSecret(path) ? MARK.secret : 0) |
+      (isSecret(path) || BACKUP.test(path) ? MARK.secret : 0) |
       (isReceived(path) ? MARK.received : 0);
     return { path, size, marks: marks | more };
   });

@@ -119,7 +119,10 @@ export class Previews {
       if ('content' in request) return await this.#describeContent(request);
       if ('dropped' in request) return await this.#describeDrop(request);
       const plan = await this.#plan(request);
-      const ticks = 'upload' in request ? [] : request.ticks;
+      const received = 'path' in request && request.withTree ? await this.#untickedReceived(plan.path) : [];
+      // A user who sends a received item itself means it.
+      const inside = received.some(({ path }) => path === '') ? [] : received;
+      const ticks = 'upload' in request ? [] : [...inside, ...(request.ticks ?? [])];
       return await this.#describe({ ...plan, choices: withTicks(plan.choices, ticks) }, request.withTree, signal);
     } finally {
       this.#underWay--;
@@ -191,9 +194,12 @@ export class Previews {
     if ('correct' in request) return await planToCorrect(parts, this.#deliveries, request.correct);
     if ('path' in request) return await planToSend(parts, await this.#service.toShare(request.path), request.to);
     const plan = await planToShare(parts, await this.#service.toShare(request.share), request.watch === true);
-    const received = (await receivedIn(plan.path, this.#inbox)).list.filter(({ isTicked }) => isTicked);
-    const unticked = received.map(({ path }) => ({ path, isTicked: false }));
-    return { ...plan, choices: withTicks(plan.choices, unticked) };
+    return { ...plan, choices: withTicks(plan.choices, await this.#untickedReceived(plan.path)) };
+  }
+
+  async #untickedReceived(root: string): Promise<Tick[]> {
+    const received = (await receivedIn(root, this.#inbox)).list.filter(({ isTicked }) => isTicked);
+    return received.map(({ path }) => ({ path, isTicked: false }));
   }
 
   async #describe(plan: SendPlan, withTree: boolean | undefined, signal: AbortSignal): Promise<SendPreview> {
@@ -344,7 +350,9 @@ export class Previews {
   #droppedBy(plan: SendPlan): string[] {
     const to = targetsOf(plan);
     const before = this.#peer.paths.entries.atPath(plan.path).sha1s.flatMap((sha1) => this.#deliveries.targetsOf(sha1));
-    const dropped = before.filter((other) => !to.some((target) => coversTarget(target, other)));
+    const dropped = before.filter(
+      (other) => !to.some((target) => coversTarget(target, other) || target === shownTarget(other)),
+    );
     return [...new Set(dropped.map(shownTarget))];
   }
 }

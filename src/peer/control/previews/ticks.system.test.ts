@@ -197,3 +197,10 @@ describe('a preview with ticks', { concurrency: true }, () => {
     });
   }
 });
+
+test("an editor's backup of a file may be as secret as the file", async (t) => {
+  const { room, teacher, path } = await openRoom(t);
+  const backups = ['#solutions#', '.solutions.swp', 'private/solutions~', 'solutions.BAK'];
+  for (const name of [...backups, '~draft', 'feedback']) await room.write(`exam/${name}`, name);
+  assert.deepEqual(marked(await preview(teacher, { path, to: ['lab'] }), MARK.secret), backups);
+});

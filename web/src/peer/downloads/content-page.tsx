@@ -153,6 +153,12 @@ function State({ content }: { content: ReadonlySignal<PeerContentView> }) {
           )}
           {amountOf(view)}
           {isCorrected(view) && ' · corrected'}
+          {view.answerTo && (
+            <>
+              {' · '}
+              <a href={`/answers/${view.answerTo.at(-1)!.handOut}`}>All answers of this class</a>
+            </>
+          )}
           {view.following && ` · ${versionText(view.following)}`}
         </span>
       )}

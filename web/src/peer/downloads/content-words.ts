@@ -190,8 +190,8 @@ export function magnetLink({ sha1, name }: Pick<PeerContentView, 'sha1' | 'name'
   return `magnet:?xt=urn:btih:${sha1}${name === null ? '' : `&dn=${encodeURIComponent(name.toWellFormed())}`}`;
 }
 
-/** Returns whether its sender has replaced an earlier version since this peer started. */
+/** Returns whether its sender has replaced an earlier version since this peer started. A hand-in is no correction. */
 export function isCorrected(content: PeerContentView): boolean {
-  const { update, sha1 } = content;
-  return isReceived(content) && update?.state === 'updated' && update.from !== sha1;
+  const { update, sha1, answerTo } = content;
+  return isReceived(content) && !answerTo && update?.state === 'updated' && update.from !== sha1;
 }

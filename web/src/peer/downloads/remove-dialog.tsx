@@ -64,6 +64,9 @@ function OpenRemoveDialog({ contents, onRemove, onClose }: RemoveDialogProps) {
         This peer stops downloading and uploading {isOne ? <bdi class="wrap">{first.name ?? first.sha1}</bdi> : 'them'}.
         {deletesFiles ? ' Files that you have edited or added stay on the disk.' : ' The files stay on the disk.'}
       </p>
+      {contents.some(({ answerTo }) => answerTo) && (
+        <p>A removed answer no longer counts as handed in, and “Save all” leaves it out.</p>
+      )}
       <Undelivered title="Removing ends the delivery" contents={audiences} />
       {total + unlisted.length > 0 && (
         <CheckBox

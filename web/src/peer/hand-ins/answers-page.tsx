@@ -88,19 +88,24 @@ export function AnswersPage({ id }: { id: string }) {
   );
 }
 
-function Item({ answer: { id, path, namesHandOut } }: { answer: Answer }) {
+function Item({ answer: { id, path, namesHandOut, earlierIn } }: { answer: Answer }) {
   return (
     <>
       <a class="cell-link" href={`/downloads/${id}`}>
         <Name value={lastName(path)} />
       </a>
+      {earlierIn.length > 0 && (
+        <span class="cell-sub" title={earlierIn.join('\n')}>
+          Replaces an earlier hand-in, which is kept in <bdi>{earlierIn.map(lastName).join(', ')}</bdi>
+        </span>
+      )}
       {!namesHandOut && <span class="cell-sub">Names no hand-out; it came after this one</span>}
     </>
   );
 }
 
-function State({ answer: { hasArrived, isUnchanged } }: { answer: Answer }) {
-  if (hasArrived && !isUnchanged) {
+function State({ answer: { hasArrived, isUnchanged, size } }: { answer: Answer }) {
+  if (hasArrived && !isUnchanged && size !== 0) {
     return (
       <Badge tone="ok" icon="check">
         Handed in
@@ -109,7 +114,7 @@ function State({ answer: { hasArrived, isUnchanged } }: { answer: Answer }) {
   }
   return (
     <Badge tone="warning" icon="warning">
-      {hasArrived ? 'Unchanged' : 'Incomplete'}
+      {!hasArrived ? 'Incomplete' : isUnchanged ? 'Unchanged' : 'Empty'}
     </Badge>
   );
 }

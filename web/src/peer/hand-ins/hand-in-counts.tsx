@@ -25,7 +25,7 @@ export function HandInCounts({ counts, isExpected }: { counts: readonly HandInCo
   );
 }
 
-/** For example "3 of 4 have handed in, 1 unchanged". */
+/** For example "3 of 4 have handed in (1 unchanged)". */
 export function handedInText({ done, total, unchanged }: HandInCountView): string {
-  return `${howManyHave(done, total, 'handed in')}${unchanged ? `, ${unchanged.length} unchanged` : ''}`;
+  return `${howManyHave(done, total, 'handed in')}${unchanged ? ` (${unchanged.length} unchanged)` : ''}`;
 }

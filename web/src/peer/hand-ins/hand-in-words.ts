@@ -28,7 +28,7 @@ export function handInLook(received: PeerContentView, sent: PeerContentView): Lo
     return { label: `Not yet handed in${what}. ${received.sentBy}: ${why}`, icon: 'clock', tone: 'warning' };
   }
   if (isUnchanged) {
-    const label = `Handed in${what}, but you have changed nothing. Save your work, and hand in again.`;
+    const label = `Handed in${what}, but you have changed nothing. Save your work and hand in again. If it is in another file, press “Hand in other files”.`;
     return { label, icon: 'warning', tone: 'warning' };
   }
   const when = sent.added === null ? '' : ` as it was at ${formatMinute(sent.added)}`;

@@ -44,7 +44,7 @@ export function groupText({ target, count }: Group, machines: readonly GroupMemb
     .filter(({ labels }) => target === 'all' || labels.some((label) => label.toLowerCase() === target))
     .map(({ name }) => shownName(name));
   const leftOut = locked.length > 0 ? ` Left out, because the keys differ: ${locked.join(', ')}.` : '';
-  return `Private: only for ${who}. That is ${count} now, and any that start before the delivery ends.${leftOut}`;
+  return `Private: only for ${who}. That is ${count} now. A new machine may need to be added on its tile.${leftOut}`;
 }
 
 /** For example "28 of 30 have it". */

@@ -11,6 +11,7 @@ import { HandInCounts } from '../hand-ins/hand-in-counts.tsx';
 import type { Delivered } from '../room/chosen-delivery.ts';
 import { targetsText } from '../room/delivery-bar.tsx';
 import { MachineGrid } from '../room/machine-grid.tsx';
+import { countOfLogins, wasOfferedToOtherLogin } from '../room/tile-words.ts';
 import { useRoom } from '../room/use-room.ts';
 import { EndDeliveryButton, OfferForm } from './offer-form.tsx';
 
@@ -35,7 +36,7 @@ function Recipients({ content, canOffer }: { content: Delivered; canOffer: boole
   const { machines, handIns, error } = useRoom(sha1, isRecipient);
   const note = (
     <span class="wrap">
-      To {targetsText(content)}: {countText(delivery)}
+      To {targetsText(content)}: {countOfLogins(machines) ?? countText(delivery)}
     </span>
   );
   const actions = (
@@ -63,6 +64,6 @@ function Recipients({ content, canOffer }: { content: Delivered; canOffer: boole
   );
 }
 
-function isRecipient({ recipient, otherLogins = [] }: RoomMachineView): boolean {
-  return recipient !== undefined || otherLogins.some(({ text }) => text !== undefined);
+function isRecipient(machine: RoomMachineView): boolean {
+  return machine.recipient !== undefined || wasOfferedToOtherLogin(machine);
 }

@@ -3,6 +3,7 @@
 import { useState } from 'preact/hooks';
 import { Button } from '../../components/button.tsx';
 import { Dialog } from '../../components/dialog.tsx';
+import { onlyReceives } from '../hand-ins/received-items.ts';
 import { peer } from '../live/peer-live.ts';
 import { PreviewDialog } from '../preview/preview-dialog.tsx';
 import { FilePicker } from '../share/file-picker.tsx';
@@ -17,7 +18,7 @@ export interface Destination {
 
 interface SendDialogProps {
   readonly destination: Destination;
-  /** The absolute folder to open. By default, that of the files which the destination has sent, if there are any. */
+  /** The absolute folder to open. By default, a pupil starts at the files that the destination has sent. */
   readonly startIn?: string | undefined;
   /** The ID of the received item that the files answer. */
   readonly answerTo?: string | undefined;
@@ -27,7 +28,7 @@ interface SendDialogProps {
 
 export function SendDialog({ destination, startIn, answerTo, onSent, onClose }: SendDialogProps) {
   const { to, name, about } = destination;
-  const [folder, setFolder] = useState(() => startIn ?? folderOfFilesFrom(name));
+  const [folder, setFolder] = useState(() => startIn ?? (onlyReceives.value ? folderOfFilesFrom(name) : undefined));
   const [path, setPath] = useState<string>();
   const title = `Send to ${name}`;
   if (path === undefined) {

@@ -5,7 +5,11 @@ import { useId } from 'preact/hooks';
 import type { PreviewRequestBody, PreviewView } from '../../../../src/api/peer/preview-schemas.ts';
 
 const ANSWERS = [
-  { value: 'correction', title: 'A correction', text: 'It updates their copies. Their work and their hand-ins stay.' },
+  {
+    value: 'correction',
+    title: 'A correction',
+    text: 'The same pupils keep working in their copies, and the count continues.',
+  },
   {
     value: 'new-class',
     title: 'A new class',

@@ -4,6 +4,7 @@ import type { PreviewView } from '../../../../src/api/peer/preview-schemas.ts';
 import { Banner } from '../../components/banner.tsx';
 import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { lastName } from '../downloads/edit-words.ts';
+import { onlyReceives } from '../hand-ins/received-items.ts';
 import { peer } from '../live/peer-live.ts';
 import { countOf, type TreeNode } from './file-tree.ts';
 import type { Paths, Selection } from './selection.ts';
@@ -20,10 +21,10 @@ interface WarningsProps {
 
 /** Those that depend on the ticks stand below the tree, so that a click does not move the boxes. */
 export function Warnings({ preview, root }: Pick<WarningsProps, 'preview' | 'root'>) {
-  const { path, isPublic, isWatched, getsDownloads, wasSentUnlisted, received } = preview;
+  const { path, isWatched, getsDownloads, wasSentUnlisted, received } = preview;
   const kept = peer.contents.value.flatMap((each) => each.peek().kept ?? []);
   const renamed = kept.findLast((file) => file.path === path);
-  const withheld = isPublic && received.count === 0 ? countOf(root, 'received') : 0;
+  const withheld = received.count === 0 ? countOf(root, 'received') : 0;
   return (
     <>
       {isWatched && (
@@ -34,7 +35,7 @@ export function Warnings({ preview, root }: Pick<WarningsProps, 'preview' | 'roo
       )}
       {withheld > 0 && (
         <Banner tone="info" title={`${formatPlural(withheld, 'file')} came to you privately`}>
-          {withheld === 1 ? 'It stays private unless you tick it.' : 'They stay private unless you tick them.'}
+          {withheld === 1 ? 'It stays here unless you tick it.' : 'They stay here unless you tick them.'}
         </Banner>
       )}
       {renamed && (
@@ -60,8 +61,8 @@ export function Warnings({ preview, root }: Pick<WarningsProps, 'preview' | 'roo
 export function SelectionWarnings({ preview, selection, isNewVersion }: Omit<WarningsProps, 'root'>) {
   const { isPublic, targets, otherTargets } = preview;
   const { received, secrets, broughtBack } = selection;
-  // A pupil hands in what she has received, which needs no warning.
-  const passesOn = received.count > 0 && (isPublic || preview.machines.length > 1);
+  // Only a pupil who hands in needs no warning. A teacher's answers may reach the next login of their machine.
+  const passesOn = received.count > 0 && (isPublic || preview.machines.length > 1 || !onlyReceives.value);
   return (
     <>
       {passesOn && (

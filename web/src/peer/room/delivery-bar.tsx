@@ -1,6 +1,7 @@
 // The lines above the grid: the chosen delivery with its counts and actions, and the others that need attention.
 
 import type { HandInCountView } from '../../../../src/api/peer/delivery-schemas.ts';
+import type { RoomMachineView } from '../../../../src/api/peer/room-schemas.ts';
 import { shownName } from '../../../../src/runtime/text/visible-text.ts';
 import { Button, IconLink } from '../../components/button.tsx';
 import { Select } from '../../components/field.tsx';
@@ -17,12 +18,19 @@ import {
   deliveryKey,
   NO_DELIVERY,
 } from './chosen-delivery.ts';
+import { countOfLogins } from './tile-words.ts';
 
 /** The page of each item shows its delivery too. */
 const MAX_CHOICES = 50;
 const MAX_OTHERS = 3;
 
-export function DeliveryBar({ handIns }: { handIns: readonly HandInCountView[] }) {
+export function DeliveryBar({
+  machines,
+  handIns,
+}: {
+  machines: readonly RoomMachineView[];
+  handIns: readonly HandInCountView[];
+}) {
   const chosen = chosenDelivery.value;
   if (deliveries.value.length === 0) return <HandInCounts counts={handIns} />;
   const options = deliveries.value
@@ -38,7 +46,7 @@ export function DeliveryBar({ handIns }: { handIns: readonly HandInCountView[] }
       />
       {chosen && <IconLink icon="folder" href={`/downloads/${idOf(chosen)}`} label={`Open ${chosen.name}`} />}
       <div class="room-counts">
-        {chosen && <strong>{countText(chosen.delivery)}</strong>}
+        {chosen && <strong>{countOfLogins(machines) ?? countText(chosen.delivery)}</strong>}
         <HandInCounts counts={handIns} isExpected={chosen?.delivery.mode === 'keep-edits'} />
       </div>
       {chosen && (

@@ -36,10 +36,11 @@ export function MachineGrid({ machines, content, newest }: GridProps) {
   const [openId, open] = useState<string>();
   const size = content && (content.size ?? 0);
   const isLaterClass = content?.delivery?.copyNames !== undefined;
+  const to = content?.delivery?.to;
   const tiles = useMemo(() => {
-    const subject = size === undefined ? undefined : { size, newest, isLaterClass };
+    const subject = size === undefined ? undefined : { size, newest, to, isLaterClass };
     return machines.map((machine) => ({ machine, look: tileLook(machine, subject) }));
-  }, [machines, size, newest, isLaterClass]);
+  }, [machines, size, newest, to?.join(), isLaterClass]);
   // The content changes ten times per second while it is uploaded.
   const grid = useMemo(() => <FilteredTiles tiles={tiles} onOpen={open} />, [tiles]);
   const opened = openId && tiles.find(({ machine }) => machine.id === openId);

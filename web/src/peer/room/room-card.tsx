@@ -64,7 +64,7 @@ export function RoomCard() {
     <Card title="Room" note={presenceText(machines)} actions={actions}>
       <div class="room">
         <SendNews />
-        <DeliveryBar handIns={handIns} />
+        <DeliveryBar machines={machines} handIns={handIns} />
         <OtherDeliveries />
         {error && <p class="share-error">{error.message}</p>}
         {!error && machines.length === 0 && <NoMachines isLoaded={isLoaded} />}

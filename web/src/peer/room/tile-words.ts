@@ -4,6 +4,7 @@ import type { RoomMachineView } from '../../../../src/api/peer/room-schemas.ts';
 import { withoutCodes } from '../../../../src/runtime/text/visible-text.ts';
 import type { Look } from '../../components/badge.tsx';
 import { followerLook } from '../following/following-words.ts';
+import { howManyHave } from '../machines/machine-words.ts';
 
 type RoomRecipient = NonNullable<RoomMachineView['recipient']>;
 type HandIn = NonNullable<RoomMachineView['handIn']>;
@@ -12,6 +13,8 @@ type HandInKind = HandIn['state'] | 'unchanged';
 /** The item that the tiles are about. */
 export interface TileSubject {
   readonly size: number;
+  /** The targets of its delivery. */
+  readonly to?: readonly string[] | undefined;
   /** A copy beside that of an earlier class is no surprise. */
   readonly isLaterClass?: boolean;
   /** Only if the tiles show followers. */
@@ -43,10 +46,11 @@ export function handInWords({ state, isUnchanged }: HandIn): { kind: HandInKind;
 
 const OTHER_KEY: Look = { label: 'Other key', icon: 'lock', tone: 'neutral' };
 const NEW_LOGIN: Look = { label: 'New login, not sent', icon: 'warning', tone: 'warning' };
+const NEWCOMER: Look = { ...NEW_LOGIN, label: 'New, not sent' };
 const OFF: Look = { label: 'Off', icon: 'power', tone: 'neutral' };
 
 export function tileLook(machine: RoomMachineView, subject: TileSubject | undefined): TileLook {
-  const { recipient, follower, refusal, presence, labels, otherLogins = [] } = machine;
+  const { recipient, follower, refusal, presence, labels } = machine;
   if (follower && subject?.newest !== undefined) {
     return { ...followerLook(follower, subject.newest), hasIt: follower.version === subject.newest };
   }
@@ -55,9 +59,25 @@ export function tileLook(machine: RoomMachineView, subject: TileSubject | undefi
   }
   if (refusal) return OTHER_KEY;
   if (presence === 'absent') return subject ? { ...OFF, label: 'Off, not included' } : OFF;
-  if (subject && otherLogins.some(({ text }) => text !== undefined)) return NEW_LOGIN;
+  if (subject && wasOfferedToOtherLogin(machine)) return NEW_LOGIN;
+  if (subject?.to?.some((target) => hasLabel(machine, target))) return NEWCOMER;
   if (subject) return { label: 'Not included', icon: 'minus', tone: 'neutral' };
   return { label: withoutCodes(labels.join(', ')) || 'On', icon: 'system', tone: 'neutral' };
+}
+
+/** Counts the tiles that have it, if the delivery would count a machine once for each login. */
+export function countOfLogins(machines: readonly RoomMachineView[]): string | undefined {
+  if (!machines.some(wasOfferedToOtherLogin)) return undefined;
+  const meant = machines.filter((machine) => machine.recipient || wasOfferedToOtherLogin(machine));
+  return howManyHave(meant.filter(({ recipient }) => recipient?.state === 'done').length, meant.length);
+}
+
+export function wasOfferedToOtherLogin({ otherLogins = [] }: RoomMachineView): boolean {
+  return otherLogins.some(({ text }) => text !== undefined);
+}
+
+function hasLabel({ labels }: RoomMachineView, target: string): boolean {
+  return ['all', ...labels].some((label) => label.toLowerCase() === target.toLowerCase());
 }
 
 function recipientLook(

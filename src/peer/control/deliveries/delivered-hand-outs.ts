@@ -1,0 +1,115 @@
+// Joins the deliveries of a peer with the user's notes of hand-outs. A delivery belongs to the present hand-out of its path.
+
+import type { PeerContent } from '../../content/peer-content.ts';
+import type { HandOutCommand } from '../../content/signing/hand-outs.ts';
+import { absentOf } from '../../discovery/machine-ids.ts';
+import type { SeenMachine } from '../../sending/seen-machines.ts';
+import type { Peer } from '../peer.ts';
+import type { DeliveryLoop } from './delivery-loop.ts';
+import type { DeliveryRecord } from './delivery-record.ts';
+import type { GivenHandOut } from './hand-ins.ts';
+
+export interface HandOutChoices extends Pick<HandOutCommand, 'again' | 'series'> {
+  /** See `TorrentChoices`. */
+  readonly answeredItem?: string | undefined;
+}
+
+export class DeliveredHandOuts {
+  readonly #peer: Peer;
+  readonly #loops: ReadonlyMap<string, DeliveryLoop>;
+  readonly #receivingFolder: string | undefined;
+
+  /** @param loops by the IDs of their records @param receivingFolder see `DeliveriesOptions` */
+  constructor(peer: Peer, loops: ReadonlyMap<string, DeliveryLoop>, receivingFolder: string | undefined) {
+    this.#peer = peer;
+    this.#loops = loops;
+    this.#receivingFolder = receivingFolder;
+  }
+
+  /**
+   * Notes a command, and returns what its record needs. Call it before signing, which finds the key of a new class here.
+   * @throws as `HandOuts.note`
+   */
+  async note(
+    content: PeerContent,
+    { to, mode }: DeliveryRecord,
+    { again, series, answeredItem }: HandOutChoices,
+  ): Promise<Pick<DeliveryRecord, 'answer' | 'isLaterClass'>> {
+    const notes = this.#peer.keys?.handOuts;
+    const path = this.#peer.paths.entries.of(content)?.path;
+    if (!notes || path === undefined || mode === 'follow') return {};
+    const answer = await this.#answerIn(content, answeredItem);
+    await notes.note(path, { to, again, series, keepsEdits: mode === 'keep-edits', isAnswer: answer !== undefined });
+    const isLaterClass = content.sent !== undefined && notes.seriesFor(path, undefined) !== '';
+    return { answer, ...(isLaterClass && { isLaterClass }) };
+  }
+
+  /** Releases up to 0.6.0 noted no hand-out for a stored delivery. @param begunAt Unix time in milliseconds */
+  async adopt({ id, to, mode }: DeliveryRecord, begunAt: number): Promise<void> {
+    const notes = this.#peer.keys?.handOuts;
+    const entry = this.#peer.paths.entries.withSha1(id);
+    if (!notes || entry?.path === undefined || notes.of(entry.path).length > 0) return;
+    const since = entry.saved?.handOuts?.[0]?.first ?? begunAt;
+    await notes.note(entry.path, { to, since, keepsEdits: mode === 'keep-edits' });
+  }
+
+  /** Ends the hand-out of a content once its delivery has ended. @throws as `endDelivery` */
+  async end(sha1: string, endDelivery: () => Promise<void>): Promise<void> {
+    const path = this.#pathOf(sha1);
+    await endDelivery();
+    if (path !== undefined) await this.#peer.keys?.handOuts.end(path);
+  }
+
+  /** Returns undefined unless the content has a delivery of its own. */
+  idOf(sha1: string): string | undefined {
+    return this.#ofPath(sha1).at(-1)?.id;
+  }
+
+  /** Returns all hand-outs of the paths that are being delivered, that a hand-in names, or that have one of these IDs. */
+  all(ids: readonly string[] = []): GivenHandOut[] {
+    const given = new Map<string, GivenHandOut>();
+    for (const [sha1, { record, lines }] of this.#loops) {
+      const ofPath = this.#ofPath(sha1);
+      for (const each of ofPath) if (!given.has(each.id)) given.set(each.id, each);
+      const present = given.get(ofPath.at(-1)?.id ?? '');
+      if (!present) continue;
+      // A path that is both shared and sent has two deliveries.
+      const owed = [...absentOf(present.owed ?? [], [...lines.values()]), ...lines.values()];
+      given.set(present.id, { ...present, owed, listedTo: [...(present.listedTo ?? []), ...record.to] });
+    }
+    for (const id of new Set([...this.#answeredIds, ...ids])) {
+      const ofPath = given.has(id) ? [] : (this.#peer.keys?.handOuts.beside(id) ?? []);
+      for (const each of ofPath) given.set(each.id, each);
+    }
+    return [...given.values()];
+  }
+
+  /** Returns when a machine last got something to write in, with a group. Unix time in milliseconds. */
+  async lastTo(name: string, machines: () => readonly SeenMachine[]): Promise<number | undefined> {
+    const written = this.all().filter(({ keepsEdits }) => keepsEdits);
+    if (written.length === 0) return undefined;
+    const { lastForGroup } = await import('./hand-ins.ts');
+    return lastForGroup(name, written, machines())?.since;
+  }
+
+  get #answeredIds(): string[] {
+    const { contents, paths } = this.#peer;
+    const receipts = contents.all.map((each) => paths.entries.of(each)?.saved?.receipts?.[each.sha1]);
+    return receipts.flatMap((receipt) => receipt?.answerTo ?? []).map(({ handOut }) => handOut);
+  }
+
+  #pathOf(sha1: string): string | undefined {
+    return this.#loops.has(sha1) ? this.#peer.paths.entries.withSha1(sha1)?.path : undefined;
+  }
+
+  #ofPath(sha1: string): GivenHandOut[] {
+    const path = this.#pathOf(sha1);
+    return path === undefined ? [] : (this.#peer.keys?.handOuts.of(path) ?? []);
+  }
+
+  async #answerIn(content: PeerContent, item: string | undefined): Promise<DeliveryRecord['answer']> {
+    if (!content.sent || content.sharedPath === undefined || this.#receivingFolder === undefined) return undefined;
+    const { answerIn } = await import('./answered-hand-out.ts');
+    return await answerIn(content, this.#receivingFolder, this.#peer, item);
+  }
+}

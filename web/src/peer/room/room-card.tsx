@@ -43,11 +43,14 @@ export function RoomCard() {
   const isCollecting = handIns.some(({ done, handOut }) => handOut !== undefined || done > 1);
   if (onlyReceives.value && !isCollecting && !isUnfolded && !hasOtherSends.value) {
     return (
-      <p>
-        <Button size="small" icon="peers" aria-expanded={false} onClick={() => setUnfolded(true)}>
-          Show the room
-        </Button>
-      </p>
+      <div class="room">
+        <SendNews />
+        <p>
+          <Button size="small" icon="peers" aria-expanded={false} onClick={() => setUnfolded(true)}>
+            Show the room
+          </Button>
+        </p>
+      </div>
     );
   }
   const actions = (

@@ -219,7 +219,8 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
 /** Returns undefined unless the offer is a hand-in. */
 export function answerOf({ answerTo, answerBy, isUnchanged = false }: Offer): Answer | undefined {
   if (!answerTo || !answerBy) return undefined;
-  const [handOut, machine] = [answerTo, answerBy].map((bytes) => Buffer.from(bytes).toString('hex'));
+  const handOut = Buffer.from(answerTo).toString('hex');
+  const machine = Buffer.from(answerBy).toString('hex');
   return { handOut, machine, isUnchanged };
 }
 

@@ -33,7 +33,7 @@ export function AgainQuestion(props: {
   const name = useId();
   return (
     <fieldset class="preview-again" disabled={props.disabled}>
-      <legend>You have sent this before. What is it this time?</legend>
+      <legend>You have sent this before. Is this a correction, or for a new class?</legend>
       {ANSWERS.map(({ value, title, text }) => (
         <label key={value}>
           <input type="radio" name={name} checked={props.value === value} onChange={() => props.onChange(value)} />

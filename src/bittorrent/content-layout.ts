@@ -3,12 +3,13 @@
 // written to disk.
 
 import { CodedError } from '../runtime/coded-error.ts';
+import { LIST_LIMITS } from './list-limits.ts';
 import { joinLists } from './stretches.ts';
 import { checkPaths, type PathRules } from './torrent-paths.ts';
 
 /** Longer pieces are refused, because each piece is verified in memory. */
 export const MAX_PIECE_LENGTH = 512 * 1024 * 1024;
-export const MAX_FILES = 200_000;
+export const MAX_FILES = LIST_LIMITS.files;
 /** The hashes of more pieces would not fit into the largest torrent file that is accepted. */
 export const MAX_PIECES = 800_000;
 

@@ -19,12 +19,13 @@ import { readWebSeeds } from './bep19.ts';
 import { type ContentFile, type ContentLayout, checkLayout, layOut, MAX_FILES, pathsOnDisk } from './content-layout.ts';
 import { FileList, type FileListOptions, type KnownLists } from './file-list.ts';
 import { INFO_HASH_BYTES, VERSIONS_SUPPORTED } from './info-hash.ts';
+import { LIST_LIMITS } from './list-limits.ts';
 import { type FolderFile, kindByName } from './plain-file-entries.ts';
 import { repairedName, repairedPaths } from './repaired-paths.ts';
 import { type PathRules, PORTABLE_PATHS, TorrentPathError } from './torrent-paths.ts';
 
 export const PIECE_HASH_BYTES = 20;
-export const MAX_METAINFO_BYTES = 16 * 1024 * 1024;
+export const MAX_METAINFO_BYTES = LIST_LIMITS.bytes;
 export const MAX_TRACKERS = 200;
 export const MAX_TRACKER_URL_BYTES = 2048;
 /** Longer comments are truncated. */

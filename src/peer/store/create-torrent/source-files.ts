@@ -28,6 +28,8 @@ export interface ScanOptions extends ScanChoices {
   readonly signal?: AbortSignal | undefined;
   /** Gets the absolute path of a folder before another thread scans it. This thread is free meanwhile. */
   readonly onScan?: ((path: string) => void) | undefined;
+  /** Gets the number of files found so far, a few times per second while a folder is scanned. */
+  readonly onFound?: ((files: number) => void) | undefined;
   /** True if a folder is no mistake when all its files are excluded. */
   readonly mayExcludeAll?: boolean | undefined;
 }

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { zipStream } from '../../src/api/peer/links/zip-stream.ts';
 import { DownloadManager } from '../../src/peer/content/download-manager.ts';
 import { servedContent } from '../../src/peer/control/served-content.ts';
-import { listStates } from '../../src/peer/store/ownership/state-list.ts';
+import { stateTable } from '../../src/peer/disk/state-table.ts';
 import type { Download } from '../../src/peer/swarm/download.ts';
 
 const HOST = '127.0.0.1';
@@ -29,7 +29,7 @@ async function measure(root: string): Promise<Waits[]> {
   const [seeder, receiver] = ['a', 'b'].map((name) => new DownloadManager({ dataFolder: join(root, name) }));
   for (const each of [seeder, receiver]) await each.listen(HOST, 0);
   // As a share. A download would create all folders and links at the seeder too.
-  const hashedStates = listStates(1, () => null);
+  const hashedStates = stateTable(1);
   await complete(await seeder.add({ metainfo, manifest, hashedStates, folder: join(root, 'seeder') }));
 
   const phase = async <Result>(name: string, work: () => Promise<Result>) => {

@@ -30,15 +30,18 @@ export const manifests: Target = {
   },
   check(input) {
     const manifest = parseManifest(input, info);
-    const { folders, links, modes, mtimesUs, chunks } = manifest;
-    const files = info.files.map((_, place) => ({ mode: modes[place], mtimeUs: mtimesUs[place] }));
-    assert.deepEqual(Buffer.from(encodeManifest(info, { ...manifest, files })), Buffer.from(input));
-    const paths = [...info.files.map(sharedPathOf), ...[...folders, ...links].map(({ path }) => path)];
+    const { folders, links, chunks } = manifest;
+    const files = [...info.files];
+    assert.deepEqual(Buffer.from(encodeManifest(info, manifest)), Buffer.from(input));
+    const paths = [
+      ...files.map((_, index) => sharedPathOf(info.files, index).split('/')),
+      ...[...folders, ...links].map(({ path }) => path),
+    ];
     const places = paths.map((path) => posix.join('/top', ...path));
     assert.equal(new Set(places).size, places.length);
     const targets = links.map(({ path, target }) => posix.resolve('/top', ...path.slice(0, -1), target));
     for (const place of [...places, ...targets]) assert.match(place, /^\/top(\/|$)/);
-    for (const [place, { offset, length }] of info.files.entries()) {
+    for (const [place, { offset, length }] of files.entries()) {
       for (let chunk = chunks.first[place]; chunk < chunks.first[place + 1]; chunk++) {
         assert.ok(chunks.offsets[chunk] >= offset && chunks.offsets[chunk] + chunks.lengths[chunk] <= offset + length);
       }

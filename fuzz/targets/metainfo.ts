@@ -3,7 +3,8 @@ import { createHash } from 'node:crypto';
 import { isAbsolute, join, relative, sep } from 'node:path';
 import { BencodeError, encode } from '../../src/bittorrent/bencode.ts';
 import { webPaths, webSeedUrl } from '../../src/bittorrent/bep19.ts';
-import { ContentLayoutError, pathsOnDisk } from '../../src/bittorrent/content-layout.ts';
+import { ContentLayoutError } from '../../src/bittorrent/files/table-builder.ts';
+import { pathsOnDisk } from '../../src/bittorrent/files/table-paths.ts';
 import { MetainfoError, parseInfo, parseMetainfo } from '../../src/bittorrent/metainfo.ts';
 import { TorrentPathError } from '../../src/bittorrent/torrent-paths.ts';
 import { anyList, anyText, exactBytes, spoil } from '../odd-values.ts';
@@ -56,12 +57,12 @@ export const metainfo: Target = {
   check(input) {
     const { info } = parseMetainfo(input, sha1);
     assert.deepEqual(parseInfo(info.infoBytes, sha1), info);
-    const size = info.files.reduce((sum, { length }) => sum + length, 0);
+    const size = [...info.files].reduce((sum, { length }) => sum + length, 0);
     assert.equal(size, info.size);
     const urls = webPaths(info.infoBytes).map((path) => webSeedUrl(SEED, path, info.isFolder));
     assert.equal(urls.length, info.files.length);
     for (const { href, search, hash } of urls) assert.ok(href.startsWith(SEED) && search + hash === '', href);
-    const paths = pathsOnDisk(info);
+    const paths = [...pathsOnDisk(info.files)];
     assert.equal(new Set(paths.map((path) => path.join('/').toLowerCase())).size, paths.length);
     for (const path of paths) {
       const inside = relative(FOLDER, join(FOLDER, ...path));

@@ -24,7 +24,7 @@ export interface DecodeOptions {
   maxBytes?: number;
   /** Maximum nesting of lists and dictionaries. */
   maxDepth?: number;
-  /** Maximum number of values, including containers but not keys. */
+  /** Maximum number of values in memory, including containers but not keys. Those of `items` leave it again. */
   maxValues?: number;
   /** Accept keys in any order. Duplicates are still refused. */
   anyOrder?: boolean;
@@ -40,7 +40,7 @@ export interface ListItems {
   readonly path: readonly string[];
   take(item: BencodeValue): void;
   /**
-   * A faster way to read simple items, if there is one. All that one call reads counts as one value.
+   * A faster way to read simple items, if there is one.
    * @returns the offset after the item at `at`, or after further ones; undefined if it must be decoded
    */
   read?(at: number): number | undefined;
@@ -166,6 +166,8 @@ export function decodePrefix(bytes: Uint8Array, options: DecodeOptions = {}): { 
   const open: Container[] = [];
   let hasTaken = false;
   let values = 0;
+  /** The number of values before the next of `items`. */
+  let keptValues = 0;
   for (;;) {
     const container = open.at(-1);
     const byte = bytes[cursor.at];
@@ -177,13 +179,14 @@ export function decodePrefix(bytes: Uint8Array, options: DecodeOptions = {}): { 
       readKey(container, cursor, anyOrder);
       continue;
     } else {
-      if (++values > maxValues) {
-        throw new BencodeError('TOO_MANY_VALUES', cursor.at, `the input has more than ${maxValues} values`);
-      }
       const read = container?.isTaken ? items?.read?.(cursor.at) : undefined;
       if (read !== undefined) {
         cursor.at = read;
         continue;
+      }
+      if (container?.isTaken) keptValues = values;
+      if (++values > maxValues) {
+        throw new BencodeError('TOO_MANY_VALUES', cursor.at, `the input has more than ${maxValues} values`);
       }
       if (byte === LIST || byte === DICTIONARY) {
         if (open.length >= maxDepth) {
@@ -201,6 +204,7 @@ export function decodePrefix(bytes: Uint8Array, options: DecodeOptions = {}): { 
     if (!parent) return { value, end: cursor.at };
     if (parent.isTaken) {
       items?.take(value);
+      values = keptValues;
       continue;
     }
     parent.values.push(value);
@@ -215,27 +219,6 @@ export function decodePrefix(bytes: Uint8Array, options: DecodeOptions = {}): { 
 export function encode(value: BencodeInput): Uint8Array {
   const output = new Output();
   write(output, value, 0);
-  return output.finish();
-}
-
-/** Writes a long encoding of a known shape, without building the value first. */
-export interface Encoder {
-  /** Appends a byte string as it is. */
-  raw(text: string): void;
-  /** @throws as `encode` */
-  value(value: BencodeInput): void;
-  /** Returns the number of bytes so far. */
-  written(): number;
-}
-
-/** @param likelyBytes the room to begin with, which saves growing */
-export function encodeBy(writeAll: (encoder: Encoder) => void, likelyBytes?: number): Uint8Array {
-  const output = new Output(likelyBytes);
-  writeAll({
-    raw: (text) => output.byteString(text),
-    value: (value) => write(output, value, 0),
-    written: () => output.length,
-  });
   return output.finish();
 }
 
@@ -403,12 +386,8 @@ function isDigit(byte: number): boolean {
 
 /** A buffer that doubles in size when it is full. */
 class Output {
-  #bytes: Uint8Array;
+  #bytes = new Uint8Array(256);
   length = 0;
-
-  constructor(likelyBytes = 256) {
-    this.#bytes = new Uint8Array(likelyBytes);
-  }
 
   /** Appends a byte string. */
   byteString(text: string): void {

@@ -10,19 +10,21 @@ import {
   BencodeDictionary,
   BencodeError,
   type BencodeValue,
-  DEFAULT_MAX_VALUES,
   type DecodeOptions,
   decodeDictionary,
   decodePrefix,
+  type ListItems,
 } from './bencode.ts';
 import { readWebSeeds } from './bep19.ts';
-import { type ContentFile, type ContentLayout, checkLayout, layOut, MAX_FILES, pathsOnDisk } from './content-layout.ts';
-import { FileList, type FileListOptions, type KnownLists } from './file-list.ts';
+import { type ContentLayout, layOut } from './content-layout.ts';
+import type { FileTable } from './files/file-table.ts';
+import { hasPadName, PlainEntries } from './files/read-entries.ts';
+import { type NewEntry, TableBuilder, tableOf } from './files/table-builder.ts';
+import { withValidPaths } from './files/table-paths.ts';
 import { INFO_HASH_BYTES, VERSIONS_SUPPORTED } from './info-hash.ts';
 import { LIST_LIMITS } from './list-limits.ts';
-import { type FolderFile, kindByName } from './plain-file-entries.ts';
-import { repairedName, repairedPaths } from './repaired-paths.ts';
-import { type PathRules, PORTABLE_PATHS, TorrentPathError } from './torrent-paths.ts';
+
+import { type PathRules, PORTABLE_PATHS } from './torrent-paths.ts';
 
 export const PIECE_HASH_BYTES = 20;
 export const MAX_METAINFO_BYTES = LIST_LIMITS.bytes;
@@ -35,17 +37,28 @@ export const MAX_COMMENT_CHARACTERS = 1000;
 export type Sha1 = (bytes: Uint8Array) => Uint8Array;
 
 /** The contents of an info dictionary. */
-export interface TorrentInfo extends ContentLayout {
+export interface ContentInfo extends ContentLayout {
   /** 20 bytes. */
   readonly infoHash: Uint8Array;
-  /** The original bytes of the dictionary, a view of the input. BEP 9 sends them to other peers. */
-  readonly infoBytes: Uint8Array;
+
   /** The SHA-1 hashes of all pieces, 20 bytes each, as a view of the input. */
   readonly pieceHashes: Uint8Array;
   /** Use only peers from its trackers: no PEX, no multicast among peers (BEP 27). */
   readonly isPrivate: boolean;
   /** Only in a content that was sent to chosen machines. It is private too. */
   readonly sent?: Sent;
+}
+
+export interface TorrentInfo extends ContentInfo {
+  /** The original bytes of the dictionary, a view of the input. BEP 9 sends them to other peers. */
+  readonly infoBytes: Uint8Array;
+}
+
+/** The files that a torrent was just written from. Their paths must be valid. */
+export interface WrittenFiles {
+  readonly files: FileTable;
+  /** The length of what `writeEntries` has returned for them. */
+  readonly bytes: number;
 }
 
 /**
@@ -84,8 +97,7 @@ export class MetainfoError extends CodedError<MetainfoErrorCode> {
 
 /**
  * Parses a torrent file.
- * @param known makes it faster for another version of a torrent that was parsed with it. `bytes` must not change
- *   afterwards then
+ * @param written saves reading its list of files
  * @throws {BencodeError} if it is not a bencoded dictionary
  * @throws {MetainfoError} {@link ContentLayoutError} {@link TorrentPathError} if its fields are invalid
  */
@@ -93,36 +105,10 @@ export function parseMetainfo(
   bytes: Uint8Array,
   sha1: Sha1,
   paths: PathRules = PORTABLE_PATHS,
-  known?: KnownLists,
+  written?: WrittenFiles,
 ): Metainfo {
-  const list = (mayReuse: boolean) => fileList(bytes, { path: ['info', 'files'], rules: paths, known, mayReuse });
-  if (known) {
-    const files = list(true);
-    try {
-      // With this limit, it accepts nothing that would be refused below.
-      return readTorrent(bytes, files, sha1, paths, DEFAULT_MAX_VALUES - MAX_FILES);
-    } catch (error) {
-      if (!files.isReused && (error as BencodeError).code !== 'TOO_MANY_VALUES') throw error;
-    }
-  }
-  return readTorrent(bytes, list(false), sha1, paths, DEFAULT_MAX_VALUES);
-}
-
-/** Like `parseMetainfo`, but for a bare info dictionary, the metadata of BEP 9. */
-export function parseInfo(infoBytes: Uint8Array, sha1: Sha1, paths: PathRules = PORTABLE_PATHS): TorrentInfo {
-  const items = fileList(infoBytes, { path: ['files'], rules: paths, known: undefined, mayReuse: false });
-  return readInfo(decodeDictionary(infoBytes, { ...DECODING, items }), items, infoBytes, sha1, paths);
-}
-
-const DECODING: DecodeOptions = { maxBytes: MAX_METAINFO_BYTES, lenient: true };
-
-function fileList(bytes: Uint8Array, options: Omit<FileListOptions, 'fileOf' | 'tooMany'>): FileList {
-  const tooMany = () => invalid('files', `has more than ${MAX_FILES} entries`);
-  return new FileList(bytes, { ...options, fileOf: folderFile, tooMany });
-}
-
-function readTorrent(bytes: Uint8Array, files: FileList, sha1: Sha1, paths: PathRules, maxValues: number): Metainfo {
-  const { value: root } = decodePrefix(bytes, { ...DECODING, maxValues, items: files });
+  const files = fileList(bytes, ['info', 'files'], written);
+  const { value: root } = decodePrefix(bytes, { ...DECODING, items: files });
   if (!(root instanceof BencodeDictionary)) throw new BencodeError('NOT_A_DICTIONARY', 0, 'a dictionary is expected');
   const infoBytes = root.span('info');
   const info = root.get('info');
@@ -136,6 +122,34 @@ function readTorrent(bytes: Uint8Array, files: FileList, sha1: Sha1, paths: Path
     comment: optionalText(root, 'comment'),
     createdBy: optionalText(root, 'created by'),
     creationDate: typeof date === 'number' && date >= 0 ? date : undefined,
+  };
+}
+
+/** Like `parseMetainfo`, but for a bare info dictionary, the metadata of BEP 9. */
+export function parseInfo(infoBytes: Uint8Array, sha1: Sha1, paths: PathRules = PORTABLE_PATHS): TorrentInfo {
+  const items = fileList(infoBytes, ['files']);
+  return readInfo(decodeDictionary(infoBytes, { ...DECODING, items }), items, infoBytes, sha1, paths);
+}
+
+const DECODING: DecodeOptions = { maxBytes: MAX_METAINFO_BYTES, lenient: true };
+
+/** The list can be most of a torrent, so each entry goes straight into the table. */
+interface FileList extends ListItems {
+  readonly areChecked: boolean;
+  finish(name: string): FileTable;
+}
+
+function fileList(bytes: Uint8Array, path: readonly string[], written?: WrittenFiles): FileList {
+  if (written)
+    return { path, areChecked: true, read: (at) => at + written.bytes, take() {}, finish: () => written.files };
+  const table = new TableBuilder();
+  const plain = new PlainEntries(bytes, table);
+  return {
+    path,
+    areChecked: false,
+    read: (at) => plain.read(at),
+    take: (entry) => table.add(folderFile(entry)),
+    finish: (name) => table.finish(name),
   };
 }
 
@@ -163,10 +177,9 @@ function readInfo(
   const name = text(info, 'name');
   if (name === undefined) throw missing('name');
   const isFolder = Array.isArray(info.get('files'));
+  const files = isFolder ? inFolder.finish(name) : tableOf(name, [singleFile(info)]);
   // A bigint is far above the limit, so the layout refuses the converted number as well.
-  const layout = isFolder
-    ? inFolder.layOut(name, Number(pieceLength))
-    : layOut(name, false, [singleFile(info, name)], Number(pieceLength));
+  const layout = layOut(files, isFolder, Number(pieceLength));
   if (pieceHashes.length !== layout.pieceCount * PIECE_HASH_BYTES) {
     throw new MetainfoError(
       'PIECES_MISMATCH',
@@ -180,9 +193,8 @@ function readInfo(
   const isPrivate = typeof secrecy === 'number' && secrecy !== 0;
   const sent = readSent(info.get(SENT_KEY));
   const isSent = sent && { isPrivate: true, sent };
-  const valid = withValidPaths(layout, paths, isFolder ? inFolder.newPaths : undefined);
-  if (isFolder && valid === layout) inFolder.keep(layout.files);
-  return { ...valid, infoHash, infoBytes, pieceHashes, isPrivate, ...isSent };
+  const valid = inFolder.areChecked ? files : withValidPaths(files, paths);
+  return { ...layout, name: valid.top, files: valid, infoHash, infoBytes, pieceHashes, isPrivate, ...isSent };
 }
 
 function readSent(value: BencodeValue | undefined): Sent | undefined {
@@ -192,35 +204,11 @@ function readSent(value: BencodeValue | undefined): Sent | undefined {
   return { from: text(value, 'from')?.slice(0, MAX_SENDER_CHARACTERS) ?? '', secret };
 }
 
-/** Repairs the paths if necessary. @throws {TorrentPathError} if that is impossible */
-function withValidPaths(
-  layout: ContentLayout,
-  rules: PathRules,
-  newPaths?: ReadonlySet<readonly string[]>,
-): ContentLayout {
-  try {
-    checkLayout(layout, rules, newPaths);
-    return layout;
-  } catch (error) {
-    if (!(error instanceof TorrentPathError)) throw error;
-  }
-  const paths = repairedPaths(pathsOnDisk(layout), rules).values();
-  const files = layout.files.map((file) => {
-    const path = file.kind === 'file' ? paths.next().value! : file.path;
-    return path.length === file.path.length && path.every((name, depth) => name === file.path[depth])
-      ? file
-      : { ...file, path, torrentPath: file.path };
-  });
-  const repaired = { ...layout, name: repairedName(layout.name, rules), files };
-  checkLayout(repaired, rules);
-  return repaired;
+function singleFile(info: BencodeDictionary): NewEntry {
+  return { path: [], length: lengthOf(info), ...attributes(info, false) };
 }
 
-function singleFile(info: BencodeDictionary, name: string): Omit<ContentFile, 'offset'> {
-  return { path: [name], length: lengthOf(info), ...attributes(info, false) };
-}
-
-function folderFile(entry: BencodeValue): FolderFile {
+function folderFile(entry: BencodeValue): NewEntry {
   if (!(entry instanceof BencodeDictionary)) throw invalid('files', 'has an entry that is not a dictionary');
   const shape = attributes(entry, true);
   // Pad files need no path, and are never written.
@@ -232,10 +220,11 @@ function folderFile(entry: BencodeValue): FolderFile {
     throw invalid('path', 'has a name that is not a string');
   });
   if (names.length === 0 && shape.kind === 'file') throw invalid('path', 'of a file is empty');
-  const { kind } = shape;
+
   // A link has no bytes in the torrent, whatever its length says.
   const length = hasAttribute(entry, LINK) ? 0 : lengthOf(entry);
-  return { path: names, length, ...shape, kind: kind === 'file' ? kindByName(names) : kind };
+  const isUnmarked = shape.kind === 'file' && hasPadName(names);
+  return { path: names, length, ...shape, ...(isUnmarked && { kind: 'pad', isUnmarked }) };
 }
 
 function lengthOf(file: BencodeDictionary): number {
@@ -246,7 +235,7 @@ function lengthOf(file: BencodeDictionary): number {
 }
 
 /** BEP 47. The file of a single-file torrent always has bytes, whatever its attributes say. */
-function attributes(file: BencodeDictionary, mayBePad: boolean): Pick<ContentFile, 'kind' | 'executable'> {
+function attributes(file: BencodeDictionary, mayBePad: boolean): Required<Pick<NewEntry, 'kind' | 'executable'>> {
   const kind = mayBePad && hasAttribute(file, PAD) ? 'pad' : mayBePad && hasAttribute(file, LINK) ? 'link' : 'file';
   return { kind, executable: hasAttribute(file, EXECUTABLE) };
 }

@@ -2,9 +2,11 @@
 // the pieces. Any other file leaves a gap, which a pad file fills (BEP 47), and goes to the end of the list. So a file that is saved again
 // and again soon lies at the end, where its length matters to no other file.
 
-import { choosePieceLength, type SourceFile } from './metainfo-create.ts';
-import { isAmongPads, padFile, withNamedPads } from './pad-files.ts';
-import { joinLists } from './stretches.ts';
+import { compareTables } from './files/compare-tables.ts';
+import { filterRuns, outsideRuns } from './files/file-runs.ts';
+import type { FileTable } from './files/file-table.ts';
+import { choosePieceLength } from './metainfo-create.ts';
+import { type Arrangement, isAddedPad } from './pad-files.ts';
 
 /**
  * A gap is filled only before files that together are this many times as long, and at least as long as a piece. Shorter ones move up, and
@@ -13,8 +15,7 @@ import { joinLists } from './stretches.ts';
 export const BYTES_PER_PAD_BYTE = 8;
 /** Another piece length changes all pieces, so the present one stays until the best one is more than this many times as long or short. */
 const PIECE_LENGTH_TOLERANCE = 4;
-/** Searching a list this often costs about as much as building a map of it. */
-const MAX_SEARCHES = 200;
+const GAP = -1;
 
 /** Returns whether the next version, which has this many bytes, should keep a piece length. */
 export function isPieceLengthFit(pieceLength: number, size: number): boolean {
@@ -23,86 +24,54 @@ export function isPieceLengthFit(pieceLength: number, size: number): boolean {
 }
 
 /**
- * Returns the entries of the next version: `files`, and pad files. If the paths and lengths are those of `earlier`, so is their order.
- * A pad file that stays keeps its name.
- * @param earlier the entries of the present version, in the order of its torrent
- * @param files it saves time if those that have not changed are the same objects as in `earlier`
+ * Returns the order of the next version's files, and its pad files. If the paths and lengths are those of `earlier`, so
+ * is their order. A pad file that stays keeps its name.
+ * @param earlier the table of the present version's torrent
  */
-export function nextEntries(
-  earlier: readonly SourceFile[],
-  files: readonly SourceFile[],
-  pieceLength: number,
-): SourceFile[] {
-  const { kept, added, changed } = succeed(earlier, files);
-  const parts: SourceFile[][] = [];
-  let needsNames = changed.some(isAmongPads);
+export function nextArrangement(earlier: FileTable, files: FileTable, pieceLength: number): Arrangement {
+  const { successors, added } = succeed(earlier, files);
+  // Each pad file takes the place of at least one earlier entry.
+  const order = new Int32Array(earlier.length + added.length);
+  const padNames: (string | undefined)[] = [];
+  let count = 0;
   /** How far the next entry would lie before its earlier position. */
   let shift = 0;
   for (let index = 0; index < earlier.length; ) {
-    while (index < earlier.length && !kept[index]) shift += earlier[index++].length;
-    const nextGap = kept.indexOf(undefined, index);
-    const stretch = kept.slice(index, nextGap < 0 ? undefined : nextGap) as SourceFile[];
+    while (index < earlier.length && successors[index] === GAP) shift += earlier.lengthOf(index++);
+    const nextGap = successors.indexOf(GAP, index);
+    const end = nextGap < 0 ? earlier.length : nextGap;
+    const bytes = earlier.offsetOf(end) - earlier.offsetOf(index);
     const gap = shift % pieceLength;
-    if (gap > 0 && hasBytes(stretch, Math.max(pieceLength, BYTES_PER_PAD_BYTE * gap))) {
-      const before = earlier[index - 1];
-      const isSamePad = before.isPad && before.length === gap;
-      parts.push([isSamePad ? before : padFile(gap)]);
-      needsNames ||= !isSamePad;
+    if (gap > 0 && bytes >= Math.max(pieceLength, BYTES_PER_PAD_BYTE * gap)) {
+      const isSamePad = isAddedPad(earlier, index - 1) && earlier.lengthOf(index - 1) === gap;
+      padNames.push(isSamePad ? earlier.nameOf(index - 1) : undefined);
+      order[count++] = -gap;
       shift = 0;
     }
-    parts.push(stretch);
-    index += stretch.length;
+    order.set(successors.subarray(index, end), count);
+    count += end - index;
+    index = end;
   }
-  const entries = joinLists([...parts, added]);
-  return needsNames ? withNamedPads(entries) : entries;
+  order.set(added, count);
+  return { order: order.slice(0, count + added.length), padNames };
 }
 
-/** Returns whether the files together are at least this long. */
-function hasBytes(files: readonly SourceFile[], bytes: number): boolean {
-  let missing = bytes;
-  for (let index = 0; index < files.length && missing > 0; index++) missing -= files[index].length;
-  return missing <= 0;
-}
-
-/** Returns for each of `files` the index of the same object in `list`, or -1. It is fast if they have almost the same order. */
-export function indexesIn(list: readonly SourceFile[], files: readonly SourceFile[]): Int32Array {
-  const indexes = new Int32Array(files.length);
-  let searches = 0;
-  let byFile: Map<SourceFile, number> | undefined;
-  const search = (file: SourceFile) => {
-    if (++searches <= MAX_SEARCHES) return list.indexOf(file);
-    byFile ??= new Map(list.map((each, index) => [each, index]));
-    return byFile.get(file) ?? -1;
-  };
-  for (let at = 0, next = 0; at < files.length; at++) {
-    indexes[at] = list[next] === files[at] ? next : search(files[at]);
-    if (indexes[at] >= 0) next = indexes[at] + 1;
-  }
-  return indexes;
-}
-
-/** Gives each file the entry that had its path and length. Failing that, any free one of its length will do: it may have been renamed. */
-function succeed(earlier: readonly SourceFile[], files: readonly SourceFile[]) {
-  const indexes = indexesIn(earlier, files);
-  const kept = new Array<SourceFile | undefined>(earlier.length).fill(undefined);
-  const changed: SourceFile[] = [];
-  for (let at = 0; at < files.length; at++) {
-    if (indexes[at] < 0) changed.push(files[at]);
-    else kept[indexes[at]] = files[at];
-  }
-  const keys = [({ length, path }: SourceFile) => `${length} ${path.join('/')}`, ({ length }: SourceFile) => length];
-  let added = changed;
-  for (const keyOf of keys) {
-    const free: number[] = [];
-    for (let index = kept.indexOf(undefined); index >= 0; index = kept.indexOf(undefined, index + 1)) {
-      if (!earlier[index].isPad) free.push(index);
-    }
-    const freeByKey = Map.groupBy(free.reverse(), (index) => keyOf(earlier[index]));
-    added = added.filter((file) => {
-      const index = freeByKey.get(keyOf(file))?.pop();
-      if (index !== undefined) kept[index] = file;
-      return index === undefined;
-    });
-  }
-  return { kept, added, changed };
+/**
+ * Gives each file the entry that had its path and length. Failing that, any free one of its length will do: it may have
+ * been renamed.
+ * @returns for each earlier entry the index of its file, or GAP; and the indexes of the files that have got no entry
+ */
+function succeed(earlier: FileTable, files: FileTable): { successors: Int32Array; added: number[] } {
+  const successors = new Int32Array(earlier.length).fill(GAP);
+  const hasSameLength = (from: number, to: number) => earlier.lengthOf(from) === files.lengthOf(to);
+  const staying = filterRuns(compareTables(earlier, files), hasSameLength);
+  for (const { from, to, count } of staying) for (let at = 0; at < count; at++) successors[from + at] = to + at;
+  const free = earlier.where((index) => successors[index] === GAP && !isAddedPad(earlier, index));
+  const freeByLength = Map.groupBy(free.reverse(), (index) => earlier.lengthOf(index));
+  const added = outsideRuns(staying, files.length).filter((index) => {
+    const entry = freeByLength.get(files.lengthOf(index))?.pop();
+    if (entry !== undefined) successors[entry] = index;
+    return entry === undefined;
+  });
+  return { successors, added };
 }

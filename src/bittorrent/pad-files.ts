@@ -1,45 +1,70 @@
-// The names of pad files (BEP 47). The first of each length has the name that libtorrent gives it, such as `.pad/100`.
-// rTorrent refuses a torrent in which two entries have one path, so further ones are `.pad/100-2`, `.pad/100-3` and so on.
+// Puts pad files (BEP 47) between the files of a folder. The first of each length has the name that libtorrent gives it,
+// such as `.pad/100`. rTorrent refuses a torrent in which two entries have one path, so further ones are `.pad/100-2`,
+// `.pad/100-3` and so on.
 
-import type { SourceFile } from './content-layout.ts';
+import { FLAGS, TOP } from './files/file-columns.ts';
+import type { FileTable } from './files/file-table.ts';
+import { TableBuilder } from './files/table-builder.ts';
 
 const PAD_FOLDER = '.pad';
 
-/** @param name without one, `withNamedPads` must follow */
-export function padFile(length: number, name?: string): SourceFile {
-  return { path: name === undefined ? [] : [PAD_FOLDER, name], length, isPad: true };
+/** The entries of a torrent, in terms of a table of its files without pad files. */
+export interface Arrangement {
+  /** For each entry, the index of its file; for a pad file, its negative length. */
+  readonly order: Int32Array;
+  /** In the order of the pad files. One that has no name here, or the name of another entry, gets a new one. */
+  readonly padNames: readonly (string | undefined)[];
 }
 
-/** Returns whether a file could have the path of a pad file. Some clients write pad files, and users share them again. */
-export function isAmongPads({ path }: SourceFile): boolean {
-  return path[0] === PAD_FOLDER;
+/** Returns whether an entry is a pad file that `arranged` has added. */
+export function isAddedPad(files: FileTable, index: number): boolean {
+  return (files.flagsOf(index) & (FLAGS.pad | FLAGS.unmarked)) === FLAGS.pad;
 }
 
-/** Gives each pad file a path that no other entry has. One that has such a path already stays the same object. */
-export function withNamedPads(entries: readonly SourceFile[]): SourceFile[] {
-  const taken = new Set<string>();
-  const pads: number[] = [];
-  for (let index = 0; index < entries.length; index++) {
-    if (entries[index].isPad) pads.push(index);
-    else if (isAmongPads(entries[index])) taken.add(entries[index].path[1]);
+/** Returns the table of a torrent. That is `files` itself if they keep their order. @throws {ContentLayoutError} */
+export function arranged(files: FileTable, arrangement: Arrangement): FileTable {
+  const { order } = arrangement;
+  if (order.every((index, at) => index === at)) return files;
+  const names = namesOfPads(files, arrangement).values();
+  const table = new TableBuilder();
+  for (const index of order) {
+    if (index >= 0) table.copy(files, index, index + 1);
+    else table.add({ path: [PAD_FOLDER, names.next().value!], length: -index, kind: 'pad' });
   }
-  const nameless: number[] = [];
-  for (const index of pads) {
-    const name = entries[index].path.at(1);
-    if (name === undefined || taken.has(name)) nameless.push(index);
-    else taken.add(name);
-  }
-  const named = [...entries];
+  return table.finish(files.top);
+}
+
+function namesOfPads(files: FileTable, { order, padNames }: Arrangement): string[] {
+  const lengths = Array.from(
+    order.filter((index) => index < 0),
+    (index) => -index,
+  );
+  const taken = namesAmongPads(files);
+  const kept = lengths.map((_, at) => {
+    const name = padNames[at];
+    if (name === undefined || taken.has(name)) return undefined;
+    taken.add(name);
+    return name;
+  });
   /** By length: the highest number that is known to be taken. */
   const numbers = new Map<number, number>();
-  for (const index of nameless) {
-    const { length } = entries[index];
+  const newName = (length: number) => {
     let number = (numbers.get(length) ?? 0) + 1;
     while (taken.has(nameOf(length, number))) number++;
     numbers.set(length, number);
-    named[index] = padFile(length, nameOf(length, number));
+    return nameOf(length, number);
+  };
+  return lengths.map((length, at) => kept[at] ?? newName(length));
+}
+
+/** Some clients write pad files, and users share them again. */
+function namesAmongPads(files: FileTable): Set<string> {
+  for (let folder = TOP + 1; folder < files.folderCount; folder++) {
+    if (files.folderAbove(folder) !== TOP || files.folderName(folder) !== PAD_FOLDER) continue;
+    const inside = files.where((index) => files.folderPath(files.folderOf(index))[1] === PAD_FOLDER);
+    return new Set(inside.map((index) => files.pathOf(index)[2]));
   }
-  return named;
+  return new Set();
 }
 
 function nameOf(length: number, number: number): string {

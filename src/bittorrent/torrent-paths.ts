@@ -70,25 +70,20 @@ export function isStorable(name: string, rules: PathRules): boolean {
 
 /**
  * Checks the paths of all files of a torrent. Also refuses duplicates, and a path that is both a file and a folder.
- * @param newPaths some of `paths`. If given, the others are known to be valid among themselves
+ * @param paths may be iterated twice
  * @throws {TorrentPathError}
  */
-export function checkPaths(
-  paths: readonly (readonly string[])[],
-  rules: PathRules = PORTABLE_PATHS,
-  newPaths?: ReadonlySet<readonly string[]>,
-): void {
-  if (!newPaths && checkByFolder(paths, rules)) return;
+export function checkPaths(paths: Iterable<readonly string[]>, rules: PathRules = PORTABLE_PATHS): void {
+  if (checkByFolder(paths, rules)) return;
   const root: Folder = new Map();
-  for (const path of newPaths ?? paths) enter(root, path, rules);
-  if (newPaths) for (const path of paths) enter(root, path, rules, newPaths);
+  for (const path of paths) enter(root, path, rules);
 }
 
 /**
  * Most lists finish one folder before they begin the next, so the names in a finished folder need not be kept.
  * @returns false if the list returns to a folder that it has left
  */
-function checkByFolder(paths: readonly (readonly string[])[], rules: PathRules): boolean {
+function checkByFolder(paths: Iterable<readonly string[]>, rules: PathRules): boolean {
   const root: Folder = new Map();
   /** The folders of the previous path, the outermost first. */
   const open: Subfolder[] = [];
@@ -110,13 +105,8 @@ function keyOf(name: string, rules: PathRules): string {
   return rules.caseSensitive ? name : foldCase(name);
 }
 
-/** Adds a path to a tree. With `entered`, the paths in the tree, it only looks for a clash with them. */
-function enter(
-  root: Folder,
-  path: readonly string[],
-  rules: PathRules,
-  entered?: ReadonlySet<readonly string[]>,
-): void {
+/** Adds a path to a tree. */
+function enter(root: Folder, path: readonly string[], rules: PathRules): void {
   if (path.length === 0) throw new TorrentPathError('EMPTY_PATH', 'a file of the torrent has no name');
   let folder = root;
   let bytes = path.length - 1;
@@ -125,7 +115,7 @@ function enter(
     const isFile = depth === path.length - 1;
     const key = keyOf(name, rules);
     const there = folder.get(key);
-    if (entered && (there === undefined || (isFile && entered.has(path)))) return;
+
     if (there === undefined) {
       const nameBytes = checkName(name, rules);
       const entry: Entry = isFile ? name : { name, bytes: nameBytes, inside: new Map() };

@@ -3,7 +3,7 @@
  * collector sees only the small handles and not the bytes behind them, so it would let tens of megabytes pile up and then pause
  * the thread to free them. A view of part of a larger buffer is left alone.
  */
-export function freeBuffer({ buffer, byteLength }: Uint8Array): void {
+export function freeBuffer({ buffer, byteLength }: ArrayBufferView): void {
   if (buffer instanceof ArrayBuffer && buffer.byteLength === byteLength && byteLength > 0) buffer.transfer(0);
 }
 

@@ -65,6 +65,10 @@ export class LazyMap<Key, Value> {
     return this.#entries?.delete(key) ?? false;
   }
 
+  clear(): void {
+    this.#entries = undefined;
+  }
+
   keys(): MapIterator<Key> {
     return (this.#entries ?? NO_ENTRIES).keys();
   }

@@ -54,9 +54,9 @@ export class ChunkCheck {
     const info = this.#infos.get(sha1) ?? readMetainfo(metainfo).info;
     this.#infos.set(sha1, info);
     const end = Math.min(offset + info.pieceLength, info.size);
-    const tag = partTag([...info.files, { path: [name] }], sha1);
+    const tag = partTag(info.files.withTop(name), sha1);
     const parts: { inode: Inode; start: number; length: number }[] = [];
-    for (const [index, { kind, path, offset: start, length }] of info.files.entries()) {
+    for (const [index, { kind, path, offset: start, length }] of [...info.files].entries()) {
       if (kind !== 'file' || Math.max(start, offset) >= Math.min(start + length, end)) continue;
       const names = [folder, name, ...path.slice(1)];
       if (this.userModified.has(`${folder}/${name}`) || this.userModified.has(names.join('/'))) return true;

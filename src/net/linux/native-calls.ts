@@ -27,6 +27,23 @@ export function nativeCall<Arguments extends unknown[]>(prototype: string): (...
 }
 
 /**
+ * Like `nativeCall`, but the function runs on a thread of Node's pool.
+ * @returns a function whose `read` gets the result. Only there do `isMissingCall` and `callError` know about this call
+ */
+export function backgroundCall<Arguments extends unknown[]>(prototype: string) {
+  const call = nativeCall<Arguments>(prototype) as ((...values: Arguments) => number) & {
+    async?: (...values: unknown[]) => void;
+  };
+  return <Result>(values: Arguments, read: (result: number) => Result): Promise<Result> =>
+    new Promise((resolve) => {
+      const settle = (error: unknown, result: number) =>
+        resolve(error ? Promise.reject(error) : Promise.try(read, result));
+      if (call.async) call.async(...values, settle);
+      else settle(undefined, call(...values));
+    });
+}
+
+/**
  * Declares a function without which its module is useless.
  * @throws if the process lacks it, so that `loadNative` returns undefined for the module
  */

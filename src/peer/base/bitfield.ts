@@ -81,6 +81,11 @@ export class Bitfield {
     return true;
   }
 
+  clear(): void {
+    this.#bytes.fill(0);
+    this.#count = 0;
+  }
+
   addAll(): void {
     this.#bytes.fill(0xff);
     const spare = this.#bytes.length * 8 - this.size;

@@ -1,4 +1,5 @@
-import type { ContentFile, ContentLayout } from '../../bittorrent/content-layout.ts';
+import type { ContentLayout } from '../../bittorrent/content-layout.ts';
+import type { ContentFile, FileTable } from '../../bittorrent/files/file-table.ts';
 import { Bitfield } from './bitfield.ts';
 
 /**
@@ -9,9 +10,10 @@ import { Bitfield } from './bitfield.ts';
 export function wantedPieces({ files, pieceLength, pieceCount }: ContentLayout, unwanted: Bitfield): Bitfield {
   if (unwanted.count === 0) return Bitfield.full(pieceCount);
   const wanted = new Bitfield(pieceCount);
-  for (const [index, { kind, offset, length }] of files.entries()) {
-    if (kind !== 'file' || length === 0 || unwanted.has(index)) continue;
-    const last = Math.floor((offset + length - 1) / pieceLength);
+  for (let index = 0; index < files.length; index++) {
+    if (!files.hasBytes(index) || unwanted.has(index)) continue;
+    const offset = files.offsetOf(index);
+    const last = Math.floor((files.offsetOf(index + 1) - 1) / pieceLength);
     for (let piece = Math.floor(offset / pieceLength); piece <= last; piece++) wanted.add(piece);
   }
   return wanted;
@@ -20,10 +22,11 @@ export function wantedPieces({ files, pieceLength, pieceCount }: ContentLayout, 
 /** Returns the indexes of the files that `wants` refuses. */
 export function unwantedFiles(
   { files }: ContentLayout,
-  wants: (file: ContentFile, index: number, all: readonly ContentFile[]) => boolean,
+  wants: (file: ContentFile, index: number, all: FileTable) => boolean,
 ): Bitfield {
   const unwanted = new Bitfield(files.length);
-  for (const [index, file] of files.entries())
-    if (file.kind === 'file' && !wants(file, index, files)) unwanted.add(index);
+  for (let index = 0; index < files.length; index++) {
+    if (files.isStored(index) && !wants(files.at(index), index, files)) unwanted.add(index);
+  }
   return unwanted;
 }

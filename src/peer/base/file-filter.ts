@@ -1,5 +1,5 @@
 import { posix, sep } from 'node:path';
-import type { ContentFile } from '../../bittorrent/content-layout.ts';
+import type { ContentFile } from '../../bittorrent/files/file-table.ts';
 
 type NamedFile = Pick<ContentFile, 'path' | 'torrentPath'>;
 
@@ -14,8 +14,8 @@ type Test = (way: string, name: string) => boolean;
  */
 export function fileFilter(
   patterns: readonly string[],
-): (file: NamedFile, index: number, all: readonly NamedFile[]) => boolean {
-  const known = new WeakMap<readonly NamedFile[], readonly Test[]>();
+): (file: NamedFile, index: number, all: Iterable<NamedFile>) => boolean {
+  const known = new WeakMap<Iterable<NamedFile>, readonly Test[]>();
   return (file, _, all) => {
     const tests = known.get(all) ?? patterns.map((pattern) => testFor(pattern, all));
     known.set(all, tests);
@@ -23,17 +23,18 @@ export function fileFilter(
   };
 }
 
-function testFor(typed: string, all: readonly NamedFile[]): Test {
+function testFor(typed: string, all: Iterable<NamedFile>): Test {
   const text = typed.normalize('NFC').replaceAll(sep, '/');
   const inside = posix.normalize(text).replace(/^\/|\/$/g, '');
   if (inside === '.' && text !== '') return () => true;
   const isPath = /^\.?\//.test(text) || inside.includes('/');
   const exact: Test = (way, name) => (isPath ? way : name) === inside;
   const glob: Test = (way, name) => matchesPattern(isPath ? way : name, inside);
-  const isFound = (test: Test) => all.some((file) => matches(file, test));
+  const isFound = (test: Test) => Iterator.from(all).some((file) => matches(file, test));
   if (isFound(exact)) return exact;
   // Lists of files show their paths with the name of the content first.
-  const top = `${(all[0].torrentPath ?? all[0].path)[0].normalize('NFC')}/`;
+  const [first] = all;
+  const top = `${(first.torrentPath ?? first.path)[0].normalize('NFC')}/`;
   return inside.startsWith(top) && !isFound(glob) ? testFor(`./${inside.slice(top.length)}`, all) : glob;
 }
 

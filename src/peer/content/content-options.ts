@@ -1,7 +1,7 @@
 import type { Sent } from '../../bittorrent/metainfo.ts';
 import type { FileCopies, FollowedLinks } from '../disk/file-layer.ts';
+import type { StateTable } from '../disk/state-table.ts';
 import type { Place } from '../disk/work-folders/place.ts';
-import type { StateList } from '../store/ownership/state-list.ts';
 import type { KnownPeer } from '../swarm/connecting/candidates.ts';
 import type { DownloadChoices } from '../swarm/download-options.ts';
 import type { VersionOptions } from '../swarm/versions/content-version.ts';
@@ -23,7 +23,9 @@ export interface AddOptions {
    * File states from `makeTorrent`, if the torrent was just created from this folder. Unchanged files are not hashed
    * again.
    */
-  readonly hashedStates?: StateList | undefined;
+  readonly hashedStates?: StateTable | undefined;
+  /** With `hashedStates`; see `MadeTorrent`. */
+  readonly unreadPieces?: Uint8Array | undefined;
   /** From `makeTorrent`. It is stored before any peer can ask for it. */
   readonly manifest?: Uint8Array | undefined;
   /** With `hashedStates`: the links through which they were read. */

@@ -14,11 +14,11 @@ import type { PeerLink, PeerLinkEvents, PeerListener, PeerTransport } from '../b
 import { TcpPeerTransport } from '../base/transport/tcp-peer-transport.ts';
 import { groupNotCopied } from '../disk/tree/not-copied.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
-import { infoSavedAs } from '../store/known-info.ts';
+import { infoSavedAs } from '../store/content-info.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { Storage } from '../store/storage.ts';
-import type { OpenContent } from '../store/threads/storage-messages.ts';
+import type { OpenContent, Purpose } from '../store/threads/storage-messages.ts';
 import { BlobServer } from '../swarm/blobs/blob-server.ts';
 import type { KnownPeer } from '../swarm/connecting/candidates.ts';
 import { Handshakes } from '../swarm/connecting/handshakes.ts';
@@ -383,10 +383,10 @@ export class DownloadManager implements ContentHost {
     if (scope.isClosed) return undefined;
     const { metainfo, manifest, folder, saveAs, hashedStates, follows, copies, areCopies, choices } = options;
     const { info } = readMetainfo(metainfo);
-    const hashed = hashedStates && { states: hashedStates, areCopies, isDownload: options.isDownload };
-    const isRequested = choices !== undefined;
+    const hashed = hashedStates && { states: hashedStates, unreadPieces: options.unreadPieces, areCopies };
+    const purpose: Purpose = hashed && !options.isDownload ? 'share' : choices ? 'get' : 'resume';
     const isSequential = choices?.sequential;
-    const wanted = { sha1, folder, metainfo, manifest, saveAs, follows, copies, hashed, isRequested, isSequential };
+    const wanted = { sha1, folder, metainfo, manifest, saveAs, follows, copies, hashed, purpose, isSequential };
     const version = versions.known.pinnedKey === undefined ? undefined : versions.known.stored;
     const opened = await this.storage.open({ ...wanted, version, replaces: options.replaces }, info.pieceCount);
     if (!choices?.wants) return opened;

@@ -105,7 +105,7 @@ export function contentStatus(
 function takenStatus({ download, folder }: PeerContent): TakenStatus {
   const { userModified, info } = download!;
   const files = userModified.slice(0, MAX_TAKEN_LISTED).map(({ index, isMissing }) => ({
-    path: join(folder, ...info.files[index].path),
+    path: join(folder, ...info.files.pathOf(index)),
     why: isMissing ? ('missing' as const) : ('edited' as const),
   }));
   return { count: userModified.length, files, isNew: userModified.some(({ isNew }) => isNew) };

@@ -26,8 +26,8 @@ export function changedChoice(
   };
   const chosen = new Set(paths);
   const changed = Bitfield.fromWire(unwanted.bytes, unwanted.size);
-  for (const [index, { kind, path }] of files.entries()) {
-    if (kind !== 'file' || !isMeant(path)) continue;
+  for (const index of files.stored()) {
+    if (!isMeant(files.pathOf(index))) continue;
     if (isWanted) changed.remove(index);
     else changed.add(index);
   }

@@ -15,9 +15,10 @@ export interface FilesPage {
  */
 export function fileViews(download: Download, after: number, limit: number, conditions?: FileConditions): FilesPage {
   const { info, unwanted } = download;
-  const indexes = [...info.files.keys()].filter((index) => info.files[index].kind === 'file');
+  const indexes = info.files.where((index) => info.files.isStored(index));
   const page = indexes.slice(after, after + limit).map((index) => {
-    const { path, length } = info.files[index];
+    const path = info.files.pathOf(index);
+    const length = info.files.lengthOf(index);
     return {
       path: path.join('/'),
       size: length,
@@ -31,7 +32,8 @@ export function fileViews(download: Download, after: number, limit: number, cond
 
 /** Returns the verified bytes of a file. An untouched one is whole, even if an edited neighbour has spoiled their piece. */
 export function bytesOfFile(download: Download, index: number, conditions?: FileConditions): number {
-  const { offset, length } = download.info.files[index];
+  const offset = download.info.files.offsetOf(index);
+  const length = download.info.files.lengthOf(index);
   return conditions?.get(index)?.state === 'untouched' ? length : bytesThere(download, offset, offset + length);
 }
 

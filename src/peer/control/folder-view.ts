@@ -28,10 +28,10 @@ export interface FolderRow extends Omit<FolderChild, 'indexes'> {
 export function childrenOf({ info }: Download, folder: string): FolderChild[] {
   const names = folder === '' ? [] : folder.split('/');
   const found = { folder: new Map<string, FolderChild>(), file: new Map<string, FolderChild>() };
-  for (const [index, file] of info.files.entries()) {
-    const { path } = file;
+  for (const index of info.files.stored()) {
+    const path = info.files.pathOf(index);
     const isInside = path.length > names.length && names.every((name, depth) => path[depth] === name);
-    if (file.kind !== 'file' || !isInside) continue;
+    if (!isInside) continue;
     const kind = path.length === names.length + 1 ? 'file' : 'folder';
     const name = path[names.length];
     const child: FolderChild = found[kind].get(name) ?? { path: [...names, name].join('/'), name, kind, indexes: [] };
@@ -47,7 +47,7 @@ export function rowOf(download: Download, { indexes, ...child }: FolderChild, co
   const row = { ...child, size: 0, bytesDone: 0, files: indexes.length, wanted: 0 };
   const changes = { edited: 0, missing: 0, sizeNow: 0 };
   for (const index of indexes) {
-    const { length } = download.info.files[index];
+    const length = download.info.files.lengthOf(index);
     const condition = conditions.get(index);
     row.size += length;
     row.bytesDone += bytesOfFile(download, index, conditions);

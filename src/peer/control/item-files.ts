@@ -49,7 +49,7 @@ export class ItemFiles {
     const { info, userModified } = this.#download;
     if (userModified.length === 0) return fileViews(this.#download, after, limit);
     const modified = new Set(userModified.map(({ index }) => index));
-    const others = [...info.files.keys()].filter((index) => !modified.has(index));
+    const others = info.files.where((index) => !modified.has(index));
     return fileViews(this.#download, after, limit, await this.#conditions(others.filter(this.#lacksPieces)));
   }
 
@@ -73,8 +73,8 @@ export class ItemFiles {
   /** Returns a file that the pieces cannot supply: an edited one, its neighbour, a renamed or an added one. */
   async fromDisk(path: string): Promise<ReadableFile | undefined> {
     if (this.#entry?.kept.some(({ keptAs }) => this.#inside(keptAs) === path)) return await this.#find(path);
-    const index = this.#download.info.files.findIndex((file) => file.kind === 'file' && file.path.join('/') === path);
-    if (index < 0)
+    const index = this.#download.info.files.indexOf(path);
+    if (index === undefined)
       return (await this.#added())?.files.some((file) => file.path === path) ? await this.#find(path) : undefined;
     const state = (await this.#conditions([index])).get(index)?.state;
     const needsDisk = state === 'edited' || (state === 'untouched' && this.#lacksPieces(index));
@@ -95,7 +95,7 @@ export class ItemFiles {
     const { info, isShared, savedAs } = this.#download;
     if (!sent || isShared || !info.isFolder || state === 'downloading') return undefined;
     const kept = this.#entry?.kept.map(({ keptAs }) => this.#inside(keptAs)) ?? [];
-    const known = new Set([...info.files.map(({ path }) => path.join('/')), ...kept]);
+    const known = { has: (path: string) => info.files.indexOf(path) !== undefined || kept.includes(path) };
     const added = await findAddedFiles({ folder, savedAs }, known);
     return added.files.length > 0 || !added.isComplete ? added : undefined;
   }
@@ -133,7 +133,8 @@ export class ItemFiles {
   }
 
   readonly #lacksPieces = (index: number): boolean => {
-    const { kind, length } = this.#download.info.files[index];
+    const kind = this.#download.info.files.kindOf(index);
+    const length = this.#download.info.files.lengthOf(index);
     return kind === 'file' && !this.#download.unwanted.has(index) && bytesOfFile(this.#download, index) < length;
   };
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { ContentFile } from '../../bittorrent/content-layout.ts';
+import type { ContentFile } from '../../bittorrent/files/file-table.ts';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
 import { fileFilter } from '../base/file-filter.ts';
 import type { PeerContent } from '../content/peer-content.ts';
@@ -198,9 +198,11 @@ export class LocalContent {
    */
   file(path: string): ReadableFile {
     const { download, state } = this.#content;
-    const index = download?.info.files.findIndex((file) => file.kind === 'file' && file.path.join('/') === path) ?? -1;
-    if (!download || index < 0) throw new PeerError('NOT_FOUND', `this content has no file ${JSON.stringify(path)}`);
-    const { offset, length } = download.info.files[index];
+    const index = download?.info.files.indexOf(path);
+    if (!download || index === undefined)
+      throw new PeerError('NOT_FOUND', `this content has no file ${JSON.stringify(path)}`);
+    const offset = download.info.files.offsetOf(index);
+    const length = download.info.files.lengthOf(index);
     const mayWait = state === 'downloading' && !download.unwanted.has(index);
     if (!mayWait && bytesOfFile(download, index) < length) {
       throw new PeerError('NOT_NOW', 'this file is incomplete and is not being downloaded; resume or choose it');
@@ -214,7 +216,12 @@ export class LocalContent {
 
   #matching(patterns: readonly string[]): ContentFile[] {
     const matches = fileFilter(patterns);
-    return this.#download.info.files.filter((file, index, all) => file.kind === 'file' && matches(file, index, all));
+    const { files } = this.#download.info;
+    return files
+      .stored()
+      .filter((index) => matches(files.at(index), index, files))
+      .map((index) => files.at(index))
+      .toArray();
   }
 
   get #download(): Download {

@@ -7,9 +7,6 @@ import { pathOfPlace } from '../disk/work-folders/place.ts';
 import type { Entries } from '../paths/entries.ts';
 import type { Download } from '../swarm/download.ts';
 
-/** By path. A folder may have 200,000 files, and statuses are read ten times per second. */
-const answers = new WeakMap<Download, Map<string, boolean>>();
-
 /** Returns the path of a public folder that has files of a sent content; undefined if there is none. */
 export function publicFolderOf(content: PeerContent, entries: Entries): string | undefined {
   const place = content.sent && content.place;
@@ -19,11 +16,6 @@ export function publicFolderOf(content: PeerContent, entries: Entries): string |
   return entries.above(place).find(({ contents }) => contents.some(publishes))?.path;
 }
 
-function lists(download: Download, wanted: string): boolean {
-  const known = answers.get(download) ?? new Map<string, boolean>();
-  const names = wanted.split(sep);
-  const isListed =
-    known.get(wanted) ?? download.info.files.some(({ path }) => names.every((name, at) => path[at] === name));
-  answers.set(download, known.set(wanted, isListed));
-  return isListed;
+function lists({ info }: Download, path: string): boolean {
+  return info.files.has(path.replaceAll(sep, '/'));
 }

@@ -64,8 +64,8 @@ function indexed(download: Download, metainfo: Uint8Array): ServedContent {
   const { name, isFolder, infoBytes, files: all } = info;
   const files: ServedFile[] = [];
   const byPath = new Map<string, ServedFile>();
-  for (const [index, { kind, path, torrentPath, offset, length, executable }] of all.entries()) {
-    if (kind !== 'file') continue;
+  for (const index of all.stored()) {
+    const { path, torrentPath, offset, length, executable } = all.at(index);
     const file: ServedFile = {
       index,
       path: path.join('/'),

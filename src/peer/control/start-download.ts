@@ -261,7 +261,8 @@ function requireAsAsked(content: PeerContent, request: Request): void {
   if (!download) return;
   if (files) {
     const matches = fileFilter(files);
-    const hasMatch = download.info.files.some((file, index, all) => file.kind === 'file' && matches(file, index, all));
+    const all = download.info.files;
+    const hasMatch = all.stored().some((index) => matches(all.at(index), index, all));
     if (!hasMatch) throw noMatch(download.info.name, files);
   }
   // An unfinished download takes the key, and waits for a peer that proves it.
@@ -292,7 +293,7 @@ function asksForUserModified({ download }: PeerContent, patterns: readonly strin
   if (!patterns || !download) return true;
   const matches = fileFilter(patterns);
   const { files } = download.info;
-  return download.userModified.some(({ index }) => matches(files[index], index, files));
+  return download.userModified.some(({ index }) => matches(files.at(index), index, files));
 }
 
 function folderOf({ folder, downloads }: Request): string {

@@ -19,7 +19,10 @@ export interface AddedFiles {
 }
 
 /** @param known the paths of the files that belong there */
-export async function findAddedFiles({ folder, savedAs }: Place, known: ReadonlySet<string>): Promise<AddedFiles> {
+export async function findAddedFiles(
+  { folder, savedAs }: Place,
+  known: Pick<ReadonlySet<string>, 'has'>,
+): Promise<AddedFiles> {
   const files: AddedFiles['files'] = [];
   let isComplete = true;
   // The user is at work in the folder, so anything may vanish.

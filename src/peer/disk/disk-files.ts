@@ -66,6 +66,7 @@ export interface DiskFilesOptions {
 export interface FileCalls {
   /** Syncs the whole file system of a descriptor, which covers many files in one call. Returns false if it cannot. */
   readonly syncFileSystem?: (fd: number, folder: string) => boolean;
+  readonly syncFileSystemInBackground?: (fd: number, folder: string) => Promise<boolean>;
   readonly preallocate?: Preallocate;
   readonly punchHole?: PunchHole;
   readonly renameNoReplace?: RenameCall;
@@ -171,7 +172,7 @@ export class DiskFiles implements FileLayer {
     return this.#guard(fullPath, () => readdirSync(fullPath).every((name) => name === 'lost+found'));
   }
 
-  hasOnly(path: FilePath, paths: ReadonlySet<string>): boolean {
+  hasOnly(path: FilePath, paths: Pick<ReadonlySet<string>, 'has'>): boolean {
     return hasOnlyFiles(this.#locate(path).fullPath, path.join('/'), paths);
   }
 
@@ -331,21 +332,52 @@ export class DiskFiles implements FileLayer {
     this.#changedFolders.clear();
   }
 
-  /** @returns false if this is not supported, or if a folder is gone or on another file system */
+  syncInBackground(paths: readonly FilePath[]): Promise<void> | undefined {
+    const sync = this.#calls.syncFileSystemInBackground;
+    const fd = sync && paths.length >= SYNC_ALL_FROM ? this.#openDiskOf(paths) : undefined;
+    if (!sync || fd === undefined) return undefined;
+    const folders = [...this.#changedFolders];
+    const withAttributes = [...this.#changedAttributes];
+    this.#changedFolders.clear();
+    this.#changedAttributes.clear();
+    const stillDue = () => {
+      for (const folder of folders) this.#changedFolders.add(folder);
+      for (const fullPath of withAttributes) this.#changedAttributes.add(fullPath);
+    };
+    return sync(fd, this.#folder)
+      .finally(() => closeSync(fd))
+      .then(
+        (isSynced) => {
+          if (isSynced) return;
+          stillDue();
+          this.sync(paths);
+        },
+        (error) => {
+          stillDue();
+          throw fileError(this.#folder, error);
+        },
+      );
+  }
+
+  /** @returns false if this is not supported, or as `#openDiskOf` */
   #syncAll(paths: readonly FilePath[]): boolean {
     const { syncFileSystem } = this.#calls;
-    if (!syncFileSystem) return false;
+    const fd = syncFileSystem && this.#openDiskOf(paths);
+    if (!syncFileSystem || fd === undefined) return false;
+    try {
+      return this.#guard(this.#folder, () => syncFileSystem(fd, this.#folder));
+    } finally {
+      closeSync(fd);
+    }
+  }
+
+  /** Opens the download folder. Returns undefined if a folder to sync is gone, or is on another file system. */
+  #openDiskOf(paths: readonly FilePath[]): number | undefined {
     return this.#guard(this.#folder, () => {
       const dev = deviceOf(this.#folder);
-      if (dev === undefined) return false;
       const folders = new Set([...paths.map((path) => this.#locate(path).folder), ...this.#changedFolders]);
-      for (const folder of folders) if (deviceOf(folder) !== dev) return false;
-      const fd = openSync(this.#folder, constants.O_RDONLY);
-      try {
-        return syncFileSystem(fd, this.#folder);
-      } finally {
-        closeSync(fd);
-      }
+      const isOneDisk = dev !== undefined && folders.values().every((folder) => deviceOf(folder) === dev);
+      return isOneDisk ? openSync(this.#folder, constants.O_RDONLY) : undefined;
     });
   }
 

@@ -1,13 +1,13 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContentLayout } from '../../bittorrent/content-layout.ts';
-import { parseInfo, type TorrentInfo } from '../../bittorrent/metainfo.ts';
+import { hasName, withValidPaths } from '../../bittorrent/files/table-paths.ts';
 import { repairedName, repairedPaths } from '../../bittorrent/repaired-paths.ts';
 import { isStorable, PORTABLE_PATHS, POSIX_PATHS } from '../../bittorrent/torrent-paths.ts';
 import { followsRules, type NameTest, rulesOfDisk } from './disk-rules.ts';
 import type { FilePath } from './file-layer.ts';
 import { orNothing } from './system-errors.ts';
-import { isLikeWorkFolder, unlikeWorkFolder } from './tree/own-names.ts';
+import { isLikeWorkFolder, mayBeWorkFolder, unlikeWorkFolder } from './tree/own-names.ts';
 
 /** The files of a content that its disk cannot store under their names: their paths inside the content's folder, by file index. */
 export type RenamedPaths = ReadonlyMap<number, readonly string[]>;
@@ -42,9 +42,9 @@ export function storablePaths(options: DiskNamesOptions): RenamedPaths {
   const { info, folder, savedAs, canHold } = options;
   const former = outsideWorkFolders(options);
   if (!info.isFolder) return former;
-  const indexes = indexesOfFiles(info);
-  const pathOf = (index: number) => former.get(index) ?? info.files[index].path.slice(1);
-  const paths = indexes.map(pathOf);
+  const indexes = [...info.files.stored()];
+  const pathOf = (index: number) => former.get(index) ?? info.files.pathOf(index).slice(1);
+  const paths = { [Symbol.iterator]: () => indexes.values().map(pathOf) };
   const rules = rulesOfDisk(folder, paths, canHold);
   if ((rules.caseSensitive && rules.windowsNames) || followsRules(paths, rules)) return former;
   const listings = new Listings(join(folder, savedAs));
@@ -66,12 +66,12 @@ export function storablePaths(options: DiskNamesOptions): RenamedPaths {
 
 /** Returns `former` itself if no file must move. Releases before 0.4.0 stored such files, and those stay where they are. */
 export function outsideWorkFolders({ info, folder, savedAs, former, isResumed }: DiskNamesOptions): RenamedPaths {
-  if (!info.isFolder || !info.files.some(({ path }) => path.some(isLikeWorkFolder))) return former;
+  if (!info.isFolder || !hasName(info.files, isLikeWorkFolder, mayBeWorkFolder)) return former;
   const listings = new Listings(join(folder, savedAs));
-  const pathOf = (index: number) => former.get(index) ?? info.files[index].path.slice(1);
+  const pathOf = (index: number) => former.get(index) ?? info.files.pathOf(index).slice(1);
   const mustMove = (index: number) =>
     pathOf(index).some(isLikeWorkFolder) && !(isResumed && listings.has(pathOf(index)));
-  const { staying = [], moving = [] } = Object.groupBy(indexesOfFiles(info), (index) =>
+  const { staying = [], moving = [] } = Object.groupBy(info.files.stored(), (index) =>
     mustMove(index) ? 'moving' : 'staying',
   );
   if (moving.length === 0) return former;
@@ -85,14 +85,10 @@ export function outsideWorkFolders({ info, folder, savedAs, former, isResumed }:
 }
 
 /** Returns the paths that releases before 0.3.0 used on macOS, where they followed the rules of Windows on every disk. */
-export function pathsOfWindows(info: TorrentInfo): RenamedPaths {
-  const { files } = parseInfo(info.infoBytes, () => info.infoHash, PORTABLE_PATHS);
-  const paths = files.map(({ path }, index) => [index, path.slice(1)] as const);
-  return new Map(paths.filter(([index, path]) => !isSamePath(path, info.files[index].path.slice(1))));
-}
-
-function indexesOfFiles({ files }: ContentLayout): number[] {
-  return [...files.keys()].filter((index) => files[index].kind === 'file');
+export function pathsOfWindows({ files }: ContentLayout): RenamedPaths {
+  const repaired = withValidPaths(files.original, PORTABLE_PATHS);
+  const differing = files.where((index) => repaired.insideOf(index) !== files.insideOf(index));
+  return new Map(differing.map((index) => [index, repaired.pathOf(index).slice(1)]));
 }
 
 function isSamePath(one: FilePath, other: FilePath): boolean {

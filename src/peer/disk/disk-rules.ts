@@ -24,7 +24,7 @@ const TWINS = ['a', 'A', '\u00e9', 'e\u0301'];
 /**
  * Returns the rules that these paths must follow in a folder. Touches the disk only if some disks could not store them.
  */
-export function rulesOfDisk(folder: string, paths: readonly FilePath[], canHold: NameTest = tryNames): PathRules {
+export function rulesOfDisk(folder: string, paths: Iterable<FilePath>, canHold: NameTest = tryNames): PathRules {
   if (followsRules(paths, PORTABLE_PATHS)) return POSIX_PATHS;
   const samples = new Set<string>();
   for (const path of paths) for (const name of path) if (!isStorable(name, PORTABLE_PATHS)) addSamples(name, samples);
@@ -37,7 +37,7 @@ export function rulesOfDisk(folder: string, paths: readonly FilePath[], canHold:
   };
 }
 
-export function followsRules(paths: readonly FilePath[], rules: PathRules): boolean {
+export function followsRules(paths: Iterable<FilePath>, rules: PathRules): boolean {
   try {
     checkPaths(paths, rules);
     return true;

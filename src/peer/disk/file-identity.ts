@@ -48,6 +48,5 @@ function hasOwnBirthTime(path: string): boolean {
 }
 
 export function stateOf({ size, mtimeNs, ctimeNs, ino }: BigIntStats): FileState {
-  // A template would keep its parts, which take three times the memory.
-  return { bytes: Number(size), changed: [mtimeNs, ctimeNs].join(' '), inode: String(ino) };
+  return { bytes: Number(size), mtimeNs, ctimeNs, inode: BigInt.asIntN(64, ino) };
 }

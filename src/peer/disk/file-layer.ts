@@ -13,15 +13,27 @@ export type FileCopies = ReadonlyMap<string, string>;
 
 export interface FileState {
   readonly bytes: number;
-  /** When its bytes and its attributes last changed. Programs can set back the first time, but not the second. */
-  readonly changed: string;
+  /** When its bytes last changed. Programs can set this time. */
+  readonly mtimeNs: bigint;
+  /** When its bytes or its attributes last changed. Programs cannot set this time. */
+  readonly ctimeNs: bigint;
   /** Differs if another file takes the same name. Some file systems renumber their files at each mount. */
-  readonly inode: string;
+  readonly inode: bigint;
 }
 
 /** Returns whether a file stayed unchanged between two states. */
 export function isSameState(one: FileState | undefined, other: FileState | undefined): boolean {
-  return one?.bytes === other?.bytes && one?.changed === other?.changed && one?.inode === other?.inode;
+  return haveSameTimes(one, other) && one?.inode === other?.inode;
+}
+
+/** Like `isSameState`, whatever the inodes are. */
+export function haveSameTimes(one: FileState | undefined, other: FileState | undefined): boolean {
+  return one?.bytes === other?.bytes && one?.mtimeNs === other?.mtimeNs && one?.ctimeNs === other?.ctimeNs;
+}
+
+/** Returns the times of a state as `peer.db` has them. */
+export function timesOf({ mtimeNs, ctimeNs }: FileState): string {
+  return `${mtimeNs} ${ctimeNs}`;
 }
 
 /** Identifies the file or folder at a path. */
@@ -118,7 +130,7 @@ export interface FileLayer {
    * Returns whether a folder has regular files at any depth, and only these.
    * @param paths with slashes, from the folder's own name
    */
-  hasOnly(path: FilePath, paths: ReadonlySet<string>): boolean;
+  hasOnly(path: FilePath, paths: Pick<ReadonlySet<string>, 'has'>): boolean;
   /** Deletes a folder if it is empty. */
   removeFolder(path: FilePath): void;
   /**
@@ -164,6 +176,11 @@ export interface FileLayer {
   write(path: FilePath, offset: number, parts: readonly Uint8Array[], identity?: string): void;
   /** Makes these files durable: their bytes, lengths and attributes, and all new names in folders. */
   sync(paths: Iterable<FilePath>): void;
+  /**
+   * Like `sync`, but other calls may come meanwhile. It does not cover what they change.
+   * @returns undefined, without doing anything, if only `sync` is possible or worthwhile
+   */
+  syncInBackground?(paths: readonly FilePath[]): Promise<void> | undefined;
   /** Closes all open files. Later calls open them again. */
   close(): void;
 }

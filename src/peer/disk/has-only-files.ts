@@ -5,7 +5,7 @@ import { join } from 'node:path';
  * Returns whether a folder has at least one file, and none besides these. A folder that cannot be read may hold anything.
  * @param name stands for the folder in `paths`, which have slashes
  */
-export function hasOnlyFiles(top: string, name: string, paths: ReadonlySet<string>): boolean {
+export function hasOnlyFiles(top: string, name: string, paths: Pick<ReadonlySet<string>, 'has'>): boolean {
   let hasFile = false;
   const isKnown = (folder: string, path: string): boolean =>
     readdirSync(folder, { withFileTypes: true }).every((entry) => {

@@ -1,12 +1,13 @@
 import { fstatSync, statfsSync } from 'node:fs';
 import { release } from 'node:os';
-import { callError, isMissingCall, nativeCall } from '../../net/linux/native-calls.ts';
+import { backgroundCall, callError, isMissingCall, nativeCall } from '../../net/linux/native-calls.ts';
 
 export { fcntl, hasWriters } from '../../net/linux/file-lease.ts';
 
 // System calls for files that Node does not offer. Load them with `loadNative`.
 
 const syncfs: (fd: number) => number = nativeCall('int syncfs(int fd)');
+const syncfsInBackground = backgroundCall<[fd: number]>('int syncfs(int fd)');
 const fallocate: (fd: number, mode: number, offset: number, length: number) => number = nativeCall(
   'int fallocate(int fd, int mode, int64_t offset, int64_t length)',
 );
@@ -42,9 +43,20 @@ const reportsErrors = major > 5 || (major === 5 && minor >= 8);
  * @throws an error with the system's `code`, also for earlier write errors
  */
 export function syncFileSystem(fd: number, folder: string): boolean {
-  // Most kernels do not pass the call on to the program behind FUSE.
-  if (!reportsErrors || statfsSync(folder).type === FUSE) return false;
-  const result = syncfs(fd);
+  return isSyncable(folder) && hasSynced(syncfs(fd));
+}
+
+/** The same, while this thread does other work. */
+export async function syncFileSystemInBackground(fd: number, folder: string): Promise<boolean> {
+  return isSyncable(folder) && (await syncfsInBackground([fd], hasSynced));
+}
+
+/** Most kernels do not pass the call on to the program behind FUSE. */
+function isSyncable(folder: string): boolean {
+  return reportsErrors && statfsSync(folder).type !== FUSE;
+}
+
+function hasSynced(result: number): boolean {
   if (isMissingCall(result)) return false;
   if (result !== 0) throw callError('syncfs');
   return true;

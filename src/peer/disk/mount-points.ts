@@ -1,6 +1,6 @@
 import { existsSync, lstatSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
-import type { ContentFile } from '../../bittorrent/content-layout.ts';
+import type { FileTable } from '../../bittorrent/files/file-table.ts';
 import { FileError } from './file-layer.ts';
 import { orNothing } from './system-errors.ts';
 
@@ -28,9 +28,9 @@ export function isMountPoint(path: string, table = mountTable): boolean {
 }
 
 /** Returns the mount points that the files of a content depend on: the nearest one around it, and those inside it. */
-export function mountsOf(folder: string, files: readonly ContentFile[]): string[] {
+export function mountsOf(folder: string, files: FileTable): string[] {
   const [table, real] = [mountTable(), realpathSync(folder)];
-  const top = join(real, files[0].path[0]);
+  const top = join(real, files.top);
   const inside = [...(table ?? [])].filter((mount) => mount.startsWith(top + sep));
   const used = inside.filter((mount) => filesBelow(mount, real, files).some(() => true));
   return [...mountAround(top, table), ...used];
@@ -63,11 +63,7 @@ export function diskGuard(mounts: readonly string[], path: string): () => void {
  * Returns the first of these mount points whose disk is away. If it has a file of the content, the user has moved the files there.
  * @param files is called only if something is not mounted
  */
-export function awayDisk(
-  mounts: readonly string[],
-  folder: string,
-  files: () => readonly ContentFile[],
-): string | undefined {
+export function awayDisk(mounts: readonly string[], folder: string, files: () => FileTable): string | undefined {
   const hasFile = (mount: string) =>
     existsSync(folder) && filesBelow(mount, realpathSync(folder), files()).some((path) => existsSync(path));
   return mounts.find((mount) => !isMountPoint(mount) && !hasFile(mount));
@@ -84,8 +80,8 @@ function rootOf(mount: string): string | undefined {
   return stats && `${stats.dev} ${stats.ino}`;
 }
 
-function filesBelow(mount: string, folder: string, files: readonly ContentFile[]): IteratorObject<string> {
-  const paths = files.values().map(({ path }) => join(folder, ...path));
+function filesBelow(mount: string, folder: string, files: FileTable): IteratorObject<string> {
+  const paths = Iterator.from(files).map(({ path }) => join(folder, ...path));
   return paths.filter((path) => (path + sep).startsWith(mount + sep));
 }
 

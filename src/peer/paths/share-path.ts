@@ -150,7 +150,8 @@ async function addVersion(
     const isNew = !contents.get(sha1);
     const replaces = earlier.find((each) => each !== listed && hasKeyOf(each, version))?.sha1;
     const { infoHash } = readMetainfo(metainfo).info;
-    const made = { ...share, infoHash, folder, hashedStates: torrent.states, copies, areTrackersTyped: true };
+    const { states: hashedStates, unreadPieces } = torrent;
+    const made = { ...share, infoHash, folder, hashedStates, unreadPieces, copies, areTrackersTyped: true };
     const content = await unlessCancelled(
       contents.add(isNew ? { ...made, version, replaces } : made),
       path,

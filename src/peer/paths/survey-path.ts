@@ -5,7 +5,8 @@ import { inSlices } from '../../runtime/steps.ts';
 import { differencesOf, type TreeDifferences } from '../base/manifest/compare-manifests.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import { filesIn } from '../disk/tree/packed-files.ts';
+import { storedState } from '../disk/stored-state.ts';
+import { filesIn } from '../disk/tree/found-files.ts';
 import { makeTorrent } from '../store/create-torrent/make-torrent.ts';
 import { findSource, type ScanOptions, type Source, SourceError } from '../store/create-torrent/source-files.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
@@ -33,7 +34,7 @@ export async function surveyPath(path: string, options: PathSurveyOptions, parts
   const { earlier, withExcluded, signal } = options;
   const source = await findSource(path, { ...options, scope, own, mayExcludeAll: withExcluded });
   const all = withExcluded ? await withExcludedFiles(path, source, { ...options, scope, own }) : undefined;
-  const earlierInfo = source.files.count > 0 ? earlier?.download?.info : undefined;
+  const earlierInfo = source.files.table.length > 0 ? earlier?.download?.info : undefined;
   const stored = earlierInfo && (await manager.storage.manifestBytes(earlier!.sha1));
   if (!stored) return { source, all };
   const { metainfo, manifest } = await makeTorrent(path, { source, scope, signal, memory: hashes });
@@ -45,10 +46,10 @@ export async function surveyPath(path: string, options: PathSurveyOptions, parts
 async function withExcludedFiles(path: string, source: Source, options: ScanOptions): Promise<Source | undefined> {
   if (!source.leftOut.some(({ reason }) => reason === 'excluded')) return source;
   try {
-    return await findSource(path, { ...options, ticks: [{ path: '', isTicked: true }] }, source.files);
+    return await findSource(path, { ...options, ticks: [{ path: '', isTicked: true }] });
   } catch (error) {
     // The user may have excluded a folder because it cannot be shared.
-    if (!(error instanceof SourceError) || error.code === 'ABORTED' || source.files.count === 0) throw error;
+    if (!(error instanceof SourceError) || error.code === 'ABORTED' || source.files.table.length === 0) throw error;
     return undefined;
   }
 }
@@ -56,7 +57,7 @@ async function withExcludedFiles(path: string, source: Source, options: ScanOpti
 /** Returns a text that changes with anything that the source shares. Files that are left out do not affect it. */
 export function sourceDigest({ files, folders, links }: Source): string {
   const digest = createHash('sha256');
-  for (const { path, mode, state } of filesIn(files)) digest.update(JSON.stringify([path, mode, state]));
+  for (const { path, mode, state } of filesIn(files)) digest.update(JSON.stringify([path, mode, storedState(state)]));
   for (const { path } of folders) digest.update(JSON.stringify(path));
   for (const { path, target } of links) digest.update(JSON.stringify([path, target]));
   return digest.digest('hex');

@@ -5,8 +5,8 @@
 import { KeyedQueue } from '../../runtime/queue.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { PeerContent, PeerContentOptions } from '../content/peer-content.ts';
+import { stateTable } from '../disk/state-table.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
-import { listStates } from '../store/ownership/state-list.ts';
 import type { Entries } from './entries.ts';
 import { type Entry, PlacedEntry } from './entry.ts';
 import { type StoredTwin, withValue } from './entry-record.ts';
@@ -229,7 +229,7 @@ function optionsOf({ place }: PlacedEntry, twin: StoredTwin): PeerContentOptions
   const torrent = torrentOf(twin);
   const { infoHash, files } = readMetainfo(torrent.metainfo).info;
   // No state is known, so the store hashes every file.
-  const hashedStates = listStates(files.length, () => null);
+  const hashedStates = stateTable(files.length);
   return {
     ...torrent,
     infoHash,

@@ -10,13 +10,15 @@ import { destinationOf, isSenders, type OfferDestination } from './destination.t
 import type { KeyInquiry } from './key-inquiry.ts';
 import type { Arrival } from './offer-route.ts';
 import { noteReceipt } from './receipts.ts';
-import { hasBegun, publisherOf } from './received-content.ts';
+import { type Changes, hasBegun, publisherOf } from './received-content.ts';
 import { noteArrival, otherKeysOf, replacementIn } from './replaced-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 export interface StartedArrival {
   readonly action: Exclude<OfferDestination['action'], 'cancel'>;
   readonly content: PeerContent;
+  /** See `OfferDestination`. */
+  readonly changes?: Changes | undefined;
   /** For the sender's user, if a copy has left the list. */
   readonly remark?: string | undefined;
   /** See `Replacement`. */
@@ -41,15 +43,15 @@ export async function receive(peer: SendingPeer, arrival: Arrival, ask: AskAbout
  * @returns undefined unless its entry has the content already
  * @throws as `destinationOf`
  */
-export async function recognize(peer: SendingPeer, arrival: Arrival): Promise<PeerContent | undefined> {
+export async function recognize(peer: SendingPeer, arrival: Arrival): Promise<StartedArrival | undefined> {
   const destination = await destinationOf(peer, arrival);
   if (destination.action !== 'keep') return undefined;
   const { content } = destination;
-  if (!isSenders(arrival, content)) return content;
+  if (!isSenders(arrival, content)) return destination;
   // The same files may come with other modes or links.
   if (!content.versionDispute) content.expectVersion(arrival.options.version!);
   await noteReceipt(peer, content, arrival);
-  return content;
+  return destination;
 }
 
 /** Asking the sender and the disk takes time. If a namesake gets its torrent, name or key meanwhile, this begins again. */
@@ -89,7 +91,7 @@ async function start(peer: SendingPeer, offered: Arrival, ask: AskAboutKeys): Pr
     if (mode === 'follow') return destination;
     // Otherwise whoever passes a content on could become its publisher.
     const trusted = isSenders(arrival, destination.content) ? options : { folder: options.folder, sent: options.sent };
-    return { action, content: await peer.contents.download(wanted, trusted) };
+    return { ...destination, content: await peer.contents.download(wanted, trusted) };
   }
   const remark = await discard(peer, destination.obsolete);
   if (action === 'update') return { ...(await update(peer, destination.entry, arrival)), remark };

@@ -18,14 +18,15 @@ import { followedBy } from './followed-offer.ts';
 import { HandingInError, OfferError } from './offer-error.ts';
 import type { Arrival } from './offer-route.ts';
 import { isDraftOf } from './receipts.ts';
-import { changesOf, hasBegun, hasOwnName, nameOnDisk, publisherOf } from './received-content.ts';
+import { type Changes, changesOf, hasBegun, hasOwnName, nameOnDisk, publisherOf } from './received-content.ts';
 import { otherKeysOf, replacementIn, requireNoRival } from './replaced-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
 /** `obsolete` are contents of earlier offers or hand-ins that must leave the list first. Their files stay. */
 export type OfferDestination =
   /** The entry has the content, or is getting it. */
-  | { readonly action: 'keep'; readonly content: PeerContent }
+  /** `changes` is defined if the decision has just looked at the files. */
+  | { readonly action: 'keep'; readonly content: PeerContent; readonly changes?: Changes | undefined }
   /** The entry's update is no longer wanted. It may yet switch, so the rest is decided once it has ended. */
   | { readonly action: 'cancel'; readonly entry: PlacedEntry }
   /** The entry compares its path with the version, fetches the difference, and switches. It may have only unlisted files. */
@@ -159,20 +160,31 @@ async function withinEntry(
     return isWanted ? keep : { action: 'cancel', entry };
   }
   if (!content.download || content.isPausedByHand) return keep;
-  return (await needsRepair(entry, content, arrival)) ? await updateOf(entry, arrival, []) : keep;
+  const changes = arrival.mode === 'plain' ? undefined : await changesOf(content, entry);
+  return (await needsRepair(entry, content, arrival, changes))
+    ? await updateOf(entry, arrival, [])
+    : { ...keep, changes };
 }
 
-/** A download that only lacks pieces needs none: `checkAgain` resumes it. */
-async function needsRepair(entry: PlacedEntry, content: PeerContent, arrival: Arrival): Promise<boolean> {
+/**
+ * A download that only lacks pieces needs none: `checkAgain` resumes it.
+ * @param changes undefined for a plain offer, which restores files without a repair
+ */
+async function needsRepair(
+  entry: PlacedEntry,
+  content: PeerContent,
+  arrival: Arrival,
+  changes: Changes | undefined,
+): Promise<boolean> {
   const { mode, options } = arrival;
   // An idle peer needs no parser of manifests on this thread.
   const { lacksTree } = await import('./missing-tree.ts');
-  if (mode === 'plain') {
+  if (!changes) {
     // A repair would rename the edits.
     const isIncomplete = content.state === 'seeding' && (await lacksTree(content, false));
     return isIncomplete && (await changesOf(content, entry)).edited.length === 0;
   }
-  const { missing, edited } = await changesOf(content, entry);
+  const { missing, edited } = changes;
   if (content.state === 'paused') return !content.isPausedByHand && !(await entry.versions.isUnfinished(content.sha1));
   if (content.state !== 'seeding') return false;
   if (missing.length > 0 || (isExact(mode) && edited.length > 0)) return true;

@@ -20,7 +20,8 @@ export async function lacksTree(content: PeerContent, isExact: boolean): Promise
   const { info } = readMetainfo(content.wanted.metainfo!);
   const { folders, links } = await inSlices(readManifest(bytes, info), content.scope.clock);
   const top = join(content.folder, download.savedAs);
-  const withFiles = new Set(info.files.map(({ path }) => path.slice(1, -1).join('/')));
+  const { files } = info;
+  const withFiles = new Set(files.foldersWith(() => true).map((folder) => files.folderPath(folder).slice(1).join('/')));
   const unstorable = download.notCopied?.filter(({ what }) => what === 'link' || what === 'folder') ?? [];
   const expected = unstorable.reduce((sum, { count }) => sum + count, 0);
   let lacking = 0;

@@ -81,22 +81,25 @@ export function publisherOf({ version, versions }: PeerContent): string | undefi
 /** Returns the paths of the files that are known to be edited. */
 export function editsOf({ download }: PeerContent): string[] {
   const edited = download?.userModified.filter(({ isMissing }) => !isMissing) ?? [];
-  return edited.map(({ index }) => download!.info.files[index].path.join('/'));
+  return edited.map(({ index }) => download!.info.files.textOf(index));
+}
+
+/** Paths of wanted files. */
+export interface Changes {
+  readonly missing: readonly string[];
+  readonly edited: readonly string[];
 }
 
 /**
  * Looks for the wanted files that are missing or edited. Unchanged files are not read.
  * @throws as `checkAgain`
  */
-export async function changesOf(
-  content: PeerContent,
-  entry: Entry | undefined,
-): Promise<{ missing: string[]; edited: string[] }> {
+export async function changesOf(content: PeerContent, entry: Entry | undefined): Promise<Changes> {
   await content.download?.settled();
   // Until an update is complete, the folder has the files of the earlier version.
   if (entry?.next === content.sha1) return { missing: [], edited: [] };
-  const { missing, longer } = await survey(content);
-  if (missing.length === 0 || !content.download?.isShared) await content.verify();
+  const { missing, longer, hasNews } = await survey(content);
+  if (hasNews && (missing.length === 0 || !content.download?.isShared)) await content.verify();
   // Hashes say nothing about bytes that were appended.
   const edited = content.state === 'seeding' ? new Set([...editsOf(content), ...longer]) : [];
   return { missing, edited: [...edited] };
@@ -119,6 +122,7 @@ const checks = new WeakMap<PeerContent, Queue>();
  * Makes the state of a content true again: hashes files that changed, restores what was deleted, and tries again after a
  * problem such as a full disk. An edit stays as it is, and is a failure unless the mode allows it.
  * @param mayDownload false if the sender is a stranger and the user has not accepted
+ * @param changes what `changesOf` has just found, if it was asked
  * @throws {StoreError}; an error that names a file that cannot be examined
  */
 export function checkAgain(
@@ -126,10 +130,11 @@ export function checkAgain(
   entry: Entry | undefined,
   mayDownload: boolean,
   mode: DeliveryMode = 'plain',
+  changes?: Changes,
 ): Promise<Checked> {
   const queue = checks.get(content) ?? new Queue();
   checks.set(content, queue);
-  return queue.run(() => check(content, entry, mayDownload, mode));
+  return queue.run(() => check(content, entry, mayDownload, mode, changes));
 }
 
 async function check(
@@ -137,10 +142,11 @@ async function check(
   entry: Entry | undefined,
   mayDownload: boolean,
   mode: DeliveryMode,
+  changes: Changes | undefined,
 ): Promise<Checked> {
   await content.download?.settled();
   if (content.isPausedByHand) return {};
-  const { missing, edited } = await changesOf(content, entry);
+  const { missing, edited } = changes ?? (await changesOf(content, entry));
   if (missing.length > 0 && content.download?.isShared) {
     return { failure: `its user shares the same content, but ${missing[0]} no longer exists there` };
   }
@@ -179,14 +185,13 @@ async function hasLostTree(content: PeerContent): Promise<boolean> {
   return content.state === 'seeding' && content.download?.isShared === false && (await lacksTree(content, false));
 }
 
-/** Returns the wanted files that are missing, and those that are too long. */
-async function survey({ download, folder }: PeerContent): Promise<{ missing: string[]; longer: string[] }> {
-  if (!download) return { missing: [], longer: [] };
-  const files = download.info.files.filter(({ kind }, index) => kind === 'file' && !download.unwanted.has(index));
-  const paths = files.map(({ path }) => path.join('/'));
-  const lengths = await download.files.lengthsAt(folder, paths);
-  return {
-    missing: paths.filter((_, at) => lengths[at] === undefined),
-    longer: paths.filter((_, at) => (lengths[at] ?? 0) > files[at].length),
-  };
+/** Returns the `FileSurvey` with paths. */
+async function survey({ download }: PeerContent): Promise<{ missing: string[]; longer: string[]; hasNews: boolean }> {
+  if (!download) return { missing: [], longer: [], hasNews: true };
+  const { files } = download.info;
+  const { missing, longer, hasNews } = await download.files.survey();
+  const pathOf = (index: number) => files.textOf(index);
+  // The user may have put an empty file back.
+  const hasModifiedEmptyFile = download.userModified.some(({ index }) => files.lengthOf(index) === 0);
+  return { missing: missing.map(pathOf), longer: longer.map(pathOf), hasNews: hasNews || hasModifiedEmptyFile };
 }

@@ -222,7 +222,7 @@ export class ReceivedOffer {
       throw error;
     });
     if (started === 'hidden') throw this.#hide();
-    const { action, content, remark, replacedKey } = started;
+    const { action, content, remark, replacedKey, changes } = started;
     const accepted: Accepted = {
       name: 'accepted',
       entryId: this.#entryIdOf(content),
@@ -233,7 +233,13 @@ export class ReceivedOffer {
     this.#hasUpdated ||= action === 'update';
     this.#leaveAfter(starting, async () => {
       if (action !== 'keep' || this.mode === 'follow') return accepted;
-      const checked = await checkAgain(content, this.#reception.peer.paths.entries.of(content), true, this.mode);
+      const checked = await checkAgain(
+        content,
+        this.#reception.peer.paths.entries.of(content),
+        true,
+        this.mode,
+        changes,
+      );
       return checked === 'needs consent' ? accepted : { ...accepted, ...checked };
     });
     return content;
@@ -357,13 +363,20 @@ export class ReceivedOffer {
   async #checkForStranger(): Promise<State> {
     const { route } = this;
     const asking: State = { name: 'asking', question: 'complete' };
-    const content = await recognize(this.#reception.peer, route.arrivalOf(this.offer)).catch((error) => {
+    const recognized = await recognize(this.#reception.peer, route.arrivalOf(this.offer)).catch((error) => {
       // The user can still accept it into the folder that has it.
       if (codeOf(error) !== 'ELSEWHERE') throw error;
     });
-    if (!content) return asking;
+    if (!recognized) return asking;
+    const { content, changes } = recognized;
     const entryId = this.#entryIdOf(content);
-    const checked = await checkAgain(content, this.#reception.peer.paths.entries.of(content), false, this.mode);
+    const checked = await checkAgain(
+      content,
+      this.#reception.peer.paths.entries.of(content),
+      false,
+      this.mode,
+      changes,
+    );
     const needsSender = content.state !== 'seeding';
     if (checked === 'needs consent' || (needsSender && !route.maySupply(content))) return asking;
     if (needsSender && route.awaitsConfirmation && checked.failure === undefined) return { name: 'comparing', entryId };

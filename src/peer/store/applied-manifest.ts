@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import type { ContentInfo } from '../../bittorrent/metainfo.ts';
 import { atOnce, type Steps } from '../../runtime/steps.ts';
 import type { Manifest, ManifestChunks } from '../base/manifest/manifest.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
@@ -15,7 +15,7 @@ export interface AppliedManifestOptions {
   readonly database: PeerDatabase;
   readonly store: ChunkStore;
   /** With the paths that its files have on this disk. */
-  readonly info: TorrentInfo;
+  readonly info: ContentInfo;
   /** The real path of the download folder. */
   readonly folder: string;
   readonly calls?: FileCalls;
@@ -164,7 +164,7 @@ export class AppliedManifest {
     const sinceMs = database.added(this.#sha1);
     const { folderOwner } = store;
     return {
-      top: join(folder, info.files[0].path[0]),
+      top: join(folder, info.files.top),
       tree: (yield* this.#loading()).manifest,
       files: info.files,
       unwanted: store.unwanted,

@@ -3,9 +3,8 @@ import { SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
 import { DiskFiles } from '../disk/disk-files.ts';
 import { readContent } from './content-reader.ts';
-import { infoSavedAs } from './known-info.ts';
-import { readMetainfo } from './local-metainfo.ts';
-import { type Seal, SealedFiles } from './ownership/sealed-files.ts';
+
+import { SealedFiles, type SealOf } from './ownership/sealed-files.ts';
 import { PartNames } from './part-names.ts';
 import type { PlacedContent } from './threads/storage-messages.ts';
 import { unlessFileError } from './unless-file-error.ts';
@@ -44,15 +43,15 @@ export class CachedFiles {
   }
 
   /** @returns undefined if the content has too many files or its folder does not exist */
-  static open(content: PlacedContent, now = SYSTEM_CLOCK.now): CachedFiles | undefined {
-    const { sha1, folder, metainfo, savedAs, renamed, follows, copies, parts } = content;
-    const { files } = infoSavedAs(readMetainfo(metainfo).info, savedAs, renamed);
+  static open(content: PlacedContent, sealOf: SealOf, now = SYSTEM_CLOCK.now): CachedFiles | undefined {
+    const { sha1, folder, info, follows, copies, parts } = content;
+    const { files } = info;
     if (files.length > MAX_CACHED_FILES) return undefined;
     const read = (fd: number, into: Uint8Array, offset: number) => calls!.readCached(fd, into, offset);
     const disk = unlessFileError(
       () => new DiskFiles({ folder, follows, copies, readOnly: true, calls: { read }, now }),
     );
-    return disk && new CachedFiles(disk, new SealedFiles(files, disk, new PartNames(files, sha1, parts), now));
+    return disk && new CachedFiles(disk, new SealedFiles(files, disk, new PartNames(files, sha1, parts), sealOf, now));
   }
 
   private constructor(disk: DiskFiles, files: SealedFiles) {
@@ -79,9 +78,8 @@ export class CachedFiles {
   range(offset: number, length: number): FileRange | undefined {
     const [span, ...others] = fileSpans(this.#files.all, offset, offset + length);
     if (!calls || !span || others.length > 0) return undefined;
-    const { kind, path } = this.#files.all[span.file];
-    if (kind !== 'file') return undefined;
-    const file = unlessFileError(() => this.#files.use(path, (now) => this.#disk.descriptor(now)));
+    if (!this.#files.all.isStored(span.file)) return undefined;
+    const file = unlessFileError(() => this.#files.use(span.file, (path) => this.#disk.descriptor(path)));
     if (file === undefined || !calls.isCached(file, span.offset, length)) return undefined;
     return { file, offset: span.offset, length };
   }
@@ -90,11 +88,6 @@ export class CachedFiles {
   hasChanged(offset: number, length: number): boolean {
     const indexes = fileSpans(this.#files.all, offset, offset + length).map(({ file }) => file);
     return unlessFileError(() => this.#files.changed(indexes).size > 0) ?? false;
-  }
-
-  /** See `SealedFiles.seal`. */
-  seal(seals: Iterable<readonly [number, Seal]>): void {
-    this.#files.seal(seals);
   }
 
   close(): void {

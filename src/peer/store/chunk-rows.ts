@@ -1,6 +1,6 @@
 import { pieceBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import type { ContentInfo } from '../../bittorrent/metainfo.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
 import { Bitfield } from '../base/bitfield.ts';
@@ -48,7 +48,7 @@ export class ChunkRows {
   /** Chunks with a row in CHUNK. */
   readonly saved: Bitfield;
   readonly #database: PeerDatabase;
-  readonly #info: TorrentInfo;
+  readonly #info: ContentInfo;
   readonly #sha1: string;
   readonly #saveStamps: SaveStamps;
   /** Chunks written or checked since the last transaction. They have no rows yet. */
@@ -63,7 +63,7 @@ export class ChunkRows {
   /** True while the database says that the last stop was clean. A complete content keeps that until it loses a row. */
   #isClean = false;
 
-  constructor(database: PeerDatabase, info: TorrentInfo, saveStamps: SaveStamps) {
+  constructor(database: PeerDatabase, info: ContentInfo, saveStamps: SaveStamps) {
     this.#database = database;
     this.#info = info;
     this.#sha1 = formatInfoHash(info.infoHash);
@@ -120,6 +120,11 @@ export class ChunkRows {
     this.have.add(piece);
     this.#group.push(piece);
     this.#groupBytes += pieceBytes(this.#info, piece) * (isZeroPiece(this.#info, piece) ? ZEROS_WEIGHT : 1);
+  }
+
+  /** The chunks of the open group. */
+  get group(): readonly number[] {
+    return this.#group;
   }
 
   /** Returns the chunks of the open group, and begins a new one. */

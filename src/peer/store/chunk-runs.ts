@@ -18,7 +18,9 @@ export function runsOf({ files, pieceLength }: ContentLayout, chunks: ReadonlyMa
       runs.at(-1)!.chunks.push(bytes);
       continue;
     }
-    const { kind, offset, length } = files[fileAt(files, start)];
+    const kind = files.kindOf(fileAt(files, start));
+    const offset = files.offsetOf(fileAt(files, start));
+    const length = files.lengthOf(fileAt(files, start));
     fileEnd = kind === 'file' ? offset + length : 0;
     runs.push({ first: piece, chunks: [bytes] });
   }

@@ -1,48 +1,45 @@
-import { piecesOf } from '../../bittorrent/content-layout.ts';
+import { isEmptyFile, piecesOf } from '../../bittorrent/content-layout.ts';
+import { commonFiles } from '../../bittorrent/files/compare-tables.ts';
+import { filterRuns } from '../../bittorrent/files/file-runs.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
-import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import type { ContentInfo } from '../../bittorrent/metainfo.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
 import type { OnEdit } from '../base/file-policy.ts';
-import { type FileLayer, isSameState } from '../disk/file-layer.ts';
+import { type FileLayer, timesOf } from '../disk/file-layer.ts';
+import { haveSameState, type StateTable, statesOfRuns } from '../disk/state-table.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import { ChunkRows } from './chunk-rows.ts';
 import { runsOf } from './chunk-runs.ts';
 import { ChunkWriter, type StoreParts } from './chunk-writer.ts';
 import { replaceFiles, surveyFiles } from './claim-files.ts';
-import { readContent } from './content-reader.ts';
+import { readContent, readerOf } from './content-reader.ts';
 import type { PeerDatabase } from './database.ts';
-import {
-  type AppliedSoFar,
-  applyAttributes,
-  beginAttributes,
-  endGroup,
-  finishFiles,
-  isComplete,
-} from './finish-files.ts';
+import { endGroup, endGroupInBackground } from './end-group.ts';
+import { type AppliedSoFar, applyAttributes, beginAttributes, finishFiles, isComplete } from './finish-files.ts';
 import { ModesAndTimes } from './modes-and-times.ts';
 import { FileEdits } from './ownership/file-edits.ts';
-import { markIn, USER_MODIFIED } from './ownership/file-stamp.ts';
+import { USER_MODIFIED } from './ownership/file-stamp.ts';
 import { FinalNames } from './ownership/final-names.ts';
 import { OwnFiles } from './ownership/own-files.ts';
 import type { FolderOwner } from './ownership/owner.ts';
 import { PossibleCopies } from './ownership/possible-copies.ts';
 import type { FileStates } from './ownership/sealed-files.ts';
-import { type StateList, sameStates, spliceStates, stateIn } from './ownership/state-list.ts';
+import { surveyWanted } from './ownership/survey-wanted.ts';
 import { fileConditions, findUserModified, readUntouched } from './ownership/user-modified-files.ts';
 import { VerifiedFiles } from './ownership/verified-files.ts';
 import { PartNames } from './part-names.ts';
 import type { SourceAttributes } from './source-attributes.ts';
-import type { FileConditions, FileNews, Purpose, UserModified } from './threads/storage-messages.ts';
-import { commonRuns } from './versions/file-runs.ts';
+import type { FileConditions, FileNews, FileSurvey, Purpose, UserModified } from './threads/storage-messages.ts';
 
-/** Rows are written for a group of chunks of this size. A crash loses at most one group. */
+/** Rows are written for a group of chunks of this size. A crash loses the open group, and one that is being synced. */
 export const GROUP_BYTES = 32 * 1024 * 1024;
 
 export interface ChunkStoreOptions {
   readonly database: PeerDatabase;
   readonly files: FileLayer;
-  readonly info: TorrentInfo;
+  readonly info: ContentInfo;
   /** Default: `resume`. */
   readonly purpose?: Purpose | undefined;
   /** Gives wanted files their final names from the start, so that other programs can read them while they arrive. */
@@ -50,12 +47,10 @@ export interface ChunkStoreOptions {
   /**
    * The states of whole, durable and verified files that were seen a moment ago, and that FILE has already. Opening
    * does not look at these files. If one has changed since, its first use shows that, as for any later edit.
+   * The store keeps this table, and changes it.
    */
-  readonly carried?: StateList | undefined;
-  /**
-   * The list that `adopt` will get. A file that still has its state from there needs no memory for another copy of it.
-   */
-  readonly hashed?: StateList | undefined;
+  readonly carried?: StateTable | undefined;
+
   /** Default: GROUP_BYTES. */
   readonly groupBytes?: number;
 }
@@ -91,6 +86,8 @@ export class ChunkStore {
   #restored: readonly number[] = [];
   /** Indexes of the files that the user does not want. */
   #unwanted: Bitfield;
+  /** Indexes of the files that were looked at when it was opened, because they were not carried. */
+  readonly #looked: Bitfield;
   /** True once `carry` has given its entries in FILE to another version. */
   #hasCarried = false;
   #closed = false;
@@ -112,8 +109,9 @@ export class ChunkStore {
     this.#groupBytes = options.groupBytes ?? GROUP_BYTES;
     const unwanted = database.unwanted(this.#sha1);
     this.#unwanted = unwanted ? Bitfield.fromWire(unwanted, info.files.length) : new Bitfield(info.files.length);
+    this.#looked = new Bitfield(info.files.length);
     const names = new PartNames(info.files, this.#sha1);
-    const verified = new VerifiedFiles(info.files, files, names, options);
+    const verified = new VerifiedFiles(info.files, files, names, options.carried);
     const rows: ChunkRows = new ChunkRows(database, info, (write) => {
       // Save first what the former states have shown about the owners of the files.
       own.save();
@@ -160,7 +158,7 @@ export class ChunkStore {
   /** True if all chunks are durable, and there is no edit to judge, no part to rename and no empty file to create. */
   get isSettled(): boolean {
     const { info, rows, own, edits } = this.#parts;
-    const hasEmptyFiles = own.mayCreate && info.files.some(({ kind, length }) => kind === 'file' && length === 0);
+    const hasEmptyFiles = own.mayCreate && info.files.some((index) => isEmptyFile(info, index));
     return this.have.isFull && rows.saved.isFull && edits.isEmpty && !hasEmptyFiles && this.names.parts.length === 0;
   }
 
@@ -183,6 +181,10 @@ export class ChunkStore {
   /** Bytes in the open group. */
   get groupBytes(): number {
     return this.#parts.rows.groupBytes;
+  }
+
+  get isGroupFull(): boolean {
+    return this.groupBytes >= this.#groupBytes;
   }
 
   /**
@@ -209,7 +211,7 @@ export class ChunkStore {
    * @throws {FileError} as `surveyFiles`; {@link LostChunksError}
    */
   claim(overwrite = false, onEdit: OnEdit = 'restore'): number[] {
-    const { rows, own, edits, finalNames, isSequential, isWanted } = this.#parts;
+    const { own, edits, finalNames, isSequential, isWanted } = this.#parts;
     // The user may still restore a shared file that was changed. It is in the way only once a chunk for it arrives.
     if (own.isShared && !overwrite) return [];
     const { ours, restored, replaced, dropped } = surveyFiles(this.#parts, this.#wanted, overwrite, onEdit);
@@ -223,7 +225,7 @@ export class ChunkStore {
       const isNamedNow = isSequential && isWanted(index) && this.names.isPart(index) && !finalNames.isGivenUp(index);
       if (isNamedNow && !edits.lookAt(index)) finalNames.take(index);
     }
-    if (rows.groupBytes >= this.#groupBytes) this.flush();
+    if (this.isGroupFull) this.flush();
     this.#restored = restored;
     return lost;
   }
@@ -231,11 +233,12 @@ export class ChunkStore {
   /**
    * Writes verified chunks, and ends the group whenever it is large enough.
    * @param chunks by piece
+   * @param onFull ends the group, now or later
    * @throws {FileError} if a chunk could not be written, and so is not in the store; FILE_EXISTS if the user has a
    *   file there
    * @throws {LostChunksError} if the group could not be made durable
    */
-  putAll(chunks: ReadonlyMap<number, Uint8Array>): void {
+  putAll(chunks: ReadonlyMap<number, Uint8Array>, onFull = () => this.flush()): void {
     const { info, rows } = this.#parts;
     const missing = new Map(chunks);
     for (const piece of chunks.keys()) if (this.have.has(piece)) missing.delete(piece);
@@ -244,7 +247,7 @@ export class ChunkStore {
       rows.drop(pieces);
       for (const piece of pieces) this.doubtful.remove(piece);
       this.#writer.writeRun(run);
-      if (this.groupBytes >= this.#groupBytes) this.flush();
+      if (this.isGroupFull) onFull();
     }
   }
 
@@ -263,7 +266,7 @@ export class ChunkStore {
     if (this.have.has(piece)) return true;
     this.doubtful.remove(piece);
     if (isRight && this.#writer.count(piece)) {
-      if (this.groupBytes >= this.#groupBytes) this.flush();
+      if (this.isGroupFull) this.flush();
       return true;
     }
     if (!rows.saved.has(piece)) return false;
@@ -278,7 +281,7 @@ export class ChunkStore {
     // An open file may have been deleted and replaced.
     files.close();
     for (const piece of this.have) this.#writer.forgetChunk(piece);
-    for (const index of info.files.keys()) this.#writer.forgetFile(index);
+    for (let index = 0; index < info.files.length; index++) this.#writer.forgetFile(index);
     edits.beginRecheck();
     rows.doubtAll();
     for (const index of verified.indexes) finalNames.locate(index);
@@ -291,15 +294,13 @@ export class ChunkStore {
    * @param areCopies true if this peer created the files, from an upload or a URL
    * @throws {FileError} {@link LostChunksError}
    */
-  adopt(hashed: StateList, areCopies = false): void {
+  adopt(hashed: StateTable, areCopies = false): void {
     const { info, rows, own, verified } = this.#parts;
     if (areCopies) own.areCopies();
     const unchanged: number[] = [];
     const changed = new Set<number>();
-    for (const index of verified.indexes) {
-      if (verified.isCarried(index)) continue;
-      const state = stateIn(hashed, index);
-      if (state && isSameState(state, verified.stateOf(index))) unchanged.push(index);
+    for (const index of this.#looked) {
+      if (verified.isAsIn(hashed, index)) unchanged.push(index);
       else for (const piece of piecesOf(info, index)) changed.add(piece);
     }
     for (const piece of [...this.doubtful]) {
@@ -311,7 +312,7 @@ export class ChunkStore {
   }
 
   /** Returns the states of the files that are verified and durable. It may be called after `close`. */
-  provenStates(): StateList {
+  provenStates(): StateTable {
     const { info, rows, verified } = this.#parts;
     const unproven = new Set(this.names.parts);
     for (let piece = 0; piece < info.pieceCount; piece++) {
@@ -332,22 +333,28 @@ export class ChunkStore {
    * entries move along, so this one would be hashed again if it were ever opened again.
    * @returns its `ChunkStoreOptions.carried`; undefined if a version that has failed since has taken the entries
    */
-  carry(next: TorrentInfo, hashed: StateList): StateList | undefined {
+  carry(next: ContentInfo, hashed: StateTable): StateTable | undefined {
     if (this.#hasCarried) return undefined;
     this.#hasCarried = true;
     const sha1 = formatInfoHash(next.infoHash);
     const proven = this.provenStates();
-    const runs = sameStates(proven, hashed, commonRuns(this.#parts.info.files, next.files));
+    const common = commonFiles(this.#parts.info.files, next.files);
+    const runs = filterRuns(common, (from, to) => haveSameState(proven, from, hashed, to));
     this.#database.together(() => {
       this.#database.passEntries(this.#sha1, sha1, runs, next.files.length);
       this.#database.removeMade(sha1);
     });
-    return spliceStates(proven, runs, next.files.length, () => null);
+    return statesOfRuns(proven, runs, next.files.length);
   }
 
   /** Reads bytes of the content. Pad files read as zeros. @throws {FileError} */
   read(offset: number, into: Uint8Array): void {
-    readContent(this.#parts.info.files, this.#parts.files, offset, into, this.names);
+    readContent(this.#parts.info.files, readerOf(this.#parts.files, this.names), offset, into);
+  }
+
+  /** See `surveyWanted`. */
+  survey(folder: string): FileSurvey {
+    return surveyWanted(this.#parts, folder);
   }
 
   /** See `fileConditions`. */
@@ -370,9 +377,8 @@ export class ChunkStore {
     const { info, files, own, isWanted } = this.#parts;
     if (!own.mayCreate) return;
     const modified = new Set(userModified?.files.map(({ index }) => index));
-    const missing = [...info.files.keys()].filter((index) => {
-      const { kind, length } = info.files[index];
-      const isDue = kind === 'file' && length === 0 && isWanted(index) && !modified.has(index);
+    const missing = info.files.where((index) => {
+      const isDue = isEmptyFile(info, index) && isWanted(index) && !modified.has(index);
       return isDue && files.length(this.names.path(index)) === undefined;
     });
     if (missing.length === 0) return;
@@ -399,7 +405,7 @@ export class ChunkStore {
    * @returns these chunks
    * @throws {FileError}
    */
-  doubtChanged(indexes = this.#parts.verified.indexes): number[] {
+  doubtChanged(indexes: readonly number[] = this.#parts.verified.indexes): number[] {
     const { info, files, rows, verified, edits } = this.#parts;
     const changed = edits.suspectChanged(indexes);
     // The user may have undone an edit, so the lost chunks of these files are hashed too.
@@ -444,8 +450,8 @@ export class ChunkStore {
   }
 
   /** Returns the states that were found on opening, which `takeNews` would otherwise have. */
-  takeStates(): StateList {
-    return this.#parts.verified.takeList();
+  takeStates(): StateTable {
+    return this.#parts.verified.takeAll();
   }
 
   /** Returns what threads that read the files must learn since the last call. */
@@ -459,6 +465,11 @@ export class ChunkStore {
    */
   flush(): void {
     endGroup(this.#parts, this.#writer);
+  }
+
+  /** See `endGroupInBackground`. */
+  flushInBackground(scope: Scope): Promise<void> | undefined {
+    return endGroupInBackground(this.#parts, this.#writer, scope);
   }
 
   /**
@@ -477,28 +488,26 @@ export class ChunkStore {
   #begin(purpose: Purpose): void {
     const isSource = purpose === 'share';
     const { info, rows, own, verified, edits, finalNames } = this.#parts;
-    const indexes: number[] = [];
-    for (const index of verified.indexes) {
-      if (verified.isCarried(index)) this.#writer.foundWhole(index);
-      else indexes.push(index);
+    for (let index = 0; index < info.files.length; index++) {
+      if (verified.isKnown(index)) this.#writer.foundWhole(index);
+      else if (info.files.hasBytes(index)) this.#looked.add(index);
     }
-    const known = this.#database.knownFiles(this.#sha1, indexes.length < verified.indexes.length ? indexes : undefined);
+    const known = this.#database.knownFiles(this.#sha1);
     rows.begin(known.isClean, () => {
-      for (const index of own.isAbsent() ? [] : indexes) {
+      for (const index of own.isAbsent() ? [] : this.#looked) {
         // Renaming changes the state, so a part cannot have been saved with the state of the file that has its final
         // name.
-        const stamp = known.stamps.get(index);
+        const stamp = known.stampOf(index);
         const state = stamp || isSource ? verified.note(index) : undefined;
-        if (!isSource && (!state || state.changed !== stamp?.changed || state.bytes !== stamp.bytes)) {
+        if (!isSource && (!state || timesOf(state) !== stamp?.changed || state.bytes !== stamp.bytes)) {
           finalNames.locate(index);
         }
-        if (verified.stateOf(index)?.bytes === info.files[index].length) this.#writer.foundWhole(index);
+        if (verified.lengthOf(index) === info.files.lengthOf(index)) this.#writer.foundWhole(index);
       }
       verified.isFinished =
         !own.isShared &&
-        (Iterator.from(this.#wanted).every((piece) => rows.saved.has(piece)) ||
-          known.stamps.values().some(({ changed }) => markIn(changed) === USER_MODIFIED));
-      return edits.compare(indexes, known, purpose === 'get');
+        (Iterator.from(this.#wanted).every((piece) => rows.saved.has(piece)) || known.hasMark(USER_MODIFIED));
+      return edits.compare(this.#looked, known, purpose === 'get');
     });
   }
 

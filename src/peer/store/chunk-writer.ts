@@ -44,7 +44,7 @@ export class ChunkWriter {
     const { info } = this.#store;
     const first = piece * info.pieceLength;
     const spans = fileSpans(info.files, first, first + pieceBytes(info, piece));
-    return spans.filter(({ file }) => info.files[file].kind === 'file');
+    return spans.filter(({ file }) => info.files.isStored(file));
   }
 
   /** Takes note that a file has its full length. */
@@ -96,13 +96,13 @@ export class ChunkWriter {
     const missing: number[] = [];
     for (const span of this.spansOf(piece)) {
       const { file, offset, length } = span;
-      const start = info.files[file].offset + offset - piece * info.pieceLength;
+      const start = info.files.offsetOf(file) + offset - piece * info.pieceLength;
       const part = bytes.subarray(start, start + length);
       if (possibleCopies.has(file)) {
         this.#requireSame(file, offset, part);
         continue;
       }
-      const isAll = length === info.files[file].length && this.#needsPart(file);
+      const isAll = length === info.files.lengthOf(file) && this.#needsPart(file);
       // For a small file, looking again would cost more than it saves. Renaming finds a file that has appeared meanwhile.
       const isNew = isAll && own.mayCreate && !verified.stateOf(file) && !this.#store.names.isPart(file);
       if (!isNew && (this.#ready.has(file) || this.makeReady(file))) {
@@ -162,12 +162,12 @@ export class ChunkWriter {
     for (const index of indexes) if (this.#needsPart(index)) names.setPart(index, true);
     own.create(indexes, (index) => {
       // An empty file must get its time now, because a later run would not know that it is due.
-      const bytes = info.files[index].length === 0 ? NO_BYTES : filled?.get(index);
+      const bytes = info.files.lengthOf(index) === 0 ? NO_BYTES : filled?.get(index);
       const path = names.path(index);
       const made = bytes && files.createWith(path, bytes, this.#completeFile(index));
-      if (bytes ? !made : !files.create(path, info.files[index].length, this.#newFile(index))) return undefined;
+      if (bytes ? !made : !files.create(path, info.files.lengthOf(index), this.#newFile(index))) return undefined;
       if (!made?.hasAttributes) attributes.written(index);
-      if (info.files[index].length > 0) verified.note(index, made?.state);
+      if (info.files.lengthOf(index) > 0) verified.note(index, made?.state);
       edits.forget(index);
       this.#whole.add(index);
       this.#ready.add(index);
@@ -185,7 +185,7 @@ export class ChunkWriter {
     edits.lookAtNumbered(index);
     const there = own.require(index);
     if (!there) return false;
-    const { length } = info.files[index];
+    const length = info.files.lengthOf(index);
     // The user may have filled a file that the content leaves empty.
     if (there.bytes !== length && length > 0) {
       // The file had its full length when its chunks were verified.
@@ -217,7 +217,7 @@ export class ChunkWriter {
   requireLength(index: number): void {
     const { info, files, names } = this.#store;
     const path = names.path(index);
-    const { length } = info.files[index];
+    const length = info.files.lengthOf(index);
     const bytes = files.length(path) ?? 0;
     if (bytes === length) return;
     if (bytes > length) throw changeError(path, files.stat(path));
@@ -266,14 +266,14 @@ export class ChunkWriter {
   /** An empty file is complete from the start. */
   #needsPart(index: number): boolean {
     const { info, isSequential, isWanted } = this.#store;
-    return info.files[index].length > 0 && !(isSequential && isWanted(index));
+    return info.files.lengthOf(index) > 0 && !(isSequential && isWanted(index));
   }
 
   #newFile(index: number): NewFile {
     const { info, attributes, isWanted } = this.#store;
     const file = attributes.source?.newFile(index) ?? { mode: this.#defaultMode(index) };
     // Most of an unwanted file will never be written.
-    return isWanted(index) ? file : { ...file, holes: [{ start: 0, end: info.files[index].length }] };
+    return isWanted(index) ? file : { ...file, holes: [{ start: 0, end: info.files.lengthOf(index) }] };
   }
 
   #completeFile(index: number): NewFile {
@@ -285,7 +285,7 @@ export class ChunkWriter {
 
   /** BEP 47 has the attribute x. */
   #defaultMode(index: number): number {
-    return this.#store.info.files[index].executable ? 0o777 : 0o666;
+    return this.#store.info.files.isExecutable(index) ? 0o777 : 0o666;
   }
 
   /** Compares the lengths of a chunk's files with the torrent. */
@@ -295,7 +295,7 @@ export class ChunkWriter {
     for (const { file } of this.spansOf(piece)) {
       if (this.#whole.has(file)) continue;
       const bytes = files.length(names.path(file)) ?? 0;
-      const { length } = info.files[file];
+      const length = info.files.lengthOf(file);
       if (bytes === length) this.#whole.add(file);
       else if (bytes > length) result = 'longer';
       else if (result === 'equal') result = 'shorter';

@@ -2,10 +2,10 @@ import { piecesOf } from '../../bittorrent/content-layout.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import type { OnEdit } from '../base/file-policy.ts';
 import { knownZeros } from '../base/zeros.ts';
-import { type FilePath, isSameState } from '../disk/file-layer.ts';
+import { isSameState } from '../disk/file-layer.ts';
 import { LostChunksError } from './chunk-rows.ts';
 import type { ChunkWriter, StoreParts } from './chunk-writer.ts';
-import { endGroup } from './finish-files.ts';
+import { endGroup } from './end-group.ts';
 import { changeError } from './ownership/sealed-files.ts';
 import { isZeroPiece } from './piece-hash.ts';
 
@@ -37,10 +37,10 @@ export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: bool
   const survey: Survey = { ours: [], restored: [], replaced: [], dropped: [] };
   possibleCopies.clear();
   if (own.isAbsent()) return survey;
-  const missing: FilePath[] = [];
+  const missing: number[] = [];
   let unverified: number | undefined;
-  for (const [index, { kind, path, length }] of info.files.entries()) {
-    if (kind !== 'file') continue;
+  for (const index of info.files.stored()) {
+    const length = info.files.lengthOf(index);
     // Opening the store finds only the parts that have bytes.
     if (length === 0 && store.isWanted(index) && !names.isPart(index)) finalNames.locate(index);
     const pieces = piecesOf(info, index);
@@ -59,7 +59,7 @@ export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: bool
     const mayReplace = isWanted && (overwrite || (!isPart && finalNames.isGivenUp(index)));
     if (hasEdit && (onEdit !== 'restore' || (mayReplace && !isPart))) own.giveBack(index);
     const found = own.survey(index, mayReplace, isWanted, () => possibleCopies.admit(index));
-    if (found === 'free') missing.push(path);
+    if (found === 'free') missing.push(index);
     else if (found === 'possible copy') unverified ??= index;
     else if (found === 'given up') (isPart ? survey.dropped : survey.replaced).push(index);
     else {
@@ -70,7 +70,7 @@ export function surveyFiles(store: StoreParts, wanted: Bitfield, overwrite: bool
       if (hasEdit) survey.restored.push(index);
     }
   }
-  own.requireOwnFolder(missing, (index) => info.files[index].kind === 'file' && store.isWanted(index), unverified);
+  own.requireOwnFolder(missing, (index) => info.files.isStored(index) && store.isWanted(index), unverified);
   return survey;
 }
 
@@ -122,7 +122,9 @@ function beginReplacement(
   index: number,
   chunks: readonly number[],
 ): boolean {
-  const { path, offset, length } = info.files[index];
+  const path = info.files.pathOf(index);
+  const offset = info.files.offsetOf(index);
+  const length = info.files.lengthOf(index);
   const hashed = verified.stateOf(index);
   finalNames.giveUp(index);
   own.giveBack(index);

@@ -3,6 +3,7 @@
 
 import { join, relative, sep } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
+import type { FileRun } from '../../bittorrent/files/file-runs.ts';
 import { type Clock, SYSTEM_CLOCK } from '../../runtime/clock.ts';
 import { closeQuietly, openSqliteFile } from '../../runtime/files/sqlite-file.ts';
 import { withBytes } from '../../runtime/free-buffer.ts';
@@ -13,7 +14,6 @@ import { CONTENT_TABLES, NEW_KEY, PEER_FORMAT, TEMPORARY_FORMAT } from './databa
 import { EntryTable } from './entry-table.ts';
 import { Statements } from './statements.ts';
 import { type EntryKeys, FileEntries, type PackedEntries } from './versions/file-entries.ts';
-import type { FileRun } from './versions/file-runs.ts';
 import { PatchedBlobs, type StoredBlob } from './versions/patched-blobs.ts';
 
 export interface Content {
@@ -68,8 +68,10 @@ export interface FileStamp {
 export interface KnownFiles {
   /** If false, incomplete files may have been written to since. */
   readonly isClean: boolean;
-  /** By file index. */
-  readonly stamps: ReadonlyMap<number, FileStamp>;
+  /** Reads one row of FILE at a time, so ask for the files in order, and before FILE changes. */
+  readonly stampOf: (index: number) => FileStamp | undefined;
+  /** Returns whether any `FileStamp.changed` begins with this word and its space. */
+  readonly hasMark: (mark: string) => boolean;
 }
 
 /** The entries of FILE and MADE. That of MADE for the index -1 stands for the content's folder. */
@@ -395,10 +397,8 @@ export class PeerDatabase {
   }
 
   /** Returns the identities of the files that this peer created, by their index in the torrent; '' if not known yet. */
-  madeFiles(sha1: string): Map<number, string> {
-    const made = new Map<number, string>();
-    this.#made.read(this.#keys(sha1), (index, identity) => made.set(index, identity));
-    return made;
+  madeFiles(sha1: string): Iterable<readonly [index: number, identity: string]> {
+    return this.#made.all(this.#keys(sha1));
   }
 
   /** Forgets which files this peer has created. */
@@ -488,13 +488,18 @@ export class PeerDatabase {
     return this.#numbers('SELECT offset AS n FROM TAIL WHERE sha1 = ? ORDER BY offset', sha1);
   }
 
-  /** @param indexes of the files whose stamps are needed. Default: all */
-  knownFiles(sha1: string, indexes?: readonly number[]): KnownFiles {
-    const stamps = new Map<number, FileStamp>();
-    const visit = (index: number, entry: string) =>
-      stamps.set(index, { bytes: Number.parseInt(entry, 10), changed: changedIn(entry) });
-    this.#stamps.read(this.#keys(sha1), visit, indexes);
-    return { isClean: this.#row(sha1).clean === 1, stamps };
+  knownFiles(sha1: string): KnownFiles {
+    const keys = this.#keys(sha1);
+    const entryOf = this.#stamps.reader(keys);
+    const stampOf = (index: number) => {
+      const entry = entryOf(index);
+      return entry === undefined ? undefined : { bytes: Number.parseInt(entry, 10), changed: changedIn(entry) };
+    };
+    return {
+      isClean: this.#row(sha1).clean === 1,
+      stampOf,
+      hasMark: (mark) => this.#stamps.includes(keys, ` ${mark}`),
+    };
   }
 
   /** Applies the changes in one durable transaction. @throws {StorageError} if it failed and changed nothing */

@@ -1,7 +1,6 @@
 import { hash } from 'node:crypto';
-import { type Metainfo, parseMetainfo } from '../../bittorrent/metainfo.ts';
+import { type Metainfo, parseMetainfo, type WrittenFiles } from '../../bittorrent/metainfo.ts';
 import { LOCAL_PATHS } from '../disk/local-paths.ts';
-import { KNOWN_LISTS } from './known-info.ts';
 
 export function sha1(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(hash('sha1', bytes, 'buffer'));
@@ -13,11 +12,12 @@ const known = new WeakMap<Uint8Array, Metainfo>();
 /**
  * Parses a torrent whose files will be on this machine. Throws the errors of `parseMetainfo`.
  * @param bytes must not change after the call
+ * @param written see `parseMetainfo`
  */
-export function readMetainfo(bytes: Uint8Array): Metainfo {
+export function readMetainfo(bytes: Uint8Array, written?: WrittenFiles): Metainfo {
   let metainfo = known.get(bytes);
   if (!metainfo) {
-    metainfo = parseMetainfo(bytes, sha1, LOCAL_PATHS, KNOWN_LISTS);
+    metainfo = parseMetainfo(bytes, sha1, LOCAL_PATHS, written);
     known.set(bytes, metainfo);
   }
   return metainfo;

@@ -66,7 +66,7 @@ export class ModesAndTimes {
     if (!this.#source || !this.#due.has(index)) return false;
     const missing = this.#apply(index, this.#source().complete(index));
     for (const what of missing ?? []) {
-      const { path } = this.#store.info.files[index];
+      const path = this.#store.info.files.pathOf(index);
       const isLinked = (this.#store.files.identify(this.#store.names.path(index))?.links ?? 1) > 1;
       const reason = isLinked ? LINKED : NOT_KEPT;
       this.#failures.push({ path: path.slice(path.length > 1 ? 1 : 0).join('/'), what, reason });
@@ -91,7 +91,7 @@ export class ModesAndTimes {
     edits.lookAtNumbered(index);
     if (!own.isCreated(index)) return undefined;
     const apply = () => files.setAttributes(names.path(index), attributes);
-    if (info.files[index].length === 0) return apply();
+    if (info.files.lengthOf(index) === 0) return apply();
     // An edit keeps its time.
     if (edits.hasOtherBytes(index)) return undefined;
     return edits.change(index, (wasChanged) => (wasChanged ? undefined : apply()));

@@ -1,4 +1,6 @@
-import type { ContentFile } from '../../bittorrent/content-layout.ts';
+import type { FileTable } from '../../bittorrent/files/file-table.ts';
+import { tableOf } from '../../bittorrent/files/table-builder.ts';
+import { hasName } from '../../bittorrent/files/table-paths.ts';
 import { shortened } from '../../bittorrent/repaired-paths.ts';
 import { foldCase } from '../../bittorrent/torrent-paths.ts';
 import { FileError, type FilePath } from '../disk/file-layer.ts';
@@ -22,7 +24,7 @@ export function partName(name: string, tag: string, index: number): string {
 
 /** Returns the temporary name of a content that is a single file. */
 export function singlePartName(name: string, sha1: string): string {
-  return partName(name, partTag([{ path: [name] }], sha1), 0);
+  return partName(name, partTag(tableOf(name, []), sha1), 0);
 }
 
 /** Returns a name for a download that the part of another one cannot have. */
@@ -31,11 +33,12 @@ export function notLikePart(name: string): string {
 }
 
 /** Returns the digits for the temporary names of a content. */
-export function partTag(files: readonly Pick<ContentFile, 'path'>[], sha1: string): string {
+export function partTag(files: FileTable, sha1: string): string {
   const tag = sha1.slice(0, TAG_DIGITS);
   // With some effort, the author of a torrent can put the first digits of its sha1 into its names, but never all of them.
   const hasTag = (name: string) => name.length > PART_ENDING.length && foldCase(name).includes(tag);
-  return files.some(({ path }) => path.some(hasTag)) ? sha1 : tag;
+  const isLong = (_: Uint8Array, start: number, end: number) => end - start > PART_ENDING.length;
+  return hasName(files, hasTag, isLong) ? sha1 : tag;
 }
 
 /**
@@ -45,18 +48,14 @@ export function partTag(files: readonly Pick<ContentFile, 'path'>[], sha1: strin
 export class PartNames {
   /** One byte for each file, for the constructor on another thread. */
   readonly shared: Uint8Array;
-  readonly #files: readonly ContentFile[];
+  readonly #files: FileTable;
   readonly #sha1: string;
   #tag: string | undefined;
   /** Several calls in a row usually ask for the same file, and `DiskFiles` is faster if it gets the same array. */
   #last: { readonly index: number; readonly path: FilePath } | undefined;
 
-  /**
-   * @param shared by default, all files have their final names
-   * @param tag from `partTag`; needed if `files` has gaps
-   */
-  constructor(files: readonly ContentFile[], sha1: string, shared?: Uint8Array, tag?: string) {
-    this.#tag = tag;
+  /** @param shared by default, all files have their final names */
+  constructor(files: FileTable, sha1: string, shared?: Uint8Array) {
     this.#files = files;
     this.#sha1 = sha1;
     this.shared = shared ?? new Uint8Array(new SharedArrayBuffer(files.length));
@@ -75,13 +74,13 @@ export class PartNames {
 
   /** Returns where a file is now. Threads that do not rename files need `use` instead. */
   path(index: number): FilePath {
-    return this.isPart(index) ? this.partPath(index) : this.#files[index].path;
+    return this.isPart(index) ? this.partPath(index) : this.#files.pathOf(index);
   }
 
   partPath(index: number): FilePath {
     if (this.#last?.index === index) return this.#last.path;
     this.#tag ??= partTag(this.#files, this.#sha1);
-    const path = this.#files[index].path.slice();
+    const path = this.#files.pathOf(index).slice();
     path[path.length - 1] = partName(path[path.length - 1], this.#tag, index);
     this.#last = { index, path };
     return path;
@@ -96,7 +95,7 @@ export class PartNames {
     let isMoved = false;
     Atomics.store(this.shared, index, RENAMING);
     try {
-      isMoved = move(this.partPath(index), this.#files[index].path);
+      isMoved = move(this.partPath(index), this.#files.pathOf(index));
       return isMoved;
     } finally {
       this.setPart(index, !isMoved);
@@ -114,6 +113,6 @@ export class PartNames {
         if (!isMissing || Atomics.load(this.shared, index) === PART) throw error;
       }
     }
-    return act(this.#files[index].path);
+    return act(this.#files.pathOf(index));
   }
 }

@@ -1,6 +1,6 @@
 import { createHash, hash } from 'node:crypto';
 import { pieceBytes } from '../../bittorrent/content-layout.ts';
-import { PIECE_HASH_BYTES, type TorrentInfo } from '../../bittorrent/metainfo.ts';
+import { type ContentInfo, PIECE_HASH_BYTES } from '../../bittorrent/metainfo.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
 import { areKnownZeros } from '../base/zeros.ts';
 
@@ -9,7 +9,7 @@ const ZERO_STEP = new Uint8Array(64 * 1024);
 const zeroHashes = new RecentMap<number, Buffer>(32);
 
 /** Returns the SHA-1 that the torrent gives for a piece: a view of 20 bytes. */
-export function hashOfPiece({ pieceHashes }: TorrentInfo, piece: number): Uint8Array {
+export function hashOfPiece({ pieceHashes }: ContentInfo, piece: number): Uint8Array {
   return pieceHashes.subarray(piece * PIECE_HASH_BYTES, (piece + 1) * PIECE_HASH_BYTES);
 }
 
@@ -19,7 +19,7 @@ export function hasHash(bytes: Uint8Array, expected: Uint8Array): boolean {
 }
 
 /** Returns whether the torrent says that a piece is all zeros. A short last piece never counts, as that would cost a hash of its own. */
-export function isZeroPiece(info: TorrentInfo, piece: number): boolean {
+export function isZeroPiece(info: ContentInfo, piece: number): boolean {
   return pieceBytes(info, piece) === info.pieceLength && hashOfZeros(info.pieceLength).equals(hashOfPiece(info, piece));
 }
 

@@ -1,5 +1,5 @@
 import { fileAt } from '../../bittorrent/content-layout.ts';
-import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import type { ContentInfo } from '../../bittorrent/metainfo.ts';
 import { loadNative } from '../../net/platform.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { Scope } from '../../runtime/scope.ts';
@@ -9,11 +9,12 @@ import type { ThreadCalls } from '../../runtime/threads/thread-calls.ts';
 import { moving } from '../../runtime/threads/thread-messages.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
+import { stateIn } from '../disk/state-table.ts';
 import type { NotCopied } from '../disk/tree/tree.ts';
 import type { Place } from '../disk/work-folders/place.ts';
 import type { ContentCalls } from './content-calls.ts';
+import { infoSavedAs, passInfo } from './content-info.ts';
 import { IdleFiles } from './idle-files.ts';
-import { infoSavedAs } from './known-info.ts';
 import { readMetainfo } from './local-metainfo.ts';
 import { ChangedFiles } from './ownership/changed-files.ts';
 import type { HandOver } from './stage/hand-over.ts';
@@ -72,7 +73,7 @@ export class PlacedContents implements ContentCalls {
   readonly #writing: ThreadCalls<WritingCalls>;
   readonly #hashing: PieceHashing;
   readonly #reading: Reading;
-  readonly #layouts = new Map<string, TorrentInfo>();
+  readonly #layouts = new Map<string, ContentInfo>();
   readonly #pieces: PieceWriting;
   /** Contents with files that changed since they were sealed, by sha1. */
   readonly #changed = new Map<string, ChangedFiles>();
@@ -100,7 +101,8 @@ export class PlacedContents implements ContentCalls {
   }
 
   async open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {
-    return await this.#opened(wanted, pieceCount, await this.#writing.call('open', wanted));
+    const info = passInfo(readMetainfo(wanted.metainfo).info);
+    return await this.#opened(wanted, pieceCount, await this.#writing.call('open', wanted, info));
   }
 
   /**
@@ -112,7 +114,8 @@ export class PlacedContents implements ContentCalls {
     const { from, record } = handOver;
     const { metainfo, manifest } = record;
     const moved = moving(record, metainfo, manifest);
-    const opened = await this.#writing.call('installAndOpen', { ...wanted, metainfo }, place, from, moved);
+    const info = passInfo(readMetainfo(wanted.metainfo).info);
+    const opened = await this.#writing.call('installAndOpen', { ...wanted, metainfo }, info, place, from, moved);
     const { have } = await this.#opened(wanted, pieceCount, opened);
     for (const listener of this.#listeners) listener.applied?.(wanted.sha1, handOver.notCopied);
     return have;
@@ -122,11 +125,12 @@ export class PlacedContents implements ContentCalls {
     const { states, news, parts, follows, ...opened } = answer;
     const { savedAs, renamed } = opened;
     const { sha1, folder, metainfo, copies } = wanted;
-    const content: PlacedContent = { sha1, folder, metainfo, savedAs, renamed, follows, copies, parts };
+    const layout = infoSavedAs(readMetainfo(metainfo).info, savedAs, renamed);
+    const content: PlacedContent = { sha1, folder, info: layout, follows, copies, parts };
     const bitfields = bitfieldsOf(opened, pieceCount);
     this.#hashing.open(content);
     this.#reading.open(content, states);
-    const layout = infoSavedAs(readMetainfo(content.metainfo).info, savedAs, renamed);
+
     this.#layouts.set(content.sha1, layout);
     this.#learn(sha1, news);
     if (!bitfields.have.isFull && layout.size >= LARGE_CONTENT_BYTES) {
@@ -202,7 +206,7 @@ export class PlacedContents implements ContentCalls {
     }
     this.#learn(sha1, news);
     if (notCopied) for (const listener of this.#listeners) listener.applied?.(sha1, notCopied);
-    if (news.states.size > 0) this.#wroteMs = this.#fileClock.now();
+    if (news.states.indexes.length > 0) this.#wroteMs = this.#fileClock.now();
     // Programs may change a file as soon as it is reported complete. Wait, so that their change gets a later time than
     // our write.
     const waitMs = this.#wroteMs + CLOCK_TICK_MS - this.#fileClock.now();
@@ -295,16 +299,17 @@ export class PlacedContents implements ContentCalls {
       indexes.add(fileAt(files, piece * pieceLength));
       indexes.add(fileAt(files, Math.min(layout.size, (piece + 1) * pieceLength) - 1));
     }
-    return [...indexes].filter((index) => files[index].kind === 'file');
+    return [...indexes].filter((index) => files.isStored(index));
   }
 
   /** Seals files as the writing thread left them. */
   #learn(sha1: string, { states, edited }: FileNews): void {
-    if (states.size > 0) this.#ownChanges++;
+    if (states.indexes.length > 0) this.#ownChanges++;
     this.#reading.seal(sha1, states);
     if (edited.length === 0 || !this.#layouts.has(sha1)) return;
     this.#reopenForHashing(sha1);
-    this.#changedFiles(sha1).found(new Map(edited.map((index) => [index, states.get(index)])));
+    const stateOf = (index: number) => stateIn(states.states, states.indexes.indexOf(index)) ?? undefined;
+    this.#changedFiles(sha1).found(new Map(edited.map((index) => [index, stateOf(index)])));
   }
 
   /** Seals the files that the writing thread has changed between calls. */
@@ -342,9 +347,9 @@ export class PlacedContents implements ContentCalls {
           await this.#hashing.forgetFiles(sha1);
           return await this.#reading.changed(sha1, indexes, () => this.#catchUp(sha1));
         },
-        accept: (states) => this.#reading.seal(sha1, states),
+        accept: (states) => this.#reading.accept(sha1, states),
         check: (piece) => this.#check(sha1, piece),
-        verified: () => this.#writing.call('verified', sha1, this.#reading.sealed(sha1)),
+        verified: (indexes) => this.#writing.call('verified', sha1, this.#reading.sealed(sha1, indexes)),
         failed: (error) => {
           for (const listener of this.#listeners) listener.failed?.(sha1, error);
         },

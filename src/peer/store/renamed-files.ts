@@ -19,13 +19,14 @@ interface SavedContent {
 
 /** Returns what the user must be told about: the content's own name if that was changed, and the wanted files. */
 export function renamedFiles({ info, savedAs, unwanted }: SavedContent): RenamedFile[] {
-  const first = info.files.find(({ torrentPath }) => torrentPath);
-  const top = first?.torrentPath?.[0] ?? info.name;
+  const { files } = info;
+  const top = files.hasRenamedFiles ? files.original.top : info.name;
   const unasked = [info.name, repairedName(info.name, PORTABLE_PATHS), unlikeWorkFolder(info.name)];
   const isTopRenamed = savedAs !== top && unasked.includes(savedAs);
   const renamed: RenamedFile[] = isTopRenamed ? [{ path: [savedAs], torrentPath: [top] }] : [];
-  if (!first) return renamed;
-  for (const [index, { path, torrentPath }] of info.files.entries()) {
+  if (!files.hasRenamedFiles) return renamed;
+  for (const index of files.stored()) {
+    const { path, torrentPath } = files.at(index);
     if (!torrentPath || unwanted.has(index)) continue;
     if (path.slice(1).join('/') !== torrentPath.slice(1).join('/')) renamed.push({ path, torrentPath });
   }

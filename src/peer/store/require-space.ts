@@ -1,6 +1,6 @@
 import { join, sep } from 'node:path';
 import { piecesOf } from '../../bittorrent/content-layout.ts';
-import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
+import type { ContentInfo } from '../../bittorrent/metainfo.ts';
 import { endsStep, type Steps } from '../../runtime/steps.ts';
 import { formatBytes } from '../../runtime/text/format-bytes.ts';
 import { type ManifestChunks, ZEROS } from '../base/manifest/manifest.ts';
@@ -11,7 +11,7 @@ import { isZeroPiece } from './piece-hash.ts';
 
 export interface SpaceQuery {
   /** With the paths that its files have on this disk. */
-  readonly info: TorrentInfo;
+  readonly info: ContentInfo;
   readonly store: Pick<ChunkStore, 'have' | 'unwanted' | 'names'>;
   /** The real path of the download folder. */
   readonly folder: string;
@@ -32,26 +32,27 @@ export function* requireSpace(query: SpaceQuery): Steps {
   const roots = [...mounts, folder].sort((one, other) => other.length - one.length);
   const disks = roots.map((root) => ({ prefix: join(root, sep), free: freeBytes(root), needed: 0 }));
   if (disks.every(({ free }) => free >= info.size)) return;
-  for (const [index, { kind, path, length }] of info.files.entries()) {
+  for (const index of info.files.stored()) {
     if (endsStep(index)) yield;
-    if (kind !== 'file' || store.unwanted.has(index)) continue;
+    if (store.unwanted.has(index)) continue;
     if (piecesOf(info, index).every((piece) => store.have.has(piece))) continue;
-    const fullPath = join(folder, ...path);
+    const fullPath = join(folder, ...info.files.pathOf(index));
     // A file under the final name is either completed, or replaced by the part.
     const allocated = allocatedBytes(fullPath) + allocatedBytes(join(folder, ...store.names.partPath(index)));
     const disk = disks.find(({ prefix }) => fullPath.startsWith(prefix))!;
-    disk.needed += length - zeroBytes(query, index) - allocated;
+    disk.needed += info.files.lengthOf(index) - zeroBytes(query, index) - allocated;
   }
   const full = disks.find(({ needed, free }) => needed > free);
   if (!full) return;
-  const top = join(folder, info.files[0].path[0]);
+  const top = join(folder, info.files.top);
   const problem = `needs ${formatBytes(full.needed)} more, but only ${formatBytes(full.free)} are free (ENOSPC)`;
   throw new FileError('DISK_FULL', top, `${top} ${problem}; free space on the disk, then resume`);
 }
 
 /** Returns how many bytes of a file are known to be zeros, which become holes. */
 function zeroBytes({ info, chunks }: SpaceQuery, index: number): number {
-  const { offset, length } = info.files[index];
+  const offset = info.files.offsetOf(index);
+  const length = info.files.lengthOf(index);
   let inPieces = 0;
   for (const piece of piecesOf(info, index)) {
     if (!isZeroPiece(info, piece)) continue;

@@ -1,6 +1,6 @@
 import type { ContentLayout } from '../../bittorrent/content-layout.ts';
 import { currentUmask } from '../../runtime/files/umask.ts';
-import { type Manifest, MODE_BITS, sharedPathOf, ZEROS } from '../base/manifest/manifest.ts';
+import { type Manifest, MODE_BITS, ZEROS } from '../base/manifest/manifest.ts';
 import type { ByteRange, FileAttributes, NewFile } from '../disk/file-layer.ts';
 
 /** Space is reserved for shorter runs of zeros, and freed when they arrive. */
@@ -63,7 +63,7 @@ export class SourceAttributes {
   /** Returns the modes with which the folders of a file are created. */
   folderModes(index: number): (depth: number) => number {
     return (depth) => {
-      const path = sharedPathOf(this.#layout.files[index]).slice(0, depth);
+      const path = this.#layout.files.original.pathOf(index).slice(1, depth + 1);
       return (this.#folderModes.get(path.join('/')) ?? MODE_BITS) | OWNER_DOES_ALL;
     };
   }
@@ -74,7 +74,7 @@ export class SourceAttributes {
     const holes: ByteRange[] = [];
     for (let chunk = first[index]; chunk < first[index + 1]; chunk++) {
       if (lengths[chunk] < UNRESERVED_FROM_BYTES || hashes[chunk] !== ZEROS) continue;
-      const start = offsets[chunk] - this.#layout.files[index].offset;
+      const start = offsets[chunk] - this.#layout.files.offsetOf(index);
       holes.push({ start, end: start + lengths[chunk] });
     }
     return holes;

@@ -13,7 +13,7 @@ import type { EntryCalls } from './entry-table.ts';
 import { PlacedContents, type StorageListener } from './placed-contents.ts';
 import type { LiveRecord, PlacedRecord } from './stage/records.ts';
 import { Stage, type StageOptions } from './stage/stage.ts';
-import type { FileConditions, UserModified } from './threads/storage-messages.ts';
+import type { FileConditions, FileSurvey, UserModified } from './threads/storage-messages.ts';
 import {
   type ArrivedPiece,
   type ClaimChoices,
@@ -158,9 +158,9 @@ export class Storage implements ContentCalls {
     return await this.#writing.call('chunkPage', sha1, limit, after);
   }
 
-  /** See `lengthsAt`. An asynchronous `stat` for each file would cost six times as much. */
-  async lengthsAt(folder: string, paths: readonly string[]): Promise<(number | undefined)[]> {
-    return await this.#writing.call('lengthsAt', folder, paths);
+  /** See `surveyWanted`. An update has no files until they are in place. */
+  async survey(sha1: string): Promise<FileSurvey> {
+    return this.staged(sha1) ? { missing: [], longer: [], hasNews: true } : await this.#writing.call('survey', sha1);
   }
 
   /** See `readUntouched`. @param into shared memory */

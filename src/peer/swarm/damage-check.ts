@@ -124,7 +124,7 @@ export class DamageCheck {
 function damaged(info: TorrentInfo, piece: number, isShared: boolean): StoreError {
   const start = piece * info.pieceLength;
   const suspects = fileSpans(info.files, start, start + pieceBytes(info, piece))
-    .map(({ file }) => info.files[file])
+    .map(({ file }) => info.files.at(file))
     .filter(({ kind }) => kind === 'file');
   const named = suspects.slice(0, MAX_NAMED).map(({ path }) => path.join('/'));
   if (suspects.length > MAX_NAMED) named.push(`one of the ${suspects.length - MAX_NAMED} files after these`);

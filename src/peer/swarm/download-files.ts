@@ -2,12 +2,12 @@
 // one at a time. They throw `StoreError`.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { ContentFile } from '../../bittorrent/content-layout.ts';
+import type { ContentFile } from '../../bittorrent/files/file-table.ts';
 import type { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
 import type { OnEdit } from '../base/file-policy.ts';
 import type { Storage } from '../store/storage.ts';
-import type { FileConditions, StoreError, UserModified } from '../store/threads/storage-messages.ts';
+import type { FileConditions, FileSurvey, StoreError, UserModified } from '../store/threads/storage-messages.ts';
 import type { DownloadOptions } from './download-options.ts';
 import type { DownloadStatus } from './download-status.ts';
 
@@ -74,9 +74,9 @@ export class DownloadFiles {
   /** True if the user has moved or deleted all files, so that nothing is left to announce. */
   get areGone(): boolean {
     const missing = new Set(this.userModified.flatMap(({ index, isMissing }) => (isMissing ? index : [])));
-    const isAway = ({ kind }: ContentFile, index: number) =>
-      kind !== 'file' || missing.has(index) || this.#unwanted.has(index);
-    return missing.size > 0 && this.#owner.info.files.every(isAway);
+    const { files } = this.#owner.info;
+    const isThere = (index: number) => files.isStored(index) && !missing.has(index) && !this.#unwanted.has(index);
+    return missing.size > 0 && !files.some(isThere);
   }
 
   /** See `Storage.fileConditions`. It changes nothing, so it needs no loop. */
@@ -152,7 +152,7 @@ export class DownloadFiles {
       // An update that leaves edits does so whoever has asked for it.
       if (userModified && choices.isAsked) this.#isAsked = false;
       this.#setUserModified(userModified);
-      this.#restored = restored.map((index) => info.files[index]);
+      this.#restored = restored.map((index) => info.files.at(index));
       // The user agreed to replace these files only, not any that appear later.
       if (choices.overwrite) this.#overwrite = false;
       if (lost.length > 0) this.#owner.lost(lost);
@@ -192,7 +192,7 @@ export class DownloadFiles {
       throw error;
     });
     this.#hasRechecked = changed.length > 0;
-    const hasEmptyFile = indexes.some((index) => info.files[index].length === 0);
+    const hasEmptyFile = indexes.some((index) => info.files.lengthOf(index) === 0);
     if (changed.length === 0 && hasEmptyFile && this.areLeftToUser) await this.claim();
     return changed;
   }
@@ -202,9 +202,9 @@ export class DownloadFiles {
     return this.#storage.manifestBytes(this.#owner.sha1);
   }
 
-  /** See `Storage.lengthsAt`. */
-  lengthsAt(folder: string, paths: readonly string[]): Promise<(number | undefined)[]> {
-    return this.#storage.lengthsAt(folder, paths);
+  /** See `Storage.survey`. */
+  survey(): Promise<FileSurvey> {
+    return this.#storage.survey(this.#owner.sha1);
   }
 
   #setUserModified(userModified: UserModified | undefined): void {

@@ -1,4 +1,4 @@
-import type { ContentFile } from '../../bittorrent/content-layout.ts';
+import type { ContentFile, FileTable } from '../../bittorrent/files/file-table.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import type { OnEdit } from '../base/file-policy.ts';
 import type { EarlierVersions } from '../store/reuse/earlier-versions.ts';
@@ -21,7 +21,7 @@ export interface DownloadChoices {
    * Returns whether to download a file of the torrent, given its index and all files too. Default: as in an earlier
    * run, or all files.
    */
-  readonly wants?: ((file: ContentFile, index: number, all: readonly ContentFile[]) => boolean) | undefined;
+  readonly wants?: ((file: ContentFile, index: number, all: FileTable) => boolean) | undefined;
   /** With `keep`, a finished download does not ask for moved or deleted files either. Default: that of `get`. */
   readonly onEdit?: OnEdit | undefined;
 }

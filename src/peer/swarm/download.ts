@@ -1,4 +1,5 @@
-import { bytesIn, type ContentFile, contentBytes } from '../../bittorrent/content-layout.ts';
+import { bytesIn, contentBytes } from '../../bittorrent/content-layout.ts';
+import type { ContentFile } from '../../bittorrent/files/file-table.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { Emitter } from '../../runtime/emitter.ts';
@@ -231,7 +232,7 @@ export class Download implements DownloadStatus {
   /** Returns the files that can be deleted with the content: this peer created them, and nobody changed them since. */
   async deletable(): Promise<ContentFile[]> {
     const indexes = await this.#storage.deletable(this.sha1);
-    return indexes.map((index) => this.info.files[index]);
+    return indexes.map((index) => this.info.files.at(index));
   }
 
   /** Indexes of the files that the user does not want. */

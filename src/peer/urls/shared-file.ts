@@ -5,9 +5,9 @@ import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { FILE_POLICIES } from '../base/file-policy.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import type { FileState } from '../disk/file-layer.ts';
+import { stateTable } from '../disk/state-table.ts';
+import { parsedState, type StoredState } from '../disk/stored-state.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
-import { listStates } from '../store/ownership/state-list.ts';
 import { torrentNameOf } from './file-hashes.ts';
 import type { UrlMeeting } from './meeting.ts';
 import type { UrlJob, UrlParts, UrlPlace } from './url-job.ts';
@@ -30,7 +30,7 @@ export const ELSEWHERE = 'the peer has the same file in another place';
 export interface FileToShare extends UrlPlace {
   readonly metainfo: Uint8Array;
   /** In which it was hashed. */
-  readonly state: FileState;
+  readonly state: StoredState;
   readonly isOurs: boolean;
   readonly isOrigin: boolean;
 }
@@ -78,7 +78,7 @@ export async function shareFile(parts: UrlParts, file: FileToShare, scope: Scope
     metainfo,
     folder,
     saveAs: name,
-    hashedStates: listStates(1, () => state),
+    hashedStates: stateTable(1, () => parsedState(state)),
     isDownload: true,
     areCopies: isOurs,
     isOrigin,

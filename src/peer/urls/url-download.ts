@@ -7,7 +7,7 @@ import { Queue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { fileError } from '../disk/disk-errors.ts';
-import { isSameState } from '../disk/file-layer.ts';
+import { isSameStored } from '../disk/stored-state.ts';
 import { orNothing } from '../disk/system-errors.ts';
 import type { Held, Seeker, UrlMeeting } from './meeting.ts';
 import type { Reply } from './server/reply.ts';
@@ -188,7 +188,7 @@ export class UrlDownload {
 
   #isUntouched({ isOurs, state }: VerifiedFile): boolean {
     const present = orNothing(() => fileStateAt(this.path));
-    return isOurs && isSameState(state, present);
+    return isOurs && isSameStored(state, present);
   }
 
   async #command(work: () => Promise<void>): Promise<void> {

@@ -5,7 +5,7 @@ import type { Scope } from '../../runtime/scope.ts';
 import type { ContentList } from '../content/content-list.ts';
 import type { DownloadManager } from '../content/download-manager.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import type { FileState } from '../disk/file-layer.ts';
+import type { StoredState } from '../disk/stored-state.ts';
 import type { UrlMeetings } from './meetings.ts';
 import type { ConnectionSlots } from './server/connection-slots.ts';
 import type { PartVersion } from './server/part.ts';
@@ -33,7 +33,7 @@ export interface VerifiedFile extends PartVersion {
   /** False if it was there already. It is never deleted then. */
   readonly isOurs: boolean;
   /** Once it has its name. */
-  readonly state?: FileState | undefined;
+  readonly state?: StoredState | undefined;
   /** Of its content, if it is shared. */
   readonly sha1?: string | undefined;
 }

@@ -4,7 +4,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Scope } from '../../runtime/scope.ts';
 import { openFolder } from '../disk/download-folder.ts';
-import { type FileState, isSameState } from '../disk/file-layer.ts';
+import { isSameStored, type StoredState } from '../disk/stored-state.ts';
 import { Election } from './election.ts';
 import { FileHashes, type HashedFile } from './file-hashes.ts';
 import type { Seeker, UrlMeeting } from './meeting.ts';
@@ -47,7 +47,7 @@ export interface UrlRunOptions {
 
 /** A file under its final name. */
 interface NamedFile extends Pick<HashedFile, 'metainfo'> {
-  readonly file: VerifiedFile & { readonly state: FileState };
+  readonly file: VerifiedFile & { readonly state: StoredState };
 }
 
 export class UrlRun {
@@ -125,20 +125,20 @@ export class UrlRun {
   }
 
   /** Returns the file at the path if it is the wanted one already. */
-  async #recognize(state: FileState, version: PartVersion): Promise<NamedFile | undefined> {
+  async #recognize(state: StoredState, version: PartVersion): Promise<NamedFile | undefined> {
     const { job, request } = this.#options;
     const former = job.file;
     const sha256 = this.#digestOf(version);
     if (sha256 === undefined || state.bytes !== (plainSizeOf(version) ?? state.bytes)) return undefined;
     this.#progress.size = state.bytes;
     this.#options.begun();
-    const isUnchanged = former?.sha256 === sha256 && isSameState(former.state, state);
+    const isUnchanged = former?.sha256 === sha256 && isSameStored(former.state, state);
     const stored = isUnchanged && former.sha1 && (await this.#parts.manager.storage.storedVersion(former.sha1));
     const isKnown = isUnchanged && (stored || !request.isShared);
     const hashed = isKnown
       ? { sha256, metainfo: stored ? stored.metainfo : undefined }
       : await this.#hash(this.#path, state.bytes);
-    if (hashed.sha256 !== sha256 || !isSameState(state, fileStateAt(this.#path))) return undefined;
+    if (hashed.sha256 !== sha256 || !isSameStored(state, fileStateAt(this.#path))) return undefined;
     await deleteWorkFolder(this.#path);
     const isOurs = isUnchanged && former.isOurs;
     // A later run without a digest needs the validator.
@@ -163,7 +163,11 @@ export class UrlRun {
     return "exists, and no digest shows that it is the server's present file";
   }
 
-  async #download(reply: Reply | undefined, version: PartVersion, replaced: FileState | undefined): Promise<NamedFile> {
+  async #download(
+    reply: Reply | undefined,
+    version: PartVersion,
+    replaced: StoredState | undefined,
+  ): Promise<NamedFile> {
     const { job, request, isUnproven, begun } = this.#options;
     const progress = this.#progress;
     openFolder(job.folder, true);
@@ -271,7 +275,7 @@ export class UrlRun {
       return file;
     }
     await this.#options.record(shared);
-    if (listed?.state === 'seeding' && isSameState(job.file?.state, file.state)) return shared;
+    if (listed?.state === 'seeding' && isSameStored(job.file?.state, file.state)) return shared;
     const toShare = { ...job, ...file, metainfo, isOrigin: this.isFetcher || progress.received.total === 0 };
     const problem = await shareFile(this.#parts, toShare, this.#scope).catch((error: Error) => error.message);
     this.#scope.signal.throwIfAborted();

@@ -6,9 +6,10 @@ import { renamePatientlySync } from '../../runtime/files/rename-patiently.ts';
 import { syncFolderAsync } from '../../runtime/files/sync-to-disk.ts';
 import { requireFile, requireFolder } from '../disk/disk-errors.ts';
 import { stateOf } from '../disk/file-identity.ts';
-import { FileError, type FileState, isSameState } from '../disk/file-layer.ts';
+import { FileError } from '../disk/file-layer.ts';
 import { FolderInUseError, lockFolder } from '../disk/folder-lock.ts';
 import { renameIfFree } from '../disk/rename-file.ts';
+import { isSameStored, type StoredState, storedState } from '../disk/stored-state.ts';
 import { databaseGuard } from '../disk/switch/overwritten-databases.ts';
 import { partName } from '../store/part-names.ts';
 import { UrlError } from './url-error.ts';
@@ -49,10 +50,10 @@ export class UrlWorkFolder {
    * @param replaced the state in which the user has given up the file that has that name
    * @throws {FileError} FILE_EXISTS or DATABASE_OPEN
    */
-  async finish(file: string, replaced: FileState | undefined): Promise<FileState> {
+  async finish(file: string, replaced: StoredState | undefined): Promise<StoredState> {
     const target = this.#target;
     const requireReplaceable = replaced && (await databaseGuard(() => false));
-    if (requireReplaceable && isSameState(replaced, fileStateAt(target))) {
+    if (requireReplaceable && isSameStored(replaced, fileStateAt(target))) {
       requireReplaceable(target, file);
       renamePatientlySync(file, target);
     } else if (!renameIfFree(file, target, undefined)) {
@@ -92,10 +93,10 @@ export function isWorkFolder(path: string): boolean {
 }
 
 /** Returns undefined if nothing is there. @throws {FileError} if it is a link, or no regular file */
-export function fileStateAt(path: string): FileState | undefined {
+export function fileStateAt(path: string): StoredState | undefined {
   const stats = lstatSync(path, { bigint: true, throwIfNoEntry: false });
   if (stats) requireFile(path, stats);
-  return stats && stateOf(stats);
+  return stats && storedState(stateOf(stats));
 }
 
 export function inTheWay(path: string, why: string): FileError {

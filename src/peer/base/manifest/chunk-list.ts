@@ -1,4 +1,5 @@
-import { copyShifted, type Stretch } from '../../../bittorrent/stretches.ts';
+import type { FileRun } from '../../../bittorrent/files/file-runs.ts';
+import { free, grown } from '../../../runtime/columns.ts';
 import { type ChunkColumns, ZEROS } from './manifest.ts';
 
 const SPARE_CHUNKS = 64;
@@ -31,22 +32,26 @@ export class ChunkList {
   }
 
   /** Appends the chunks that some files have in an earlier list. */
-  copy({ first, lengths, hashes }: ChunkColumns, { from, to, count }: Stretch): void {
+  copy({ first, lengths, hashes }: ChunkColumns, { from, to, count }: FileRun): void {
     const start = first[from];
     const end = first[from + count];
     this.#moveTo(to);
     this.#reserve(end - start);
     this.#lengths.set(lengths.subarray(start, end), this.#count);
     this.#hashes.set(hashes.subarray(start, end), this.#count);
-    copyShifted(first.subarray(from, from + count), this.#count - start, this.#first, to);
+    for (let at = 0; at < count; at++) this.#first[to + at] = first[from + at] + this.#count - start;
     this.#index = to + count - 1;
     this.#count += end - start;
   }
 
+  /** Call it once. */
   finish(): ChunkColumns {
     this.#moveTo(this.#first.length - 1);
-    const count = this.#count;
-    return { first: this.#first, lengths: this.#lengths.slice(0, count), hashes: this.#hashes.slice(0, count) };
+    const lengths = this.#lengths.slice(0, this.#count);
+    const hashes = this.#hashes.slice(0, this.#count);
+    free(this.#lengths);
+    free(this.#hashes);
+    return { first: this.#first, lengths, hashes };
   }
 
   #moveTo(index: number): void {
@@ -54,13 +59,8 @@ export class ChunkList {
   }
 
   #reserve(chunks: number): void {
-    const lengths = this.#lengths;
-    const hashes = this.#hashes;
-    if (this.#count + chunks <= lengths.length) return;
-    const room = Math.max(2 * lengths.length, this.#count + chunks);
-    this.#lengths = new Float64Array(room);
-    this.#lengths.set(lengths);
-    this.#hashes = new BigUint64Array(room);
-    this.#hashes.set(hashes);
+    if (this.#count + chunks <= this.#lengths.length) return;
+    this.#lengths = grown(this.#lengths, this.#count + chunks);
+    this.#hashes = grown(this.#hashes, this.#count + chunks);
   }
 }

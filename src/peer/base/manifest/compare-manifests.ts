@@ -48,8 +48,8 @@ export function hasSameFilesAt(whole: Manifest, inside: string, part: Manifest, 
 function statesByPath(manifest: Manifest): Map<string, string | undefined> {
   const { info, modes, links, folders } = manifest;
   const states = chunksByPath(manifest);
-  for (const [index, file] of info.files.entries()) {
-    const path = sharedPathOf(file).join('/');
+  for (let index = 0; index < info.files.length; index++) {
+    const path = sharedPathOf(info.files, index);
     const chunks = states.get(path);
     if (chunks) states.set(path, `${modes[index]} ${chunks}`);
   }
@@ -60,10 +60,11 @@ function statesByPath(manifest: Manifest): Map<string, string | undefined> {
 
 function chunksByPath({ info, chunks: { first, hashes } }: Manifest): Map<string, string | undefined> {
   const byPath = new Map<string, string | undefined>();
-  for (const [index, file] of info.files.entries()) {
-    if (file.kind !== 'file') continue;
+  for (let index = 0; index < info.files.length; index++) {
+    if (!info.files.isStored(index)) continue;
+    const length = info.files.lengthOf(index);
     const own = hashes.subarray(first[index], first[index + 1]);
-    byPath.set(sharedPathOf(file).join('/'), own.length > 0 || file.length === 0 ? `${file.length} ${own}` : undefined);
+    byPath.set(sharedPathOf(info.files, index), own.length > 0 || length === 0 ? `${length} ${own}` : undefined);
   }
   return byPath;
 }

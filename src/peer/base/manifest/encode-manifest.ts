@@ -1,13 +1,10 @@
 import { padsOf } from '../../../bittorrent/content-layout.ts';
-import { type Earlier, type EncodedList, joinBytes, spliceList } from '../../../bittorrent/stretches.ts';
+
 import { utf8Bytes } from '../../../bittorrent/torrent-paths.ts';
 import {
-  type Attributes,
   type ChunkColumns,
   MANIFEST_MAGIC,
   MANIFEST_VERSION,
-  MAX_CHUNKS,
-  MAX_MANIFEST_BYTES,
   MAX_TREE_BYTES,
   MAX_TREE_ENTRIES,
   ManifestError,
@@ -15,12 +12,14 @@ import {
   type ManifestInfo,
   type ManifestLink,
   MODE_BITS,
+  manifestLimits,
 } from './manifest.ts';
 import { FieldWriter } from './manifest-bytes.ts';
 
 export interface ManifestParts {
-  /** By file index. Pad files need none. */
-  readonly files: readonly (Partial<Attributes> | undefined)[];
+  /** By file index. Those of pad files do not count, and neither do the bits beyond `MODE_BITS`. */
+  readonly modes: ArrayLike<number>;
+  readonly mtimesUs: ArrayLike<number>;
   /** All folders in any order, with the content's own; none for a single file. */
   readonly folders: readonly ManifestFolder[];
   /** In any order. */
@@ -29,73 +28,51 @@ export interface ManifestParts {
   readonly chunks: ChunkColumns;
 }
 
-export interface EncodedManifest {
-  readonly bytes: Uint8Array;
-  /** The entries of its files, as a view of `bytes`. Undefined if some have lost their chunks, which depends on the others. */
-  readonly list: EncodedList | undefined;
-}
+const LIKELY_FILE_BYTES = 11;
+const LIKELY_CHUNK_BYTES = 11;
 
 /**
- * Returns the canonical bytes of a manifest. If there are more than `MAX_CHUNKS` chunks, the files with the most get none.
+ * Returns the canonical bytes of a manifest. If there are more chunks than `manifestLimits` allows, the files with the most get none.
  * Only `parseManifest` checks that the parts agree with each other.
  * @throws {ManifestError} TOO_LARGE if the folders and links exceed the limits
  */
 export function encodeManifest(info: ManifestInfo, parts: ManifestParts): Uint8Array {
-  return encodeNextManifest(info, parts).bytes;
-}
-
-/** Like `encodeManifest`, but copies the entries of the files that have not changed. */
-export function encodeNextManifest(
-  info: ManifestInfo,
-  parts: ManifestParts,
-  earlier?: Earlier<EncodedList>,
-): EncodedManifest {
   const { dropped, total } = withinLimit(info, parts.chunks.first);
-  const head = new FieldWriter();
-  head.uint32(MANIFEST_MAGIC);
-  head.count(MANIFEST_VERSION);
-  head.bytes(info.infoHash);
-  head.count(parts.chunkScale);
-  head.count(total);
-  writeTree(head, parts);
-  const isWhole = dropped.size === 0;
-  const encode = (from: number, to: number) => encodeFiles(info, parts, dropped, from, to);
-  const list = spliceList(info.files.length, isWhole ? earlier : undefined, encode);
-  if (head.length + list.bytes.length > MAX_MANIFEST_BYTES) {
-    throw new ManifestError(
-      'TOO_LARGE',
-      `its folders and links take more than ${MAX_MANIFEST_BYTES >> 20} MiB to list`,
-    );
+  const out = new FieldWriter();
+  out.uint32(MANIFEST_MAGIC);
+  out.count(MANIFEST_VERSION);
+  out.bytes(info.infoHash);
+  out.count(parts.chunkScale);
+  out.count(total);
+  writeTree(out, parts);
+  out.reserve(info.files.length * LIKELY_FILE_BYTES + total * LIKELY_CHUNK_BYTES);
+  writeFiles(out, info, parts, dropped);
+  const maxBytes = manifestLimits(info).bytes;
+  if (out.length > maxBytes) {
+    throw new ManifestError('TOO_LARGE', `its folders and links take more than ${maxBytes >> 20} MiB to list`);
   }
-  const bytes = joinBytes([head.finish(), list.bytes]);
-  return { bytes, list: isWhole ? { bytes: bytes.subarray(head.length), ends: list.ends } : undefined };
+  return out.finish();
 }
 
-function encodeFiles(
+function writeFiles(
+  out: FieldWriter,
   { files }: ManifestInfo,
   parts: ManifestParts,
   dropped: ReadonlySet<number>,
-  from: number,
-  to: number,
-): EncodedList {
+): void {
   const { first, lengths, hashes } = parts.chunks;
-  const out = new FieldWriter();
-  const ends = new Uint32Array(to - from);
-  for (let index = from; index < to; index++) {
-    if (files[index].kind === 'file') {
-      const { mode, mtimeUs } = parts.files[index] as Attributes;
-      const end = dropped.has(index) ? first[index] : first[index + 1];
-      out.uint16(mode & MODE_BITS);
-      out.time(mtimeUs);
-      out.count(end - first[index]);
-      for (let chunk = first[index]; chunk < end; chunk++) {
-        out.count(lengths[chunk]);
-        out.uint64(hashes[chunk]);
-      }
+  const hashWords = new Int32Array(hashes.buffer, hashes.byteOffset, 2 * hashes.length);
+  for (let index = 0; index < files.length; index++) {
+    if (!files.isStored(index)) continue;
+    const end = dropped.size > 0 && dropped.has(index) ? first[index] : first[index + 1];
+    out.uint16(parts.modes[index] & MODE_BITS);
+    out.time(parts.mtimesUs[index]);
+    out.count(end - first[index]);
+    for (let chunk = first[index]; chunk < end; chunk++) {
+      out.count(lengths[chunk]);
+      out.uint64From(hashWords, chunk);
     }
-    ends[index - from] = out.length;
   }
-  return { bytes: out.finish(), ends };
 }
 
 function writeTree(out: FieldWriter, { folders, links }: ManifestParts): void {
@@ -136,17 +113,13 @@ function withinLimit(info: ManifestInfo, first: Uint32Array) {
   const countOf = (index: number) => first[index + 1] - first[index];
   const dropped = new Set<number>();
   let total = first[files.length];
-  // A real file whose name makes it a pad file has chunks, which are not written.
-  let padIndex = 0;
-  for (const pad of padsOf(info)) {
-    padIndex = files.indexOf(pad, padIndex);
-    total -= countOf(padIndex);
-  }
-  if (total <= MAX_CHUNKS) return { dropped, total };
-  const indexes = [...files.keys()].filter((index) => files[index].kind === 'file');
+  for (const pad of padsOf(info)) total -= countOf(pad);
+  const maxChunks = manifestLimits(info).chunks;
+  if (total <= maxChunks) return { dropped, total };
+  const indexes = [...files.stored()];
   const mostFirst = indexes.sort((one, other) => countOf(other) - countOf(one));
   for (const index of mostFirst) {
-    if (total <= MAX_CHUNKS) break;
+    if (total <= maxChunks) break;
     total -= countOf(index);
     dropped.add(index);
   }

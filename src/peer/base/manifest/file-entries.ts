@@ -1,11 +1,11 @@
-import type { ContentFile } from '../../../bittorrent/content-layout.ts';
+import type { FileTable } from '../../../bittorrent/files/file-table.ts';
 import { type Manifest, ZEROS } from './manifest.ts';
 import { disagrees, type FieldReader, malformed, show } from './manifest-bytes.ts';
 
 /** Files and chunks together. */
 const ITEMS_PER_STEP = 2_048;
 
-export type FileColumns = Pick<Manifest, 'modes' | 'mtimesUs' | 'chunks'>;
+export type FileFields = Pick<Manifest, 'modes' | 'mtimesUs' | 'chunks'>;
 
 /**
  * Reads the files of a manifest and their chunks into columns. Each version of a folder passes through here several
@@ -13,16 +13,16 @@ export type FileColumns = Pick<Manifest, 'modes' | 'mtimesUs' | 'chunks'>;
  */
 export class ManifestFileReader {
   /** Complete once `readSome` has returned false. */
-  readonly columns: FileColumns;
+  readonly columns: FileFields;
   readonly #fields: FieldReader;
-  readonly #files: readonly ContentFile[];
+  readonly #files: FileTable;
   readonly #maxChunkBytes: number;
   readonly #hashWords: Int32Array;
   /** The next file and the next chunk. Chunks before `first[#index]` belong to the file before. */
   #index = 0;
   #chunk = 0;
 
-  constructor(fields: FieldReader, files: readonly ContentFile[], chunkCount: number, maxChunkBytes: number) {
+  constructor(fields: FieldReader, files: FileTable, chunkCount: number, maxChunkBytes: number) {
     this.#fields = fields;
     this.#files = files;
     this.#maxChunkBytes = maxChunkBytes;
@@ -51,12 +51,13 @@ export class ManifestFileReader {
   #readFile(): void {
     const { modes, mtimesUs, chunks } = this.columns;
     const index = this.#index++;
-    const file = this.#files[index];
+    const files = this.#files;
     let end = this.#chunk;
-    if (file.kind === 'file') {
+    if (files.isStored(index)) {
       modes[index] = this.#fields.mode();
       const isExecutable = (modes[index] & 0o100) !== 0;
-      if (isExecutable !== file.executable) throw disagrees(`only one makes ${show(file.path)} executable`);
+      if (isExecutable !== files.isExecutable(index))
+        throw disagrees(`only one makes ${show(files.pathOf(index))} executable`);
       mtimesUs[index] = this.#fields.time();
       end += this.#fields.count();
       if (end > chunks.lengths.length) throw malformed('it has more chunks than it says');
@@ -67,16 +68,16 @@ export class ManifestFileReader {
   #readChunk(): void {
     const { first, offsets, lengths, hashes } = this.columns.chunks;
     const index = this.#index - 1;
-    const file = this.#files[index];
+    const files = this.#files;
     const chunk = this.#chunk++;
     const bytes = this.#fields.count();
     this.#fields.uint64Into(this.#hashWords, chunk);
     const isTooLong = bytes > this.#maxChunkBytes && hashes[chunk] !== ZEROS;
     if (bytes === 0 || isTooLong) throw malformed('a chunk is empty or too long');
-    offsets[chunk] = chunk === first[index] ? file.offset : offsets[chunk - 1] + lengths[chunk - 1];
+    offsets[chunk] = chunk === first[index] ? files.offsetOf(index) : offsets[chunk - 1] + lengths[chunk - 1];
     lengths[chunk] = bytes;
-    if (chunk + 1 === first[index + 1] && offsets[chunk] + bytes !== file.offset + file.length) {
-      throw disagrees(`${show(file.path)} has another length there`);
+    if (chunk + 1 === first[index + 1] && offsets[chunk] + bytes !== files.offsetOf(index + 1)) {
+      throw disagrees(`${show(files.pathOf(index))} has another length there`);
     }
   }
 }

@@ -1,5 +1,6 @@
 // The fields of a manifest. Numbers of a fixed length are big-endian, and times are doubles. Counts are LEB128 in its shortest form.
 
+import { free, grown } from '../../../runtime/columns.ts';
 import { ManifestError, MODE_BITS } from './manifest.ts';
 
 const encoder = new TextEncoder();
@@ -41,9 +42,11 @@ export class FieldWriter {
     this.#view.setUint32(at, value);
   }
 
-  uint64(value: bigint): void {
+  /** The reverse of `FieldReader.uint64Into`. */
+  uint64From(words: Int32Array, index: number): void {
     const at = this.#take(8);
-    this.#view.setBigUint64(at, value);
+    this.#view.setInt32(at, words[2 * index + UPPER_WORD]);
+    this.#view.setInt32(at + 4, words[2 * index + 1 - UPPER_WORD]);
   }
 
   /** A time outside the years 1685 to 2255 becomes the nearest one inside them. */
@@ -74,21 +77,25 @@ export class FieldWriter {
     this.bytes(bytes);
   }
 
+  /** Call it once. */
   finish(): Uint8Array {
-    return this.#bytes.slice(0, this.#length);
+    const bytes = this.#bytes.slice(0, this.#length);
+    free(this.#bytes);
+    return bytes;
+  }
+
+  /** Makes room for further bytes. */
+  reserve(length: number): void {
+    if (this.#length + length <= this.#bytes.length) return;
+    this.#bytes = grown(this.#bytes, this.#length + length);
+    this.#view = new DataView(this.#bytes.buffer);
   }
 
   /** Makes room for a field, which may replace the buffer. @returns the position of the field */
   #take(length: number): number {
-    const at = this.#length;
+    this.reserve(length);
     this.#length += length;
-    if (this.#length > this.#bytes.length) {
-      const larger = new Uint8Array(2 * this.#length);
-      larger.set(this.#bytes);
-      this.#bytes = larger;
-      this.#view = new DataView(larger.buffer);
-    }
-    return at;
+    return this.#length - length;
   }
 }
 

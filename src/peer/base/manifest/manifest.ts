@@ -2,15 +2,18 @@
 // index of chunks. README.md describes the format. Chunks are hints: only the piece hashes of the torrent decide what
 // the bytes are.
 
-import type { ContentFile } from '../../../bittorrent/content-layout.ts';
+import type { FileTable } from '../../../bittorrent/files/file-table.ts';
+import { SHORT_LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
 
 export const MANIFEST_MAGIC = 0x53574d46; // "SWMF"
 export const MANIFEST_VERSION = 1;
+/** These two hold for a short list of files; see `manifestLimits`. */
 export const MAX_MANIFEST_BYTES = 48 * 1024 * 1024;
-/** Of all files together. */
 export const MAX_CHUNKS = 1 << 20;
+/** The most that a file with one chunk takes. */
+const FILE_BYTES = 32;
 /** Folders and links together. */
 export const MAX_TREE_ENTRIES = 200_000;
 /**
@@ -101,6 +104,15 @@ export class ManifestError extends CodedError<ManifestErrorCode> {
   override readonly name = 'ManifestError';
 }
 
+/** Each file beyond `SHORT_LIST_LIMITS` makes room for itself and one chunk. */
+export function manifestLimits({ files }: Pick<ManifestInfo, 'files'>): {
+  readonly bytes: number;
+  readonly chunks: number;
+} {
+  const further = Math.max(0, files.length - SHORT_LIST_LIMITS.files);
+  return { bytes: MAX_MANIFEST_BYTES + further * FILE_BYTES, chunks: MAX_CHUNKS + further };
+}
+
 /** Returns 8, 64 and 128 KiB, each doubled `scale` times. */
 export function chunkSizes(scale = 0): ChunkSizes {
   return { min: 8192 << scale, mean: 65_536 << scale, max: 131_072 << scale };
@@ -125,7 +137,7 @@ export function chunkAt({ offsets, lengths }: Pick<ManifestChunks, 'offsets' | '
   return low;
 }
 
-/** Returns the names that the sharer gave a file inside the content's folder, whatever it is called on this disk. */
-export function sharedPathOf(file: ContentFile): readonly string[] {
-  return (file.torrentPath ?? file.path).slice(1);
+/** Returns the path that the sharer gave a file inside the content's folder, whatever it is called on this disk. */
+export function sharedPathOf(files: FileTable, index: number): string {
+  return files.original.insideOf(index);
 }

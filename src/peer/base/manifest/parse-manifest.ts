@@ -1,3 +1,5 @@
+import { TOP } from '../../../bittorrent/files/file-columns.ts';
+import type { FileTable } from '../../../bittorrent/files/file-table.ts';
 import { INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
 import {
   isStorable,
@@ -7,15 +9,13 @@ import {
   utf8Bytes,
 } from '../../../bittorrent/torrent-paths.ts';
 import { atOnce, endsStep, type Steps } from '../../../runtime/steps.ts';
-import { type FileColumns, ManifestFileReader } from './file-entries.ts';
+import { type FileFields, ManifestFileReader } from './file-entries.ts';
 import { type FolderTree, staysInside } from './link-target.ts';
 import {
   chunkSizes,
   MANIFEST_MAGIC,
   MANIFEST_VERSION,
   MAX_CHUNK_SCALE,
-  MAX_CHUNKS,
-  MAX_MANIFEST_BYTES,
   MAX_TREE_BYTES,
   MAX_TREE_ENTRIES,
   type Manifest,
@@ -23,6 +23,7 @@ import {
   type ManifestFolder,
   type ManifestInfo,
   type ManifestLink,
+  manifestLimits,
 } from './manifest.ts';
 import { disagrees, FieldReader, malformed, show } from './manifest-bytes.ts';
 
@@ -65,7 +66,8 @@ export function* readChunks(bytes: Uint8Array, info: ManifestInfo): Steps<Pick<M
 }
 
 function readHead(bytes: Uint8Array, info: ManifestInfo) {
-  if (bytes.length > MAX_MANIFEST_BYTES) throw tooLarge(`${MAX_MANIFEST_BYTES} bytes`);
+  const limits = manifestLimits(info);
+  if (bytes.length > limits.bytes) throw tooLarge(`${limits.bytes} bytes`);
   const fields = new FieldReader(bytes);
   if (fields.uint32() !== MANIFEST_MAGIC) throw malformed('it does not begin like a manifest');
   const version = fields.count();
@@ -79,7 +81,7 @@ function readHead(bytes: Uint8Array, info: ManifestInfo) {
   const chunkScale = fields.count();
   if (chunkScale > MAX_CHUNK_SCALE) throw malformed('its chunks are too long');
   const chunkCount = fields.count();
-  if (chunkCount > MAX_CHUNKS) throw tooLarge(`${MAX_CHUNKS} chunks`);
+  if (chunkCount > limits.chunks) throw tooLarge(`${limits.chunks} chunks`);
   if (chunkCount * LEAST_CHUNK_BYTES > fields.left) throw malformed('it ends too early');
   return { fields, chunkScale, chunkCount };
 }
@@ -130,40 +132,33 @@ function* readTree(fields: FieldReader, info: ManifestInfo): Steps<Pick<Manifest
     if (!staysInside(path, target, root)) throw badPath(path, 'is a link that may lead outside the folder');
     yield;
   }
-  for (let first = 0; first < info.files.length; first += FILES_PER_STEP) {
-    checkFolders(info, first, root);
-    yield;
-  }
+  yield* checkFolders(info.files.original, root);
   return { folders, links };
 }
 
-/** Checks that the tree has the folders of the files of one step, and nothing else with their paths. */
-function checkFolders({ files }: ManifestInfo, first: number, root: FolderTree): void {
-  const end = Math.min(files.length, first + FILES_PER_STEP);
-  let previous: readonly string[] = [];
-  let entries: FolderTree | undefined;
-  for (let index = first; index < end; index++) {
-    const file = files[index];
-    if (file.kind !== 'file') continue;
-    const path = file.torrentPath ?? file.path;
-    if (!areInOneFolder(path, previous)) entries = folderOf(root, path);
-    if (!entries) throw disagrees(`it lacks the folder of ${show(path)}`);
-    if (entries.size > 0 && entries.has(path[path.length - 1])) throw disagrees(`${show(path)} is a file there`);
-    previous = path;
+/** Checks that the tree has the folders of all files, and nothing else with their paths. */
+function* checkFolders(files: FileTable, root: FolderTree): Steps {
+  /** By the number of each folder in the table. */
+  const trees: (FolderTree | null | undefined)[] = [root];
+  for (let folder = TOP + 1; folder < files.folderCount; folder++) {
+    trees.push(trees[files.folderAbove(folder)]?.get(files.folderName(folder)));
+    if (endsStep(folder)) yield;
+  }
+  for (let first = 0; first < files.length; first += FILES_PER_STEP) {
+    checkFiles(files, first, trees);
+    yield;
   }
 }
 
-function areInOneFolder(one: readonly string[], other: readonly string[]): boolean {
-  if (one.length !== other.length) return false;
-  for (let depth = one.length - 2; depth > 0; depth--) if (one[depth] !== other[depth]) return false;
-  return true;
-}
-
-/** Returns the folder of a file. @param path begins with the name of the content */
-function folderOf(root: FolderTree, path: readonly string[]): FolderTree | undefined {
-  let entries: FolderTree | null | undefined = root;
-  for (let depth = 1; entries && depth < path.length - 1; depth++) entries = entries.get(path[depth]);
-  return entries ?? undefined;
+function checkFiles(files: FileTable, first: number, trees: readonly (FolderTree | null | undefined)[]): void {
+  const end = Math.min(files.length, first + FILES_PER_STEP);
+  for (let index = first; index < end; index++) {
+    if (!files.isStored(index)) continue;
+    const entries = trees[files.folderOf(index)];
+    if (!entries) throw disagrees(`it lacks the folder of ${show(files.pathOf(index))}`);
+    if (entries.size > 0 && entries.has(files.nameOf(index)))
+      throw disagrees(`${show(files.pathOf(index))} is a file there`);
+  }
 }
 
 function* readFiles(
@@ -171,7 +166,7 @@ function* readFiles(
   info: ManifestInfo,
   chunkCount: number,
   maxChunkBytes: number,
-): Steps<FileColumns> {
+): Steps<FileFields> {
   const reader = new ManifestFileReader(fields, info.files, chunkCount, maxChunkBytes);
   while (reader.readSome()) yield;
   return reader.columns;

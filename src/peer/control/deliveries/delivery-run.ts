@@ -53,7 +53,7 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
   const ofHandOut = handOutFields(options);
   const offered: OfferedContent = {
     ...common,
-    files: isFolder ? files.filter(({ kind }) => kind === 'file').length : undefined,
+    files: isFolder ? files.count((index) => files.isStored(index)) : undefined,
     isIndividual: hasSeveralModes || orders.some(({ signed }) => signed?.heldKeys?.length),
     complete: (offer, machine) => ({ ...termsFor(offer.to[0], machine).complete(offer, machine), ...ofHandOut }),
     judge: (report, machine) => termsFor(report.calledAs, machine).judge(report, machine),

@@ -1,8 +1,8 @@
 // Finds the two slips that make a command offer too much: a forgotten exclusion, and a pattern that matches nothing.
 
 import { join } from 'node:path';
+import { filesIn } from '../../disk/tree/found-files.ts';
 import { excludesItself, IgnoreRules, ignoreRules } from '../../disk/tree/ignore-rules.ts';
-import { filesIn } from '../../disk/tree/packed-files.ts';
 import type { Source, SourceChoices } from '../../disk/tree/source.ts';
 import { withSpellingsOf } from '../../disk/tree/typed-patterns.ts';
 

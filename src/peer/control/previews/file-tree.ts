@@ -1,7 +1,7 @@
 // The files of a preview as the pages get them: all of them in one reply, so that ticking a box needs no request.
 
 import type { TreeDifferences } from '../../base/manifest/compare-manifests.ts';
-import { filesIn } from '../../disk/tree/packed-files.ts';
+import { filesIn } from '../../disk/tree/found-files.ts';
 import type { Source } from '../../disk/tree/source.ts';
 import { foldersAbove } from '../../disk/tree/ticks.ts';
 import { secretPattern } from '../../disk/tree/well-known-secrets.ts';

@@ -254,9 +254,13 @@ export class Previews {
     const path = pathOfPlace(place);
     const inbox = this.#inbox;
     const received = await receivedIn(path, inbox);
-    const files = download.info.files.filter(({ kind }) => kind === 'file');
+    const { files } = download.info;
     const leaves = withMarks(
-      files.map((file) => ({ path: sharedPathOf(file).join('/'), size: file.length, marks: 0 })),
+      Array.from(files.stored(), (index) => ({
+        path: sharedPathOf(files, index),
+        size: files.lengthOf(index),
+        marks: 0,
+      })),
       { name: place.savedAs, isReceived: (each) => received.at(each) === true },
     );
     const isWatched = !sent && this.#peer.paths.isWatched(path);

@@ -1,7 +1,8 @@
 // What a preview with tick boxes has shown. A token cannot stand for it, because the user changes the ticks afterwards,
 // and because a file that keeps changing must not hold up the others once it is unticked.
 
-import { filesIn } from '../../disk/tree/packed-files.ts';
+import { storedState } from '../../disk/stored-state.ts';
+import { filesIn } from '../../disk/tree/found-files.ts';
 import type { FoundFile, Source, Tick } from '../../disk/tree/source.ts';
 import { Ticks } from '../../disk/tree/ticks.ts';
 
@@ -26,7 +27,7 @@ export function isAsShown(source: Source, shown: ShownFiles, ticks: readonly Tic
   const textsOf = ({ files, links }: Source, keeps: typeof isTicked) => [
     ...filesIn(files)
       .filter(keeps)
-      .map(({ path, mode, state }) => JSON.stringify(isWatched ? path : [path, mode, state])),
+      .map(({ path, mode, state }) => JSON.stringify(isWatched ? path : [path, mode, storedState(state)])),
     ...links.filter(keeps).map(({ path, target }) => JSON.stringify([path, target])),
   ];
   const wanted = new Set(textsOf(shown.all, isTicked));

@@ -10,7 +10,7 @@ import {
   unlinkSync,
 } from 'node:fs';
 import { basename, dirname, join, sep } from 'node:path';
-import type { ContentFile } from '../../../bittorrent/content-layout.ts';
+import type { FileTable } from '../../../bittorrent/files/file-table.ts';
 import { isStorable } from '../../../bittorrent/torrent-paths.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
 import type { ManifestLink } from '../../base/manifest/manifest.ts';
@@ -27,7 +27,7 @@ export interface TreeRoot {
   readonly top: string;
   readonly tree: Tree;
   /** With the paths that they have on this disk. */
-  readonly files: readonly ContentFile[];
+  readonly files: FileTable;
   readonly unwanted?: FileSet | undefined;
   /** Whether this peer created `top`. */
   readonly isOwnFolder: boolean;

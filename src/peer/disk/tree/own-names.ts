@@ -7,6 +7,8 @@ const LIKE_WORK_FOLDER = /^\.swarmkeeper-|^(?:swarmk|sw[0-9a-f]{4})~\d(?:\.[^.]{
 /** HFS+ and ext4 skip such characters when they compare names. */
 const IGNORABLE = /\p{Default_Ignorable_Code_Point}/gu;
 const SHORTEST = 'swarmk~1'.length;
+const FIRST_LETTERS = Buffer.from('.sS');
+const TILDE = 0x7e;
 
 /** Returns whether a name is one that peers use for their work among the user's files. It is never shared. */
 export function isOwnName(name: string): boolean {
@@ -15,9 +17,12 @@ export function isOwnName(name: string): boolean {
 
 /** Returns whether some disk would take this name for that of a work folder, whose journal an update obeys. */
 export function isLikeWorkFolder(name: string): boolean {
-  // Most names are ruled out by their first character, which spares each version of a large folder milliseconds.
-  const mayBe = name.length >= SHORTEST && (name[0] === '.' || name[0] === 's' || name[0] === 'S' || name[0] > '~');
-  return mayBe && LIKE_WORK_FOLDER.test(name.replace(IGNORABLE, ''));
+  return LIKE_WORK_FOLDER.test(name.replace(IGNORABLE, ''));
+}
+
+/** Rules out most names by their bytes, which spares each version of a large folder milliseconds. */
+export function mayBeWorkFolder(bytes: Uint8Array, start: number, end: number): boolean {
+  return end - start >= SHORTEST && (FIRST_LETTERS.includes(bytes[start]) || bytes[start] > TILDE);
 }
 
 /** `.swarmkeeper-update` -> `_.swarmkeeper-update`. Other names stay as they are. */

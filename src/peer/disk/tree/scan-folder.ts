@@ -15,9 +15,9 @@ import {
 } from 'node:fs';
 import { basename, join, resolve, sep } from 'node:path';
 import { MAX_FILES } from '../../../bittorrent/content-layout.ts';
+import { hasPadName } from '../../../bittorrent/files/read-entries.ts';
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
 import { LONGEST_CHOSEN_PIECE } from '../../../bittorrent/metainfo-create.ts';
-import { kindByName } from '../../../bittorrent/plain-file-entries.ts';
 import { isStorable, MAX_PATH_BYTES, MAX_PATH_NAMES, utf8Bytes } from '../../../bittorrent/torrent-paths.ts';
 import { atOnce } from '../../../runtime/steps.ts';
 import { MAX_LINK_TARGET_BYTES, MAX_TREE_ENTRIES, type ManifestLink } from '../../base/manifest/manifest.ts';
@@ -280,7 +280,7 @@ class Scan {
       return;
     }
     this.#noteSecret(path);
-    if (kindByName(path) === 'pad') {
+    if (hasPadName(path)) {
       // No client stores such a file, and all take it for zeros. If it is zeros, it stays in the torrent, which so keeps its sha1.
       const isZeros = stats.size <= LONGEST_CHOSEN_PIECE && readFileSync(fullPath).every((byte) => byte === 0);
       this.#leaveOut(path, 'invalid-name');

@@ -1,8 +1,8 @@
 import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
-import type { SourceFile } from '../../../bittorrent/metainfo-create.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
-import type { Attributes, ManifestFolder } from '../../base/manifest/manifest.ts';
-import type { FileCopies, FileState, FollowedLinks } from '../file-layer.ts';
+import type { ManifestFolder } from '../../base/manifest/manifest.ts';
+import type { FileCopies, FollowedLinks } from '../file-layer.ts';
+import type { FoundFile, FoundFiles } from './found-files.ts';
 import type { OwnData } from './own-data.ts';
 import type { Tree } from './tree.ts';
 
@@ -51,7 +51,7 @@ export interface Source extends Tree {
   /** The folder that contains the file or folder `name`. */
   readonly folder: string;
   /** Sorted by path, so that equal folders give equal torrents. */
-  readonly files: PackedFiles;
+  readonly files: FoundFiles;
   readonly folders: readonly FoundFolder[];
   /** Sorted by path. A folder stands for everything in it. */
   readonly leftOut: readonly LeftOut[];
@@ -66,24 +66,7 @@ export interface Source extends Tree {
   readonly ignoreFiles: readonly IgnoreFile[];
 }
 
-/** The files of a source. `filesIn` (packed-files.ts) reads them. */
-export interface PackedFiles {
-  /** Equal for equal files. */
-  readonly batches: readonly string[];
-  /** The last path of each batch, with slashes. */
-  readonly ends: readonly string[];
-  readonly count: number;
-  /** The paths of the empty ones, with slashes. */
-  readonly empty: readonly string[];
-  /** The number of those without `isSettled`. */
-  readonly unsettled: number;
-}
-
-export interface FoundFile extends SourceFile, Attributes {
-  readonly state: FileState;
-  /** False if it changed so recently that another change could leave it in the same state. */
-  readonly isSettled: boolean;
-}
+export type { FoundFile };
 
 export interface FoundFolder extends ManifestFolder {
   /** Changes with each entry that is added or removed; undefined if that is not certain (`FoundFile.isSettled`). */

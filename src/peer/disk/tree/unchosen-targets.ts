@@ -18,14 +18,14 @@ export function* unchosenTargets(
   failed: readonly NotCopied[],
 ): Steps<NotCopied[]> {
   const { top, tree, files, unwanted } = root;
-  if (tree.links.length === 0 || !unwanted || !files.some((_, index) => unwanted.has(index))) return [];
+  if (tree.links.length === 0 || !unwanted || !files.some((index) => unwanted.has(index))) return [];
   const all = wantedTree(tree, files);
   const wanted = wantedTree(tree, files, unwanted);
   const source = new ListedTree();
   /** Whether the copy has an entry, by its path. The disk is asked about the others. */
   const present = new Map<string, boolean>();
-  for (const [index, { kind, path }] of files.entries()) {
-    if (kind !== 'file') continue;
+  for (const index of files.stored()) {
+    const path = files.pathOf(index);
     source.add(path.slice(1));
     if (!unwanted.has(index)) present.set(keyOf(path.slice(1)), true);
     yield;

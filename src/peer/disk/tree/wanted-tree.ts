@@ -1,5 +1,5 @@
-import type { ContentFile } from '../../../bittorrent/content-layout.ts';
-import { type ManifestLink, sharedPathOf } from '../../base/manifest/manifest.ts';
+import type { FileTable } from '../../../bittorrent/files/file-table.ts';
+import type { ManifestLink } from '../../base/manifest/manifest.ts';
 import { plainTarget, targetBetween } from './link-target.ts';
 import type { Tree } from './tree.ts';
 
@@ -13,18 +13,17 @@ export interface FileSet {
  * link or a folder without files belongs to the nearest folder that has files, and is wanted if all of those are.
  * @param files with the paths that they have on this disk (`infoSavedAs`)
  */
-export function wantedTree(tree: Tree, files: readonly ContentFile[], unwanted?: FileSet): Tree {
-  const isPartial = unwanted && files.some(({ kind }, index) => kind === 'file' && unwanted.has(index));
+export function wantedTree(tree: Tree, files: FileTable, unwanted?: FileSet): Tree {
+  const isPartial = unwanted && files.some((index) => unwanted.has(index) && files.isStored(index));
   return renamed(isPartial ? chosen(tree, files, unwanted) : tree, files);
 }
 
-function chosen({ folders, links }: Tree, files: readonly ContentFile[], unwanted: FileSet): Tree {
+function chosen({ folders, links }: Tree, files: FileTable, unwanted: FileSet): Tree {
   // The folders that have wanted files somewhere below them, and those that have others.
   const [withWanted, withOthers] = [new Set<string>(), new Set<string>()];
-  for (const [index, file] of files.entries()) {
-    if (file.kind !== 'file') continue;
+  for (const index of files.stored()) {
     const found = unwanted.has(index) ? withOthers : withWanted;
-    const path = sharedPathOf(file);
+    const path = files.original.pathOf(index).slice(1);
     for (let depth = path.length - 1; depth >= 0 && !found.has(keyOf(path, depth)); depth--) {
       found.add(keyOf(path, depth));
     }
@@ -43,7 +42,8 @@ function chosen({ folders, links }: Tree, files: readonly ContentFile[], unwante
 }
 
 /** Follows the files whose names this disk cannot store. */
-function renamed(tree: Tree, files: readonly ContentFile[]): Tree {
+function renamed(tree: Tree, files: FileTable): Tree {
+  if (!files.hasRenamedFiles) return tree;
   /** The last name of each changed file or folder, by its path in the torrent. */
   const names = new Map<string, string>();
   for (const { kind, path, torrentPath } of files) {

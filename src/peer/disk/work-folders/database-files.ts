@@ -12,6 +12,7 @@ const WAL_HEAD = Buffer.from('377f06', 'hex');
 /** This byte of a database's header tells its journal mode. */
 const READ_VERSION_AT = 19;
 const WAL_VERSION = 2;
+const DASH = 0x2d;
 
 const COMPANION_ENDINGS = ['-wal', '-shm', '-journal'] as const;
 
@@ -25,6 +26,11 @@ export function databaseOf(path: string): string | undefined {
     return database === '' || database.endsWith('/') ? undefined : database;
   }
   return undefined;
+}
+
+/** Rules out most names by their bytes. @param end of the name */
+export function mayBeCompanion(bytes: Uint8Array, end: number): boolean {
+  return bytes[end - '-wal'.length] === DASH || bytes[end - '-journal'.length] === DASH;
 }
 
 export function companionsOf(database: string): string[] {

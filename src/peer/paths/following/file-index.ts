@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { ContentFile } from '../../../bittorrent/content-layout.ts';
+import type { FileTable } from '../../../bittorrent/files/file-table.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
 import { parentOf } from '../../disk/work-folders/paths.ts';
 import { EVERYTHING, type WatchedTree } from './change-events.ts';
@@ -18,20 +18,20 @@ export class FileIndex implements WatchedTree {
   readonly top: string;
   /** Those with wanted files in them or below them. */
   readonly folders = new Set<string>();
-  readonly #files: readonly ContentFile[];
+  readonly #files: FileTable;
   readonly #unwanted: Bitfield;
   /** By the path of the folder. */
   readonly #runs = new Map<string, Run[]>();
 
   /** @param files with the paths that they have in `folder` */
-  constructor(folder: string, files: readonly ContentFile[], unwanted: Bitfield) {
-    this.top = join(folder, files[0].path[0]);
+  constructor(folder: string, files: FileTable, unwanted: Bitfield) {
+    this.top = join(folder, files.top);
     this.#files = files;
     this.#unwanted = unwanted;
     let run: Run | undefined;
     for (let index = 0; index < files.length; index++) {
       if (!this.#isWanted(index)) continue;
-      if (!run || !haveSameFolder(files[run.first].path, files[index].path)) run = this.#beginRun(index);
+      if (!run || files.folderOf(run.first) !== files.folderOf(index)) run = this.#beginRun(index);
       run.end = index + 1;
     }
   }
@@ -51,7 +51,7 @@ export class FileIndex implements WatchedTree {
     for (const path of [...all]) all.add(path.normalize());
     for (const [folder, inside] of Map.groupBy(all, parentOf)) {
       const names = new Set(inside.map((path) => path.slice(path.lastIndexOf('/') + 1)));
-      for (const index of this.#filesIn(folder)) if (names.has(this.#files[index].path.at(-1)!)) found.push(index);
+      for (const index of this.#filesIn(folder)) if (names.has(this.#files.nameOf(index))) found.push(index);
     }
     return [...new Set(found)];
   }
@@ -65,7 +65,7 @@ export class FileIndex implements WatchedTree {
   }
 
   #beginRun(first: number): Run {
-    const { path } = this.#files[first];
+    const path = this.#files.pathOf(first);
     const folder = path.slice(1, -1).join('/');
     const run = { first, end: first };
     const runs = this.#runs.get(folder) ?? [];
@@ -76,12 +76,6 @@ export class FileIndex implements WatchedTree {
   }
 
   #isWanted(index: number): boolean {
-    return this.#files[index].kind === 'file' && !this.#unwanted.has(index);
+    return this.#files.isStored(index) && !this.#unwanted.has(index);
   }
-}
-
-function haveSameFolder(one: readonly string[], other: readonly string[]): boolean {
-  if (one.length !== other.length) return false;
-  for (let depth = one.length - 2; depth > 0; depth--) if (one[depth] !== other[depth]) return false;
-  return true;
 }

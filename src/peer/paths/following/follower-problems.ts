@@ -30,7 +30,7 @@ export function problemOfNewest(path: string, newest: number, had: number | unde
 /** Returns whether a followed download lacks files that an update must restore. */
 export function hasDeletions({ download }: PeerContent): boolean {
   if (!download?.userModified.some(({ isMissing }) => isMissing)) return false;
-  const pathOf = (index: number) => download.info.files[index].path.join('/');
+  const pathOf = (index: number) => download.info.files.textOf(index);
   const edited = new Set(download.userModified.flatMap(({ index, isMissing }) => (isMissing ? [] : pathOf(index))));
   // SQLite deletes the companions of a database when it closes that. The published ones would damage an edited database.
   return download.userModified.some(
@@ -41,7 +41,7 @@ export function hasDeletions({ download }: PeerContent): boolean {
 /** Returns what the user must know of the edits that stay in a followed download. */
 export function problemOfEdits({ download, folder }: PeerContent): SourceProblem | undefined {
   const edited = download?.userModified.flatMap(({ index, isMissing }) =>
-    isMissing ? [] : download.info.files[index],
+    isMissing ? [] : download.info.files.at(index),
   );
   // Otherwise each `git status` would be reported.
   const [first, ...more] = edited?.filter(({ path }) => !isCachePath(path.join('/'))) ?? [];

@@ -14,12 +14,11 @@ export function noteFormerFiles({ database, files, info }: OwnFilesOptions): Sav
   const isComplete = database.chunks(sha1).length >= info.pieceCount;
   if (isComplete) return { name: info.name, isShared: true };
   const made: [index: number, identity: string][] = [];
-  for (const [index, { kind, path, length }] of info.files.entries()) {
-    const there = kind === 'file' ? files.identify(path) : undefined;
-    if (there?.bytes === length) made.push([index, there.identity]);
+  for (const index of info.files.stored()) {
+    const there = files.identify(info.files.pathOf(index));
+    if (there?.bytes === info.files.lengthOf(index)) made.push([index, there.identity]);
   }
-  const folder =
-    info.isFolder && made.length > 0 ? files.identify(info.files[0].path.slice(0, 1), 'folder') : undefined;
+  const folder = info.isFolder && made.length > 0 ? files.identify([info.files.top], 'folder') : undefined;
   if (folder) made.push([TOP_FOLDER, folder.identity]);
   database.change(sha1, { made });
   return { name: info.name, isShared: false };

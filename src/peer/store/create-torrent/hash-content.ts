@@ -6,6 +6,7 @@
 // threads.
 
 import { fileAt } from '../../../bittorrent/content-layout.ts';
+import type { FileTable } from '../../../bittorrent/files/file-table.ts';
 import { PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { ChunkList } from '../../base/manifest/chunk-list.ts';
@@ -41,18 +42,18 @@ export async function hashContent(
   const { pieceCount, pieceLength, size } = layout;
   const knownCount = known.reduce((sum, each) => sum + each, 0);
   const perBatch = Math.max(1, Math.floor(BATCH_BYTES / pieceLength));
+  const needsChunks = filesToCut(plan);
   const joined = new JoinedChunks(plan, hashedFolder);
   let next = known.indexOf(0);
   let done = knownCount * pieceLength;
   /** Settles when all batches that have begun are joined. */
   let allJoined: Promise<unknown> = Promise.resolve();
   const hashBatch = async (thread: Thread, first: number, end: number, before: Promise<unknown>) => {
-    const firstFile = fileAt(layout.files, first * pieceLength);
-    const batch = batchOf(plan, firstFile, first * pieceLength, Math.min(size, end * pieceLength));
+    const batch = batchOf(layout.files, needsChunks, first * pieceLength, Math.min(size, end * pieceLength));
     const hashed = await thread.call('hash', hashedFolder, batch);
     hashes.set(hashed.hashes, first * PIECE_HASH_BYTES);
     await before;
-    await joined.add(thread, firstFile, batch, hashed.chunks);
+    await joined.add(thread, batch, hashed.chunks);
     done = Math.min(size, done + (end - first) * pieceLength);
     onProgress?.(done, size);
   };
@@ -83,18 +84,19 @@ export async function hashContent(
   return joined.finish();
 }
 
-/** @param from a position in the torrent, inside the file with the index `firstFile` */
-function batchOf({ layout: { files }, sameAs }: TorrentPlan, firstFile: number, from: number, to: number): Batch {
-  const paths: string[] = [];
-  const lengths: number[] = [];
-  const needsChunks: boolean[] = [];
-  for (let index = firstFile; index < files.length && files[index].offset < to; index++) {
-    const { kind, path, length } = files[index];
-    paths.push(kind === 'file' ? path.join('/') : '');
-    lengths.push(length);
-    needsChunks.push(kind === 'file' && sameAs[index] < 0);
-  }
-  return { start: from - files[firstFile].offset, bytes: to - from, paths, lengths, needsChunks };
+/** Returns 1 for each file whose chunks are not known. */
+function filesToCut({ layout: { files }, unchanged }: TorrentPlan): Uint8Array {
+  const needsChunks = new Uint8Array(files.length);
+  for (let index = 0; index < files.length; index++) needsChunks[index] = Number(files.isStored(index));
+  for (const { to, count } of unchanged) needsChunks.fill(0, to, to + count);
+  return needsChunks;
+}
+
+/** @param from a position in the torrent */
+function batchOf(files: FileTable, needsChunks: Uint8Array, from: number, to: number): Batch {
+  const firstFile = fileAt(files, from);
+  const start = from - files.offsetOf(firstFile);
+  return { firstFile, start, bytes: to - from, needsChunks: needsChunks.slice(firstFile, fileAt(files, to - 1) + 1) };
 }
 
 /** The chunks of all files, from the batches and from memory. */
@@ -102,8 +104,8 @@ class JoinedChunks {
   readonly #plan: TorrentPlan;
   readonly #hashedFolder: HashedFolder;
   readonly #list: ChunkList;
-  /** The stretches of the plan that are in the list, or are being added. */
-  #stretchCount = 0;
+  /** The number of runs of unchanged files that are in the list. */
+  #runCount = 0;
   /** The last file that has chunks from a batch. */
   #file = -1;
   /** Where its last chunk from a batch ends. */
@@ -112,31 +114,31 @@ class JoinedChunks {
   constructor(plan: TorrentPlan, hashedFolder: HashedFolder) {
     this.#plan = plan;
     this.#hashedFolder = hashedFolder;
-    this.#list = new ChunkList(plan.entries.length, plan.earlier?.chunks.lengths.length);
+    this.#list = new ChunkList(plan.layout.files.length, plan.earlier?.chunks.lengths.length);
   }
 
   /** Takes the batches in order. */
-  async add(thread: Thread, firstFile: number, batch: Batch, chunks: ChunkColumns): Promise<void> {
-    for (let index = 0; index < batch.paths.length; index++) {
+  async add(thread: Thread, batch: Batch, chunks: ChunkColumns): Promise<void> {
+    for (let index = 0; index < batch.needsChunks.length; index++) {
       if (!batch.needsChunks[index]) continue;
-      this.#moveTo(firstFile + index);
+      this.#moveTo(batch.firstFile + index);
       if (index === 0 && batch.start > 0) await this.#continue(thread, batch, chunks);
       else this.#take(chunks, index);
     }
   }
 
   finish(): ChunkColumns {
-    this.#moveTo(this.#plan.entries.length - 1);
+    this.#moveTo(this.#plan.layout.files.length - 1);
     return this.#list.finish();
   }
 
   /** Joins the first file of a batch to its earlier chunks. */
-  async #continue(thread: Thread, { start, bytes, paths, lengths }: Batch, chunks: ChunkColumns): Promise<void> {
+  async #continue(thread: Thread, { firstFile, start, bytes }: Batch, chunks: ChunkColumns): Promise<void> {
     const starts: number[] = [];
     for (let chunk = 0, at = start; chunk < chunks.first[1]; at += chunks.lengths[chunk++]) starts.push(at);
-    const to = Math.min(lengths[0], start + bytes);
+    const to = Math.min(this.#plan.layout.files.lengthOf(firstFile), start + bytes);
     if (this.#end < to && !starts.includes(this.#end)) {
-      const file = { paths: [paths[0]], lengths: [lengths[0]], needsChunks: [true] };
+      const file = { firstFile, needsChunks: Uint8Array.of(1) };
       const seam = { ...file, start: this.#end, bytes: to - this.#end, stops: new Set(starts) };
       this.#take((await thread.call('hash', this.#hashedFolder, seam)).chunks, 0);
     }
@@ -151,12 +153,11 @@ class JoinedChunks {
     }
   }
 
-  /** Adds the remembered chunks of the stretches up to that of a file. */
+  /** Adds the remembered chunks of the unchanged files up to this one. */
   #moveTo(file: number): void {
-    const { stretches, earlier } = this.#plan;
-    while (this.#stretchCount < stretches.length && stretches[this.#stretchCount].to <= file) {
-      const stretch = stretches[this.#stretchCount++];
-      if (stretch.from >= 0) this.#list.copy(earlier!.chunks, stretch);
+    const { unchanged, earlier } = this.#plan;
+    while (this.#runCount < unchanged.length && unchanged[this.#runCount].to <= file) {
+      this.#list.copy(earlier!.chunks, unchanged[this.#runCount++]);
     }
     if (file !== this.#file) this.#end = 0;
     this.#file = file;

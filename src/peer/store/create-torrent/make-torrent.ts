@@ -1,22 +1,24 @@
 import { join } from 'node:path';
-import { MAX_METAINFO_BYTES, type Sent } from '../../../bittorrent/metainfo.ts';
-import { encodeFileList, encodeMetainfo, infoParts, type MetainfoFields } from '../../../bittorrent/metainfo-create.ts';
-import { byteCount, type Earlier, type EncodedList, joinBytes } from '../../../bittorrent/stretches.ts';
+import { byteCount, joinBytes } from '../../../bittorrent/byte-parts.ts';
+import { countOf } from '../../../bittorrent/files/file-runs.ts';
+import { entriesBytes, writeEntries } from '../../../bittorrent/files/write-entries.ts';
+import { isWithin, LIST_LIMITS, type ListLimits, SHORT_LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
+import type { Sent } from '../../../bittorrent/metainfo.ts';
+import { encodeMetainfo, infoParts, type MetainfoFields } from '../../../bittorrent/metainfo-create.ts';
 import { loadNative } from '../../../net/platform.ts';
+import { withBytes } from '../../../runtime/free-buffer.ts';
 import { Scope } from '../../../runtime/scope.ts';
-import { type EncodedManifest, encodeNextManifest, type ManifestParts } from '../../base/manifest/encode-manifest.ts';
+import { encodeManifest, type ManifestParts } from '../../base/manifest/encode-manifest.ts';
 import { ManifestError, type ManifestInfo } from '../../base/manifest/manifest.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
-import { LOCAL_PATHS } from '../../disk/local-paths.ts';
+import type { StateTable } from '../../disk/state-table.ts';
 import { SHARE_LESS } from '../../disk/tree/source.ts';
-import { KNOWN_LISTS } from '../known-info.ts';
 import { readMetainfo } from '../local-metainfo.ts';
-import { listStates, type StateList, spliceStates } from '../ownership/state-list.ts';
 import { poolOf } from '../threads/thread-pool.ts';
 import { type HashingOptions, hashContent } from './hash-content.ts';
 import { type HashMemory, isSmallFile, type Recalled } from './hash-memory.ts';
 import { findSource, isStillAsFound, listTooLong, type ScanOptions, type Source, SourceError } from './source-files.ts';
-import { planTorrent, type TorrentPlan } from './torrent-plan.ts';
+import { type Hashed, type PlanChoices, planTorrent, type TorrentPlan } from './torrent-plan.ts';
 
 /** Scanning and hashing this many files leaves tens of megabytes on each thread. */
 const MANY_FILES = 50_000;
@@ -55,7 +57,9 @@ export interface MadeTorrent extends Pick<Source, 'folder' | 'leftOut' | 'follow
   readonly manifest: Uint8Array;
   readonly manifestHash: string;
   /** The states of its files before they were hashed. */
-  readonly states: StateList;
+  readonly states: StateTable;
+  /** 1 for each piece whose hash was remembered. */
+  readonly unreadPieces: Uint8Array;
 }
 
 /**
@@ -65,11 +69,7 @@ export interface MadeTorrent extends Pick<Source, 'folder' | 'leftOut' | 'follow
  *   or a file cannot be read; CHANGED if a file was resized, added or deleted meanwhile
  */
 export async function makeTorrent(path: string, options: MakeTorrentOptions = {}): Promise<MadeTorrent> {
-  return await make(path, options);
-}
-
-async function make(path: string, options: MakeTorrentOptions, mayPad = true): Promise<MadeTorrent> {
-  const { pieceLength, isWatched = false, isPrivate = false, scope = Scope.root() } = options;
+  const { isWatched = false, scope = Scope.root() } = options;
   const use = isWatched ? 'watched' : options.sent ? 'sent' : 'shared';
   let recalling: Promise<Recalled | undefined> | undefined;
   const onScan = (whole: string): void => {
@@ -82,56 +82,73 @@ async function make(path: string, options: MakeTorrentOptions, mayPad = true): P
   const whole = join(folder, source.name);
   const memory = isWatched || !isSmallFile(source) ? options.memory : undefined;
   const recalled = await (recalling ?? memory?.recallBest(whole, use));
-  const earlier = recalled?.hashed;
-  const own = recalled?.isOwn ? earlier : undefined;
-  const keepsSameLayout = mayPad && use !== 'shared' && own !== undefined;
+  const keepsSameLayout = use !== 'shared' && recalled?.isOwn === true;
   const keepsPieces = keepsSameLayout && (isWatched || options.isUpdate);
-  const plan = planTorrent(source, earlier, { pieceLength, keepsPieces, keepsSameLayout });
-  const { batches, entries, layout, chunkScale, hashes, known, stretches } = plan;
-  const lists = earlier?.lists;
-  const fileList = encodeFileList(layout.files, lists && { list: lists.info, stretches });
-  const encode = () => {
-    const sent = options.sent?.(joinBytes(infoParts(layout, fileList, hashes)));
-    return infoParts(layout, fileList, hashes, { isPrivate, sent });
+  const plan = planWithinLimits(source, recalled?.hashed, { keepsPieces, keepsSameLayout }, options);
+  if (!plan) throw listTooLong(path);
+  const { files, layout, chunkScale, hashes, known, unchanged } = plan;
+  const hashedFolder = {
+    columns: layout.files.columns,
+    folder,
+    follows,
+    copies: source.copies,
+    pieceLength: layout.pieceLength,
+    chunkScale,
   };
-  // The hashes do not change the length, so it is known before the long work.
-  if (byteCount(encode()) + encodeMetainfo([], options).length > MAX_METAINFO_BYTES) {
-    if (keepsSameLayout) return await make(path, { ...options, source, onSecrets: undefined }, false);
-    throw listTooLong(path);
-  }
-
-  const hashedFolder = { folder, follows, copies: source.copies, pieceLength: layout.pieceLength, chunkScale };
   const chunks = await hashContent(scope, plan, hashedFolder, options).catch((cause) => {
     throw CHANGES.has(cause.code) ? changedMeanwhile(path, cause) : cause;
   });
   // A watcher hears of changes by itself.
   if (!isWatched && known.includes(0) && !(await isStillAsFound(source, options))) throw changedMeanwhile(path);
-  const newFiles = stretches.reduce((sum, { from, count }) => (from < 0 ? sum + count : sum), 0);
-  if (newFiles >= MANY_FILES) await makeRoom(scope);
-  const metainfo = encodeMetainfo(encode(), options);
-  // Parsing then takes the files of the plan. For a later version, it has those of the earlier one.
-  if (!lists) KNOWN_LISTS.addPlanned(layout.files, LOCAL_PATHS);
-  const { info } = readMetainfo(metainfo);
-  const parts = { files: entries, folders, links, chunkScale, chunks };
-  const { bytes: manifest, list } = manifestOf(
-    path,
-    info,
-    parts,
-    lists?.manifest && { list: lists.manifest, stretches },
+  if (layout.files.length - countOf(unchanged) >= MANY_FILES) await makeRoom(scope);
+  const changedBytes = recalled?.isOwn ? plan.changedBytes : Number.POSITIVE_INFINITY;
+  await memory?.remember(
+    whole,
+    use,
+    { files, pieceLength: layout.pieceLength, chunkScale, hashes, chunks },
+    changedBytes,
   );
-  const states = statesOf(plan);
-  const made = { files: info.files, info: fileList, manifest: list, states };
-  const hashed = { batches, entries, lists: made, pieceLength: layout.pieceLength, chunkScale, hashes, chunks };
-  await memory?.remember(whole, use, hashed, own);
+  const metainfo = withBytes(writeEntries(layout.files), (list) => metainfoOf(plan, list, options));
+  const parts = { modes: files.modes, mtimesUs: files.mtimesUs, folders, links, chunkScale, chunks };
+  const manifest = manifestOf(path, readMetainfo(metainfo).info, parts);
+  const hashed = { states: files.states, unreadPieces: known };
   const skipped = leftOut.filter(({ reason }) => reason === 'invalid-name').map((each) => each.path);
-  return { metainfo, manifest, manifestHash: manifestHash(manifest), folder, states, skipped, leftOut, follows };
+  return { metainfo, manifest, manifestHash: manifestHash(manifest), folder, ...hashed, skipped, leftOut, follows };
 }
 
-function statesOf({ entries, stretches, earlier }: TorrentPlan): StateList {
-  const stateOf = (index: number) => entries[index].state;
-  if (!earlier?.lists) return listStates(entries.length, stateOf);
-  const unchanged = stretches.filter(({ from }) => from >= 0);
-  return spliceStates(earlier.lists.states, unchanged, entries.length, stateOf);
+/** The hashes do not change the length of a torrent, so that is known before the long work. */
+function planWithinLimits(
+  source: Source,
+  earlier: Hashed | undefined,
+  choices: PlanChoices,
+  options: MakeTorrentOptions,
+): TorrentPlan | undefined {
+  const { pieceLength } = options;
+  const plan = planTorrent(source, earlier, { ...choices, pieceLength });
+  const size = listSizeOf(plan, options);
+  if (isWithin(SHORT_LIST_LIMITS, size)) return plan;
+  const isPadded = plan.layout.files.length > source.files.table.length;
+  if (!isPadded) return isWithin(LIST_LIMITS, size) ? plan : undefined;
+  // Pad files must not make a list too long, neither for this release nor for the older ones.
+  const plain = planTorrent(source, earlier, { pieceLength });
+  const limits = [SHORT_LIST_LIMITS, LIST_LIMITS].find((each) => isWithin(each, listSizeOf(plain, options)));
+  return limits && (isWithin(limits, size) ? plan : plain);
+}
+
+function listSizeOf({ layout, hashes }: TorrentPlan, options: MakeTorrentOptions): ListLimits {
+  const none = new Uint8Array(0);
+  const rest = infoParts(layout, none, hashes, { isPrivate: options.isPrivate ?? false, sent: options.sent?.(none) });
+  const bytes = entriesBytes(layout.files) + byteCount(rest) + encodeMetainfo([], options).length;
+  return { files: layout.files.length, bytes };
+}
+
+/** Returns the torrent file. Nobody need parse its list of files. @param list from `writeEntries` */
+function metainfoOf({ layout, hashes }: TorrentPlan, list: Uint8Array, options: MakeTorrentOptions): Uint8Array {
+  const { isPrivate = false } = options;
+  const sent = options.sent && withBytes(joinBytes(infoParts(layout, list, hashes)), options.sent);
+  const metainfo = encodeMetainfo(infoParts(layout, list, hashes, { isPrivate, sent }), options);
+  readMetainfo(metainfo, { files: layout.files, bytes: list.length });
+  return metainfo;
 }
 
 /**
@@ -148,14 +165,9 @@ export function changedMeanwhile(path: string, cause?: unknown): SourceError {
   return new SourceError('CHANGED', message, { cause });
 }
 
-function manifestOf(
-  path: string,
-  info: ManifestInfo,
-  parts: ManifestParts,
-  earlier?: Earlier<EncodedList>,
-): EncodedManifest {
+function manifestOf(path: string, info: ManifestInfo, parts: ManifestParts): Uint8Array {
   try {
-    return encodeNextManifest(info, parts, earlier);
+    return encodeManifest(info, parts);
   } catch (cause) {
     if (!(cause instanceof ManifestError)) throw cause;
     throw new SourceError('LIST_TOO_LONG', `${path} cannot be shared: ${cause.message}; ${SHARE_LESS}`, { cause });

@@ -1,6 +1,7 @@
 // Gives a torrent an info hash that no other path with the same files has. Clients ignore the extra key.
 
 import { encode } from '../../../bittorrent/bencode.ts';
+import { entriesBytes } from '../../../bittorrent/files/write-entries.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import { encodeMetainfo } from '../../../bittorrent/metainfo-create.ts';
 import { withInfoHash } from '../../base/manifest/encode-manifest.ts';
@@ -16,7 +17,8 @@ export function withOwnHash(torrent: MadeTorrent, tag: Uint8Array): MadeTorrent 
   const { info, trackers, createdBy } = readMetainfo(torrent.metainfo);
   const parts = [info.infoBytes.subarray(0, -1), encode({ [SOURCE_KEY]: tag }).subarray(1)];
   const metainfo = encodeMetainfo(parts, { trackers, ...(createdBy && { createdBy }) });
-  const manifest = withInfoHash(torrent.manifest, readMetainfo(metainfo).info.infoHash);
+  const written = { files: info.files, bytes: entriesBytes(info.files) };
+  const manifest = withInfoHash(torrent.manifest, readMetainfo(metainfo, written).info.infoHash);
   return { ...torrent, metainfo, manifest, manifestHash: manifestHash(manifest) };
 }
 

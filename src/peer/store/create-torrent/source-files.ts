@@ -1,15 +1,16 @@
 import { lstat, readlink, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
+import { areSameTables } from '../../../bittorrent/files/compare-tables.ts';
+import { FileTable } from '../../../bittorrent/files/file-table.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { machineOf } from '../../../runtime/threads/machine.ts';
 import { foundFile, nowNs } from '../../disk/tree/found-entries.ts';
+import { FoundFilesBuilder, filesIn, withFiles } from '../../disk/tree/found-files.ts';
 import { OwnDataCheck } from '../../disk/tree/own-data.ts';
-import { digestOf, FilePacker, filesIn, withFiles } from '../../disk/tree/packed-files.ts';
 import type { ScanRequest } from '../../disk/tree/scan-folder.ts';
 import {
   type FoundFile,
   type LeftOut,
-  type PackedFiles,
   reasonOf,
   type ScanChoices,
   type Source,
@@ -21,6 +22,8 @@ import { secretPattern } from '../../disk/tree/well-known-secrets.ts';
 import { type Lease, OWN_THREAD, withLease } from '../threads/thread-pool.ts';
 
 export { type FoundFile, listTooLong, type Source, SourceError } from '../../disk/tree/source.ts';
+
+const PROGRESS_MS = 250;
 
 export interface ScanOptions extends ScanChoices {
   /** Owns the work on the threads. By default, it belongs to no peer. */
@@ -36,10 +39,9 @@ export interface ScanOptions extends ScanChoices {
 
 /**
  * Finds what to share: the file `path`, or everything below it. If `path` is a link, it is followed.
- * @param earlier an earlier scan. The files that have not changed since then take no more memory
  * @throws {SourceError}
  */
-export async function findSource(path: string, options: ScanOptions = {}, earlier?: PackedFiles): Promise<Source> {
+export async function findSource(path: string, options: ScanOptions = {}): Promise<Source> {
   const { followLinks, ticks, own, signal, scope = Scope.root() } = options;
   const whole = resolve(path);
   const beganNs = nowNs(machineOf(scope).clock);
@@ -65,7 +67,7 @@ export async function findSource(path: string, options: ScanOptions = {}, earlie
   }
   const asSecret = secretPattern(top.name) === undefined ? undefined : [top.name];
   if (stats.isFile()) {
-    const files = new FilePacker().add(foundFile([], stats, beganNs)).finish();
+    const files = new FoundFilesBuilder().add(foundFile([], stats, beganNs)).finish(top.name);
     return { ...top, files, folders: [], links: [], leftOut: [], secrets: asSecret ?? [], ignoreFiles: [] };
   }
   options.onScan?.(whole);
@@ -73,9 +75,9 @@ export async function findSource(path: string, options: ScanOptions = {}, earlie
     hasFollowed,
     hasHardLinks: _,
     ...scanned
-  } = await scan(scope, { ...choices, path, beganNs }, signal, earlier);
+  } = await scan(scope, { ...choices, path, beganNs }, signal, options.onFound);
   const mayBeEmpty = options.mayExcludeAll && scanned.leftOut.some(({ reason }) => reason === 'excluded');
-  if (scanned.files.count === 0 && !mayBeEmpty) throw noFiles(path, scanned.leftOut);
+  if (scanned.files.table.length === 0 && !mayBeEmpty) throw noFiles(path, scanned.leftOut);
   return { ...top, ...scanned, secrets: asSecret ?? scanned.secrets, ...(hasFollowed && { follows: 'all' }) };
 }
 
@@ -123,21 +125,13 @@ export async function isStillAsFound(
   { signal, scope = Scope.root() }: ScanOptions = {},
 ): Promise<boolean> {
   const { folders, files, choices } = source;
+  const { table } = files;
   const whole = join(source.folder, source.name);
-  const compare = (thread: Lease<'torrents'>) => thread.call('haveSameEntries', whole, folders, files.empty);
+  const empty = table.where((index) => table.lengthOf(index) === 0).map((index) => table.insideOf(index));
+  const compare = (thread: Lease<'torrents'>) => thread.call('haveSameEntries', whole, folders, empty);
   if (folders.length > 0 && (await onThread(scope, compare))) return true;
-  const now = (await findSource(whole, { ...choices, signal, scope }, files)).files;
-  const before = filesIn(files);
-  return now.count === files.count && filesIn(now).every((file) => isLaidOutAlike(file, before.next().value!));
-}
-
-/**
- * Compares the properties that are in the torrent. Other changes, such as of its time, need not affect the bytes of a
- * file.
- */
-function isLaidOutAlike(one: FoundFile, other: FoundFile): boolean {
-  const isSamePath = one.path.length === other.path.length && one.path.every((name, at) => name === other.path[at]);
-  return isSamePath && one.length === other.length && one.executable === other.executable;
+  // Other changes of a file, such as of its time, need not affect its bytes.
+  return areSameTables(table, (await findSource(whole, { ...choices, signal, scope })).files.table);
 }
 
 async function lookAt(path: string) {
@@ -153,17 +147,26 @@ async function lookAt(path: string) {
   }
 }
 
-async function scan(scope: Scope, request: ScanRequest, signal: AbortSignal | undefined, earlier?: PackedFiles) {
-  const known = new Map(earlier?.batches.map((batch) => [digestOf(batch), batch]));
-  const cancelled = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+async function scan(
+  scope: Scope,
+  request: ScanRequest,
+  signal: AbortSignal | undefined,
+  onFound?: ScanOptions['onFound'],
+) {
+  const counters = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
+  const cancelled = counters.subarray(0, 1);
+  const found = counters.subarray(1);
+  const timer = onFound && scope.every(PROGRESS_MS, () => onFound(Atomics.load(found, 0)));
   const cancel = () => Atomics.store(cancelled, 0, 1);
   if (signal?.aborted) cancel();
   for (const each of [signal, scope.signal]) each?.addEventListener('abort', cancel);
   try {
-    const scanned = await onThread(scope, (thread) => thread.call('scan', request, cancelled, new Set(known.keys())));
-    const batches = scanned.files.batches.map((batch) => known.get(batch) ?? batch);
-    return { ...scanned, files: { ...scanned.files, batches } };
+    const name = basename(resolve(request.path));
+    const call = (thread: Lease<'torrents'>) => thread.call('scan', request, name, { cancelled, found });
+    const { files, columns, ...scanned } = await onThread(scope, call);
+    return { ...scanned, files: { ...files, table: new FileTable(columns) } };
   } finally {
+    timer?.cancel();
     for (const each of [signal, scope.signal]) each?.removeEventListener('abort', cancel);
   }
 }

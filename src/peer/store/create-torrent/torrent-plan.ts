@@ -1,46 +1,26 @@
-// Decides the order of a torrent's files, and what is known of them from the last torrent of the same path. A file that has not changed
-// is the same object in both, so only the batches of a scan that differ are unpacked and compared.
+// Decides the order of a torrent's files, and what is known of them from the last torrent of the same path.
 
-import { type ContentLayout, MAX_FILES } from '../../../bittorrent/content-layout.ts';
+import type { ContentLayout } from '../../../bittorrent/content-layout.ts';
+import { compareTables } from '../../../bittorrent/files/compare-tables.ts';
+import { type FileRun, filterRuns, outsideRuns } from '../../../bittorrent/files/file-runs.ts';
+import type { FileTable } from '../../../bittorrent/files/file-table.ts';
+import { LIST_LIMITS, SHORT_LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
 import { PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';
-import { planContent, type SourceFile } from '../../../bittorrent/metainfo-create.ts';
-import { indexesIn, isPieceLengthFit, nextEntries } from '../../../bittorrent/next-layout.ts';
-import { type EncodedList, joinLists, type Stretch, stretchesOf } from '../../../bittorrent/stretches.ts';
+import { planContent } from '../../../bittorrent/metainfo-create.ts';
+import { isPieceLengthFit, nextArrangement } from '../../../bittorrent/next-layout.ts';
+import { isAddedPad } from '../../../bittorrent/pad-files.ts';
 import { type ChunkColumns, chunkScaleFor } from '../../base/manifest/manifest.ts';
 import { LOCAL_PATHS } from '../../disk/local-paths.ts';
-import { filesIn } from '../../disk/tree/packed-files.ts';
-import type { FoundFile, Source } from '../../disk/tree/source.ts';
-import type { StateList } from '../ownership/state-list.ts';
+import { arrangedFiles, type FoundFiles, isUnchanged } from '../../disk/tree/found-files.ts';
+import type { Source } from '../../disk/tree/source.ts';
 
 const LEAST_BYTES = 1 << 20;
 const LEAST_FILES = 100;
 
-/** The files of one batch of a scan. */
-export interface UnpackedBatch {
-  readonly files: readonly FoundFile[];
-  /** Their lengths together. */
-  readonly bytes: number;
-  /** True if all of them are. */
-  readonly isSettled: boolean;
-}
-
-/** The lists that were made of a torrent's entries. The next version copies the stretches that have not changed. */
-export interface MadeLists {
-  /** As the parsed torrent has them. */
-  readonly files: ContentLayout['files'];
-  readonly info: EncodedList;
-  readonly manifest: EncodedList | undefined;
-  readonly states: StateList;
-}
-
 /** A torrent with everything that saves work for the next one. */
 export interface Hashed {
-  /** By the text of each batch of its scan. */
-  readonly batches: ReadonlyMap<string, UnpackedBatch>;
-  /** Those files and the pad files, in the order of the torrent. */
-  readonly entries: readonly (SourceFile & Partial<FoundFile>)[];
-  /** Only in memory. */
-  readonly lists?: MadeLists;
+  /** In the order of the torrent, with its pad files. */
+  readonly files: FoundFiles;
   readonly pieceLength: number;
   readonly chunkScale: number;
   readonly hashes: Uint8Array;
@@ -48,14 +28,14 @@ export interface Hashed {
 }
 
 /** A torrent before it is hashed. `hashes` has room for all pieces. No piece of a file without chunks is known. */
-export interface TorrentPlan extends Omit<Hashed, 'chunks' | 'lists' | 'pieceLength'> {
+export interface TorrentPlan extends Omit<Hashed, 'chunks' | 'pieceLength'> {
   readonly layout: ContentLayout;
   /** For each piece, 1 if its hash is known. */
   readonly known: Uint8Array;
-  /** For each entry, its index in the earlier torrent, or -1 if its chunks are not known. */
-  readonly sameAs: Int32Array;
-  /** The same in short. */
-  readonly stretches: readonly Stretch[];
+  /** The files whose chunks `earlier` has. */
+  readonly unchanged: readonly FileRun[];
+  /** The bytes of the other files; Infinity unless the earlier torrent still leads to the same order of the files. */
+  readonly changedBytes: number;
   readonly earlier: Hashed | undefined;
 }
 
@@ -70,78 +50,74 @@ export interface PlanChoices {
 
 /** @throws as `planContent` */
 export function planTorrent(source: Source, earlier: Hashed | undefined, choices: PlanChoices): TorrentPlan {
-  const batches = unpack(source.files.batches, earlier?.batches);
-  const files = filesOf(batches);
-  const size = batches.values().reduce((sum, { bytes }) => sum + bytes, 0);
-  const { keepsPieces, keepsSameLayout } = choices;
-  const isWorthIt = (keepsPieces || keepsSameLayout) && source.folders.length > 0 && !isSmall(files);
-  const mayKeep = isWorthIt && earlier && isPieceLengthFit(earlier.pieceLength, size);
-  const next = mayKeep && nextEntries(earlier.entries, files, earlier.pieceLength);
-  const isKept = next && next.length <= MAX_FILES && (keepsPieces || isSameLayout(earlier.entries, next));
-  const entries = isKept ? next : files;
-  const pieceLength = isKept ? earlier.pieceLength : choices.pieceLength;
-  const chunkScale = chunkScaleFor(size);
-  const sameAs = indexesIn(earlier?.entries ?? [], entries);
-  if (chunkScale !== earlier?.chunkScale) sameAs.fill(-1);
-  const stretches = stretchesOf(sameAs);
-  const earlierFiles = earlier?.lists && { list: earlier.lists.files, stretches };
-  const layout = planContent(source.name, entries, { paths: LOCAL_PATHS, pieceLength, earlier: earlierFiles });
-  const pieces = knownPieces(layout, stretches, earlier);
-  return { batches, entries, layout, chunkScale, sameAs, stretches, earlier, ...pieces };
-}
-
-/** Returns the files of each batch. Those that have not changed are the objects from `earlier`. */
-export function unpack(batches: readonly string[], earlier: Hashed['batches'] = new Map()): Hashed['batches'] {
-  const present = new Set(batches);
-  const isSame = (batch: string) => present.has(batch) && earlier.get(batch)?.isSettled;
-  const others = new Map<string, FoundFile>();
-  for (const [batch, { files }] of earlier) {
-    if (!isSame(batch)) for (const file of files) if (file.isSettled) others.set(fingerprint(file), file);
-  }
-  const known = (file: FoundFile) => (others.size > 0 && others.get(fingerprint(file))) || file;
-  const unpackBatch = (batch: string): UnpackedBatch => {
-    const files = Array.from(filesIn({ batches: [batch] }), known);
-    return { files, bytes: sizeOf(files), isSettled: files.every(({ isSettled }) => isSettled) };
-  };
-  return new Map(batches.map((batch) => [batch, isSame(batch) ? earlier.get(batch)! : unpackBatch(batch)]));
-}
-
-/** Returns the files in the order of the scan. */
-export function filesOf(batches: Hashed['batches']): FoundFile[] {
-  return joinLists(Array.from(batches.values(), ({ files }) => files));
+  const kept = earlier && keptOrder(source, earlier, choices);
+  const files = kept ?? source.files;
+  const pieceLength = kept ? earlier.pieceLength : choices.pieceLength;
+  const layout = planContent(source.name, files.table, { paths: LOCAL_PATHS, pieceLength });
+  const chunkScale = chunkScaleFor(source.files.table.size);
+  const samePaths = earlier ? compareTables(earlier.files.table, files.table) : [];
+  const unchanged = earlier?.chunkScale === chunkScale ? unchangedAmong(samePaths, earlier.files, files) : [];
+  const isInPlace =
+    earlier?.pieceLength === layout.pieceLength && keepsPlaces(samePaths, earlier.files.table, files.table);
+  const changedBytes = isInPlace ? bytesOutside(unchanged, files.table) : Number.POSITIVE_INFINITY;
+  return { files, layout, chunkScale, unchanged, changedBytes, earlier, ...knownPieces(layout, unchanged, earlier) };
 }
 
 /** Returns whether hashing all files again costs next to nothing. */
-export function isSmall(files: readonly SourceFile[]): boolean {
-  return files.length < LEAST_FILES && sizeOf(files) < LEAST_BYTES;
+export function isSmall({ length, size }: FileTable): boolean {
+  return length < LEAST_FILES && size < LEAST_BYTES;
 }
 
-function isSameLayout(earlier: readonly SourceFile[], next: readonly SourceFile[]): boolean {
-  const isSame = (file: SourceFile, other: SourceFile): boolean =>
-    file === other || (file.length === other.length && file.path.join('/') === other.path.join('/'));
-  return earlier.length === next.length && next.every((file, index) => isSame(file, earlier[index]));
+/** Returns the files in the order that keeps the earlier pieces; undefined if they must be sorted. */
+function keptOrder(
+  source: Source,
+  earlier: Hashed,
+  { keepsPieces, keepsSameLayout }: PlanChoices,
+): FoundFiles | undefined {
+  const { table } = source.files;
+  const before = earlier.files.table;
+  const isWorthIt = (keepsPieces || keepsSameLayout) && source.folders.length > 0 && !isSmall(table);
+  if (!isWorthIt || !isPieceLengthFit(earlier.pieceLength, table.size)) return undefined;
+  const arrangement = nextArrangement(before, table, earlier.pieceLength);
+  // Pad files must not shut out the older releases.
+  const limits = table.length <= SHORT_LIST_LIMITS.files ? SHORT_LIST_LIMITS : LIST_LIMITS;
+  if (arrangement.order.length > limits.files) return undefined;
+  const files = arrangedFiles(source.files, arrangement);
+  if (keepsPieces) return files;
+  const isSameLayout =
+    before.size === files.table.size && keepsPlaces(compareTables(before, files.table), before, files.table);
+  return isSameLayout ? files : undefined;
 }
 
-function sizeOf(files: readonly SourceFile[]): number {
-  return files.reduce((sum, { length }) => sum + length, 0);
+/** Returns whether all entries have their earlier paths and offsets. */
+function keepsPlaces(samePaths: readonly FileRun[], earlier: FileTable, later: FileTable): boolean {
+  if (earlier.length !== later.length || samePaths.length !== 1 || samePaths[0].count !== later.length) return false;
+  return !later.some((index) => earlier.offsetOf(index) !== later.offsetOf(index));
 }
 
-function fingerprint({ path, length, mode, state }: FoundFile): string {
-  return `${length} ${mode} ${state.inode} ${state.changed} /${path.join('/')}`;
+function unchangedAmong(samePaths: readonly FileRun[], earlier: FoundFiles, later: FoundFiles): FileRun[] {
+  const { table } = later;
+  return filterRuns(samePaths, (from, to) => {
+    if (earlier.table.lengthOf(from) !== table.lengthOf(to)) return false;
+    return isAddedPad(table, to) || isUnchanged(earlier, from, later, to);
+  });
+}
+
+function bytesOutside(runs: readonly FileRun[], files: FileTable): number {
+  return outsideRuns(runs, files.length).reduce((sum, index) => sum + files.lengthOf(index), 0);
 }
 
 /** A piece keeps its hash if it lies within unchanged bytes that have moved by whole pieces, or not at all. */
-function knownPieces(layout: ContentLayout, stretches: readonly Stretch[], earlier: Hashed | undefined) {
+function knownPieces(layout: ContentLayout, unchanged: readonly FileRun[], earlier: Hashed | undefined) {
   const { size, pieceLength, pieceCount } = layout;
   const known = new Uint8Array(pieceCount);
   const hashes = new Uint8Array(pieceCount * PIECE_HASH_BYTES);
   if (earlier?.pieceLength !== pieceLength) return { known, hashes };
-  const earlierOffset = earlier.lists ? offsetsIn(earlier.lists.files) : summedOffsets(earlier.entries);
-  const earlierSize = earlierOffset(earlier.entries.length);
-  for (const { start, end, shift } of unchangedBytes(stretches, offsetsIn(layout.files), earlierOffset)) {
+  const before = earlier.files.table;
+  for (const { start, end, shift } of unchangedBytes(unchanged, before, layout.files)) {
     if (shift % pieceLength !== 0) continue;
     const first = Math.ceil(start / pieceLength);
-    const last = end === size && end + shift === earlierSize ? pieceCount : Math.floor(end / pieceLength);
+    const last = end === size && end + shift === before.size ? pieceCount : Math.floor(end / pieceLength);
     const earlierAt = (piece: number) => (piece + shift / pieceLength) * PIECE_HASH_BYTES;
     known.fill(1, first, last);
     hashes.set(earlier.hashes.subarray(earlierAt(first), earlierAt(last)), first * PIECE_HASH_BYTES);
@@ -149,30 +125,17 @@ function knownPieces(layout: ContentLayout, stretches: readonly Stretch[], earli
   return { known, hashes };
 }
 
-/** Returns the position of an entry in its torrent; the size for the index after the last one. */
-type Offsets = (index: number) => number;
-
 /** Returns the ranges of a torrent that the earlier one has `shift` bytes later. Empty files do not divide a range. */
-function unchangedBytes(stretches: readonly Stretch[], offset: Offsets, earlierOffset: Offsets) {
+function unchangedBytes(unchanged: readonly FileRun[], earlier: FileTable, later: FileTable) {
   const ranges: { start: number; end: number; shift: number }[] = [];
-  for (const { from, to, count } of stretches) {
-    const start = offset(to);
-    const end = offset(to + count);
-    if (from < 0 || start === end) continue;
-    const shift = earlierOffset(from) - start;
+  for (const { from, to, count } of unchanged) {
+    const start = later.offsetOf(to);
+    const end = later.offsetOf(to + count);
+    if (start === end) continue;
+    const shift = earlier.offsetOf(from) - start;
     const last = ranges.at(-1);
     if (last?.end === start && last.shift === shift) last.end = end;
     else ranges.push({ start, end, shift });
   }
   return ranges;
-}
-
-function offsetsIn(files: ContentLayout['files']): Offsets {
-  return (index) => (index === 0 ? 0 : files[index - 1].offset + files[index - 1].length);
-}
-
-function summedOffsets(entries: readonly SourceFile[]): Offsets {
-  const offsets = new Float64Array(entries.length + 1);
-  for (let index = 0; index < entries.length; index++) offsets[index + 1] = offsets[index] + entries[index].length;
-  return (index) => offsets[index];
 }

@@ -34,8 +34,8 @@ export interface ChangedFilesOptions {
   readonly accept: (states: FileStates) => void;
   /** Hashes a piece on the disk and returns whether it is correct. */
   readonly check: (piece: number) => Promise<boolean>;
-  /** Called once all pieces of the changed files are correct. */
-  readonly verified: () => Promise<void>;
+  /** Called with the changed files, once all their pieces are correct. */
+  readonly verified: (indexes: Iterable<number>) => Promise<void>;
   /** Called if a piece is wrong and no upload is waiting for it. */
   readonly failed: (error: StoreError) => void;
 }
@@ -150,7 +150,7 @@ export class ChangedFiles {
       // More files may have changed before the callback ran.
       while (this.#unproven.count > 0) {
         await this.#checkInOrder(this.#unproven[Symbol.iterator]().take(PIECES_AT_ONCE).toArray());
-        if (this.#unproven.count === 0) await this.#options.verified();
+        if (this.#unproven.count === 0) await this.#options.verified(this.indexes);
       }
     } catch (error) {
       if (!this.#scope.isClosed) this.#options.failed(error as StoreError);
@@ -236,6 +236,6 @@ export class ChangedFiles {
     const indexes = fileSpans(layout.files, start, start + pieceBytes(layout, piece)).map(({ file }) => file);
     const changed = indexes.filter((index) => this.#states.has(index));
     const index = changed.find((each) => this.#states.get(each) === undefined) ?? changed[0];
-    return new StoreError(changeError(layout.files[index].path, this.#states.get(index)));
+    return new StoreError(changeError(layout.files.pathOf(index), this.#states.get(index)));
   }
 }

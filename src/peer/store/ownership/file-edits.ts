@@ -1,5 +1,5 @@
 import { piecesOf } from '../../../bittorrent/content-layout.ts';
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { LazySet } from '../../../runtime/lazy-collections.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import type { OnEdit } from '../../base/file-policy.ts';
@@ -14,7 +14,7 @@ import type { VerifiedFiles } from './verified-files.ts';
 
 /** What all parts of a `ChunkStore` know about the files of its content. */
 export interface StoreFiles {
-  readonly info: TorrentInfo;
+  readonly info: ContentInfo;
   readonly files: FileLayer;
   readonly names: PartNames;
   readonly rows: ChunkRows;
@@ -75,7 +75,7 @@ export class FileEdits {
    * Compares the recorded states of files, which must be the current ones, with those that the last run saved.
    * @param isAsked true if the user has asked for the files, so that their correct chunks are of use
    */
-  compare(indexes: readonly number[], { isClean, stamps }: KnownFiles, isAsked: boolean): DoubtedChunks {
+  compare(indexes: Iterable<number>, { isClean, stampOf }: KnownFiles, isAsked: boolean): DoubtedChunks {
     const { info, names, rows, own, verified } = this.#store;
     const { isFinished } = verified;
     const torn = new Bitfield(info.pieceCount);
@@ -83,17 +83,18 @@ export class FileEdits {
     const absent = new Bitfield(info.pieceCount);
     const strange = new Bitfield(info.pieceCount);
     for (const index of indexes) {
-      const { length } = info.files[index];
+      const length = info.files.lengthOf(index);
       const state = verified.stateOf(index);
       const pieces = piecesOf(info, index);
       // Before an unclean stop, this store may have written to a file after saving its state, but never to a complete
       // file.
       const isComplete = pieces.every((piece) => rows.saved.has(piece));
-      const isAsVerified = verified.recall(index, stamps.get(index));
+      const stamp = stampOf(index);
+      const isAsVerified = verified.recall(index, stamp);
       const wasEdited = verified.isEdited(index);
       const isKnown = isClean || isComplete || wasEdited || isFinished;
       // The process may have been killed before it saved the first state of a file that it had just renamed.
-      const hadState = stamps.has(index) || isFinished || (isComplete && !own.isFound(index));
+      const hadState = stamp !== undefined || isFinished || (isComplete && !own.isFound(index));
       if (wasEdited || (isKnown && !isAsVerified && hadState)) this.#noteEdit(index);
       else if (state && !isKnown && !isAsVerified && !names.isPart(index) && !own.isFound(index)) {
         // The user may have worked with a file of ours that has its final name.
@@ -174,7 +175,7 @@ export class FileEdits {
       if (mayBeInUse && piecesOf(info, index).some((piece) => !rows.have.has(piece))) continue;
       // The hashes say nothing about bytes that were appended. A state may also be from before the store renamed the
       // file.
-      if (state?.bytes !== info.files[index].length || !verified.hasChangedTo(index, state)) continue;
+      if (state?.bytes !== info.files.lengthOf(index) || !verified.hasChangedTo(index, state)) continue;
       own.changed(index, verified.hasSameTimes(index));
       verified.accept(index, state);
     }

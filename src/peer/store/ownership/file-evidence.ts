@@ -93,7 +93,8 @@ export class FileEvidence {
 
   /** Returns the part of a file that belongs to a chunk. */
   #part(index: number, piece: number): ByteRange {
-    const { offset, length } = this.#info.files[index];
+    const offset = this.#info.files.offsetOf(index);
+    const length = this.#info.files.lengthOf(index);
     const start = piece * this.#info.pieceLength - offset;
     return { start: Math.max(0, start), end: Math.min(length, start + pieceBytes(this.#info, piece)) };
   }

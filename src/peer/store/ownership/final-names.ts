@@ -1,5 +1,6 @@
 import { LazyMap } from '../../../runtime/lazy-collections.ts';
 import { FileError, type FileState, isSameState } from '../../disk/file-layer.ts';
+import { unlessFileError } from '../unless-file-error.ts';
 import type { StoreFiles } from './file-edits.ts';
 import { NOT_OURS } from './own-files.ts';
 
@@ -29,7 +30,7 @@ export class FinalNames {
     // The replacement of a file that the user has given up may have no chunk yet.
     names.setPart(index, part ? !isLeftOver && !isIgnored : this.isGivenUp(index));
     if (part && names.isPart(index) && !part.isOfStranger) own.foundPart(index);
-    if (info.files[index].length > 0) verified.note(index);
+    if (info.files.lengthOf(index) > 0) verified.note(index);
   }
 
   /**
@@ -69,7 +70,12 @@ export class FinalNames {
     this.#givenUp.delete(index);
     own.renamed(index);
     // Renaming changes the time of the last change.
-    if (info.files[index].length > 0) verified.note(index);
+    if (info.files.lengthOf(index) > 0) verified.note(index);
+  }
+
+  /** The other files can still arrive if this one stays a part. `finishFiles` tries again, and reports the reason. */
+  tryToTake(index: number): void {
+    unlessFileError(() => this.take(index));
   }
 
   /** A crash or a disk error in the middle of `renameIfFree` leaves a file with both names. */
@@ -87,11 +93,11 @@ export class FinalNames {
   }
 
   #stateAtName(index: number): FileState | undefined {
-    return this.#store.files.stat(this.#store.info.files[index].path);
+    return this.#store.files.stat(this.#store.info.files.pathOf(index));
   }
 
   #taken(index: number): FileError {
-    const name = this.#store.info.files[index].path.join('/');
+    const name = this.#store.info.files.textOf(index);
     const why = this.#givenUp.has(index) ? 'was changed after you allowed replacing it' : NOT_OURS;
     return new FileError('FILE_EXISTS', name, `${name} ${why}; move it away`);
   }

@@ -1,5 +1,5 @@
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { LazyMap, LazySet } from '../../../runtime/lazy-collections.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
 import { isNumber } from '../../disk/file-identity.ts';
@@ -10,6 +10,7 @@ import type { PartNames } from '../part-names.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 import { differsOnlyInGaps, FileEvidence } from './file-evidence.ts';
 import { filledAs, formatRecord, GIVEN_BACK, type MadeRecord, madeAs, parseRecord, TOP_FOLDER } from './made-record.ts';
+import { MadeRecords } from './made-records.ts';
 import { originalsOf } from './originals.ts';
 import { type FolderOwner, folderRecord, isRecordedFile, ownerOf, ownerOfFolder, recognized } from './owner.ts';
 
@@ -21,7 +22,7 @@ const SHORTEST_FOUND_GAP = 512;
 export interface OwnFilesOptions {
   readonly database: PeerDatabase;
   readonly files: FileLayer;
-  readonly info: TorrentInfo;
+  readonly info: ContentInfo;
 }
 
 /**
@@ -37,12 +38,12 @@ export interface OwnFilesOptions {
 export class OwnFiles {
   readonly #database: PeerDatabase;
   readonly #files: FileLayer;
-  readonly #info: TorrentInfo;
+  readonly #info: ContentInfo;
   readonly #sha1: string;
   readonly #names: PartNames;
   readonly #evidence: FileEvidence;
   readonly #isEdited: (index: number) => boolean;
-  #records: LazyMap<number, MadeRecord> | undefined;
+  #records: MadeRecords | undefined;
   /** Indexes of files with a number as identity that changed after their chunks were hashed, so that these prove nothing. */
   readonly #stale = new LazySet<number>();
   /** True once a file was found to have a time of birth. */
@@ -78,12 +79,12 @@ export class OwnFiles {
   }
 
   /** By file index. They are read at their first use, which most versions of a followed folder never have. */
-  get #made(): LazyMap<number, MadeRecord> {
+  get #made(): MadeRecords {
     if (this.#records) return this.#records;
-    const texts = this.#database.madeFiles(this.#sha1);
-    this.#records = new LazyMap();
-    for (const [index, text] of texts) this.#records.set(index, parseRecord(text));
-    return this.#records;
+    const records = new MadeRecords(this.#info.files.length);
+    for (const [index, text] of this.#database.madeFiles(this.#sha1)) records.set(index, parseRecord(text));
+    this.#records = records;
+    return records;
   }
 
   /** Returns whether the content is a folder that does not exist, so that no file needs a look. @throws {FileError} */
@@ -159,13 +160,13 @@ export class OwnFiles {
     const isCreated = (index: number) => unlessFileError(() => this.isCreated(index, isEdited));
     const isKept = (index: number) =>
       !this.#names.isPart(index) && isOriginal(this.#path(index), this.identityOf(index) ?? '');
-    return [...this.#info.files.keys()].filter((index) => isCreated(index) && !isKept(index));
+    return this.#info.files.where((index) => isCreated(index) && !isKept(index));
   }
 
   /** Records that this peer created all existing files: they are copies of what the user uploaded. @throws {FileError} */
   areCopies(): void {
     const { files, isFolder } = this.#info;
-    const indexes = [...files.keys()].filter((index) => files[index].kind === 'file');
+    const indexes = files.where((index) => files.isStored(index));
     for (const index of isFolder ? [TOP_FOLDER, ...indexes] : indexes) this.#noteAsMade(index);
     this.save();
   }
@@ -320,21 +321,24 @@ export class OwnFiles {
    * @param unverified one of the `PossibleCopies`, if there are any
    * @throws {FileError} FOLDER_EXISTS; FILE_EXISTS if the folder may be a copy
    */
-  requireOwnFolder(missing: readonly FilePath[], isSurveyed: (index: number) => boolean, unverified?: number): void {
+  requireOwnFolder(missing: readonly number[], isSurveyed: (index: number) => boolean, unverified?: number): void {
     const there = this.#info.isFolder && this.folderOwner() === 'user' && this.#identify(TOP_FOLDER);
     if (!there) return;
     const top = this.#path(TOP_FOLDER);
-    const paths = new Set(
-      this.#info.files.flatMap((_, index) => (isSurveyed(index) ? this.#path(index).join('/') : [])),
-    );
-    const owner = this.#files.isUnused(top) ? 'lent' : this.#files.hasOnly(top, paths) ? 'copied' : undefined;
+    const parts = new Map(this.#names.parts.map((index) => [this.#path(index).join('/'), index]));
+    const has = (path: string) => {
+      const index = parts.get(path) ?? this.#info.files.indexOf(path);
+      return index !== undefined && isSurveyed(index) && this.#names.isPart(index) === parts.has(path);
+    };
+    const owner = this.#files.isUnused(top) ? 'lent' : this.#files.hasOnly(top, { has }) ? 'copied' : undefined;
     // A stranger may know the names and lengths of the user's files, so these do not show that the folder is a copy.
     if (owner && unverified === undefined) {
       this.#note(TOP_FOLDER, folderRecord(owner, there.identity));
       this.save();
       return;
     }
-    const hidden = missing.find((path) => path.some((name, depth) => depth > 0 && name.startsWith('.')));
+    const paths = missing.values().map((index) => this.#info.files.pathOf(index));
+    const hidden = paths.find((path) => path.some((name, depth) => depth > 0 && name.startsWith('.')));
     if (!hidden) return;
     if (owner && unverified !== undefined) {
       const why = `already exists, and cannot be verified before hidden files such as ${hidden.join('/')} are written`;
@@ -380,14 +384,14 @@ export class OwnFiles {
   /** Returns whether an existing file is known to be the one in the record. */
   #isRecorded(index: number, there: FileIdentity | undefined): boolean {
     const record = this.#record(index);
-    return !!record && !!there && isRecordedFile(record, there.identity, this.#info.files[index].length === 0);
+    return !!record && !!there && isRecordedFile(record, there.identity, this.#info.files.lengthOf(index) === 0);
   }
 
   /** Returns whether a file is this peer's (`ownerOf`). @param isEdited by default, the caller looks for edits itself */
   isCreated(index: number, isEdited = (_: number) => false): boolean {
     const there = this.isFound(index) ? undefined : this.#identify(index);
     if (!there) return false;
-    const { length } = this.#info.files[index];
+    const length = this.#info.files.lengthOf(index);
     const isUntouched = !isEdited(index);
     const isBegunPart = () => this.#names.isPart(index) && this.#hasNewLength(index, there.bytes);
     const isVerified = () => !this.#stale.has(index) && this.#evidence.unknownParts(index).next().done === true;
@@ -408,8 +412,8 @@ export class OwnFiles {
     const there = record && this.#identify(TOP_FOLDER);
     if (!there) return 'user';
     return ownerOfFolder(record, there.identity, () => {
-      const hasFile = this.#info.files.some(({ length }, index) => {
-        if (length === 0) return false;
+      const hasFile = this.#info.files.some((index) => {
+        if (this.#info.files.lengthOf(index) === 0) return false;
         const isResumed = this.#made.get(index)?.origin === 'resumed' && this.isMade(index);
         return (isResumed && this.#evidence.isBegun(index)) || this.isCreated(index);
       });
@@ -421,7 +425,7 @@ export class OwnFiles {
 
   /** Returns why an existing file must not be written to; undefined if it may be. */
   #obstacle(index: number, there: FileIdentity, overwrite: boolean): string | undefined {
-    const { length } = this.#info.files[index];
+    const length = this.#info.files.lengthOf(index);
     const isMade = this.#isRecorded(index, there);
     // The content writes nothing to an empty file, so it does no harm if the user has filled it.
     if (length === 0 && isMade) return undefined;
@@ -446,19 +450,19 @@ export class OwnFiles {
 
   /** After a crash or with a full disk, a new file may be empty. */
   #hasNewLength(index: number, bytes: number): boolean {
-    return bytes === 0 || bytes === this.#info.files[index].length || this.#isCutOff(index, bytes);
+    return bytes === 0 || bytes === this.#info.files.lengthOf(index) || this.#isCutOff(index, bytes);
   }
 
   /** A small part is written in one go, without setting its length first. A crash may then end it anywhere. */
   #isCutOff(index: number, bytes: number): boolean {
-    const { length } = this.#info.files[index];
+    const length = this.#info.files.lengthOf(index);
     return bytes < length && length <= this.#info.pieceLength && this.#names.isPart(index) && !this.#isEdited(index);
   }
 
   /** Returns whether a file that its identity does not vouch for is a partial download, of this peer or of another program. */
   #isPartial(index: number, { identity, bytes }: FileIdentity): boolean {
     const record = this.#record(index);
-    const { length } = this.#info.files[index];
+    const length = this.#info.files.lengthOf(index);
     if (record && this.#stale.has(index)) return record.identity === identity && bytes === length;
     if (this.#evidence.isBegun(index)) return true;
     if (!record?.isUnproven || record.origin === 'found') return false;
@@ -489,7 +493,7 @@ export class OwnFiles {
   }
 
   #path(index: number): FilePath {
-    return index === TOP_FOLDER ? this.#info.files[0].path.slice(0, 1) : this.#names.path(index);
+    return index === TOP_FOLDER ? [this.#info.files.top] : this.#names.path(index);
   }
 
   #notChosen(index: number): FileError {

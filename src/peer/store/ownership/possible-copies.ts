@@ -47,7 +47,8 @@ export class PossibleCopies {
 
   #mayBeRight(index: number): boolean {
     const { info, files, names, rows, own, verified } = this.#store;
-    const { path, length } = info.files[index];
+    const path = info.files.pathOf(index);
+    const length = info.files.lengthOf(index);
     if (length === 0 || own.isShared || names.isPart(index)) return false;
     const state = files.stat(path);
     if (state?.bytes !== length || isSameState(this.#different.get(index), state)) return false;
@@ -60,11 +61,11 @@ export class PossibleCopies {
     const { info } = this.#store;
     const start = piece * info.pieceLength;
     const end = start + pieceBytes(info, piece);
-    const hasBytes = (other: number): boolean => info.files[other].kind === 'file' && info.files[other].length > 0;
-    for (let next = index + 1; next < info.files.length && info.files[next].offset < end; next++) {
+    const hasBytes = (other: number): boolean => info.files.isStored(other) && info.files.lengthOf(other) > 0;
+    for (let next = index + 1; next < info.files.length && info.files.offsetOf(next) < end; next++) {
       if (hasBytes(next)) return true;
     }
-    for (let after = index; info.files[after].offset > start; after--) {
+    for (let after = index; info.files.offsetOf(after) > start; after--) {
       if (hasBytes(after - 1)) return true;
     }
     return false;

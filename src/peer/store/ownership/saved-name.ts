@@ -1,6 +1,6 @@
 import { lstatSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
 import { foldCase } from '../../../bittorrent/torrent-paths.ts';
 import { FileError } from '../../disk/file-layer.ts';
@@ -13,7 +13,7 @@ import { singlePartName } from '../part-names.ts';
 export const MAX_SAME_NAME = 1_000;
 
 export interface NameOptions {
-  readonly info: TorrentInfo;
+  readonly info: ContentInfo;
   readonly sha1: string;
   /** Its name in an earlier run. */
   readonly former: string | undefined;

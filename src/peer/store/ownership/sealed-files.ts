@@ -1,4 +1,5 @@
-import type { ContentFile } from '../../../bittorrent/content-layout.ts';
+import type { FileTable } from '../../../bittorrent/files/file-table.ts';
+import { LazyMap } from '../../../runtime/lazy-collections.ts';
 import { FileError, type FileLayer, type FilePath, type FileState, isSameState } from '../../disk/file-layer.ts';
 import type { PartNames } from '../part-names.ts';
 
@@ -18,14 +19,16 @@ type Layer = Pick<FileLayer, 'stat' | 'open' | 'read' | 'readOnce' | 'close'>;
 
 /** With more files than this, a small one would be closed before it is needed again. */
 const FEW_FILES = 128;
+/** Returns null for a file that may be read in any state. */
+export type SealOf = (index: number) => Seal | null;
+
 const NEVER = Number.NEGATIVE_INFINITY;
 
-interface Sealed {
-  /** The file's index. */
-  readonly index: number;
-  state: FileState | undefined;
-  isWritten: boolean;
-  lookedAtMs: number;
+/** The last look at a file that may still be open. */
+interface Look {
+  /** Undefined if it was opened without a look. */
+  readonly inode: bigint | undefined;
+  readonly atMs: number;
 }
 
 /**
@@ -34,95 +37,79 @@ interface Sealed {
  * would ban us.
  */
 export class SealedFiles {
-  /** All files, in the torrent's order. */
-  readonly all: readonly ContentFile[];
+  readonly all: FileTable;
   readonly #layer: Layer;
   readonly #names: PartNames;
+  readonly #sealOf: SealOf;
   readonly #now: () => number;
-  /** By final path. */
-  readonly #sealed = new Map<FilePath, Sealed>();
+  /** By file index. */
+  readonly #looks = new LazyMap<number, Look>();
 
-  constructor(all: readonly ContentFile[], layer: Layer, names: PartNames, now: () => number) {
+  constructor(all: FileTable, layer: Layer, names: PartNames, sealOf: SealOf, now: () => number) {
     this.all = all;
     this.#layer = layer;
     this.#names = names;
+    this.#sealOf = sealOf;
     this.#now = now;
-  }
-
-  /** From now on, reads these files only in these states. @param seals by file index */
-  seal(seals: Iterable<readonly [number, Seal]>): void {
-    for (const [index, seal] of seals) {
-      const sealed = this.#sealed.get(this.all[index].path) ?? this.#add(index);
-      sealed.isWritten = seal === 'writing';
-      if (seal === 'writing') continue;
-      if (sealed.state && sealed.state.inode !== seal?.inode) {
-        // The path leads to another file than the open one.
-        this.#layer.close();
-        sealed.lookedAtMs = NEVER;
-      }
-      sealed.state = seal;
-    }
   }
 
   /** Returns the files at `indexes` whose state has changed, with the new state. @throws {FileError} */
   changed(indexes: readonly number[]): FileStates {
     const changed = new Map<number, FileState | undefined>();
     for (const index of indexes) {
-      const { path } = this.all[index];
-      const sealed = this.#sealed.get(path);
-      if (!sealed || sealed.isWritten) continue;
+      const seal = this.#sealOf(index);
+      if (seal === null || seal === 'writing') continue;
       const state = this.#layer.stat(this.#names.path(index));
-      if (!isSameState(state, sealed.state)) changed.set(index, state);
+      if (!isSameState(state, seal)) changed.set(index, state);
     }
     return changed;
   }
 
-  /** @param path the final one @throws {FileError} as `FileLayer.read`; CHANGED */
-  read(path: FilePath, offset: number, into: Uint8Array): void {
-    if (this.all.length > FEW_FILES && this.#readWhole(path, into)) return;
-    this.use(path, (now) => this.#layer.read(now, offset, into));
+  /** @throws {FileError} as `FileLayer.read`; CHANGED */
+  read(index: number, offset: number, into: Uint8Array): void {
+    if (this.all.length > FEW_FILES && this.#readWhole(index, into)) return;
+    this.use(index, (path) => this.#layer.read(path, offset, into));
   }
 
   /**
    * Checks a file, and calls `act` with the path that it has now.
    * @throws {FileError} as `FileLayer.stat`; MISSING, CHANGED
    */
-  use<Result>(path: FilePath, act: (now: FilePath) => Result): Result {
-    const sealed = this.#sealed.get(path);
-    if (!sealed) return act(path);
-    return this.#names.use(sealed.index, (now) => {
-      if (!sealed.isWritten) this.#look(now, sealed);
-      return act(now);
+  use<Result>(index: number, act: (path: FilePath) => Result): Result {
+    const seal = this.#sealOf(index);
+    if (!this.#looks.has(index) && this.#looks.size >= FEW_FILES) this.close();
+    return this.#names.use(index, (path) => {
+      if (seal !== null && seal !== 'writing') this.#look(index, path, seal);
+      else if (!this.#looks.has(index)) this.#looks.set(index, { inode: undefined, atMs: NEVER });
+      return act(path);
     });
   }
 
   close(): void {
     this.#layer.close();
+    this.#looks.clear();
   }
 
   /** Reads a finished, unchanged file if all of it is wanted. @returns false if it is any other case */
-  #readWhole(path: FilePath, into: Uint8Array): boolean {
-    const sealed = this.#sealed.get(path);
-    if (sealed?.state?.bytes !== into.length || sealed.isWritten || this.#names.isPart(sealed.index)) return false;
-    return this.#layer.readOnce?.(path, into, (state) => isSameState(state, sealed.state)) ?? false;
+  #readWhole(index: number, into: Uint8Array): boolean {
+    const seal = this.#sealOf(index);
+    if (seal === 'writing' || seal?.bytes !== into.length || this.#names.isPart(index)) return false;
+    return this.#layer.readOnce?.(this.all.pathOf(index), into, (state) => isSameState(state, seal)) ?? false;
   }
 
-  #add(index: number): Sealed {
-    const sealed: Sealed = { index, state: undefined, isWritten: false, lookedAtMs: NEVER };
-    this.#sealed.set(this.all[index].path, sealed);
-    return sealed;
-  }
-
-  #look(path: FilePath, sealed: Sealed): void {
+  #look(index: number, path: FilePath, seal: FileState | undefined): void {
     const now = this.#now();
-    if (now - sealed.lookedAtMs < LOOK_MS) return;
+    const last = this.#looks.get(index);
+    // The path may lead to another file than the open one.
+    if (last && last.inode !== seal?.inode) this.close();
+    else if (last && now - last.atMs < LOOK_MS) return;
     const state = this.#layer.open(path) ?? this.#layer.stat(path);
-    if (state === undefined || !isSameState(state, sealed.state)) {
+    if (state === undefined || !isSameState(state, seal)) {
       // Close the wrong file, so that it is not read after the user restores the right one.
-      this.#layer.close();
+      this.close();
       throw changeError(path, state);
     }
-    sealed.lookedAtMs = now;
+    this.#looks.set(index, { inode: state.inode, atMs: now });
   }
 }
 

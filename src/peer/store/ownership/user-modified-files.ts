@@ -1,7 +1,7 @@
-import { fileSpans, piecesOf } from '../../../bittorrent/content-layout.ts';
+import { fileSpans, isEmptyFile, piecesOf } from '../../../bittorrent/content-layout.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
 import type { StoreParts } from '../chunk-writer.ts';
-import { readContent } from '../content-reader.ts';
+import { readContent, readerOf } from '../content-reader.ts';
 import type { FileConditions, UserModified, UserModifiedFile } from '../threads/storage-messages.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 
@@ -36,12 +36,12 @@ export function findUserModified(store: StoreParts, wanted: Bitfield): UserModif
 export function readUntouched(store: StoreParts, offset: number, into: Uint8Array): boolean {
   const { info, files, names, verified } = store;
   const spans = fileSpans(info.files, offset, offset + into.length);
-  const areUntouched = () => spans.every(({ file }) => info.files[file].kind !== 'file' || isUntouched(store, file));
+  const areUntouched = () => spans.every(({ file }) => !info.files.isStored(file) || isUntouched(store, file));
   // A path may lead to another file than the open one.
   files.close();
   const isRead = unlessFileError(() => {
     if (!verified.isFinished || !areUntouched()) return false;
-    readContent(info.files, files, offset, into, names);
+    readContent(info.files, readerOf(files, names), offset, into);
     return areUntouched();
   });
   files.close();
@@ -58,10 +58,10 @@ export function fileConditions(store: StoreParts, indexes: readonly number[], is
   if (!verified.isFinished && !isShared) return conditions;
   const hasAllPieces = lossCheck(store);
   for (const index of indexes) {
-    const isEmpty = info.files[index].length === 0;
+    const isEmpty = info.files.lengthOf(index) === 0;
     const wasThere = isEmpty || verified.isEdited(index) || (verified.stateOf(index) && !names.isPart(index));
     if (!isWanted(index) || !wasThere) continue;
-    const bytes = unlessFileError(() => files.stat(info.files[index].path))?.bytes;
+    const bytes = unlessFileError(() => files.stat(info.files.pathOf(index)))?.bytes;
     const isSame = isEmpty ? bytes === 0 : unlessFileError(() => isUntouched(store, index));
     if (bytes === undefined) conditions.set(index, { state: 'missing', bytes: 0 });
     else if (!isSame) conditions.set(index, { state: 'edited', bytes });
@@ -78,7 +78,7 @@ function lossCheck({ info, rows, verified }: StoreParts): (index: number) => boo
 
 function isUntouched({ info, names, verified, isWanted }: StoreParts, index: number): boolean {
   const isFinished = isWanted(index) && !names.isPart(index);
-  const isWhole = verified.stateOf(index)?.bytes === info.files[index].length;
+  const isWhole = verified.stateOf(index)?.bytes === info.files.lengthOf(index);
   return isFinished && isWhole && !verified.isEdited(index) && !verified.wasChanged(index);
 }
 
@@ -90,8 +90,9 @@ function userModifiedEmptyFiles(
   { info, files, own, isWanted }: StoreParts,
   areOthersTaken: boolean,
 ): UserModifiedFile[] {
-  return info.files.flatMap(({ kind, path, length }, index) => {
-    const bytes = kind === 'file' && length === 0 && isWanted(index) ? files.length(path) : 0;
+  const indexes = info.files.where((index) => isEmptyFile(info, index) && isWanted(index));
+  return indexes.flatMap((index) => {
+    const bytes = files.length(info.files.pathOf(index));
     const isTaken = bytes === undefined ? areOthersTaken || own.identityOf(index) !== undefined : bytes > 0;
     return isTaken ? { index, isMissing: bytes === undefined, isNew: false } : [];
   });

@@ -1,30 +1,25 @@
-import type { ContentFile } from '../../../bittorrent/content-layout.ts';
+import { piecesOf } from '../../../bittorrent/content-layout.ts';
+import type { FileTable } from '../../../bittorrent/files/file-table.ts';
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { LazySet } from '../../../runtime/lazy-collections.ts';
-import { type FileLayer, type FileState, isSameState } from '../../disk/file-layer.ts';
+import { Bitfield } from '../../base/bitfield.ts';
+import { type FileLayer, type FileState, haveSameTimes, isSameState, timesOf } from '../../disk/file-layer.ts';
+import {
+  bytesOnDisk,
+  changesAt,
+  haveSameState,
+  isKnown,
+  resized,
+  type StateChanges,
+  type StateTable,
+  setState,
+  stateIn,
+  stateTable,
+} from '../../disk/state-table.ts';
 import type { FileStamp, FileStamps } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
-import { filterRuns } from '../versions/file-runs.ts';
 import { compareStamp, EDITED, markIn, USER_MODIFIED } from './file-stamp.ts';
-import type { FileStates } from './sealed-files.ts';
-import {
-  entryIn,
-  entryOf,
-  filterStates,
-  hasEntry,
-  listStates,
-  type StateList,
-  spliceStates,
-  stateIn,
-} from './state-list.ts';
 
-/** See `ChunkStoreOptions`. */
-interface KnownStates {
-  readonly carried?: StateList | undefined;
-  readonly hashed?: StateList | undefined;
-}
-
-/** The first look at a file found the state that it has in `hashed`. The readers learn it from `takeList`. */
-const AS_HASHED = 'as hashed';
 const NO_STAMPS: FileStamps = new Map();
 
 /**
@@ -32,40 +27,34 @@ const NO_STAMPS: FileStamps = new Map();
  * never on exit. So if a file has another state later, another program changed it.
  */
 export class VerifiedFiles {
-  /** Indexes in the torrent of the files with bytes on disk. */
-  readonly indexes: readonly number[];
+  readonly #files: FileTable;
   readonly #names: PartNames;
   readonly #layer: Pick<FileLayer, 'stat'>;
-  readonly #carried: StateList | undefined;
-  readonly #hashed: StateList | undefined;
-  /** By file index; undefined if there was no file, and null before the first look. */
-  readonly #states: (FileState | typeof AS_HASHED | undefined | null)[];
+  /** Nothing is known of a file before the first look. */
+  readonly #states: StateTable;
   /** Indexes of files whose state is not in the database yet. */
-  readonly #unsaved = new LazySet<number>();
+  readonly #unsaved: Bitfield;
   /** Indexes of files whose state the readers do not know yet. */
-  readonly #unreported = new LazySet<number>();
+  readonly #unreported: Bitfield;
   /** Indexes of files that another program changed, until the store has decided whether they belong to the user now. */
   readonly #edited = new LazySet<number>();
   /** Those of `#edited` that the database had as user-modified. */
   readonly #modifiedBefore = new LazySet<number>();
   #isFinished = false;
 
-  constructor(
-    all: readonly ContentFile[],
-    layer: Pick<FileLayer, 'stat'>,
-    names: PartNames,
-    { carried, hashed }: KnownStates = {},
-  ) {
-    this.#carried = carried;
-    this.#hashed = carried ? undefined : hashed;
+  /** @param carried see `ChunkStoreOptions`. It becomes this object's own table */
+  constructor(files: FileTable, layer: Pick<FileLayer, 'stat'>, names: PartNames, carried?: StateTable) {
+    this.#files = files;
     this.#names = names;
-    this.#states = new Array(all.length).fill(null);
     this.#layer = layer;
-    const indexes: number[] = [];
-    for (let index = 0; index < all.length; index++) {
-      if (all[index].kind === 'file' && all[index].length > 0) indexes.push(index);
-    }
-    this.indexes = indexes;
+    this.#states = carried ?? stateTable(files.length);
+    this.#unsaved = new Bitfield(files.length);
+    this.#unreported = new Bitfield(files.length);
+  }
+
+  /** Indexes in the torrent of the files with bytes on disk. */
+  get indexes(): number[] {
+    return this.#files.where((index) => this.#files.hasBytes(index));
   }
 
   /**
@@ -88,48 +77,45 @@ export class VerifiedFiles {
 
   /** Returns the latest recorded state. */
   stateOf(index: number): FileState | undefined {
-    return this.#recorded(index) ?? undefined;
+    return stateIn(this.#states, index) ?? undefined;
   }
 
-  /** Returns whether a file came with its state, and was not looked at when the content was opened. */
-  isCarried(index: number): boolean {
-    return this.#carried !== undefined && hasEntry(this.#carried, index);
+  /** Returns `bytes` of `stateOf`, at a fraction of the cost. */
+  lengthOf(index: number): number | undefined {
+    return bytesOnDisk(this.#states, index);
+  }
+
+  /** Returns false before the first look at a file, unless it came with its state. */
+  isKnown(index: number): boolean {
+    return isKnown(this.#states, index);
+  }
+
+  /** Returns whether a file has the recorded state in another table too. */
+  isAsIn(states: StateTable, index: number): boolean {
+    return haveSameState(this.#states, index, states, index);
   }
 
   /** Returns the recorded states of the files that no other program is known to have changed, except for some. */
-  proven(except: ReadonlySet<number>): StateList {
-    const count = this.#states.length;
-    const isProven = (index: number) => !except.has(index) && !this.#edited.has(index);
-    const given = this.#carried ?? this.#hashed;
-    const asGiven = this.#carried ? null : AS_HASHED;
-    const all = given ? [{ from: 0, to: 0, count }] : [];
-    const unchanged = filterRuns(all, (index) => this.#states[index] === asGiven && isProven(index));
-    const stateOf = (index: number) => (isProven(index) && this.stateOf(index)) || null;
-    return given ? spliceStates(given, unchanged, count, stateOf) : listStates(count, stateOf);
-  }
-
-  #recorded(index: number): FileState | undefined | null {
-    const state = this.#states[index];
-    if (state === AS_HASHED) return stateIn(this.#hashed!, index);
-    return state === null && this.#carried ? stateIn(this.#carried, index) : state;
+  proven(except: Iterable<number>): StateTable {
+    const proven = resized(this.#states);
+    const missing = this.#files.where((index) => this.isKnown(index) && this.lengthOf(index) === undefined);
+    for (const unproven of [missing, this.#edited, except]) for (const index of unproven) setState(proven, index, null);
+    return proven;
   }
 
   /** Returns the states that were recorded since the last call, and those of the files at `indexes`. */
-  takeNew(indexes: readonly number[]): FileStates {
+  takeNew(indexes: readonly number[]): StateChanges {
     for (const index of indexes) this.#unreported.add(index);
-    const states = new Map<number, FileState | undefined>();
-    for (const index of this.#unreported) states.set(index, this.stateOf(index));
+    if (this.#unreported.count === 0) return changesAt(this.#states, []);
+    const changes = changesAt(this.#states, this.#unreported);
     this.#unreported.clear();
-    return states;
+    return changes;
   }
 
-  /** Returns the states of most files after the content was opened. `takeNew` has the others. */
-  takeList(): StateList {
-    if (this.#carried) return this.#carried;
-    if (this.#hashed) return filterStates(this.#hashed, (index) => this.#states[index] === AS_HASHED);
-    const list = listStates(this.#states.length, (index) => (this.#unreported.has(index) ? this.stateOf(index) : null));
+  /** Returns a copy of all states. `takeNew` has the later ones. */
+  takeAll(): StateTable {
     this.#unreported.clear();
-    return list;
+    return resized(this.#states);
   }
 
   /** Records the state of a file that will be hashed now, or was just written. @throws {FileError} */
@@ -142,15 +128,14 @@ export class VerifiedFiles {
   accept(index: number, state: FileState): void {
     this.#set(index, state);
     // That thread may know a newer state by the time of the next reply.
-    this.#unreported.delete(index);
+    this.#unreported.remove(index);
   }
 
   #set(index: number, state: FileState | undefined): void {
-    const before = this.#recorded(index);
+    const before = stateIn(this.#states, index);
     if (before !== null && isSameState(before, state)) return;
-    const isAsHashed = before === null && state && this.#hashed && entryOf(state) === entryIn(this.#hashed, index);
-    this.#states[index] = isAsHashed ? AS_HASHED : state;
-    if (!isAsHashed) this.#unreported.add(index);
+    setState(this.#states, index, state);
+    this.#unreported.add(index);
     this.#unsaved.add(index);
   }
 
@@ -159,15 +144,16 @@ export class VerifiedFiles {
     const mark = markIn(saved?.changed);
     if (mark) this.#edited.add(index);
     if (mark === USER_MODIFIED) this.#modifiedBefore.add(index);
-    if (compareStamp(saved?.changed, this.stateOf(index)?.changed) === 'changed') return false;
+    const state = this.stateOf(index);
+    if (compareStamp(saved?.changed, state && timesOf(state)) === 'changed') return false;
     if (mark === EDITED && this.#isFinished) this.#unsaved.add(index);
-    else this.#unsaved.delete(index);
+    else this.#unsaved.remove(index);
     return true;
   }
 
   /** Leaves the former state in the database until the file changes, so that the next run finds the difference too. */
   keepFormerStamp(index: number): void {
-    this.#unsaved.delete(index);
+    this.#unsaved.remove(index);
   }
 
   wasTaken(index: number): boolean {
@@ -199,14 +185,12 @@ export class VerifiedFiles {
 
   /** Returns whether a file has its recorded length and times, whatever its inode. @throws {FileError} */
   hasSameTimes(index: number): boolean {
-    const state = this.stateOf(index);
-    const now = this.#stat(index);
-    return state?.bytes === now?.bytes && state?.changed === now?.changed;
+    return haveSameTimes(this.stateOf(index), this.#stat(index));
   }
 
   /** Leaves the states of these files out of `save` while `act` runs. */
   withoutSaving(indexes: readonly number[], act: () => void): void {
-    const unsaved = indexes.filter((index) => this.#unsaved.delete(index));
+    const unsaved = indexes.filter((index) => this.#unsaved.remove(index));
     try {
       act();
     } finally {
@@ -221,13 +205,13 @@ export class VerifiedFiles {
   }
 
   #unsavedStamps(): FileStamps {
-    if (this.#unsaved.size === 0) return NO_STAMPS;
+    if (this.#unsaved.count === 0) return NO_STAMPS;
     const markOf = (index: number) => (!this.#edited.has(index) ? '' : this.#isFinished ? USER_MODIFIED : EDITED);
-    const indexes = [...this.#unsaved].filter((index) => this.stateOf(index) || markOf(index) === USER_MODIFIED);
-    indexes.sort((a, b) => a - b);
+    const hasStamp = (index: number) => this.lengthOf(index) !== undefined || markOf(index) === USER_MODIFIED;
+    const indexes = [...this.#unsaved].filter(hasStamp);
     const stampOf = (index: number): [number, FileStamp] => {
       const state = this.stateOf(index);
-      return [index, { bytes: state?.bytes ?? 0, changed: markOf(index) + (state?.changed ?? '') }];
+      return [index, { bytes: state?.bytes ?? 0, changed: markOf(index) + (state ? timesOf(state) : '') }];
     };
     return { size: indexes.length, [Symbol.iterator]: () => indexes.values().map(stampOf) };
   }
@@ -237,15 +221,24 @@ export class VerifiedFiles {
   }
 }
 
-/** Looks at the files that have bytes, and returns the states of those that have not changed. @throws {FileError} */
+/**
+ * Returns the states of the files that have bytes, except those that have changed while they were hashed.
+ * @param unreadPieces see `MadeTorrent`. A file that has only such pieces gets no second look
+ * @throws {FileError}
+ */
 export function stillAsHashed(
-  all: readonly ContentFile[],
+  info: ContentInfo,
   layer: Pick<FileLayer, 'stat'>,
-  hashed: StateList,
-): StateList {
-  return filterStates(hashed, (index) => {
-    const { kind, length, path } = all[index];
-    const state = kind === 'file' && length > 0 ? layer.stat(path) : undefined;
-    return state !== undefined && entryOf(state) === entryIn(hashed, index);
-  });
+  hashed: StateTable,
+  unreadPieces?: Uint8Array,
+): StateTable {
+  const { files } = info;
+  const states = resized(hashed, files.length);
+  const isAsHashed = (index: number): boolean => {
+    if (!files.hasBytes(index) || bytesOnDisk(states, index) === undefined) return false;
+    if (piecesOf(info, index).every((piece) => unreadPieces?.[piece] === 1)) return true;
+    return isSameState(stateIn(states, index)!, layer.stat(files.pathOf(index)));
+  };
+  for (let index = 0; index < files.length; index++) if (!isAsHashed(index)) setState(states, index, null);
+  return states;
 }

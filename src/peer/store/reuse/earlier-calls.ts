@@ -1,7 +1,7 @@
 import type { Scope } from '../../../runtime/scope.ts';
 import { inSlices } from '../../../runtime/steps.ts';
+import { storedInfo } from '../content-info.ts';
 import type { StoredVersion } from '../earlier-version.ts';
-import { knownInfo } from '../known-info.ts';
 import { EarlierFiles } from './earlier-files.ts';
 import { type ChunkFindings, NO_FINDINGS, NOT_FOUND, type Sought } from './earlier-messages.ts';
 import type { EarlierPart } from './recipes.ts';
@@ -25,7 +25,7 @@ export function earlierCalls(scope: Scope) {
     async search(download: number, version: number, stored: StoredVersion, sought: Sought): Promise<ChunkFindings> {
       const reader: Reader = readers.get(download) ?? { versions: new Map(), scope: scope.child() };
       readers.set(download, reader);
-      const info = knownInfo(stored);
+      const info = storedInfo(stored);
       const files = reader.versions.get(version) ?? EarlierFiles.open(info, stored, reader.scope);
       if (!files) return NO_FINDINGS;
       const index = await inSlices(

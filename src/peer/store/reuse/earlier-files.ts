@@ -1,7 +1,7 @@
-import type { ContentFile } from '../../../bittorrent/content-layout.ts';
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import type { ContentFile } from '../../../bittorrent/files/file-table.ts';
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { type ChunkSizes, chunkSizes, sharedPathOf } from '../../base/manifest/manifest.ts';
+import { type ChunkSizes, chunkSizes } from '../../base/manifest/manifest.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { readContent } from '../../store/content-reader.ts';
 import type { StoredVersion } from '../../store/earlier-version.ts';
@@ -22,13 +22,13 @@ type Visit = (hash: bigint, length: number, offset: number) => void;
  * edited or deleted, so the caller must verify all bytes.
  */
 export class EarlierFiles {
-  readonly #info: TorrentInfo;
+  readonly #info: ContentInfo;
   readonly #disk: DiskFiles;
   readonly #scope: Scope;
 
   /** Returns undefined if its download folder is gone. @param scope closing it stops a search */
   static open(
-    info: TorrentInfo,
+    info: ContentInfo,
     { folder, follows }: Pick<StoredVersion, 'folder' | 'follows'>,
     scope: Scope,
   ): EarlierFiles | undefined {
@@ -36,7 +36,7 @@ export class EarlierFiles {
     return disk && new EarlierFiles(info, disk, scope);
   }
 
-  private constructor(info: TorrentInfo, disk: DiskFiles, scope: Scope) {
+  private constructor(info: ContentInfo, disk: DiskFiles, scope: Scope) {
     this.#scope = scope;
     this.#info = info;
     this.#disk = disk;
@@ -69,7 +69,9 @@ export class EarlierFiles {
   /** Fills `into` from a position in the torrent. Returns false if a file is gone, too short or unreadable. */
   read(offset: number, into: Uint8Array): boolean {
     const isRead = unlessFileError(() => {
-      readContent(this.#info.files, this.#disk, offset, into);
+      const { files } = this.#info;
+      const read = (index: number, at: number, part: Uint8Array) => this.#disk.read(files.pathOf(index), at, part);
+      readContent(files, { read }, offset, into);
       return true;
     });
     return isRead ?? false;
@@ -99,14 +101,10 @@ export class EarlierFiles {
 
   #namesakes(paths: readonly string[]): Map<number, Namesake> {
     const namesakes = new Map<number, Namesake>();
-    if (paths.length === 0) return namesakes;
-    const indexes = new Map(paths.map((path, index) => [path, index]));
-    const names = new Set(paths.map((path) => path.slice(path.lastIndexOf('/') + 1)));
-    for (const file of this.#info.files) {
-      const { length, offset, kind, path, torrentPath = path } = file;
-      if (kind !== 'file' || (torrentPath.length > 1 && !names.has(torrentPath.at(-1)!))) continue;
-      const index = indexes.get(sharedPathOf(file).join('/'));
-      if (index !== undefined) namesakes.set(index, { offset, length });
+    const files = this.#info.files.original;
+    for (const [at, path] of paths.entries()) {
+      const index = files.pathIndex.find(path === '' ? [] : path.split('/'));
+      if (index !== undefined) namesakes.set(at, { offset: files.offsetOf(index), length: files.lengthOf(index) });
     }
     return namesakes;
   }

@@ -1,4 +1,4 @@
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { inSlices } from '../../../runtime/steps.ts';
 import { moving } from '../../../runtime/threads/thread-messages.ts';
@@ -52,7 +52,7 @@ export class EarlierVersions {
   }
 
   /** Tells `recipes` what the versions have of a content. @param index undefined if the content has no manifest */
-  async search(info: TorrentInfo, index: ChunkIndex | undefined, recipes: Recipes): Promise<void> {
+  async search(info: ContentInfo, index: ChunkIndex | undefined, recipes: Recipes): Promise<void> {
     const { sha1s, isSuccessor, staged } = this.#options;
     this.#searches ??= this.#options.scope.child();
     const scope = this.#searches;
@@ -65,7 +65,7 @@ export class EarlierVersions {
       const { offsets, namesakes } = await this.#searchIn(scope, version, {
         chunks: { lengths, hashes },
         chunkScale: index?.chunkScale ?? 0,
-        paths: guessed.map((index) => sharedPathOf(info.files[index]).join('/')),
+        paths: guessed.map((index) => sharedPathOf(info.files, index)),
         maxChunkedBytes: isNewest ? Math.max(LEAST_CHUNKED_BYTES, MOST_CHUNKED_COPIES * info.size) : 0,
         audience: audienceOf(info),
         isSuccessor,
@@ -122,10 +122,11 @@ function newReader(scope: Scope): Reader {
 /**
  * Returns the indexes of the files whose chunks, if they have any, may not tell which of their pieces are unchanged.
  */
-function filesToGuess({ files, pieceLength }: TorrentInfo, index: ChunkIndex | undefined, recipes: Recipes): number[] {
+function filesToGuess({ files, pieceLength }: ContentInfo, index: ChunkIndex | undefined, recipes: Recipes): number[] {
   const first = index?.chunks.first;
   return [...recipes.missingFiles()].filter((index) => {
-    const { kind, length } = files[index];
+    const kind = files.kindOf(index);
+    const length = files.lengthOf(index);
     const hasChunks = first !== undefined && first[index + 1] > first[index];
     return kind === 'file' && length > (hasChunks ? pieceLength : 0);
   });

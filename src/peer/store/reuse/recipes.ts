@@ -122,7 +122,7 @@ export class Recipes {
     for (let piece = 0; piece < pieceCount; piece++) {
       if (this.#have.has(piece)) continue;
       next = Math.max(next, fileAt(files, piece * pieceLength));
-      while (next < files.length && files[next].offset < (piece + 1) * pieceLength) yield next++;
+      while (next < files.length && files.offsetOf(next) < (piece + 1) * pieceLength) yield next++;
     }
   }
 
@@ -257,9 +257,9 @@ export class Recipes {
     const start = attempt.piece * pieceLength;
     const parts: RecipePart[] = [];
     for (const { file, offset, length } of fileSpans(files, start, start + pieceLength)) {
-      const begin = files[file].offset + offset - start;
+      const begin = files.offsetOf(file) + offset - start;
       const namesake = this.namesakes.get(file);
-      if (files[file].kind !== 'file') parts.push({ kind: 'zeros', begin, length });
+      if (!files.isStored(file)) parts.push({ kind: 'zeros', begin, length });
       else if (!namesake || offset + length > namesake.length) return undefined;
       else
         parts.push({ kind: 'earlier', begin, length, version: 0, offset: namesake.offset + offset, chunk: NO_CHUNK });

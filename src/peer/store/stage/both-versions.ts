@@ -1,10 +1,12 @@
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { compareTables } from '../../../bittorrent/files/compare-tables.ts';
+import { outsideRuns } from '../../../bittorrent/files/file-runs.ts';
+import { hasName } from '../../../bittorrent/files/table-paths.ts';
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { type RenamedPaths, storablePaths } from '../../disk/disk-names.ts';
-import { isLikeWorkFolder } from '../../disk/tree/own-names.ts';
+import { isLikeWorkFolder, mayBeWorkFolder } from '../../disk/tree/own-names.ts';
 import { parentOf } from '../../disk/work-folders/paths.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
-import { infoSavedAs, knownInfo } from '../known-info.ts';
-import { commonRuns, outsideRuns } from '../versions/file-runs.ts';
+import { infoSavedAs, storedInfo, takeInfo } from '../content-info.ts';
 import type { LiveFiles } from './live-files.ts';
 import { LiveVersion } from './live-version.ts';
 import { LocalVersion } from './local-version.ts';
@@ -50,12 +52,12 @@ export function bothVersions(
 }
 
 /** Most versions bring no new name, and trying all names on the disk takes time. */
-function hasOnlyKnownNames({ name, files }: TorrentInfo, old: LiveVersion): boolean {
+function hasOnlyKnownNames({ name, files }: ContentInfo, old: LiveVersion): boolean {
   if (old.renamed.size > 0 || name !== old.savedAs) return false;
-  const unknown = outsideRuns(commonRuns(old.info.files, files), files.length);
-  if (unknown.some((index) => files[index].kind === 'file')) return false;
+  const unknown = outsideRuns(compareTables(old.info.files, files), files.length);
+  if (unknown.some((index) => files.isStored(index))) return false;
   // Release 0.3.0 has stored such names as they are.
-  return !files.some(({ path }) => path.some(isLikeWorkFolder));
+  return !hasName(files, isLikeWorkFolder, mayBeWorkFolder);
 }
 
 /** A new file is wanted, unless the nearest folder that the old version has holds only unwanted files. */
@@ -74,10 +76,6 @@ function carryChoiceOver(old: LiveVersion, next: LocalVersion): void {
   }
 }
 
-/** The torrent that was parsed last. The next update usually replaces that one. */
-let last: { readonly sha1: string; readonly torrent: TorrentInfo } | undefined;
-
-function torrentOf({ sha1, metainfo }: Pick<VersionRecord, 'sha1' | 'metainfo'>): TorrentInfo {
-  if (last?.sha1 !== sha1) last = { sha1, torrent: knownInfo({ sha1, metainfo }) };
-  return last.torrent;
+function torrentOf({ sha1, metainfo, info }: Pick<VersionRecord, 'sha1' | 'metainfo' | 'info'>): ContentInfo {
+  return info ? takeInfo(info) : storedInfo({ sha1, metainfo });
 }

@@ -1,17 +1,17 @@
-import type { ContentFile } from '../../../bittorrent/content-layout.ts';
-import { PIECE_HASH_BYTES, type TorrentInfo } from '../../../bittorrent/metainfo.ts';
-import { Bitfield } from '../../base/bitfield.ts';
-import { databaseOf } from '../../disk/work-folders/database-files.ts';
-import { withParents } from '../../disk/work-folders/paths.ts';
+import { commonFiles } from '../../../bittorrent/files/compare-tables.ts';
 import {
-  commonRuns,
   earlierIndex,
   type FileRun,
   filterRuns,
   outsideRuns,
   reversedRuns,
   withoutFiles,
-} from '../versions/file-runs.ts';
+} from '../../../bittorrent/files/file-runs.ts';
+import type { FileTable } from '../../../bittorrent/files/file-table.ts';
+import { type ContentInfo, PIECE_HASH_BYTES } from '../../../bittorrent/metainfo.ts';
+import { Bitfield } from '../../base/bitfield.ts';
+import { databaseOf, mayBeCompanion } from '../../disk/work-folders/database-files.ts';
+import { withParents } from '../../disk/work-folders/paths.ts';
 import type { LiveVersion } from './live-version.ts';
 import type { LocalVersion } from './local-version.ts';
 
@@ -37,12 +37,12 @@ export class Delta {
     const { files } = next.info;
     this.#old = old;
     this.#next = next;
-    this.runs = commonRuns(old.info.files, files);
+    this.runs = commonFiles(old.info.files, files);
     this.removed = stored(old, outsideRuns(reversedRuns(this.runs), old.info.files.length));
     this.companions = [
-      ...files.filter(isCompanion),
-      ...this.removed.map((index) => old.info.files[index]).filter(isCompanion),
-    ].map(({ path }) => path.join('/'));
+      ...files.where((index) => isCompanion(files, index)).map((index) => next.pathOf(index)),
+      ...this.removed.filter((index) => isCompanion(old.info.files, index)).map((index) => old.pathOf(index)),
+    ];
     this.#members = new Bitfield(files.length);
     const kept = suspects ? keptRuns(old, next, withoutEarlier(this.runs, suspects)) : [];
     for (const index of stored(next, outsideRuns(kept, files.length))) this.#members.add(index);
@@ -77,7 +77,8 @@ export class Delta {
     const { files, pieceCount, pieceLength } = this.#next.info;
     const pieces = new Bitfield(pieceCount);
     for (const index of outsideRuns(this.#kept(), files.length)) {
-      const { offset, length } = files[index];
+      const offset = files.offsetOf(index);
+      const length = files.lengthOf(index);
       const end = length === 0 ? 0 : Math.ceil((offset + length) / pieceLength);
       for (let piece = Math.floor(offset / pieceLength); piece < end; piece++) pieces.add(piece);
     }
@@ -105,16 +106,11 @@ export class Delta {
   /** Returns the folders that lead to kept files. */
   keptFolders(): Set<string> {
     const { files } = this.#next.info;
-    const folders: string[] = [];
-    let last: readonly string[] = [];
+    const folders = new Set<number>();
     for (const { to, count } of this.#kept()) {
-      for (let index = to; index < to + count; index++) {
-        const { path } = files[index];
-        if (!areSiblings(path, last)) folders.push(path.slice(0, -1).join('/'));
-        last = path;
-      }
+      for (let index = to; index < to + count; index++) folders.add(files.folderOf(index));
     }
-    return withParents(folders);
+    return withParents(folders.values().map((folder) => files.folderPath(folder).join('/')));
   }
 
   #kept(): FileRun[] {
@@ -139,12 +135,14 @@ function keptRuns(old: LiveVersion, next: LocalVersion, runs: readonly FileRun[]
   let provenPiece = -1;
   let provenShift = 0;
   return filterRuns(runs, (from, to) => {
-    const before = old.info.files[from];
-    const { offset, length, executable } = next.info.files[to];
-    if (before.length !== length || before.executable !== executable) return false;
+    const before = old.info.files;
+    const offset = next.info.files.offsetOf(to);
+    const length = next.info.files.lengthOf(to);
+    const executable = next.info.files.isExecutable(to);
+    if (before.lengthOf(from) !== length || before.isExecutable(from) !== executable) return false;
     if (hasChoice && (old.unwanted.has(from) || next.unwanted.has(to))) return false;
     if (length === 0) return true;
-    const shift = (before.offset - offset) / pieceLength;
+    const shift = (before.offsetOf(from) - offset) / pieceLength;
     if (!Number.isInteger(shift)) return false;
     for (let piece = Math.floor(offset / pieceLength); piece * pieceLength < offset + length; piece++) {
       if (piece === provenPiece && shift === provenShift) continue;
@@ -156,7 +154,7 @@ function keptRuns(old: LiveVersion, next: LocalVersion, runs: readonly FileRun[]
   });
 }
 
-function haveSameHash(one: TorrentInfo, piece: number, other: TorrentInfo, otherPiece: number): boolean {
+function haveSameHash(one: ContentInfo, piece: number, other: ContentInfo, otherPiece: number): boolean {
   const start = piece * PIECE_HASH_BYTES;
   const otherStart = otherPiece * PIECE_HASH_BYTES;
   for (let at = 0; at < PIECE_HASH_BYTES; at++) {
@@ -166,15 +164,10 @@ function haveSameHash(one: TorrentInfo, piece: number, other: TorrentInfo, other
 }
 
 function stored({ info }: LocalVersion, indexes: readonly number[]): number[] {
-  return indexes.filter((index) => info.files[index].kind === 'file');
+  return indexes.filter((index) => info.files.isStored(index));
 }
 
-function isCompanion({ kind, path }: ContentFile): boolean {
-  return kind === 'file' && databaseOf(path[path.length - 1]) !== undefined;
-}
-
-function areSiblings(one: readonly string[], other: readonly string[]): boolean {
-  if (one.length !== other.length) return false;
-  for (let depth = one.length - 2; depth >= 0; depth--) if (one[depth] !== other[depth]) return false;
-  return true;
+function isCompanion(files: FileTable, index: number): boolean {
+  const mayBe = files.length === 1 || mayBeCompanion(files.names, files.nameStart(index + 1));
+  return mayBe && files.isStored(index) && databaseOf(files.nameOf(index)) !== undefined;
 }

@@ -5,8 +5,8 @@ type Describe = (version: LocalVersion, index: number) => string | number;
 
 /** What tells equal files apart, the best first: a renamed file keeps its position, and one in a renamed folder keeps its name. */
 const HINTS: readonly Describe[] = [
-  ({ info }, index) => info.files[index].offset,
-  ({ info }, index) => info.files[index].path.at(-1)!,
+  ({ info }, index) => info.files.offsetOf(index),
+  ({ info }, index) => info.files.nameOf(index),
   () => '',
 ];
 
@@ -16,12 +16,12 @@ const HINTS: readonly Describe[] = [
  */
 export function findMoves(old: LocalVersion, next: LocalVersion, delta: Delta): Map<number, string> {
   const sumOf = old.manifest && next.manifest ? chunkSum : () => 0n;
-  const contentOf: Describe = (version, index) => `${version.info.files[index].length} ${sumOf(version, index)}`;
+  const contentOf: Describe = (version, index) => `${version.info.files.lengthOf(index)} ${sumOf(version, index)}`;
   const onlyIn = (one: LocalVersion, indexes: readonly number[], other: LocalVersion) =>
     indexes.filter((index) => {
-      const { length } = one.info.files[index];
+      const length = one.info.files.lengthOf(index);
       const namesake = other.indexOf(one.pathOf(index));
-      if (namesake === undefined || other.info.files[namesake].length !== length) return length > 0;
+      if (namesake === undefined || other.info.files.lengthOf(namesake) !== length) return length > 0;
       return sumOf(one, index) !== sumOf(other, namesake);
     });
   const come = onlyIn(next, delta.indexes, old);

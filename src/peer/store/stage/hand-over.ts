@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import { piecesOf } from '../../../bittorrent/content-layout.ts';
 import { Bitfield } from '../../base/bitfield.ts';
+import { timesOf } from '../../disk/file-layer.ts';
+import { stateTable } from '../../disk/state-table.ts';
 import { type Bases, bytesOf, textOf } from '../../disk/switch/bases.ts';
 import { changedPaths, retiredBy } from '../../disk/switch/change.ts';
 import type { Journal, JournalVersion } from '../../disk/switch/journal.ts';
@@ -11,7 +13,6 @@ import type { Place } from '../../disk/work-folders/place.ts';
 import { USER_MODIFIED } from '../ownership/file-stamp.ts';
 import { formatRecord, GIVEN_BACK } from '../ownership/made-record.ts';
 import { type FolderOwner, folderRecord } from '../ownership/owner.ts';
-import { listStates } from '../ownership/state-list.ts';
 import { LiveFiles, type Seen } from './live-files.ts';
 import { LocalVersion } from './local-version.ts';
 import type { NewEntries, NewRecord, VersionRecord } from './records.ts';
@@ -97,27 +98,26 @@ function newEntries(
     const there = verified && !isTouched(path) ? verified.live.seen(path) : live.seen(path);
     const isAsSet = retouched.has(path) && there?.kind === 'file' && hasTime(there.mtimeUs, next, index);
     // The store finds no record of any other file, and so hashes it and takes it for the user's.
-    return there?.mark === mark || (isAsSet && there.bytes === files[index].length) ? there : undefined;
+    return there?.mark === mark || (isAsSet && there.bytes === files.lengthOf(index)) ? there : undefined;
   });
   // Without its times, the store trusts no piece of a file that was left to the user.
-  const isLeft = (index: number) =>
-    files[index].kind === 'file' && files[index].length > 0 && !next.unwanted.has(index);
+  const isLeft = (index: number) => files.isStored(index) && files.lengthOf(index) > 0 && !next.unwanted.has(index);
   const isProven = (index: number, { bytes }: Seen) =>
-    bytes === files[index].length &&
+    bytes === files.lengthOf(index) &&
     bytes > 0 &&
     !partial.has(index) &&
     piecesOf(next.info, index).every((piece) => have.has(piece));
   return {
     indexes: Uint32Array.from(looked, ([index]) => index),
     stamps: looked.map(([index, mark], at) => {
-      if (seen[at]?.bytes) return seen[at].changed;
+      if (seen[at]?.bytes) return timesOf(seen[at]);
       return mark === null && isLeft(index) ? USER_MODIFIED : undefined;
     }),
     made: looked.map(([index], at) => {
       if (added.has(index)) return formatRecord(GIVEN_BACK);
       return foreign.has(index) ? undefined : seen[at]?.identity;
     }),
-    states: listStates(looked.length, (at) =>
+    states: stateTable(looked.length, (at) =>
       verified && seen[at] && isProven(looked[at][0], seen[at]) ? seen[at] : null,
     ),
   };

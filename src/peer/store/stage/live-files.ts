@@ -1,20 +1,18 @@
 import { type BigIntStats, readSync } from 'node:fs';
 import { identityOf, stateOf } from '../../disk/file-identity.ts';
-import type { FileState } from '../../disk/file-layer.ts';
+import { type FileState, haveSameTimes } from '../../disk/file-layer.ts';
 import type { IsHole } from '../../disk/holes.ts';
 import { codeOf } from '../../disk/system-errors.ts';
 import { isCompanion, presentCompanions } from '../../disk/work-folders/database-files.ts';
 import { attributesOf, markOf, RealTree, withOpen } from '../../disk/work-folders/entries.ts';
 
 /** An entry of the live folder at one moment. */
-export interface Seen {
+export interface Seen extends FileState {
   readonly kind: 'file' | 'folder' | 'other';
-  readonly bytes: number;
+
   readonly mode: number;
   readonly mtimeUs: number;
-  /** `FileState.changed`: no program can write to a file and keep it. */
-  readonly changed: string;
-  readonly inode: string;
+
   readonly identity: string;
   readonly mark: string;
   /** The number of its names. */
@@ -34,7 +32,7 @@ const GONE: ReadonlySet<string> = new Set([
 ]);
 
 export function isUnchanged(one: Seen | undefined, other: Seen | undefined): boolean {
-  return one?.changed === other?.changed && one?.identity === other?.identity && one?.bytes === other?.bytes;
+  return haveSameTimes(one, other) && one?.identity === other?.identity;
 }
 
 /** Reads the live folder, in which the user may work at any time. It looks at each path once, until it is told to look again. */
@@ -131,9 +129,9 @@ export function readAll(fd: number, offset: number, into: Uint8Array): boolean {
 }
 
 function seenOf(path: string, stats: BigIntStats): Seen {
-  const { bytes, changed, inode } = stateOf(stats);
+  const { bytes, mtimeNs, ctimeNs, inode } = stateOf(stats);
   const { mode, mtimeUs } = attributesOf(stats);
   const kind = stats.isFile() ? 'file' : stats.isDirectory() ? 'folder' : 'other';
   const { identity, links } = identityOf(stats);
-  return { kind, bytes, mode, mtimeUs, changed, inode, identity, links, mark: markOf(path, stats) };
+  return { kind, bytes, mode, mtimeUs, mtimeNs, ctimeNs, inode, identity, links, mark: markOf(path, stats) };
 }

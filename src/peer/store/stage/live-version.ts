@@ -1,11 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { piecesOf } from '../../../bittorrent/content-layout.ts';
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { foldCase } from '../../../bittorrent/torrent-paths.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { hashChunk } from '../../base/manifest/chunker.ts';
 import { ZEROS } from '../../base/manifest/manifest.ts';
-import type { FileState } from '../../disk/file-layer.ts';
+import { type FileState, timesOf } from '../../disk/file-layer.ts';
 import { hasOnlyFiles } from '../../disk/has-only-files.ts';
 import { areZeros } from '../../disk/holes.ts';
 import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
@@ -37,11 +38,10 @@ export class LiveVersion extends LocalVersion {
   readonly #stampOf: (index: number) => string | undefined;
   readonly #madeOf: (index: number) => string | undefined;
   #isCopy: boolean | undefined;
-  /** The paths of all its files, links and folders, as they are and in one case. */
-  #allPaths: ReadonlySet<string> | undefined;
+  /** The paths of all its files, links and folders, in one case. Only something that it lacks needs them. */
   #foldedPaths: ReadonlySet<string> | undefined;
 
-  constructor(place: Place, record: LiveRecord, live: LiveFiles, info?: TorrentInfo) {
+  constructor(place: Place, record: LiveRecord, live: LiveFiles, info?: ContentInfo) {
     super(place, record, info);
     this.record = record;
     this.#live = live;
@@ -65,7 +65,7 @@ export class LiveVersion extends LocalVersion {
     if (there?.kind !== 'folder') return 'peer';
     const record = madeFolder === undefined ? undefined : parseRecord(madeFolder);
     const isPeers = (index: number) => {
-      if (this.info.files[index].length === 0 || !this.hasMade(index)) return false;
+      if (this.info.files.lengthOf(index) === 0 || !this.hasMade(index)) return false;
       const seen = this.#live.seen(this.pathOf(index));
       return seen ? this.ownerOf(index, seen) === 'peer' : this.#live.seen(this.partPath(index)) !== undefined;
     };
@@ -125,7 +125,7 @@ export class LiveVersion extends LocalVersion {
   ownerOf(index: number, seen: Seen): Owner {
     if (this.isAdded(this.pathOf(index))) return 'user';
     const made = this.#madeOf(index);
-    const { length } = this.info.files[index];
+    const length = this.info.files.lengthOf(index);
     const isUntouched = this.isAsVerified(index, seen);
     return ownerOf({
       record: made === undefined ? undefined : recognized(parseRecord(made), seen.identity, isUntouched),
@@ -143,10 +143,10 @@ export class LiveVersion extends LocalVersion {
    */
   vouchesFor(next: LocalVersion, staged: NextFiles, piece: number, isIgnored?: (index: number) => boolean): boolean {
     const spans = spansOf(next.info, piece);
-    const { file: anchor } = spans.find(({ file }) => next.info.files[file].kind === 'file') ?? spans[0];
+    const { file: anchor } = spans.find(({ file }) => next.info.files.isStored(file)) ?? spans[0];
     const first = this.indexOf(staged.originOf(anchor));
     if (first === undefined) return false;
-    const own = piece + (this.info.files[first].offset - next.info.files[anchor].offset) / this.info.pieceLength;
+    const own = piece + (this.info.files.offsetOf(first) - next.info.files.offsetOf(anchor)) / this.info.pieceLength;
     if (!Number.isInteger(own) || own < 0 || own >= this.info.pieceCount) return false;
     if (Buffer.compare(hashOfPiece(this.info, own), hashOfPiece(next.info, piece)) !== 0) return false;
     const ownSpans = spansOf(this.info, own);
@@ -158,7 +158,7 @@ export class LiveVersion extends LocalVersion {
       spans.every(({ file, offset, length }, at) => {
         const other = ownSpans[at];
         if (other.offset !== offset || other.length !== length) return false;
-        if (next.info.files[file].kind !== 'file') return this.info.files[other.file].kind !== 'file';
+        if (!next.info.files.isStored(file)) return !this.info.files.isStored(other.file);
         if (isIgnored?.(file) || staged.isKept(file)) return true;
         if (!this.#have.has(own) && this.unwanted.has(other.file)) return false;
         const seen = staged.borrowed(file);
@@ -176,10 +176,9 @@ export class LiveVersion extends LocalVersion {
     if (path === '' || path === this.savedAs) return false;
     this.#tree ??= this.tree;
     const { folders, links } = this.#tree;
-    if (folders.has(path) || links.has(path) || this.indexOf(path) !== undefined) return false;
-    this.#allPaths ??= withParents([...this.#filePaths(), ...folders.keys(), ...links.keys()]);
-    if (this.#allPaths.has(path)) return false;
-    this.#foldedPaths ??= new Set(this.#allPaths.values().map((each) => foldCase(each)));
+    if (folders.has(path) || links.has(path) || this.info.files.has(path)) return false;
+    const all = () => [...this.indexes.map((index) => this.pathOf(index)), ...folders.keys(), ...links.keys()];
+    this.#foldedPaths ??= withParents(all().map(foldCase));
     return this.#foldedPaths.has(foldCase(path)) || this.#isRespelled(parentOf(path));
   }
 
@@ -188,7 +187,10 @@ export class LiveVersion extends LocalVersion {
    * @param wasDownload true if the folder that had this path was not the user's. The user may have worked in it since
    */
   #isCopyOfContent(wasDownload: boolean): boolean {
-    if (!wasDownload && !hasOnlyFiles(this.#live.at(this.savedAs), this.savedAs, new Set(this.#filePaths())))
+    if (
+      !wasDownload &&
+      !hasOnlyFiles(this.#live.at(this.savedAs), this.savedAs, { has: (path) => this.indexOf(path) !== undefined })
+    )
       return false;
     // Nothing is written unless each of these files turns out to be right.
     if (this.record.isAssumed) return true;
@@ -196,25 +198,23 @@ export class LiveVersion extends LocalVersion {
       const seen = this.#live.seen(this.pathOf(index));
       return seen !== undefined && this.ownerOf(index, seen) !== 'edited';
     };
-    const wanted = [...this.indexes].filter((index) => this.info.files[index].length > 0 && !this.unwanted.has(index));
+    const wanted = [...this.indexes].filter(
+      (index) => this.info.files.lengthOf(index) > 0 && !this.unwanted.has(index),
+    );
     const published = wanted.filter(isPublished).length;
     return published > 0 && published >= (wasDownload ? wanted.length / 2 : wanted.length);
   }
 
-  #filePaths(): IteratorObject<string> {
-    return this.indexes.map((index) => this.pathOf(index));
-  }
-
   /** Returns whether a file is in the state in which it was verified. */
   isAsVerified(index: number, seen: FileState): boolean {
-    const isSame = compareStamp(this.#stampOf(index), seen.changed) === 'same';
-    return isSame && seen.bytes === this.info.files[index].length;
+    const isSame = compareStamp(this.#stampOf(index), timesOf(seen)) === 'same';
+    return isSame && seen.bytes === this.info.files.lengthOf(index);
   }
 
   /** Looks at a file, and returns whether it is still as it was verified. An empty one has no recorded state. */
   isUntouched(index: number): boolean {
-    const { path, length } = this.info.files[index];
-    const state = this.#live.stateOf(path.join('/'));
+    const length = this.info.files.lengthOf(index);
+    const state = this.#live.stateOf(this.pathOf(index));
     if (state?.bytes !== length) return false;
     return length === 0 || this.isAsVerified(index, state);
   }
@@ -227,12 +227,12 @@ export class LiveVersion extends LocalVersion {
     if (this.sha1 === next.sha1) return true;
     const before = this.manifest;
     const after = next.manifest;
-    if (!before || !after || this.info.files[own].length !== next.info.files[index].length) return false;
+    if (!before || !after || this.info.files.lengthOf(own) !== next.info.files.lengthOf(index)) return false;
     const ours = before.chunks.hashes.subarray(before.chunks.first[own], before.chunks.first[own + 1]);
     const theirs = after.chunks.hashes.subarray(after.chunks.first[index], after.chunks.first[index + 1]);
     const areComparable = before.chunkScale === after.chunkScale && ours.length > 0 && theirs.length > 0;
     if (areComparable) return isDeepStrictEqual(ours, theirs);
-    return this.info.files[own].length === 0 || before.mtimesUs[own] === after.mtimesUs[index];
+    return this.info.files.lengthOf(own) === 0 || before.mtimesUs[own] === after.mtimesUs[index];
   }
 
   #hasRightBytes(index: number, seen: Seen): boolean {
@@ -255,7 +255,7 @@ export class LiveVersion extends LocalVersion {
   #hasChunks(index: number, seen: Seen): boolean {
     if (!this.manifest) return false;
     const { first, offsets, lengths, hashes } = this.manifest.chunks;
-    const start = this.info.files[index].offset;
+    const start = this.info.files.offsetOf(index);
     const read = (offset: number, into: Uint8Array) => this.#live.read(this.pathOf(index), seen, offset, into);
     const hasZeros = (offset: number, bytes: Uint8Array) =>
       this.#live.hasHole(this.pathOf(index), seen, offset, bytes.length) || (read(offset, bytes) && areZeros(bytes));

@@ -1,4 +1,4 @@
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import type { Manifest, ManifestFolder, ManifestLink } from '../../base/manifest/manifest.ts';
 import { manifestHash } from '../../base/manifest/manifest-hash.ts';
@@ -6,13 +6,10 @@ import { parseManifest } from '../../base/manifest/parse-manifest.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
 import { wantedTree } from '../../disk/tree/wanted-tree.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
-import { knownInfo } from '../known-info.ts';
+import { storedInfo } from '../content-info.ts';
 import { PartNames } from '../part-names.ts';
-import { FileFinder } from '../versions/file-runs.ts';
-import type { VersionRecord } from './records.ts';
 
-/** The manifest that arrived last. The next update usually replaces its version. */
-let last: { readonly hash: string; readonly manifest: Manifest } | undefined;
+import type { VersionRecord } from './records.ts';
 
 /** A version of a content with the paths that its files have in one place. */
 export class LocalVersion {
@@ -20,32 +17,29 @@ export class LocalVersion {
   readonly savedAs: string;
   readonly metainfo: Uint8Array;
   readonly renamed: RenamedPaths;
-  readonly info: TorrentInfo;
+  readonly info: ContentInfo;
   /** Indexes of the files that the user does not want. */
   unwanted: Bitfield;
-  readonly #index: FileFinder;
-  /** By file index, as far as they were needed. */
-  readonly #paths = new Map<number, string>();
+
   readonly #parts: PartNames;
   #manifestBytes: Uint8Array | undefined;
   #manifest: Manifest | undefined;
   #manifestHash: string | undefined;
 
   /** @param info its torrent with these paths, if that is parsed already */
-  constructor({ savedAs }: Place, record: VersionRecord, info?: TorrentInfo) {
+  constructor({ savedAs }: Place, record: VersionRecord, info?: ContentInfo) {
     const { sha1, metainfo, renamed, unwanted } = record;
     this.sha1 = sha1;
     this.savedAs = savedAs;
     this.metainfo = metainfo;
     this.renamed = renamed;
-    this.info = info ?? knownInfo({ sha1, metainfo, savedAs, renamed });
+    this.info = info ?? storedInfo({ sha1, metainfo, savedAs, renamed });
     const { files } = this.info;
-    this.#index = new FileFinder(files);
+
     this.unwanted = unwanted ? Bitfield.fromWire(unwanted, files.length) : new Bitfield(files.length);
     this.#parts = new PartNames(files, sha1);
     this.#manifestBytes = record.manifest;
     this.#manifestHash = record.manifestHash;
-    if (last && last.hash === record.manifestHash) this.#manifest = { ...last.manifest, info: this.info };
   }
 
   get manifestHash(): string | undefined {
@@ -67,24 +61,20 @@ export class LocalVersion {
     this.#manifest = parseManifest(bytes, this.info);
     this.#manifestBytes = bytes;
     this.#manifestHash = manifestHash(bytes);
-    last = { hash: this.#manifestHash, manifest: this.#manifest };
   }
 
   /** Indexes of all files that are stored on the disk. Most work needs only those of the `Delta`. */
   get indexes(): IteratorObject<number> {
-    const { files } = this.info;
-    return files.keys().filter((index) => files[index].kind === 'file');
+    return this.info.files.stored();
   }
 
   /** Returns the path of a stored file, as in a `Change`. */
   pathOf(index: number): string {
-    const path = this.#paths.get(index) ?? this.info.files[index].path.join('/');
-    this.#paths.set(index, path);
-    return path;
+    return this.info.files.textOf(index);
   }
 
   indexOf(path: string): number | undefined {
-    return this.#index.indexOf(path);
+    return this.info.files.indexOf(path);
   }
 
   /** The wanted folders and links of its manifest, by their paths as in a `Change`. */

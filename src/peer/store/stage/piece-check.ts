@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type FileSpan, fileSpans, pieceBytes } from '../../../bittorrent/content-layout.ts';
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { hashOfPiece, isZeroPiece } from '../piece-hash.ts';
 
 /** Fills `into` from a file, given by its index. Returns false if it cannot. */
@@ -13,7 +13,7 @@ export type HasHole = (index: number, offset: number, length: number) => boolean
 const STEP_BYTES = 4 * 1024 * 1024;
 let scratch = Buffer.alloc(0);
 
-export function spansOf(info: TorrentInfo, piece: number): FileSpan[] {
+export function spansOf(info: ContentInfo, piece: number): FileSpan[] {
   const start = piece * info.pieceLength;
   return fileSpans(info.files, start, start + pieceBytes(info, piece));
 }
@@ -28,14 +28,13 @@ export function inSteps(offset: number, length: number, visit: (offset: number, 
   return true;
 }
 
-export function isPieceRight(info: TorrentInfo, piece: number, read: ReadFile, hasHole: HasHole): boolean {
-  const isEmpty = ({ file, offset, length }: FileSpan) =>
-    info.files[file].kind !== 'file' || hasHole(file, offset, length);
+export function isPieceRight(info: ContentInfo, piece: number, read: ReadFile, hasHole: HasHole): boolean {
+  const isEmpty = ({ file, offset, length }: FileSpan) => !info.files.isStored(file) || hasHole(file, offset, length);
   if (isZeroPiece(info, piece) && spansOf(info, piece).every(isEmpty)) return true;
   const sha1 = createHash('sha1');
   const isRead = spansOf(info, piece).every(({ file, offset, length }) =>
     inSteps(offset, length, (at, bytes) => {
-      if (info.files[file].kind !== 'file') bytes.fill(0);
+      if (!info.files.isStored(file)) bytes.fill(0);
       else if (!read(file, at, bytes)) return false;
       sha1.update(bytes);
       return true;

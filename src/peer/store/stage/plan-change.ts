@@ -131,7 +131,7 @@ export class ChangePlan {
     if (manifest) return { mode: modeOfCopy(manifest.modes[index], umask), mtimeUs: manifest.mtimesUs[index] };
     const there = live.seen(next.pathOf(index));
     const mode = (there?.kind === 'file' ? there.mode : 0o666) & ~EXECUTE_BITS;
-    return { mode: modeOfCopy(next.info.files[index].executable ? mode | ((mode & 0o444) >> 2) : mode, umask) };
+    return { mode: modeOfCopy(next.info.files.isExecutable(index) ? mode | ((mode & 0o444) >> 2) : mode, umask) };
   }
 
   /** Returns whether this peer wrote a file of the next version that is at its path already. */
@@ -202,7 +202,7 @@ export class ChangePlan {
     const after = next.manifest;
     const hasOtherMode = after
       ? before?.modes[oldIndex] !== after.modes[index]
-      : old.info.files[oldIndex].executable !== next.info.files[index].executable;
+      : old.info.files.isExecutable(oldIndex) !== next.info.files.isExecutable(index);
     const hasOtherTime = after !== undefined && before?.mtimesUs[oldIndex] !== after.mtimesUs[index];
     if (!hasOtherMode && !hasOtherTime) return [];
     const seen = live.seen(origin)!;

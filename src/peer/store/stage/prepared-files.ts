@@ -20,12 +20,12 @@ export function requireCopies(old: LiveVersion, next: LocalVersion, live: LiveFi
   for (const index of next.indexes) {
     const path = next.pathOf(index);
     const seen = live.seen(path);
-    if (seen && (seen.kind !== 'file' || seen.bytes !== files[index].length)) throw differs(path);
+    if (seen && (seen.kind !== 'file' || seen.bytes !== files.lengthOf(index))) throw differs(path);
     if (!seen && !allowsHidden && path.includes('/.')) throw hidden(path);
   }
   for (let piece = 0; piece < pieceCount; piece++) {
     if (staged.have.has(piece)) continue;
-    const spans = spansOf(next.info, piece).filter(({ file }) => files[file].kind === 'file');
+    const spans = spansOf(next.info, piece).filter(({ file }) => files.isStored(file));
     // In a piece of several files, only the fetched bytes show which one differs.
     if (spans.length !== 1) continue;
     const [{ file }] = spans;

@@ -86,5 +86,5 @@ function membersOf(path: string): string[] {
 
 function bytesIn(version: LocalVersion, path: string): number {
   const index = version.indexOf(path);
-  return index === undefined ? 0 : version.info.files[index].length;
+  return index === undefined ? 0 : version.info.files.lengthOf(index);
 }

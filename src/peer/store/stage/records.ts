@@ -1,23 +1,25 @@
 import { piecesOf } from '../../../bittorrent/content-layout.ts';
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { type FileRun, filterRuns, outsideRuns, withoutFiles } from '../../../bittorrent/files/file-runs.ts';
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
 import type { FollowedLinks } from '../../disk/file-layer.ts';
 import { awayDisk, mountsOf } from '../../disk/mount-points.ts';
+import { copyRow, isKnown, type StateTable, statesOfRuns, stateTable } from '../../disk/state-table.ts';
 import { UpdateError } from '../../disk/switch/update-error.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
+import { infoSavedAs, type PassedInfo, storedInfo } from '../content-info.ts';
 import type { FileLists, FileStamp, PeerDatabase } from '../database.ts';
 import { storedVersion } from '../earlier-version.ts';
-import { knownInfo } from '../known-info.ts';
-import { markIn } from '../ownership/file-stamp.ts';
+import { EDITED, USER_MODIFIED } from '../ownership/file-stamp.ts';
 import { TOP_FOLDER } from '../ownership/made-record.ts';
-import { hasEntry, listStates, type StateList, spliceStates, stateIn } from '../ownership/state-list.ts';
-import { type FileRun, filterRuns, withoutFiles } from '../versions/file-runs.ts';
 
 // What an update reads from `peer.db`, and what it writes there. These functions run on the writing thread.
 
 export interface VersionRecord {
   readonly sha1: string;
   readonly metainfo: Uint8Array;
+  /** If another thread has parsed it. */
+  readonly info?: PassedInfo | undefined;
   readonly manifest: Uint8Array | undefined;
   /** If it is at hand. */
   readonly manifestHash?: string | undefined;
@@ -53,7 +55,7 @@ export interface NewEntries {
   readonly stamps: readonly (string | undefined)[];
   readonly made: readonly (string | undefined)[];
   /** Of those that are whole and verified. */
-  readonly states: StateList;
+  readonly states: StateTable;
 }
 
 /** A version that was switched in. */
@@ -88,7 +90,7 @@ export function recordAt(database: PeerDatabase, { folder, savedAs }: Place): Pl
     .filter(({ name }) => name === savedAs)
     .map(({ sha1 }) => ({ sha1, isShared: database.saved(sha1)!.isShared, added: database.added(sha1) ?? 0 }));
   const [last] = all.sort((a, b) => Number(b.isShared) - Number(a.isShared) || b.added - a.added);
-  const files = () => knownInfo(storedVersion(database, last.sha1)!).files;
+  const files = () => storedInfo(storedVersion(database, last.sha1)!).files;
   const hasOriginals = all.some(({ sha1 }) => database.sharedAs(sha1) === 'originals');
   return (
     last && {
@@ -124,15 +126,12 @@ export function bytesIn({ metainfo, manifest, lists }: LiveRecord): (Uint8Array 
   return [metainfo, manifest, lists.stamps.bytes, lists.made.bytes];
 }
 
-/** Returns whether a content lacks pieces, and no edit is known that could have spoiled them. */
-export function isUnfinished(database: PeerDatabase, sha1: string): boolean {
-  const metainfo = database.metainfo(sha1);
-  if (!metainfo || database.saved(sha1)?.follows) return false;
-  if (database.chunks(sha1).length >= knownInfo({ sha1, metainfo }).pieceCount) return false;
-  return !database
-    .knownFiles(sha1)
-    .stamps.values()
-    .some(({ changed }) => markIn(changed));
+/** Returns whether a content lacks pieces, and no edit is known that could have spoiled them. @param info if it is open */
+export function isUnfinished(database: PeerDatabase, sha1: string, info?: ContentInfo): boolean {
+  if (!database.hasContent(sha1) || database.saved(sha1)?.follows) return false;
+  const { pieceCount } = info ?? storedInfo({ sha1, metainfo: database.metainfo(sha1)! });
+  if (database.chunks(sha1).length >= pieceCount) return false;
+  return ![EDITED, USER_MODIFIED].some(database.knownFiles(sha1).hasMark);
 }
 
 /**
@@ -146,16 +145,18 @@ export function installRecord(
   { folder, savedAs }: Place,
   from: string,
   record: NewRecord,
-  proven?: StateList,
-): StateList {
+  torrent: ContentInfo,
+  proven?: StateTable,
+): StateTable {
   const { sha1, metainfo, renamed, manifest, manifestHash, unwanted, version, chunks, runs, files } = record;
-  const info = knownInfo({ sha1, metainfo, savedAs, renamed });
+  const info = infoSavedAs(torrent, savedAs, renamed);
   const count = info.files.length;
   const mounts = mountsOf(folder, info.files);
   const { carried, doubtful } = carriedStates(info, record, proven);
   const stamped = new Map<number, FileStamp>();
   for (const [at, changed] of files.stamps.entries()) {
-    if (changed !== undefined) stamped.set(files.indexes[at], { bytes: info.files[files.indexes[at]].length, changed });
+    if (changed !== undefined)
+      stamped.set(files.indexes[at], { bytes: info.files.lengthOf(files.indexes[at]), changed });
   }
   database.together(() => {
     const there = database.savedAs(folder, savedAs);
@@ -190,18 +191,17 @@ export function installRecord(
  * A kept file that the old version no longer vouches for was changed during the update, so its pieces are doubtful.
  * @param vouched undefined if the old version was not open. Opening the new one then compares the kept files with FILE
  */
-function carriedStates(info: TorrentInfo, { runs, files, hasSeenAll }: NewRecord, vouched: StateList | undefined) {
-  const proven = vouched ?? listStates(0, () => null);
+function carriedStates(info: ContentInfo, { runs, files, hasSeenAll }: NewRecord, vouched: StateTable | undefined) {
+  const proven = vouched ?? stateTable(0);
   const needsProof = vouched !== undefined || !hasSeenAll;
-  const positions = new Map(files.indexes.values().map((index, at) => [index, at]));
-  const kept = filterRuns(withoutFiles(runs, files.indexes), (from) => hasEntry(proven, from));
+  const kept = filterRuns(withoutFiles(runs, files.indexes), (from) => isKnown(proven, from));
+  const carried = statesOfRuns(proven, kept, info.files.length);
+  for (const [at, index] of files.indexes.entries()) copyRow(files.states, at, carried, index);
+  const inDelta = new Set(files.indexes);
   const doubtful = new Set<number>();
-  const carried = spliceStates(proven, kept, info.files.length, (index) => {
-    const at = positions.get(index);
-    if (at !== undefined) return stateIn(files.states, at);
-    const isDoubtful = needsProof && info.files[index].kind === 'file';
-    if (isDoubtful) for (const piece of piecesOf(info, index)) doubtful.add(piece);
-    return null;
-  });
+  for (const index of needsProof ? outsideRuns(kept, info.files.length) : []) {
+    if (info.files.isStored(index) && !inDelta.has(index))
+      for (const piece of piecesOf(info, index)) doubtful.add(piece);
+  }
   return { carried, doubtful };
 }

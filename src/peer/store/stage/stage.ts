@@ -4,6 +4,7 @@ import { moving, type ParametersOf, type ResultOf } from '../../../runtime/threa
 import { Bitfield } from '../../base/bitfield.ts';
 import { unwantedFiles } from '../../base/file-choice.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
+import { passInfo } from '../content-info.ts';
 import { readMetainfo } from '../local-metainfo.ts';
 import type { PlacedContents } from '../placed-contents.ts';
 import {
@@ -173,14 +174,15 @@ export class Stage {
     const suspects = trustsRecords ? userModified() : undefined;
     const old = from === undefined ? undefined : await this.#options.writing.call('liveRecord', from, suspects);
     const same = from === sha1 ? old : undefined;
-    const unwanted = wants && unwantedFiles(readMetainfo(metainfo).info, wants).bytes;
-    const next = { sha1, metainfo, manifest: same?.manifest, renamed: same?.renamed, unwanted };
+    const { info } = readMetainfo(metainfo);
+    const unwanted = wants && unwantedFiles(info, wants).bytes;
+    const next = { sha1, metainfo, info: passInfo(info), manifest: same?.manifest, renamed: same?.renamed, unwanted };
     const style = { isAtomic, onReplaced, keepsUnchanged, onEdit };
     const opened = await this.#call(
       'open',
       moving([old, { ...next, ...style }], ...(old && !same ? bytesIn(old) : [])),
     );
-    this.#wanted = { ...wanted, saveAs: this.#options.place.savedAs, isRequested: false };
+    this.#wanted = { ...wanted, saveAs: this.#options.place.savedAs, purpose: 'resume' };
     return {
       savedAs: this.#options.place.savedAs,
       renamed: opened.renamed,

@@ -66,7 +66,7 @@ export class StagedFiles {
 
   /** Returns whether a file is outside the delta, so that nobody has looked at it. */
   isKept(index: number): boolean {
-    return this.#options.version.info.files[index].kind === 'file' && !this.#options.delta.has(index);
+    return this.#options.version.info.files.isStored(index) && !this.#options.delta.has(index);
   }
 
   /** Adds a kept file to the delta. It loses its pieces unless it is as it was recorded. */
@@ -127,7 +127,7 @@ export class StagedFiles {
     const { version, isAdded } = this.#options;
     const isUsable = (file: number) =>
       this.isStaged(file) || (this.borrowed(file) && (this.#origins.has(file) || !isAdded(version.pathOf(file))));
-    return spansOf(version.info, piece).every(({ file }) => version.info.files[file].kind !== 'file' || isUsable(file));
+    return spansOf(version.info, piece).every(({ file }) => !version.info.files.isStored(file) || isUsable(file));
   }
 
   /** Hashes a piece in its files. */
@@ -148,7 +148,7 @@ export class StagedFiles {
     for (const { file, offset, length } of spansOf(info, piece)) {
       const part = bytes.subarray(at, at + length);
       at += length;
-      if (info.files[file].kind !== 'file' || this.#isBorrowedAs(file, offset, part)) continue;
+      if (!info.files.isStored(file) || this.#isBorrowedAs(file, offset, part)) continue;
       this.stage(file);
       this.#write(file, (fd) => writeWithHoles(fd, offset, part, this.#options.punchHole));
     }
@@ -167,7 +167,7 @@ export class StagedFiles {
       this.include(span.file);
       let isRight = true;
       for (let piece = first; piece <= last; piece++) isRight &&= this.have.has(piece);
-      if (info.files[span.file].kind !== 'file') part.fill(0);
+      if (!info.files.isStored(span.file)) part.fill(0);
       else if (!isRight || !this.#readFile(span.file, span.offset, part)) return false;
     }
     return true;
@@ -214,7 +214,7 @@ export class StagedFiles {
     this.include(index);
     if (this.isStaged(index)) return;
     const { version, disks } = this.#options;
-    const { length } = version.info.files[index];
+    const length = version.info.files.lengthOf(index);
     disks.create(version.pathOf(index), this.nameOf(index), (at) => closeSync(openSync(at, 'wx', PRIVATE_FILE)));
     try {
       this.#write(index, (fd) => {
@@ -254,7 +254,7 @@ export class StagedFiles {
     disks.forget();
     for (const [index, source] of this.#sources.entries()) {
       if (source === 'staged') {
-        if (Number(look(this.pathOf(index))?.size) !== version.info.files[index].length) this.#changed(index);
+        if (Number(look(this.pathOf(index))?.size) !== version.info.files.lengthOf(index)) this.#changed(index);
       } else if (source && !isUnchanged(source, live.seen(this.originOf(index)))) this.#changed(index);
     }
     const lost = [...this.#lost];
@@ -277,7 +277,7 @@ export class StagedFiles {
       left.delete(path!);
       // An attempt that was undone has given it its final mode.
       if (!(Number(stats.mode) & 0o200)) chmodSync(path!, PRIVATE_FILE);
-      truncateSync(path!, version.info.files[index].length);
+      truncateSync(path!, version.info.files.lengthOf(index));
       renamePatientlySync(path!, this.pathOf(index));
       this.#sources.set(index, 'staged');
       this.#inherited.add(index);
@@ -286,7 +286,7 @@ export class StagedFiles {
     for (const index of delta.indexes) if (names.has(this.nameOf(index))) take(index, this.pathOf(index));
     const alike = Map.groupBy(left, (path) => `${look(path)?.size} ${dirname(path)}`);
     for (const index of delta.indexes.filter((each) => left.size > 0 && !this.#sources.get(each))) {
-      take(index, alike.get(`${version.info.files[index].length} ${dirname(this.pathOf(index))}`)?.pop());
+      take(index, alike.get(`${version.info.files.lengthOf(index)} ${dirname(this.pathOf(index))}`)?.pop());
     }
     for (const path of left) removeFile(path);
   }
@@ -308,7 +308,7 @@ export class StagedFiles {
     const origin = this.originOf(index);
     const isFree = (this.#borrowers.get(origin) ?? index) === index;
     const seen = isFree && mayBorrow(index, origin) ? live.seen(origin) : undefined;
-    return seen?.kind === 'file' && seen.bytes === version.info.files[index].length ? seen : undefined;
+    return seen?.kind === 'file' && seen.bytes === version.info.files.lengthOf(index) ? seen : undefined;
   }
 
   #changed(index: number): void {
@@ -355,7 +355,8 @@ export class StagedFiles {
   #copyVerified(index: number, fd: number): boolean {
     const { version, punchHole } = this.#options;
     const { files, pieceLength } = version.info;
-    const { offset, length } = files[index];
+    const offset = files.offsetOf(index);
+    const length = files.lengthOf(index);
     return piecesOf(version.info, index).every((piece) => {
       if (isZeroPiece(version.info, piece) || (!this.have.has(piece) && !this.#isPart(index))) return true;
       const start = Math.max(0, piece * pieceLength - offset);

@@ -168,7 +168,7 @@ export class StagedUpdate {
       : [];
     this.#left = new Set(left);
     const isIgnored = (index: number) =>
-      this.#left.has(index) || next.unwanted.has(index) || next.info.files[index].kind !== 'file';
+      this.#left.has(index) || next.unwanted.has(index) || !next.info.files.isStored(index);
     const isSpared = (piece: number) =>
       spansOf(next.info, piece).every(({ file }) => isIgnored(file)) ||
       this.old.vouchesFor(next, files, piece, isIgnored);
@@ -218,7 +218,7 @@ export class StagedUpdate {
     for (const [path, now] of moved) this.files.borrowFrom(this.next.indexOf(path)!, now);
     const stageRetired = (index: number, path: string) => this.#stageRetired(index, previous, path, retired.get(path)!);
     const locationOf = (index: number): FileLocation => {
-      const { length } = info.files[index];
+      const length = info.files.lengthOf(index);
       const path = this.next.pathOf(index);
       const part = unwanted.has(index) ? this.next.partPath(index) : '';
       if (wasLacking.has(path)) return undefined;

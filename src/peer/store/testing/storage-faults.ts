@@ -114,7 +114,7 @@ export class PowerCutFiles implements FileLayer {
 
   stat(path: FilePath): FileState | undefined {
     const file = this.#files.get(path.join('/'));
-    return file && { bytes: file.bytes.length, changed: String(file.changed), inode: '1' };
+    return file && { bytes: file.bytes.length, mtimeNs: 0n, ctimeNs: BigInt(file.changed), inode: 1n };
   }
 
   length(path: FilePath): number | undefined {

@@ -4,8 +4,8 @@ import type { TestContext } from 'node:test';
 import { formatInfoHash } from '../../../bittorrent/info-hash.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { type TestEntry, type TestTree, testManifest } from '../../base/manifest/testing/test-manifest.ts';
+import { stateTable } from '../../disk/state-table.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
-import { listStates } from '../ownership/state-list.ts';
 import { Storage } from '../storage.ts';
 import type { ContentToOpen, OpenContent } from '../threads/storage-messages.ts';
 import { inProcessScope } from './in-process-machine.ts';
@@ -62,7 +62,7 @@ export class TestCopy {
   async open({ isShared, ...options }: OpenOptions = {}): Promise<OpenContent> {
     const { sha1, folder, storage, tree } = this;
     await this.close();
-    const hashed = isShared ? { states: listStates(0, () => null) } : undefined;
+    const hashed = isShared ? { states: stateTable(0, () => null) } : undefined;
     const opened = await storage.open(
       { sha1, folder, metainfo: tree.metainfo, hashed, ...options },
       tree.info.pieceCount,

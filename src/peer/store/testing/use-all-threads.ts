@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { isMainThread } from 'node:worker_threads';
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 
 // A program for test/peer/address-space.test.ts. It runs as many threads at the same time as a peer on a large machine
 // can.
@@ -22,8 +23,9 @@ if (isMainThread) {
   }
   const bytes = chunkSizes(MAX_CHUNK_SCALE).max;
   writeFileSync('file', Buffer.alloc(bytes, 0xff));
-  const folder = { folder: '.', follows: undefined, pieceLength: bytes, chunkScale: MAX_CHUNK_SCALE };
-  const batch = { start: 0, bytes, paths: ['file'], lengths: [bytes], needsChunks: [true] };
+  const { columns } = tableOf('file', [{ path: [], length: bytes }]);
+  const folder = { columns, folder: '.', follows: undefined, pieceLength: bytes, chunkScale: MAX_CHUNK_SCALE };
+  const batch = { firstFile: 0, start: 0, bytes, needsChunks: Uint8Array.of(1) };
   for (let count = OWN_THREAD.threads(mostThreads); count > 0; count--) {
     await lease(scope, 'torrents', OWN_THREAD).call('hash', folder, batch);
   }

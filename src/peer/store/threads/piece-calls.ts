@@ -1,17 +1,17 @@
 import { createHash } from 'node:crypto';
 import { fileSpans, pieceBytes } from '../../../bittorrent/content-layout.ts';
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { loadNative } from '../../../net/platform.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { receivedBytes, type SentBytes } from '../../base/zeros.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { FileError } from '../../disk/file-layer.ts';
 import type { IsHole } from '../../disk/holes.ts';
-import { readContent } from '../content-reader.ts';
-import { knownInfo } from '../known-info.ts';
+import { takeInfo } from '../content-info.ts';
+import { readContent, readerOf } from '../content-reader.ts';
 import { PartNames } from '../part-names.ts';
 import { hasHash, hashOfPiece, isZeroPiece } from '../piece-hash.ts';
-import { notOpen, type PlacedContent } from './storage-messages.ts';
+import { notOpen, type PassedContent } from './storage-messages.ts';
 
 // What a thread of the pool does to hash pieces: new ones in memory, and existing ones on the disk.
 
@@ -21,7 +21,7 @@ export interface PieceToVerify {
 }
 
 interface OpenContent {
-  readonly info: TorrentInfo;
+  readonly info: ContentInfo;
   readonly files: DiskFiles;
   readonly names: PartNames;
 }
@@ -35,7 +35,7 @@ let scratch = new Uint8Array(0);
 function isInHoles({ info, files, names }: OpenContent, piece: number, isHole: IsHole): boolean {
   return fileSpans(info.files, piece * info.pieceLength, (piece + 1) * info.pieceLength).every(
     ({ file, offset, length }) =>
-      info.files[file].kind !== 'file' || names.use(file, (path) => isHole(files.descriptor(path), offset, length)),
+      !info.files.isStored(file) || names.use(file, (path) => isHole(files.descriptor(path), offset, length)),
   );
 }
 
@@ -47,7 +47,7 @@ function hasRightBytes({ info, files, names }: OpenContent, piece: number): bool
   const sha1 = createHash('sha1');
   for (let at = 0; at < length; at += step) {
     const bytes = scratch.subarray(0, Math.min(step, length - at));
-    readContent(info.files, files, piece * info.pieceLength + at, bytes, names);
+    readContent(info.files, readerOf(files, names), piece * info.pieceLength + at, bytes);
     sha1.update(bytes);
   }
   return sha1.digest().equals(hashOfPiece(info, piece));
@@ -65,8 +65,8 @@ export function pieceCalls(scope: Scope) {
     /** Returns for each piece whether it has the expected SHA-1. */
     verify: (pieces: readonly PieceToVerify[]): boolean[] =>
       pieces.map(({ bytes, hash }) => hasHash(receivedBytes(bytes), hash)),
-    openFiles(number: number, content: PlacedContent): void {
-      const info = knownInfo(content);
+    openFiles(number: number, content: PassedContent): void {
+      const info = takeInfo(content.info);
       const { folder, follows, copies } = content;
       const files = new DiskFiles({ folder, follows, copies, readOnly: true, now: scope.clock.now });
       open.set(number, { info, files, names: new PartNames(info.files, content.sha1, content.parts) });

@@ -1,6 +1,7 @@
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { sentBytes } from '../../base/zeros.ts';
+import { passInfo } from '../content-info.ts';
 import { hashOfPiece } from '../piece-hash.ts';
 import { Batches } from './batches.ts';
 import type { PieceToVerify } from './piece-calls.ts';
@@ -42,7 +43,7 @@ export class PieceHashing {
   }
 
   /** Returns for each piece whether it has the SHA-1 that the torrent gives. @param totalBytes of all pieces */
-  verify(info: TorrentInfo, pieces: readonly ArrivedPiece[], totalBytes: number): Promise<boolean[]> {
+  verify(info: ContentInfo, pieces: readonly ArrivedPiece[], totalBytes: number): Promise<boolean[]> {
     // A view would take the whole torrent along.
     const hashOf = (piece: number) => new Uint8Array(hashOfPiece(info, piece));
     const sent = pieces.map(({ piece, bytes }) => ({ bytes: sentBytes(bytes), hash: hashOf(piece) }));
@@ -57,9 +58,9 @@ export class PieceHashing {
       this.#scope,
       'pieces',
       ({ thread, call }) => {
-        // Parse the torrent only on a thread that checks pieces: most never do, and many files take time. `check`
-        // reports errors.
-        if (!threads.has(thread)) call('openFiles', number, content).catch(() => threads.delete(thread));
+        // Most threads never check a piece. `check` reports errors.
+        if (!threads.has(thread))
+          call('openFiles', number, { ...content, info: passInfo(content.info) }).catch(() => threads.delete(thread));
         threads.add(thread);
         return call('check', number, sha1, piece);
       },

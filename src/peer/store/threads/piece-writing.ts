@@ -1,4 +1,4 @@
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { sentBytes } from '../../base/zeros.ts';
 import { Batches } from './batches.ts';
 import type { PieceHashing } from './piece-hashing.ts';
@@ -30,7 +30,7 @@ export class PieceWriting {
   }
 
   /** See `Storage.put`. @param isCold true if the pieces need not stay in the page cache */
-  async put(sha1: string, info: TorrentInfo, pieces: readonly ArrivedPiece[], isCold: boolean): Promise<boolean[]> {
+  async put(sha1: string, info: ContentInfo, pieces: readonly ArrivedPiece[], isCold: boolean): Promise<boolean[]> {
     const bytes = pieces.reduce((sum, each) => sum + each.bytes.length, 0);
     // The writing thread waits for the disk during each write of a cold piece.
     const needsHelp = isCold || (info.size > SMALL_CONTENT_BYTES && this.#backlog + bytes > BACKLOG_BYTES);

@@ -1,7 +1,10 @@
 import type { Scope } from '../../../runtime/scope.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
+import { takeInfo } from '../content-info.ts';
 import { readContent } from '../content-reader.ts';
-import { FilesToRead } from './files-to-read.ts';
+import { SealedFiles, type SealOf } from '../ownership/sealed-files.ts';
+import { PartNames } from '../part-names.ts';
+import { type SealRange, sealsIn } from './seals.ts';
 import { notOpen, type ReadingCalls } from './storage-messages.ts';
 
 /** Uploads notice a read that takes longer. */
@@ -10,12 +13,15 @@ const SLOW_MS = 1_000;
 /** Returns what the reading thread offers. */
 export function readingCalls(scope: Scope): ReadingCalls {
   const { clock, logger } = scope;
-  const open = new Map<string, FilesToRead>();
+  const open = new Map<string, SealedFiles>();
+  /** Those of the call under way. */
+  let sealOf: SealOf = () => null;
   scope.defer(() => {
     for (const files of open.values()) files.close();
   });
 
-  function filesOf(sha1: string): FilesToRead {
+  function filesOf(sha1: string, seals?: SealRange): SealedFiles {
+    if (seals) sealOf = sealsIn(seals);
     const files = open.get(sha1);
     if (!files) throw notOpen(sha1);
     return files;
@@ -23,20 +29,21 @@ export function readingCalls(scope: Scope): ReadingCalls {
 
   return {
     openFiles(content) {
-      const { sha1, folder, follows, copies } = content;
+      const { sha1, folder, follows, copies, parts } = content;
+      const { files } = takeInfo(content.info);
       const disk = new DiskFiles({ folder, follows, copies, readOnly: true, now: clock.now });
-      open.set(sha1, new FilesToRead(content, disk, clock.now));
+      const names = new PartNames(files, sha1, parts);
+      open.set(sha1, new SealedFiles(files, disk, names, (index) => sealOf(index), clock.now));
     },
-    read(sha1, packed, offset, into) {
-      const { files, sealed } = filesOf(sha1).unpack(packed);
+    read(sha1, seals, offset, into) {
+      const files = filesOf(sha1, seals);
       const beganAt = clock.now();
-      readContent(files, sealed, offset, into);
+      readContent(files.all, files, offset, into);
       const ms = Math.round(clock.now() - beganAt);
       if (ms > SLOW_MS) logger.info({ sha1, ms }, `a read for an upload took ${ms} ms: the disk is busy or slow`);
     },
-    changed(sha1, packed) {
-      const { indexes, sealed } = filesOf(sha1).unpack(packed);
-      const changed = sealed.changed(indexes);
+    changed(sha1, seals, indexes) {
+      const changed = filesOf(sha1, seals).changed(indexes);
       if (changed.size > 0) {
         logger.info({ sha1, files: changed.size }, `${changed.size} shared files have changed and are hashed again`);
       }

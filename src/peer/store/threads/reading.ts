@@ -1,22 +1,19 @@
-import { type ContentFile, fileSpans } from '../../../bittorrent/content-layout.ts';
+import { fileAt } from '../../../bittorrent/content-layout.ts';
 import { hasBatchedCalls } from '../../../net/platform.ts';
 import type { Timer } from '../../../runtime/clock.ts';
-import { LazyMap } from '../../../runtime/lazy-collections.ts';
+
 import type { Scope } from '../../../runtime/scope.ts';
 import { machineOf } from '../../../runtime/threads/machine.ts';
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
 import type { FileRange } from '../../base/transport/peer-transport.ts';
-import type { FileState } from '../../disk/file-layer.ts';
+import { type FileState, isSameState } from '../../disk/file-layer.ts';
+import { type StateChanges, type StateTable, stateTable } from '../../disk/state-table.ts';
 import { CachedFiles } from '../cached-files.ts';
-import { infoSavedAs } from '../known-info.ts';
-import { readMetainfo } from '../local-metainfo.ts';
+import { passInfo } from '../content-info.ts';
 import type { FileStates, Seal } from '../ownership/sealed-files.ts';
-import { listStates, type StateList, stateIn } from '../ownership/state-list.ts';
-import { partTag } from '../part-names.ts';
-import { packFiles } from './files-to-read.ts';
+import { type SealRange, Seals, sealsIn } from './seals.ts';
 import {
-  type ContentToRead,
   notOpen,
   type PlacedContent,
   type ReadingCalls,
@@ -25,21 +22,11 @@ import {
 } from './storage-messages.ts';
 import { IDLE_MS } from './thread-pool.ts';
 
-const NO_STATES = listStates(0, () => null);
-
 interface Readable {
   readonly content: PlacedContent;
   /** Reads from the page cache; undefined if the thread does all reads, and null before the first read. */
   cached: CachedFiles | undefined | null;
-  /**
-   * The states in which its files may be read: those from its opening, and by file index those that have replaced them.
-   */
-  readonly found: StateList;
-  readonly states: Map<number, FileState | undefined>;
-  /** The number of unfinished writes to each file that has any. */
-  readonly writes: LazyMap<number, number>;
-  /** With the paths that they have on this disk; undefined until the thread needs them. */
-  files?: readonly ContentFile[];
+  readonly seals: Seals;
   /** Settles once the thread has opened the content; undefined if it has not been asked to. */
   opened?: Promise<unknown> | undefined;
 }
@@ -62,9 +49,9 @@ export class Reading {
     scope.defer(() => this.#end());
   }
 
-  /** @param found seals these files, as `seal` does */
-  open(content: PlacedContent, found = NO_STATES): void {
-    const readable: Readable = { content, cached: null, found, states: new Map(), writes: new LazyMap() };
+  /** @param found the states in which its files may be read. The caller must not use this table any more */
+  open(content: PlacedContent, found: StateTable = stateTable(content.info.files.length)): void {
+    const readable: Readable = { content, cached: null, seals: new Seals(found) };
     this.#contents.set(content.sha1, readable);
   }
 
@@ -99,16 +86,17 @@ export class Reading {
       if (cached.read(offset, into)) return;
     }
     await this.#openOnThread(readable);
-    const indexes = fileSpans(filesOf(readable), offset, offset + into.length).map(({ file }) => file);
-    await this.#thread.call('read', sha1, packed(readable, indexes), offset, into);
+    await this.#thread.call('read', sha1, sealsAt(readable, offset, into.length), offset, into);
   }
 
   /** From now on, reads these files only while they have these states. */
-  seal(sha1: string, states: FileStates): void {
-    const readable = this.#contents.get(sha1);
-    if (!readable) return;
-    for (const [index, state] of states) readable.states.set(index, state);
-    updateSeals(readable, states.keys());
+  seal(sha1: string, changes: StateChanges): void {
+    this.#contents.get(sha1)?.seals.apply(changes);
+  }
+
+  /** The same for states that `changed` has returned. */
+  accept(sha1: string, states: FileStates): void {
+    this.#contents.get(sha1)?.seals.accept(states);
   }
 
   /**
@@ -116,30 +104,25 @@ export class Reading {
    * @returns a function to call after the write, once their new states are sealed
    */
   beginWrite(sha1: string, indexes: readonly number[]): () => void {
-    const readable = this.#contents.get(sha1);
-    if (!readable) return () => {};
-    const count = (step: number) => {
-      for (const index of indexes) {
-        const writes = (readable.writes.get(index) ?? 0) + step;
-        if (writes > 0) readable.writes.set(index, writes);
-        else readable.writes.delete(index);
-      }
-      updateSeals(readable, indexes);
-    };
-    count(1);
-    return () => count(-1);
+    const seals = this.#contents.get(sha1)?.seals;
+    seals?.countWrites(indexes, 1);
+    return () => seals?.countWrites(indexes, -1);
   }
 
-  /** Returns the states in which its files may be read, except for files that are being written. */
-  sealed(sha1: string): FileStates {
-    const readable = this.#contents.get(sha1);
+  /** Returns the states in which some files may be read, except for those that are being written. */
+  sealed(sha1: string, indexes: Iterable<number>): FileStates {
+    const seals = this.#contents.get(sha1)?.seals;
     const states = new Map<number, FileState | undefined>();
-    for (const [index, seal] of readable ? sealsOf(readable) : []) if (seal !== 'writing') states.set(index, seal);
+    for (const index of seals ? indexes : []) {
+      const seal = seals!.of(index);
+      if (seal !== null && seal !== 'writing') states.set(index, seal);
+    }
     return states;
   }
 
   /**
    * Returns which of these files another program has changed since they were sealed.
+   * @param indexes ascending, and at least one
    * @param catchUp seals the files that this peer has changed by now without a write, for example by renaming them
    * @throws {StoreError}
    */
@@ -147,13 +130,13 @@ export class Reading {
     const readable = this.#contents.get(sha1);
     if (!readable) throw notOpen(sha1);
     await this.#openOnThread(readable);
-    const laterSeal = (index: number) =>
-      readable.writes.has(index) ? 'writing' : readable.states.has(index) ? readable.states.get(index) : 'as found';
-    const before = new Map(indexes.map((index) => [index, laterSeal(index)]));
-    const changed = await this.#thread.call('changed', sha1, packed(readable, indexes));
+    const { seals } = readable;
+    const range = seals.range(indexes[0], indexes.at(-1)! + 1);
+    const before = sealsIn(range);
+    const changed = await this.#thread.call('changed', sha1, range, indexes);
     await catchUp?.();
     // The thread may have seen a write of this peer that began meanwhile.
-    return new Map(changed.entries().filter(([index]) => laterSeal(index) === before.get(index)));
+    return new Map(changed.entries().filter(([index]) => isSameSeal(seals.of(index), before(index))));
   }
 
   /** Closes the files of a content until its next read. @throws {StoreError} */
@@ -181,8 +164,8 @@ export class Reading {
   #cachedFiles(readable: Readable | undefined): CachedFiles | undefined {
     if (readable?.cached !== null) return readable?.cached;
     const { now } = machineOf(this.#scope).clock;
-    readable.cached = hasBatchedCalls ? CachedFiles.open(readable.content, now) : undefined;
-    readable.cached?.seal(sealsOf(readable));
+    const { content, seals } = readable;
+    readable.cached = hasBatchedCalls ? CachedFiles.open(content, (index) => seals.of(index), now) : undefined;
     return readable.cached;
   }
 
@@ -206,7 +189,8 @@ export class Reading {
 
   async #openOnThread(readable: Readable): Promise<void> {
     this.#postponeEnd();
-    readable.opened ??= this.#thread.call('openFiles', contentToRead(readable));
+    const { content } = readable;
+    readable.opened ??= this.#thread.call('openFiles', { ...content, info: passInfo(content.info) });
     const { opened } = readable;
     try {
       await opened;
@@ -226,39 +210,14 @@ function readingThread(scope: Scope): ThreadCalls<ReadingCalls> {
   });
 }
 
-/** Returns null if the file was never sealed. */
-function stateOf({ found, states }: Readable, index: number): FileState | undefined | null {
-  return states.has(index) ? states.get(index) : stateIn(found, index);
+/** Returns the seals of the files that have some of these bytes. */
+function sealsAt({ content, seals }: Readable, offset: number, length: number): SealRange {
+  const { files } = content.info;
+  const first = fileAt(files, offset);
+  return seals.range(first, Math.max(first, Math.min(files.length, fileAt(files, offset + length - 1) + 1)));
 }
 
-function sealOf(readable: Readable, index: number): Seal | null {
-  return readable.writes.has(index) ? 'writing' : stateOf(readable, index);
-}
-
-function* sealsOf(readable: Readable): Generator<[number, Seal]> {
-  for (const index of readMetainfo(readable.content.metainfo).info.files.keys()) {
-    const seal = sealOf(readable, index);
-    if (seal !== null) yield [index, seal];
-  }
-}
-
-function updateSeals(readable: Readable, indexes: Iterable<number>): void {
-  if (!readable.cached) return;
-  for (const index of indexes) readable.cached.seal([[index, sealOf(readable, index) ?? undefined]]);
-}
-
-function filesOf(readable: Readable): readonly ContentFile[] {
-  const { metainfo, savedAs, renamed } = readable.content;
-  readable.files ??= infoSavedAs(readMetainfo(metainfo).info, savedAs, renamed).files;
-  return readable.files;
-}
-
-function contentToRead(readable: Readable): ContentToRead {
-  const { sha1, folder, follows, copies, parts } = readable.content;
-  const files = filesOf(readable);
-  return { sha1, folder, follows, copies, parts, fileCount: files.length, partTag: partTag(files, sha1) };
-}
-
-function packed(readable: Readable, indexes: readonly number[]): string {
-  return packFiles(filesOf(readable), indexes, (index) => sealOf(readable, index));
+function isSameSeal(one: Seal | null, other: Seal | null): boolean {
+  if (one === null || one === 'writing' || other === null || other === 'writing') return one === other;
+  return isSameState(one, other);
 }

@@ -1,3 +1,4 @@
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
 import type { LogSettings } from '../../../runtime/logger.ts';
 import type { Bitfield } from '../../base/bitfield.ts';
@@ -5,16 +6,18 @@ import type { OnEdit } from '../../base/file-policy.ts';
 import type { SentBytes } from '../../base/zeros.ts';
 import type { RenamedPaths } from '../../disk/disk-names.ts';
 import type { FileCopies } from '../../disk/file-layer.ts';
+import type { StateChanges, StateTable } from '../../disk/state-table.ts';
 import type { NotCopiedGroup } from '../../disk/tree/not-copied.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
 import type { Place } from '../../disk/work-folders/place.ts';
+import type { PassedInfo } from '../content-info.ts';
 import type { ChunkPage, Content } from '../database.ts';
 import type { EarlierQuery } from '../earlier-blob.ts';
 import type { StoredVersion } from '../earlier-version.ts';
 import type { EntryCalls } from '../entry-table.ts';
 import type { FileStates } from '../ownership/sealed-files.ts';
-import type { StateList } from '../ownership/state-list.ts';
 import type { LiveRecord, NewRecord, PlacedRecord } from '../stage/records.ts';
+import type { SealRange } from './seals.ts';
 
 // What the threads that write and read offer to the network thread. Data is in shared memory, so it is never copied.
 
@@ -33,10 +36,11 @@ export interface WritingThreadOptions extends StoreThreadOptions {
 /** The writing thread. Apart from `moveDownload`, only it writes to the database. */
 export interface WritingCalls extends EntryCalls {
   contents(): Content[];
-  open(wanted: ContentToOpen): OpenedContent;
+  open(wanted: ContentToOpen, info: PassedInfo): OpenedContent;
   version(sha1: string): Uint8Array | undefined;
   saveVersion(sha1: string, stored: Uint8Array | undefined): void;
-  lengthsAt(folder: string, paths: readonly string[]): (number | undefined)[];
+  /** See `surveyWanted`. */
+  survey(sha1: string): FileSurvey;
   keepAsOriginals(sha1: string): void;
   manifestBytes(sha1: string): Uint8Array | undefined;
   earlierBlob(query: EarlierQuery, part: 'torrent' | 'manifest'): Uint8Array | undefined;
@@ -79,7 +83,7 @@ export interface WritingCalls extends EntryCalls {
   liveRecord(sha1: string, userModified?: readonly number[]): LiveRecord;
   expectInstall(sha1: string): void;
   install(place: Place, from: string, record: NewRecord): void;
-  installAndOpen(wanted: ContentToOpen, place: Place, from: string, record: NewRecord): OpenedContent;
+  installAndOpen(wanted: ContentToOpen, info: PassedInfo, place: Place, from: string, record: NewRecord): OpenedContent;
   /** Closes all contents and the database. */
   stop(): void;
 }
@@ -100,28 +104,37 @@ export interface ChunkToWrite {
   readonly isCold: boolean;
 }
 
-/** A content as the reading thread knows it. */
-export interface ContentToRead extends Pick<PlacedContent, 'sha1' | 'folder' | 'follows' | 'copies'> {
-  readonly parts: PlacedContent['parts'];
-  readonly fileCount: number;
-  readonly partTag: string;
-}
-
-/** The reading thread. `files` are those that a call concerns, from `packFiles`. */
+/** The reading thread. `seals` are those of the files that a call concerns. */
 export interface ReadingCalls {
-  openFiles(content: ContentToRead): void;
-  read(sha1: string, files: string, offset: number, into: Uint8Array): void;
+  openFiles(content: PassedContent): void;
+  read(sha1: string, seals: SealRange, offset: number, into: Uint8Array): void;
   /** Returns which of these files have changed since they were sealed. */
-  changed(sha1: string, files: string): FileStates;
+  changed(sha1: string, seals: SealRange, indexes: readonly number[]): FileStates;
   /** Closes the files. The next read opens them again. */
   forgetFiles(sha1: string): void;
   closeFiles(sha1: string): void;
 }
 
 /** What a thread needs to find the files of a content. */
-export interface PlacedContent extends Content, Pick<ContentToOpen, 'copies'> {
+export interface PlacedContent extends Pick<ContentToOpen, 'sha1' | 'folder' | 'follows' | 'copies'> {
+  /** With the paths that its files have on this disk. */
+  readonly info: ContentInfo;
   /** `PartNames.shared`. Default: all files have their final names. */
   readonly parts?: Uint8Array;
+}
+
+/** The same in a message. */
+export interface PassedContent extends Omit<PlacedContent, 'info'> {
+  readonly info: PassedInfo;
+}
+
+/** What one look at each wanted file has shown. */
+export interface FileSurvey {
+  /** Indexes of the files that are not under their final names, and of those that are too long. */
+  readonly missing: readonly number[];
+  readonly longer: readonly number[];
+  /** False if verifying the files would find nothing new. */
+  readonly hasNews: boolean;
 }
 
 /**
@@ -130,25 +143,27 @@ export interface PlacedContent extends Content, Pick<ContentToOpen, 'copies'> {
  */
 export type Purpose = 'share' | 'get' | 'resume';
 
+/** The files from which a torrent was just made. See `ChunkStore.adopt` and `MadeTorrent`. */
+export interface HashedFiles {
+  readonly states: StateTable;
+  readonly unreadPieces?: Uint8Array | undefined;
+  readonly areCopies?: boolean | undefined;
+}
+
 /** A content to open, and how to save it. */
 export interface ContentToOpen extends Omit<Content, 'savedAs' | 'renamed'> {
+  /** Only `get` creates files for a content that was shared before. Default: `resume`. */
+  readonly purpose?: Purpose | undefined;
   /** The user's name for its file or folder. Default: its former name or, for a new content, the torrent's. */
   readonly saveAs?: string | undefined;
-  /** Defined if its torrent was just made from its files. The user shares them, unless `isDownload`. See `ChunkStore.adopt`. */
-  readonly hashed?:
-    | {
-        readonly states: StateList;
-        readonly areCopies?: boolean | undefined;
-        readonly isDownload?: boolean | undefined;
-      }
-    | undefined;
+  /** Always with `share`. With `get`, its files are a finished download under the name `saveAs`. */
+  readonly hashed?: HashedFiles | undefined;
   /** A trusted `ContentVersion.stored`. A new row has it from the start, or a crash could keep its publisher from updating it. */
   readonly version?: Uint8Array | undefined;
   readonly copies?: FileCopies | undefined;
-  /** With `hashed`: the open version of the same path that it replaces, and whose rows it takes over. */
+  /** With `share`: the open version of the same path that it replaces, and whose rows it takes over. */
   readonly replaces?: string | undefined;
-  /** True if the user has asked for it now. Only then are files created for a content that was shared before. */
-  readonly isRequested?: boolean | undefined;
+
   /** See `ChunkStoreOptions`. */
   readonly isSequential?: boolean | undefined;
   /** Replaces its stored manifest. */
@@ -167,7 +182,7 @@ export interface FoundChunks {
 /** What has happened to the files since the last reply with such news. */
 export interface FileNews {
   /** The states in which files were verified or written. */
-  readonly states: FileStates;
+  readonly states: StateChanges;
   /**
    * Indexes of the files that another program had changed before a write. Their new states do not prove their chunks.
    */
@@ -213,7 +228,7 @@ export interface OpenedContent extends FoundChunks {
   /** `PartNames.shared`. */
   readonly parts: Uint8Array;
   /** The states in which its files were found. */
-  readonly states: StateList;
+  readonly states: StateTable;
   readonly news: FileNews;
   /** The name of its file or folder. */
   readonly savedAs: string;

@@ -1,5 +1,5 @@
-import { join } from 'node:path';
-import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
+import { relative, sep } from 'node:path';
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { loadNative } from '../../../net/platform.ts';
 import type { Timer } from '../../../runtime/clock.ts';
 import type { Scope } from '../../../runtime/scope.ts';
@@ -16,7 +16,14 @@ import type { ChunkStore } from '../chunk-store.ts';
 import type { PeerDatabase } from '../database.ts';
 import { hasHash, hashOfPiece } from '../piece-hash.ts';
 import { requireSpace } from '../require-space.ts';
-import type { ChunkToWrite, ClaimChoices, FileNews, FinishedContent, WritingCalls } from './storage-messages.ts';
+import type {
+  ChunkToWrite,
+  ClaimChoices,
+  FileNews,
+  FileSurvey,
+  FinishedContent,
+  WritingCalls,
+} from './storage-messages.ts';
 
 /** A group that does not fill up ends this long after its first chunk. */
 const GROUP_MS = 2_000;
@@ -34,8 +41,9 @@ export interface Writer {
 export interface ContentParts {
   readonly sha1: string;
   readonly store: ChunkStore;
-  /** With the paths that its files have on this disk. */
-  readonly info: TorrentInfo;
+  /** With the paths of the torrent, and with those that its files have on this disk. */
+  readonly torrent: ContentInfo;
+  readonly info: ContentInfo;
   readonly files: DiskFiles;
   /** Undefined if the files keep their attributes: they are the user's, or a version of `--atomic`. */
   readonly applied: AppliedManifest | undefined;
@@ -56,6 +64,8 @@ export class WritableContent {
   /** Undefined before the first chunk that may bypass the page cache, and null if the system has no such writes. */
   #direct: DirectWrites | null | undefined;
   #groupTimer: Timer | undefined;
+  /** Defined while a full group ends in the background. It never rejects. */
+  #ending: Promise<void> | undefined;
   /** The error of a group that ended between calls. The next change reports it, as `StoreError.isDeferred`. */
   #failure: unknown;
   /** True from a claim until the missing files are known to fit. */
@@ -64,6 +74,11 @@ export class WritableContent {
   constructor(writer: Writer, parts: ContentParts) {
     this.#writer = writer;
     this.parts = parts;
+  }
+
+  /** Until it resolves, only `put` may be called. */
+  get ending(): Promise<void> | undefined {
+    return this.#ending;
   }
 
   async saveManifest(bytes: Uint8Array): Promise<string> {
@@ -102,6 +117,8 @@ export class WritableContent {
     // An idle content has freed its manifest.
     if (applied?.isLoaded === false) await this.#inTurns(applied.load());
     if (this.#mustCheckSpace) await this.#inTurns(this.#checkSpace());
+    // The disk is slower than the network.
+    if (this.#ending && this.parts.store.isGroupFull) await this.#ending;
     return this.change(() => this.#put(chunks));
   }
 
@@ -112,6 +129,12 @@ export class WritableContent {
   lookAt(indexes: readonly number[]): ReturnType<WritingCalls['lookAt']> {
     this.parts.requireDisks();
     return this.change((store) => ({ changed: store.doubtChanged(indexes), news: store.takeNews() }));
+  }
+
+  survey(): FileSurvey {
+    const { store, files, applied } = this.parts;
+    const survey = store.survey(files.folder);
+    return applied?.isDone === false || this.#failure !== undefined ? { ...survey, hasNews: true } : survey;
   }
 
   doubtAll(): FileNews {
@@ -145,10 +168,24 @@ export class WritableContent {
     try {
       this.parts.store.flush();
     } catch (error) {
-      this.#failure = error;
-      this.#writer.scope.logger.warn({ err: error }, 'cannot save the last pieces');
+      this.#groupFailed(error);
     }
     this.release();
+  }
+
+  #endFullGroup(): void {
+    this.#ending ??= this.parts.store
+      .flushInBackground(this.#writer.scope)
+      ?.catch((error) => this.#groupFailed(error))
+      .finally(() => {
+        this.#ending = undefined;
+        this.#planEndOfGroup();
+      });
+  }
+
+  #groupFailed(error: unknown): void {
+    this.#failure = error;
+    this.#writer.scope.logger.warn({ err: error }, 'cannot save the last pieces');
   }
 
   async deleteFiles(): Promise<void> {
@@ -167,8 +204,10 @@ export class WritableContent {
 
   async #guardDatabases(): Promise<void> {
     const { info, store, files } = this.parts;
-    const isDownloaded = (fullPath: string): boolean =>
-      info.files.some(({ path }, index) => !store.unwanted.has(index) && join(files.folder, ...path) === fullPath);
+    const isDownloaded = (fullPath: string): boolean => {
+      const index = info.files.indexOf(relative(files.folder, fullPath).replaceAll(sep, '/'));
+      return index !== undefined && !store.unwanted.has(index);
+    };
     const { databaseGuard } = await import('../../disk/switch/overwritten-databases.ts');
     files.beforeReplacing = await databaseGuard(isDownloaded);
   }
@@ -207,7 +246,7 @@ export class WritableContent {
     }
     if (this.#direct && chunks.every(({ isCold }) => isCold)) this.#writer.direct = this.#direct;
     try {
-      store.putAll(verified);
+      store.putAll(verified, () => this.#endFullGroup());
     } finally {
       this.#writer.direct = undefined;
     }
@@ -249,7 +288,7 @@ export class WritableContent {
   }
 
   #planEndOfGroup(): void {
-    if (this.parts.store.groupBytes === 0) this.#cancelTimer();
+    if (this.parts.store.groupBytes === 0 || this.#ending || this.#writer.scope.isClosed) this.#cancelTimer();
     else this.#groupTimer ??= this.#writer.scope.after(GROUP_MS, () => this.endGroup());
   }
 

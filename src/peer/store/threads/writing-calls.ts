@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import { loadNative } from '../../../net/platform.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { type Answers, moving } from '../../../runtime/threads/thread-messages.ts';
+import { bytesOf } from '../../disk/state-table.ts';
+import { storedInfo, takeInfo } from '../content-info.ts';
 import { PeerDatabase } from '../database.ts';
 import { PEER_FILE } from '../database-format.ts';
 import { earlierBlob } from '../earlier-blob.ts';
@@ -10,7 +12,7 @@ import { storedVersion } from '../earlier-version.ts';
 import { bytesIn, isUnfinished, recordAt } from '../stage/records.ts';
 import { inOrderOfContent } from './content-order.ts';
 import { OpenContents } from './open-contents.ts';
-import type { WritingCalls, WritingThreadOptions } from './storage-messages.ts';
+import type { OpenedContent, WritingCalls, WritingThreadOptions } from './storage-messages.ts';
 
 /**
  * Opens the database, and returns what the writing thread offers.
@@ -27,12 +29,12 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
   if (database.entries.hasFormerJobs()) (await import('../compat/former-jobs.ts')).convertFormerJobs(database);
   const write = (isDurable: boolean, change: () => void) => (isDurable ? change() : database.withoutSyncs(change));
   const contents = new OpenContents(scope, database, native);
-  return inOrderOfContent({
+  const answers: Answers<WritingCalls> = {
     contents: () => database.contents(),
     entries: () => database.entries.all(),
     writeEntries: (rows, deletedIds, isDurable) => write(isDurable, () => database.entries.write(rows, deletedIds)),
     patchEntry: (row, isDurable) => write(isDurable, () => database.entries.patch(row)),
-    open: (wanted) => database.rememberingRows(() => contents.open(wanted)),
+    open: (wanted, info) => movingStates(database.rememberingRows(() => contents.open(wanted, takeInfo(info)))),
     version: (sha1) => database.version(sha1),
     // A download syncs before it is done, and a share gets its version again from the counter.
     saveVersion: (sha1, stored) => database.withoutSyncs(() => database.saveVersion(sha1, stored)),
@@ -53,7 +55,7 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
     userModified: (sha1) => contents.get(sha1).parts.store.userModified(),
     fileConditions: (sha1, indexes, isShared) => contents.get(sha1).parts.store.fileConditions(indexes, isShared),
     readUntouched: (sha1, offset, into) => contents.get(sha1).parts.store.readUntouched(offset, into),
-    lengthsAt: async (folder, paths) => (await import('../../disk/file-lengths.ts')).lengthsAt(folder, paths),
+    survey: (sha1) => contents.get(sha1).survey(),
     news: (sha1) => contents.get(sha1).parts.store.takeNews(),
     verified: (sha1, states) => contents.get(sha1).change((store) => store.verified(states)),
     doubtAll: (sha1) => contents.get(sha1).doubtAll(),
@@ -64,16 +66,18 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
     remove: (sha1, deletesFiles) => contents.remove(sha1, deletesFiles),
     chunkPage: (sha1, limit, after) => database.chunkPage(sha1, limit, after),
     recordAt: (place) => recordAt(database, place),
-    isUnfinished: (sha1) => isUnfinished(database, sha1),
+    isUnfinished: (sha1) => isUnfinished(database, sha1, contents.find(sha1)?.parts.info),
     liveRecord(sha1, userModified) {
       const record = contents.liveRecord(sha1, userModified);
       return moving(record, ...bytesIn(record));
     },
     expectInstall: (sha1) => contents.expectInstall(sha1),
-    install: (place, from, record) => void contents.install(place, from, record),
-    installAndOpen(wanted, place, from, record) {
-      const carried = contents.install(place, from, record);
-      return database.rememberingRows(() => contents.open(wanted, carried));
+    install: (place, from, record) =>
+      void contents.install(place, from, record, storedInfo({ sha1: record.sha1, metainfo: record.metainfo })),
+    installAndOpen(wanted, passed, place, from, record) {
+      const info = takeInfo(passed);
+      const carried = contents.install(place, from, record, info);
+      return movingStates(database.rememberingRows(() => contents.open(wanted, info, carried)));
     },
     stop() {
       // A sync for each of thousands of contents would take minutes on some disks.
@@ -81,7 +85,12 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
       database.close();
       if (failures.length > 0) throw failures[0];
     },
-  });
+  };
+  return inOrderOfContent(answers, contents);
+}
+
+function movingStates(opened: OpenedContent): OpenedContent {
+  return moving(opened, bytesOf(opened.states));
 }
 
 /** @param bytes a new copy from the database */

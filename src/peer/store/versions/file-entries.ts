@@ -1,6 +1,6 @@
+import { earlierIndex, type FileRun, outsideRuns, reversedRuns } from '../../../bittorrent/files/file-runs.ts';
 import { FILES_PER_ROW, type FileTable } from '../database-format.ts';
 import type { Statements } from '../statements.ts';
-import { earlierIndex, type FileRun, outsideRuns, reversedRuns } from './file-runs.ts';
 import { nextSlots, type Slots, slotOf } from './slots.ts';
 
 /** Where the entries of a content's files are. */
@@ -24,19 +24,26 @@ type Changes = Iterable<readonly [number, string | undefined]>;
 
 /** Returns a function that gives the entry of a file by its index. It parses only the rows that are needed. */
 export function entryReader({ bytes, rows, slots }: PackedEntries): (index: number) => string | undefined {
-  const texts = new Map<number, () => string>();
-  let end = 0;
+  const ranges = new Map<number, readonly [start: number, length: number]>();
+  let end = bytes.byteOffset;
   for (const [first, length] of rows) {
-    const start = bytes.byteOffset + end;
-    texts.set(first, () => Buffer.from(bytes.buffer, start, length).toString());
+    ranges.set(first, [end, length]);
     end += length;
   }
-  const parsed = new Map<number, Row>();
+  return rowReader(slots, (first) => {
+    const range = ranges.get(first);
+    return range ? JSON.parse(Buffer.from(bytes.buffer, ...range).toString()) : [];
+  });
+}
+
+/** It keeps only the row of the last file, because all rows together would take more memory than the rest of an update. */
+function rowReader(slots: Slots, rowAt: (first: number) => Row): (index: number) => string | undefined {
+  let last: { readonly first: number; readonly row: Row } | undefined;
   return (index) => {
     const slot = slotOf(slots, index);
     const first = firstOfRow(slot);
-    if (!parsed.has(first)) parsed.set(first, JSON.parse(texts.get(first)?.() ?? '[]'));
-    return parsed.get(first)![slot - first] ?? undefined;
+    if (last?.first !== first) last = { first, row: rowAt(first) };
+    return last.row[slot - first] ?? undefined;
   };
 }
 
@@ -57,20 +64,24 @@ export class FileEntries {
     return { bytes: bytes ?? new Uint8Array(0), rows: JSON.parse(rows), slots };
   }
 
-  /** Visits the entries in the rows that have these files, or all. */
-  read(keys: EntryKeys, visit: (index: number, entry: string) => void, indexes?: readonly number[]): void {
-    const bySlot = keys.slots && reversedRuns(keys.slots);
-    const visitRow = (first: number, row: Row) => {
-      for (const [at, entry] of row.entries()) if (entry !== null) visit(slotOf(bySlot, first + at), entry);
-    };
-    if (indexes) {
-      const firsts = new Set(indexes.map((index) => firstOfRow(slotOf(keys.slots, index))));
-      for (const first of firsts) visitRow(first, this.#row(keys.owner, first));
-      return;
-    }
-    const all = `SELECT first, entries FROM ${this.#table} WHERE owner = ? ORDER BY first`;
-    for (const { first, entries } of this.#sql.all<{ first: number; entries: string }>(all, keys.owner)) {
-      visitRow(first, this.#sql.parsed(entries)!);
+  /** Returns a function that gives the entry of a file by its index, until the table changes. */
+  reader({ owner, slots }: EntryKeys): (index: number) => string | undefined {
+    return rowReader(slots, (first) => this.#row(owner, first));
+  }
+
+  /** Returns whether any entry contains a text that JSON does not escape. */
+  includes({ owner }: EntryKeys, text: string): boolean {
+    const sql = `SELECT 1 FROM ${this.#table} WHERE owner = ? AND instr(entries, ?) LIMIT 1`;
+    return this.#sql.value(sql, owner, text) !== undefined;
+  }
+
+  /** Yields each entry with the index of its file. */
+  *all({ owner, slots }: EntryKeys): Generator<readonly [number, string]> {
+    const bySlot = slots && reversedRuns(slots);
+    const firsts = `SELECT first FROM ${this.#table} WHERE owner = ? ORDER BY first`;
+    for (const { first } of this.#sql.all<{ first: number }>(firsts, owner)) {
+      for (const [at, entry] of this.#row(owner, first).entries())
+        if (entry !== null) yield [slotOf(bySlot, first + at), entry];
     }
   }
 

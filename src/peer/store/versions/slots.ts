@@ -1,8 +1,8 @@
 // Each file of a path has a numbered *slot* in FILE and MADE. Its index in the torrent may change with each version, but
 // its slot stays with its name. So a version rewrites only the rows of the files that it changes.
 
+import { earlierIndex, type FileRun, runAfter } from '../../../bittorrent/files/file-runs.ts';
 import { FILES_PER_ROW } from '../database-format.ts';
-import { earlierIndex, type FileRun, runAfter } from './file-runs.ts';
 
 /** Runs from slots to file indexes, which cover all indexes. Undefined if each file has the slot of its index. */
 export type Slots = readonly FileRun[] | undefined;

@@ -3,7 +3,7 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { TorrentInfo } from '../../../bittorrent/metainfo.ts';
 import type { Timer } from '../../../runtime/clock.ts';
 import type { Scope } from '../../../runtime/scope.ts';
-import { MAX_MANIFEST_BYTES } from '../../base/manifest/manifest.ts';
+import { manifestLimits } from '../../base/manifest/manifest.ts';
 import type { BlobChannel, BlobHolder } from './blob-channel.ts';
 import { BlobSearch } from './blob-search.ts';
 import type { BlobServer, HeldBlob } from './blob-server.ts';
@@ -204,7 +204,7 @@ export class ManifestExchange implements BlobHolder {
     const { connections, info } = owner;
     return new BlobSearch({
       scope: owner.scope,
-      maxBytes: MAX_MANIFEST_BYTES,
+      maxBytes: manifestLimits(info).bytes,
       trees: this.server.trees,
       channels: () => connections.blobChannels(),
       offerOf: ({ status }) => this.#offerIn(status),

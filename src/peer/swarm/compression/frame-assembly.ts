@@ -1,6 +1,6 @@
+import { joinBytes } from '../../../bittorrent/byte-parts.ts';
 import { type CompressedPart, CompressionError, PART_BYTES } from '../../../bittorrent/compression-messages.ts';
 import type { Block } from '../../../bittorrent/peer-wire.ts';
-import { joinBytes } from '../../../bittorrent/stretches.ts';
 
 /** Collects the parts of one compressed block. It takes memory only for the bytes that have arrived. */
 export class FrameAssembly {

@@ -138,7 +138,8 @@ function findGaps({ info, have, userModified, unwanted }: OfferedDownload, refus
 function outerPieces({ files, pieceLength }: ContentLayout, indexes: Iterable<number>): number[] {
   const pieces = new Set<number>();
   for (const index of indexes) {
-    const { offset, length } = files[index];
+    const offset = files.offsetOf(index);
+    const length = files.lengthOf(index);
     if (length === 0) continue;
     pieces.add(Math.floor(offset / pieceLength));
     pieces.add(Math.floor((offset + length - 1) / pieceLength));
@@ -150,12 +151,12 @@ function outerPieces({ files, pieceLength }: ContentLayout, indexes: Iterable<nu
 function gapsIn(layout: ContentLayout, piece: number, isLacking: (index: number) => boolean): Gap[] | undefined {
   const { files, pieceLength } = layout;
   const start = piece * pieceLength;
-  const spans = fileSpans(files, start, start + pieceLength).filter(({ file }) => files[file].kind === 'file');
+  const spans = fileSpans(files, start, start + pieceLength).filter(({ file }) => files.isStored(file));
   if (spans.every(({ file }) => isLacking(file))) return undefined;
   const gaps: { piece: number; begin: number; length: number }[] = [];
   for (const { file, offset, length } of spans) {
     if (!isLacking(file)) continue;
-    const begin = files[file].offset + offset - start;
+    const begin = files.offsetOf(file) + offset - start;
     const last = gaps.at(-1);
     if (last && last.begin + last.length === begin) last.length += length;
     else gaps.push({ piece, begin, length });

@@ -101,7 +101,7 @@ export class WebSeed {
     const { files, pieceLength } = this.#info;
     const start = piece * pieceLength;
     const spans = fileSpans(files, start, start + pieceBytes(this.#info, piece));
-    const suspects = spans.map(({ file }) => file).filter((file) => files[file].kind === 'file');
+    const suspects = spans.map(({ file }) => file).filter((file) => files.isStored(file));
     const named = suspects.slice(0, MAX_NAMED).map((file) => this.#pathOf(file));
     if (suspects.length > MAX_NAMED) named.push(`one of the ${suspects.length - MAX_NAMED} files after these`);
     this.#report(
@@ -160,7 +160,7 @@ export class WebSeed {
   }
 
   #pathOf(file: number): string {
-    return this.#info.files[file].path.join('/');
+    return this.#info.files.textOf(file);
   }
 }
 

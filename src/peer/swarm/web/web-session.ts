@@ -207,7 +207,7 @@ export class WebSession implements BlockSource, ReaderOwner {
   // ---- Callbacks of readers ----
 
   sizeOf(file: number): number {
-    return this.#download.info.files[file].length;
+    return this.#download.info.files.lengthOf(file);
   }
 
   answered(hasRanges: boolean | undefined): void {
@@ -308,10 +308,9 @@ export class WebSession implements BlockSource, ReaderOwner {
         while (this.#braked);
         if (isOver() || !blocks.some((block, i) => i >= index && this.requests.pipeline.has(block))) return;
         // Pad files are not on the server.
-        let part =
-          files[file].kind === 'file'
-            ? await reader.read(file, at, offset + length)
-            : ZEROS.subarray(0, offset + length - at);
+        let part = files.isStored(file)
+          ? await reader.read(file, at, offset + length)
+          : ZEROS.subarray(0, offset + length - at);
         const now = this.#download.now();
         fetch.heardMs = now;
         at += part.length;

@@ -5,8 +5,9 @@ import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { encodeManifest } from '../../base/manifest/encode-manifest.ts';
 import type { Attributes } from '../../base/manifest/manifest.ts';
 import { Peer } from '../../control/peer.ts';
+import { stateTable } from '../../disk/state-table.ts';
+import { parsedState } from '../../disk/stored-state.ts';
 import { readMetainfo } from '../../store/local-metainfo.ts';
-import { listStates } from '../../store/ownership/state-list.ts';
 import { inProcessScope } from '../../store/testing/in-process-machine.ts';
 import type { Held } from '../meeting.ts';
 import { UrlMeetings } from '../meetings.ts';
@@ -45,7 +46,14 @@ export async function lyingNeighbour(t: TestContext): Promise<LyingNeighbour> {
       const { content, metainfo } = await peer.paths.share(path);
       const { sha1, infoHash, folder } = content;
       if (!attributes) return sha1;
-      const parts = { files: [attributes], folders: [], links: [], chunkScale: 0, chunks: NO_CHUNKS };
+      const parts = {
+        modes: [attributes.mode],
+        mtimesUs: [attributes.mtimeUs],
+        folders: [],
+        links: [],
+        chunkScale: 0,
+        chunks: NO_CHUNKS,
+      };
       const manifest = encodeManifest(readMetainfo(metainfo).info, parts);
       await peer.contents.remove(sha1);
       await peer.contents.add({
@@ -53,7 +61,7 @@ export async function lyingNeighbour(t: TestContext): Promise<LyingNeighbour> {
         metainfo,
         folder,
         manifest,
-        hashedStates: listStates(1, () => fileStateAt(path)!),
+        hashedStates: stateTable(1, () => parsedState(fileStateAt(path)!)),
       });
       return sha1;
     },

@@ -69,6 +69,8 @@ export function testManifest(
     lengths: Float64Array.from(byFile.flat(), (chunk) => chunk.length),
     hashes: BigUint64Array.from(byFile.flat(), (chunk) => chunk.hash),
   };
-  const parts = { files, folders: [...folders.values()], links, chunkScale: 0, chunks };
+  const modes = files.map(({ mode }) => mode);
+  const mtimesUs = files.map(({ mtimeUs }) => mtimeUs);
+  const parts = { modes, mtimesUs, folders: [...folders.values()], links, chunkScale: 0, chunks };
   return { metainfo, info, manifest: parseManifest(encodeManifest(info, parts), info), parts, data };
 }

@@ -54,7 +54,8 @@ export function worstManifest({ folders = [], links = [], chunks }: Shape) {
   const metainfo = encodeMetainfo(encodeInfo(layout, pieceHashes));
   const { info } = readMetainfo(metainfo);
   const manifest = encodeManifest(info, {
-    files: [{ mode: 0o644, mtimeUs }],
+    modes: [0o644],
+    mtimesUs: [mtimeUs],
     folders: [[], ...folders].map((path) => ({ path, mode: 0o555, mtimeUs })),
     links: links.map((link) => ({ ...link, mtimeUs })),
     chunkScale: 0,

@@ -1,7 +1,7 @@
 // Decides whether a source can be published although some of its files are busy. Followers delete what a version lacks,
 // so only a file that was never published may be left out. Any other one needs a copy of its last quiet state.
 
-import { fileIn, withFiles } from '../../../disk/tree/packed-files.ts';
+import { fileIn, withFiles } from '../../../disk/tree/found-files.ts';
 import type { FoundFile, Source } from '../../../disk/tree/source.ts';
 import { EVERYTHING } from '../change-events.ts';
 import type { Period } from './pending-changes.ts';

@@ -6,7 +6,7 @@ import { realpath, stat } from 'node:fs/promises';
 import { basename, join, sep } from 'node:path';
 import type { Clock } from '../../../../runtime/clock.ts';
 import { orNothing } from '../../../disk/system-errors.ts';
-import { fileIn } from '../../../disk/tree/packed-files.ts';
+import { fileIn } from '../../../disk/tree/found-files.ts';
 import type { Source } from '../../../disk/tree/source.ts';
 
 /** `/proc` is in memory, so it is read without threads, for this long at a time. */

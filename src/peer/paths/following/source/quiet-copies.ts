@@ -8,12 +8,17 @@ import { dirname, join } from 'node:path';
 import { codeOf } from '../../../../runtime/coded-error.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from '../../../../runtime/files/private-files.ts';
 import { renamePatiently } from '../../../../runtime/files/rename-patiently.ts';
+import { RecentMap } from '../../../../runtime/recent-map.ts';
 import { hashChunk } from '../../../base/manifest/chunker.ts';
 import { ZEROS } from '../../../base/manifest/manifest.ts';
 import { stateOf } from '../../../disk/file-identity.ts';
-import type { FoundFile } from '../../../disk/tree/source.ts';
+import { type FileState, isSameState } from '../../../disk/file-layer.ts';
+import { type FoundFile, foundAt } from '../../../disk/tree/found-files.ts';
 import type { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
+import type { Hashed } from '../../../store/create-torrent/torrent-plan.ts';
 
+/** More than the files that may be busy together. */
+const MAX_LOST = 64;
 const MAX_COPY_BYTES = 256 * 1024 * 1024;
 /** The file is gone, or its writer keeps others out. */
 const UNAVAILABLE = new Set<unknown>(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'EBUSY']);
@@ -24,8 +29,8 @@ export type QuietCopy = FoundFile & { readonly copy: string };
 export class QuietCopies {
   readonly #top: string;
   readonly #memory: HashMemory;
-  /** The entries of the last torrent whose bytes are gone. */
-  readonly #lost = new WeakSet<object>();
+  /** By path: the state in which a file was published whose bytes are gone. */
+  readonly #lost = new RecentMap<string, FileState>(MAX_LOST);
 
   constructor(top: string, memory: HashMemory) {
     this.#top = top;
@@ -35,16 +40,16 @@ export class QuietCopies {
   /** Returns whether the last torrent of the source has a file; undefined if that torrent is not remembered. */
   async has(path: string): Promise<boolean | undefined> {
     const last = await this.#memory.recall(this.#top, 'watched');
-    return last?.entries.some((entry) => entry.state && entry.path.join('/') === path);
+    return last && indexIn(last, path) !== undefined;
   }
 
   /** @returns `new` if the last torrent of the source lacks the file, and `lost` if its bytes cannot be had */
   async of(path: string): Promise<QuietCopy | 'new' | 'lost'> {
     const last = await this.#memory.recall(this.#top, 'watched');
-    const index = last?.entries.findIndex((entry) => entry.state && entry.path.join('/') === path) ?? -1;
-    if (!last || index < 0) return 'new';
-    const file = last.entries[index] as FoundFile;
-    if (file.length > MAX_COPY_BYTES || this.#lost.has(file)) return 'lost';
+    const index = last && indexIn(last, path);
+    if (!last || index === undefined) return 'new';
+    const file = foundAt(last.files, index);
+    if (file.length > MAX_COPY_BYTES || isSameState(this.#lost.get(path), file.state)) return 'lost';
     const [from, to] = last.chunks.first.subarray(index);
     const lengths = last.chunks.lengths.subarray(from, to);
     const hashes = last.chunks.hashes.subarray(from, to);
@@ -54,7 +59,7 @@ export class QuietCopies {
     if (hasChunks && (isThere || (await copyChunks(join(this.#top, path), copy, lengths, hashes)))) {
       return { ...file, copy, state: stateOf(await stat(copy, { bigint: true })), isSettled: true };
     }
-    this.#lost.add(file);
+    this.#lost.set(path, file.state);
     return 'lost';
   }
 
@@ -65,6 +70,10 @@ export class QuietCopies {
       if (!copies.includes(join(folder, name))) await rm(join(folder, name), { force: true });
     }
   }
+}
+
+function indexIn({ files }: Hashed, path: string): number | undefined {
+  return files.table.pathIndex.find(path === '' ? [] : path.split('/'));
 }
 
 /** Copies the beginning of a file. @returns false if it does not have these chunks */

@@ -4,9 +4,10 @@
 import { type BigIntStats, lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { stateOf } from '../../../disk/file-identity.ts';
+import { isSameState } from '../../../disk/file-layer.ts';
 import { orNothing } from '../../../disk/system-errors.ts';
 import { stampOf } from '../../../disk/tree/found-entries.ts';
-import { fileIn } from '../../../disk/tree/packed-files.ts';
+import { fileIn } from '../../../disk/tree/found-files.ts';
 import type { FoundFile, Source } from '../../../disk/tree/source.ts';
 import { isScratchFile } from '../../../disk/work-folders/database-files.ts';
 
@@ -40,6 +41,5 @@ export class ScannedStates {
 }
 
 function isUnchanged({ state, isSettled }: FoundFile, stats: BigIntStats): boolean {
-  const now = stateOf(stats);
-  return isSettled && now.bytes === state.bytes && now.changed === state.changed && now.inode === state.inode;
+  return isSettled && isSameState(state, stateOf(stats));
 }

@@ -3,9 +3,9 @@
 
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ContentFile } from '../../../../bittorrent/content-layout.ts';
+import type { FileTable } from '../../../../bittorrent/files/file-table.ts';
+import { filesIn } from '../../../disk/tree/found-files.ts';
 import { IGNORE_FILE } from '../../../disk/tree/ignore-rules.ts';
-import { filesIn } from '../../../disk/tree/packed-files.ts';
 import type { Source } from '../../../disk/tree/source.ts';
 import { problemOf, type SourceProblem } from '../version-source.ts';
 import { mountedAmong } from './mount-points.ts';
@@ -20,8 +20,8 @@ export interface LastPublished {
   readonly mounts: readonly string[];
   /** Whether its path contained no link when the user named it. */
   readonly isDirect: boolean;
-  /** Their paths begin with the name of the content. */
-  readonly files: readonly ContentFile[];
+  /** Undefined if its files are not open. */
+  readonly files: FileTable | undefined;
 }
 
 /** Returns why a scan must not become the next version. */
@@ -36,8 +36,7 @@ export async function lossIn(source: Source, last: LastPublished): Promise<Sourc
   if (isEmpty(source)) return emptied(top);
   const unseen = source.leftOut.filter(({ reason }) => reason === 'unreadable' || reason === 'broken-link');
   if (unseen.length === 0) return undefined;
-  const published = new Set(last.files.flatMap(({ path }) => path.map((_, at) => path.slice(1, at + 1).join('/'))));
-  const closed = unseen.find(({ path }) => published.has(path));
+  const closed = unseen.find(({ path }) => last.files?.has(`${last.files.top}/${path}`));
   const message = `cannot be read any more; ${HELD} until you make it readable, delete it or exclude it`;
   return closed && { code: 'UNREADABLE', message: `${join(top, closed.path)} ${message}` };
 }

@@ -3,8 +3,8 @@
 
 import { basename, join } from 'node:path';
 import type { Scope } from '../../../../runtime/scope.ts';
+import { differentFiles } from '../../../disk/tree/found-files.ts';
 import { IGNORE_FILE, ignoreRules } from '../../../disk/tree/ignore-rules.ts';
-import { differentFiles } from '../../../disk/tree/packed-files.ts';
 import type { ScanChoices, Source } from '../../../disk/tree/source.ts';
 import { databaseOf } from '../../../disk/work-folders/database-files.ts';
 import { findAgain, findSource } from '../../../store/create-torrent/source-files.ts';
@@ -87,7 +87,7 @@ export class SourceScanner {
       last && named.size > 0 ? await findAgain(last, named, signal, this.#scope).catch(() => undefined) : last;
     const options = { ...this.#choices, signal, scope: this.#scope };
     const isDue = this.#isDeaf || beganMs >= this.#full.nextAtMs;
-    const source = found && !isDue ? found : await findSource(this.#path, options, last?.files);
+    const source = found && !isDue ? found : await findSource(this.#path, options);
     this.scanMs = this.#scope.clock.now() - beganMs;
     this.#last = source;
     this.#states = new ScannedStates(source);

@@ -10,8 +10,8 @@ import type { Scope } from '../../../../runtime/scope.ts';
 import { machineOf } from '../../../../runtime/threads/machine.ts';
 import { untilAborted } from '../../../../runtime/until-aborted.ts';
 import type { PeerContent } from '../../../content/peer-content.ts';
+import { fileIn } from '../../../disk/tree/found-files.ts';
 import type { OwnData } from '../../../disk/tree/own-data.ts';
-import { fileIn } from '../../../disk/tree/packed-files.ts';
 import { type LeftOut, type LeftOutReason, type Source, SourceError } from '../../../disk/tree/source.ts';
 import type { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
 import { keepTorrentThread } from '../../../store/threads/thread-pool.ts';
@@ -182,7 +182,7 @@ export class WatchedSource implements VersionSource {
     const isUnusable = () => !content || (isBroken(content) && !damageOf(content));
     const isNews = (scan: Source) => isUnusable() || !isSame(scan, this.#published?.source);
     const hasChanged = isNews(source);
-    const last = { ...this.#saved, files: content?.download?.info.files ?? [] };
+    const last = { ...this.#saved, files: content?.download?.info.files };
     const loss = hasChanged && this.#saved.sha1 !== '' && (await lossIn(source, last));
     if (loss) return this.#lose(loss);
 
@@ -201,7 +201,7 @@ export class WatchedSource implements VersionSource {
     const mayBePublished = async (path: string) =>
       published
         ? fileIn(published.files, path) !== undefined
-        : last.files.some((file) => file.path.slice(1).join('/') === path) ||
+        : last.files?.indexOf(`${last.files.top}/${path}`) !== undefined ||
           ((await this.#copies?.has(path)) ?? (await this.#parts.hasVersions()));
     const setting = { nowMs: this.#now(), pace: this.#pace, copies: this.#copies, published, mayBePublished, others };
     const version = await aroundBusyFiles(source, busy, setting);

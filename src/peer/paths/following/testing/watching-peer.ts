@@ -73,8 +73,8 @@ export class WatchingPeer implements AsyncDisposable {
     const share = async (how: SharePathOptions) => {
       await beforeHashing?.();
       const shared = await paths.share(path, how);
-      const files = shared.content
-        .download!.info.files.filter(({ kind }) => kind === 'file')
+      const files = [...shared.content.download!.info.files]
+        .filter(({ kind }) => kind === 'file')
         .map(({ path, length }) => `${path.slice(1).join('/')}:${length}`)
         .sort();
       if (published.push(files.join(' ')) === 1) await afterSharing?.();

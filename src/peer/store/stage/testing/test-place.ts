@@ -143,7 +143,7 @@ export class TestPlace {
       stamps: packed(stamps.map((changed) => changed && `0 ${changed}`)),
       made: packed(made, madeFolder),
     };
-    const paths = readMetainfo(metainfo).info.files.map(({ path }) => path.slice(1).join('/'));
+    const paths = Array.from(readMetainfo(metainfo).info.files, ({ path }) => path.slice(1).join('/'));
     const isSuspect = (index: number) => this.suspects!.includes(paths[index]) || markIn(stamps[index]) !== undefined;
     return { ...this.record, lists, suspects: this.suspects && [...paths.keys()].filter(isSuspect) };
   }

@@ -11,7 +11,7 @@ import { MemoryPeerNetwork } from '../../../base/transport/testing/memory-peer-t
 import { DownloadManager } from '../../../content/download-manager.ts';
 import type { PeerContent, PeerContentOptions } from '../../../content/peer-content.ts';
 import { DiskFiles } from '../../../disk/disk-files.ts';
-import { listStates } from '../../../store/ownership/state-list.ts';
+import { stateTable } from '../../../disk/state-table.ts';
 import { inProcessScope } from '../../../store/testing/in-process-machine.ts';
 import { statesOf } from '../../../store/testing/test-content.ts';
 import type { Download } from '../../../swarm/download.ts';
@@ -105,7 +105,7 @@ export async function share(
   }
   const files = new DiskFiles({ folder, readOnly: true });
   const states = statesOf(info, files);
-  const hashedStates = listStates(states.length, (index) => states[index]);
+  const hashedStates = stateTable(states.length, (index) => states[index]);
   files.close();
   const download = await manager.add({ metainfo, folder, manifest, hashedStates });
   await waitFor('the share', () => download.state === 'seeding');

@@ -1,0 +1,130 @@
+// Ends a group of chunks: syncs its files, writes its rows, and renames the files that are complete. `index` is a file's
+// index in the torrent.
+
+import { piecesOf } from '../../bittorrent/content-layout.ts';
+import type { Scope } from '../../runtime/scope.ts';
+import { atOnce, inSlices, type Steps } from '../../runtime/steps.ts';
+import type { FilePath } from '../disk/file-layer.ts';
+import { LostChunksError } from './chunk-rows.ts';
+import type { ChunkWriter, StoreParts } from './chunk-writer.ts';
+
+/** About two milliseconds. */
+const FILES_PER_STEP = 64;
+
+/** A group that takes no more chunks, and waits for its sync. */
+interface ClosedGroup {
+  readonly pieces: readonly number[];
+  /** To sync. */
+  readonly paths: readonly FilePath[];
+  /** In the order of the torrent, in which neighbours share their folder and their page of the database. */
+  readonly written: readonly number[];
+  /** Those of `written` that need no later chunk. */
+  readonly complete: ReadonlySet<number>;
+}
+
+/**
+ * @param adopted the files to sync, if the group has only chunks that were in their files when the states of those were
+ *   recorded
+ * @throws {LostChunksError} if it fails; the store then no longer counts the chunks of the group
+ */
+export function endGroup(store: StoreParts, writer: ChunkWriter, adopted?: readonly number[]): void {
+  const group = closeGroup(store, writer, adopted);
+  if (group) endNow(store, writer, group);
+}
+
+/**
+ * Like `endGroup`, but lets the next group fill meanwhile, if the disk allows that. Until the promise settles, the store
+ * may only be given chunks.
+ * @param scope closing it abandons the group, as a crash would
+ * @returns undefined if the group has ended already
+ */
+export function endGroupInBackground(store: StoreParts, writer: ChunkWriter, scope: Scope): Promise<void> | undefined {
+  const group = closeGroup(store, writer);
+  if (!group) return undefined;
+  const synced = orLost(store, group.pieces, () => store.files.syncInBackground?.(group.paths));
+  if (!synced) {
+    endNow(store, writer, group);
+    return undefined;
+  }
+  const steps = afterSync(store, writer, group);
+  function* whileOpen(): Steps {
+    while (!scope.isClosed && !steps.next().done) yield;
+  }
+  return synced.then(
+    () => inSlices(whileOpen(), scope.clock),
+    (error) => Promise.reject(lose(store, group.pieces, error)),
+  );
+}
+
+function endNow(store: StoreParts, writer: ChunkWriter, group: ClosedGroup): void {
+  orLost(store, group.pieces, () => store.files.sync(group.paths));
+  atOnce(afterSync(store, writer, group));
+}
+
+/** Returns undefined if the open group is empty. */
+function closeGroup(store: StoreParts, writer: ChunkWriter, adopted?: readonly number[]): ClosedGroup | undefined {
+  const { info, names, rows, own, attributes } = store;
+  const pieces = rows.takeGroup();
+  if (pieces.length === 0) return undefined;
+  const written = adopted ? [] : filesOf(writer, pieces);
+  const isSound = (piece: number) => rows.have.has(piece) && !rows.isSuspect(piece) && !writer.isEarly(piece);
+  const complete = new Set(written.filter((index) => piecesOf(info, index).every(isSound)));
+  orLost(store, pieces, () => {
+    for (const index of complete) attributes.complete(index);
+    own.save();
+  });
+  return { pieces, written, complete, paths: (adopted ?? written).map((index) => names.path(index)) };
+}
+
+function* afterSync(store: StoreParts, writer: ChunkWriter, { pieces, written, complete }: ClosedGroup): Steps {
+  const { info, files, names, rows, verified, edits, finalNames } = store;
+  const finished: number[] = [];
+  const check = (index: number) => {
+    const isDue = complete.has(index) && names.isPart(index) && writer.isWhole(index) && !edits.isFromThisRun(index);
+    if (isDue && !verified.wasChanged(index)) finished.push(index);
+    // Writing to a deleted file and syncing it still succeeds while it is open.
+    else writer.requireLength(index);
+  };
+  for (const some of inSteps(written)) yield orLost(store, pieces, () => some.forEach(check));
+  // Renaming changes the state again. After a crash in between, a small file without a state is only hashed once more.
+  const isSmallPart = (index: number) => names.isPart(index) && info.files.lengthOf(index) <= info.pieceLength;
+  const arriving = () => filesOf(writer, rows.group).filter(isSmallPart);
+  const unnamed = [...finished.filter(isSmallPart), ...arriving()];
+  orLost(store, pieces, () => verified.withoutSaving(unnamed, () => rows.commit(pieces)));
+  if (finished.length === 0) return;
+  // The rows come first: after a crash, only they show that a change of a file under its final name is an edit.
+  files.close();
+  for (const some of inSteps(finished)) {
+    for (const index of some) finalNames.tryToTake(index);
+    yield;
+  }
+  verified.withoutSaving(arriving(), () => rows.saveStamps());
+}
+
+function orLost<Result>(store: StoreParts, pieces: readonly number[], act: () => Result): Result {
+  try {
+    return act();
+  } catch (error) {
+    throw lose(store, pieces, error);
+  }
+}
+
+/** After a failed sync, the disk may hold anything. Reading the data back from the page cache would prove nothing. */
+function lose({ rows }: StoreParts, pieces: readonly number[], cause: unknown): LostChunksError {
+  for (const piece of pieces) rows.have.remove(piece);
+  return new LostChunksError(pieces, cause);
+}
+
+function* inSteps(indexes: readonly number[]): Generator<readonly number[]> {
+  for (let first = 0; first < indexes.length; first += FILES_PER_STEP)
+    yield indexes.slice(first, first + FILES_PER_STEP);
+}
+
+/** Returns the files that hold these chunks, in the order of the torrent. */
+function filesOf(writer: ChunkWriter, pieces: readonly number[]): number[] {
+  const indexes: number[] = [];
+  for (const piece of pieces.toSorted((a, b) => a - b)) {
+    for (const { file } of writer.spansOf(piece)) if (file !== indexes.at(-1)) indexes.push(file);
+  }
+  return indexes;
+}

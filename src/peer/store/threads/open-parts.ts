@@ -1,0 +1,246 @@
+// Opens the parts of a content on the writing thread. A new share and any other content find their files in different
+// ways. After that, both open their store alike.
+
+import { lstatSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
+import { foldCase } from '../../../bittorrent/torrent-paths.ts';
+import { atOnce } from '../../../runtime/steps.ts';
+import { DiskFiles, type DiskFilesOptions, type FileCalls } from '../../disk/disk-files.ts';
+import { awayDisk, diskGuard, mountsOf, unmountedError } from '../../disk/mount-points.ts';
+import type { StateTable } from '../../disk/state-table.ts';
+import { isWorthRetrying } from '../../disk/tree/not-copied.ts';
+import { AppliedManifest } from '../applied-manifest.ts';
+import { ChunkStore } from '../chunk-store.ts';
+import { noteFormerFiles } from '../compat/former-files.ts';
+import { infoSavedAs } from '../content-info.ts';
+import type { PeerDatabase, Saved } from '../database.ts';
+import { earlierVersions } from '../earlier-version.ts';
+import { stillAsHashed } from '../ownership/verified-files.ts';
+import { type Placed, placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
+import type { ContentToOpen, OpenedContent } from './storage-messages.ts';
+import { type ContentParts, saveManifest, type Writer } from './writable-content.ts';
+
+/** The writing thread, and its other contents. */
+export interface Opener {
+  readonly writer: Writer;
+  readonly calls: FileCalls;
+  readonly isOpen: (sha1: string) => boolean;
+  /** @param fullPath see `ContentParts` */
+  readonly hasOpenAt: (fullPath: string) => boolean;
+  readonly partsOf: (sha1: string) => ContentParts | undefined;
+}
+
+export interface OpenedParts {
+  readonly parts: ContentParts;
+  readonly opened: OpenedContent;
+}
+
+/** Where the files of a content are. Its row in the database says so already. */
+interface Located extends Pick<ContentParts, 'info' | 'files' | 'isAtomic' | 'mounts' | 'requireDisks'> {
+  readonly placed: Placed;
+  readonly saved: Saved;
+  /** See `ChunkStoreOptions`. */
+  readonly carried: StateTable | undefined;
+}
+
+/** @param installed the states that an update has just handed over */
+export function openParts(
+  opener: Opener,
+  wanted: ContentToOpen,
+  torrent: ContentInfo,
+  installed?: StateTable,
+): OpenedParts {
+  const located =
+    wanted.purpose === 'share' ? locateShare(opener, wanted, torrent) : locateOther(opener, wanted, torrent);
+  const parts = openStore(opener, wanted, torrent, { ...located, carried: located.carried ?? installed });
+  return { parts, opened: describe(opener.writer, wanted, located, parts) };
+}
+
+/** Its torrent was just made from the user's files, which have their own names. */
+function locateShare(opener: Opener, wanted: ContentToOpen, info: ContentInfo): Located {
+  const { database } = opener.writer;
+  const { sha1, folder, metainfo, follows, copies, version } = wanted;
+  const { states, unreadPieces, areCopies } = wanted.hashed!;
+  const { name } = info;
+  const files = diskOf(opener, wanted, { createsFolder: false, follows, copies });
+  const former = formerOf(database, sha1, files, info);
+  const earlier = former ? undefined : opener.partsOf(wanted.replaces ?? '');
+  const replaced = earlier?.fullPath === fullPathOf(folder, name) ? earlier : undefined;
+  const placed = placedAs(name, new Map());
+  const saved = { name, isShared: true, follows };
+  // The states of another path's files would make these look edited.
+  const hasOtherRows = database.saved(sha1)?.isShared && !database.savedAs(folder, name).includes(sha1);
+  const save = () => {
+    if (hasOtherRows) database.removeContent(sha1);
+    database.saveContent({ sha1, folder, metainfo, renamed: placed.renamed }, saved, {
+      version,
+      replaces: replaced?.sha1,
+    });
+    database.saveSharedAs(sha1, areCopies ? 'copies' : 'originals');
+  };
+  if (hasOtherRows) database.together(save);
+  else saveRow(database, former, save);
+  saveGivenManifest(database, wanted, info, replaced?.sha1);
+  let carried: StateTable | undefined;
+  if (replaced) carried = database.withoutSyncs(() => replaced.store.carry(info, states));
+  // No later run will trust these rows, so the user's files need neither a sync nor entries in FILE.
+  else if (!former && database.isTemporary) carried = stillAsHashed(info, files, states, unreadPieces);
+  return { info, files, placed, saved, carried, isAtomic: false, mounts: undefined, requireDisks: ignoreDisks };
+}
+
+/** A download, or a share of an earlier run. */
+function locateOther(opener: Opener, wanted: ContentToOpen, torrent: ContentInfo): Located {
+  const { database } = opener.writer;
+  const { sha1, folder, metainfo, copies, version } = wanted;
+  const isAsked = wanted.purpose === 'get';
+  const before = database.saved(sha1);
+  // The folder of a shared content may be on a drive that is not mounted. Release 0.1.0 did not record which contents
+  // are shared.
+  const isSource = !isAsked && (before?.isShared ?? database.hasContent(sha1));
+  let mounts = isSource || isAsked ? undefined : requireMounted(database, wanted, torrent);
+  // A share has no disks to guard, and the closure would keep the variables of this function in memory.
+  const beforeCreating = isSource && before ? ignoreDisks : () => requireDisks();
+  const plain = diskOf(opener, wanted, { createsFolder: !isSource, beforeCreating });
+  const former = formerOf(database, sha1, plain, torrent);
+  const placed = (isSource ? placedAsBefore(database, sha1) : undefined) ?? place(opener, wanted, torrent, former);
+  const { name, renamed } = placed;
+  const look = () => lstatSync(join(folder, name), { throwIfNoEntry: false });
+  // A share whose files were deleted becomes a download when the user gets them again.
+  const isShared = former?.isShared === true && (!isAsked || look() !== undefined);
+  const wasAtomic = former?.isShared === false && former.follows !== undefined;
+  const isAtomic = wasAtomic && (!isAsked || look()?.isSymbolicLink() === true);
+  const follows = isShared || isAtomic ? former.follows : undefined;
+  const saved = { name, isShared, follows };
+  const isRestored =
+    !isShared && before?.isShared && !database.sharedAs(sha1) && database.savedAs(folder, name).includes(sha1);
+  saveRow(database, former, () => {
+    database.saveContent({ sha1, folder, metainfo, renamed }, saved, { version });
+    if (isRestored) database.saveSharedAs(sha1, wanted.hashed?.areCopies ? 'copies' : 'originals');
+  });
+  const info = infoSavedAs(torrent, name, renamed);
+  if (!isShared && !mounts) {
+    mounts = mountsOf(folder, info.files);
+    database.withoutSyncs(() => database.saveMounts(sha1, mounts!));
+  }
+  const requireDisks = mounts ? diskGuard(mounts, join(folder, name)) : ignoreDisks;
+  saveGivenManifest(database, wanted, info);
+  const files = follows || copies ? diskOf(opener, wanted, { follows, copies }) : plain;
+  return { info, files, placed, saved, carried: undefined, isAtomic, mounts, requireDisks };
+}
+
+/** Returns the mount points that a download has recorded. @throws {FileError} UNMOUNTED */
+function requireMounted(database: PeerDatabase, { sha1, folder }: ContentToOpen, torrent: ContentInfo) {
+  const mounts = database.mounts(sha1, folder);
+  const name = database.saved(sha1)?.name;
+  const away =
+    mounts && awayDisk(mounts, folder, () => infoSavedAs(torrent, name, database.renamed(sha1)?.paths).files);
+  if (away) throw unmountedError(away, join(folder, name!));
+  return mounts;
+}
+
+/** Chooses the names of a download. That may create trial files. */
+function place(
+  { writer, isOpen, hasOpenAt }: Opener,
+  wanted: ContentToOpen,
+  info: ContentInfo,
+  former?: Saved,
+): Placed {
+  const { sha1, folder, saveAs, hashed } = wanted;
+  if (hashed && saveAs) return placedAs(saveAs, new Map());
+  const { database } = writer;
+  const mayBeOpen = (name: string) => hasOpenAt(fullPathOf(folder, name));
+  return placeDownload({ info, sha1, former: former?.name, folder, wanted: saveAs, database, isOpen, mayBeOpen });
+}
+
+function openStore(
+  { writer, calls }: Opener,
+  wanted: ContentToOpen,
+  torrent: ContentInfo,
+  located: Located,
+): ContentParts {
+  const { database } = writer;
+  const { sha1, folder, purpose, hashed, isSequential } = wanted;
+  const { info, files, saved, carried, isAtomic, mounts, requireDisks } = located;
+  const store = ChunkStore.open({ database, files, info, purpose, isSequential, carried });
+  try {
+    if (hashed) store.adopt(hashed.states, hashed.areCopies);
+  } finally {
+    files.close();
+  }
+  const keepsAttributes = saved.isShared || isAtomic;
+  const applied = keepsAttributes
+    ? undefined
+    : new AppliedManifest({ database, store, info, folder: files.folder, calls });
+  if (purpose === 'get' && isWorthRetrying(database.notCopied(sha1) ?? [])) applied?.reopen();
+  const fullPath = fullPathOf(folder, saved.name);
+  return { sha1, store, torrent, info, files, applied, isAtomic, mounts, requireDisks, fullPath };
+}
+
+function describe(
+  { database, scope }: Writer,
+  { folder }: ContentToOpen,
+  located: Located,
+  parts: ContentParts,
+): OpenedContent {
+  const { sha1, store, torrent, applied } = parts;
+  const { name, firstChoice, renamed } = located.placed;
+  const { isShared, follows } = located.saved;
+  const { have, doubtful } = store;
+  if (renamed.size > 0) scope.logger.info({ sha1 }, `${renamed.size} files of ${name} have other names on this disk`);
+  scope.logger.info(
+    { sha1 },
+    `opened ${name} in ${folder}: ${have.count} of ${torrent.pieceCount} pieces are there, ${doubtful.count} must be checked`,
+  );
+  const query = { info: torrent, sha1, savedAs: name, wanted: firstChoice, folder, database };
+  return {
+    savedAs: name,
+    renamed,
+    follows,
+    notCopied: isShared ? undefined : database.notCopied(sha1),
+    added: database.added(sha1),
+    unwanted: store.unwanted.bytes.slice(),
+    isShared,
+    manifestHash: database.manifestHash(sha1),
+    version: database.version(sha1),
+    earlier: have.isFull ? [] : earlierVersions(query),
+    states: store.takeStates(),
+    news: store.takeNews(),
+    parts: store.names.shared,
+    have: have.bytes.slice(),
+    doubtful: doubtful.bytes.slice(),
+    isSettled: store.isSettled && applied?.isDone !== false,
+  };
+}
+
+/** Returns how an earlier run has saved a content; undefined if it is new. */
+function formerOf(database: PeerDatabase, sha1: string, files: DiskFiles, info: ContentInfo): Saved | undefined {
+  return database.saved(sha1) ?? (database.hasContent(sha1) ? noteFormerFiles({ database, files, info }) : undefined);
+}
+
+/** Opening the store of a new content syncs the database. */
+function saveRow(database: PeerDatabase, former: Saved | undefined, save: () => void): void {
+  if (former) save();
+  else database.withoutSyncs(() => database.together(save));
+}
+
+function saveGivenManifest(
+  database: PeerDatabase,
+  { sha1, manifest }: ContentToOpen,
+  info: ContentInfo,
+  replaces?: string,
+): void {
+  const content = { sha1, info, applied: undefined };
+  if (manifest) database.withoutSyncs(() => atOnce(saveManifest(database, content, manifest, replaces)));
+}
+
+function diskOf({ writer, calls }: Opener, { folder }: ContentToOpen, options: Partial<DiskFilesOptions>): DiskFiles {
+  return new DiskFiles({ folder, calls, now: writer.scope.clock.now, ...options });
+}
+
+function ignoreDisks(): void {}
+
+/** Returns the same text for all names that some file system takes for the same. */
+function fullPathOf(folder: string, name: string): string {
+  return `${folder}/${foldCase(name)}`;
+}

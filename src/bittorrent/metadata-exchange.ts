@@ -3,10 +3,10 @@
 
 import { encode } from './bencode.ts';
 import { ExtensionProtocolError, readExtendedDictionary, within } from './extension-protocol.ts';
+import { LIST_LIMITS } from './list-limits.ts';
 
 export const METADATA_PIECE_BYTES = 16 * 1024;
-/** The limit for torrent files (metainfo.ts). */
-export const MAX_METADATA_BYTES = 16 * 1024 * 1024;
+export const MAX_METADATA_BYTES = LIST_LIMITS.bytes;
 
 export type MetadataMessage =
   | { readonly type: 'request'; readonly piece: number }

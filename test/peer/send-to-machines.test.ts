@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, truncate, writeFile } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import type { MachinesView, PeerSnapshot } from '../../src/api/peer/peer-schemas.ts';
 import { formatMemberKey, generateMemberKey } from '../../src/cluster/transport/member-key.ts';
@@ -187,6 +187,23 @@ test('a missing key and a mistyped label end `send` with their cause', async (t)
       assert.match(stderr, cause);
     }),
   );
+});
+
+test('a mistyped label ends a long hashing, with the message that would have followed it', async (t) => {
+  const stage = await Stage.open(t, cluster);
+  await startPeer(stage, 'one', '--label', 'library');
+  for (const name of ['notes.txt', 'disk.img']) await stage.write(name, 1_000);
+  await truncate(stage.path('disk.img'), 500_000 * MIB);
+  const late = await stage.run('send', stage.path('notes.txt'), '--to', 'libary').ended();
+  const commands = [
+    stage.run('send', stage.path('disk.img'), '--to', 'libary'),
+    stage.run('share', stage.path('disk.img'), stage.path('notes.txt'), '--to', 'libary', '--wait'),
+  ];
+  for (const command of commands) {
+    const { code, stderr } = await command.ended();
+    assert.deepEqual([code, stderr], [1, late.stderr]);
+    assert.equal(command.jsonLines.at(-1)?.code, 'NOT_EVERYWHERE');
+  }
 });
 
 test('the cause is also told if the machine answers only after a warning that nobody does', async (t) => {

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { request } from 'node:http';
 import { describe, test } from 'node:test';
 import { formatMagnet } from '../../bittorrent/magnet.ts';
+import { MAX_METAINFO_BYTES } from '../../bittorrent/metainfo.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import {
   type ContentChanges,
@@ -176,7 +177,9 @@ describe('The API of a peer', { concurrency: 4 }, () => {
     );
     const wrong = await leecher.ask('POST', '/torrents', new TextEncoder().encode('<html>'));
     assert.deepEqual([wrong.status, wrong.body.error.code], [422, 'NOT_A_TORRENT']);
-    const large = await leecher.ask('POST', '/torrents', new Uint8Array(16 * MIB + 1));
+    const long = await leecher.ask('POST', '/torrents', new Uint8Array(16 * MIB + 1));
+    assert.equal(long.status, 422);
+    const large = await leecher.ask('POST', '/torrents', new Uint8Array(MAX_METAINFO_BYTES + 1));
     assert.equal(large.status, 413);
     const relative = await leecher.ask('POST', '/torrents?folder=x', new Uint8Array(metainfo));
     assert.equal(relative.status, 400);

@@ -104,6 +104,9 @@ export const ShareSchema = z
         'An upload starts with `receiving`. `waiting`: other shares are being hashed first. `done`: it is shared',
     }),
     bytesReceived: bytes.nullable().meta({ description: 'Bytes of an upload; null if this is not an upload' }),
+    filesFound: count
+      .optional()
+      .meta({ description: 'The progress of a long scan. It counts only while `size` is null' }),
     bytesHashed: bytes,
     size: bytes.nullable().meta({ description: 'Total bytes; null until all files have been listed' }),
     sha1: Sha1Schema.nullable().meta({ description: 'Known when the state is `done`' }),
@@ -251,6 +254,10 @@ export const MachinesSchema = z
         stall: StallSchema.optional(),
         mistake: z.enum(['key', 'name']).optional().meta({
           description: 'Only if it is `silent`, and waiting will not help: the keys differ, or the name is mistyped',
+        }),
+        needsUpgrade: z.boolean().optional().meta({
+          description:
+            'Only if it is `paused`: it gets no offer, because its release cannot receive such a long list of files',
         }),
         code: z
           .string()

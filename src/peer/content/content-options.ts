@@ -59,6 +59,8 @@ export interface PeerContentOptions extends Omit<AddOptions, 'metainfo'>, Versio
   readonly size?: number | undefined;
   /** For a content from an offer. If its torrent file says something else, no file is opened. */
   readonly offered?: OfferedAs | undefined;
+  /** True if a stranger has named it, and no user has agreed. See `PeerContent.listLimits`. */
+  readonly isUnsolicited?: boolean | undefined;
   /** For a content that another machine sends to this one. Its torrent file must have the same secret. */
   readonly sent?: Sent | undefined;
   /** Peers that have just named this version. They are asked alone at first; see `GivenNeighbours`. */

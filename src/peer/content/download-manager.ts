@@ -323,6 +323,7 @@ export class DownloadManager implements ContentHost {
       server: this.#blobServer,
       port: this.#listener?.port,
       isPrivate: content.isPrivate,
+      maxBytes: () => content.listLimits.bytes,
       dial: () => this.#dialer.connect(content),
       meet: (peers) => this.#meet(content, peers),
       earlier: (name) => this.#earlier(content, 'torrent', name),

@@ -7,7 +7,7 @@ import type { PeerContentOptions, StartMode } from './peer-content.ts';
 /** The options of `ContentList.download`. */
 export interface ContentGetOptions
   extends Pick<VersionOptions, 'version' | 'publisher'>,
-    Pick<PeerContentOptions, 'beforeOpening' | 'pendingUpdate' | 'place'> {
+    Pick<PeerContentOptions, 'beforeOpening' | 'pendingUpdate' | 'place' | 'isUnsolicited'> {
   /** The folder for its files. */
   readonly folder: string;
   /** Peers to connect to, in addition to those from trackers. */

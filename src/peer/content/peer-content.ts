@@ -6,6 +6,7 @@ import { addAbortListener } from 'node:events';
 import { join } from 'node:path';
 import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
+import { LIST_LIMITS, type ListLimits, SHORT_LIST_LIMITS } from '../../bittorrent/list-limits.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Metainfo, Sent } from '../../bittorrent/metainfo.ts';
 import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
@@ -141,6 +142,16 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
 
   get hasTorrent(): boolean {
     return this.#torrent !== undefined;
+  }
+
+  /** The length of its torrent file; 0 until that is known. */
+  get torrentBytes(): number {
+    return this.#torrent?.length ?? 0;
+  }
+
+  /** For a torrent from peers. A content that nobody has agreed to download must cost little. */
+  get listLimits(): ListLimits {
+    return this.isPreview || this.#options.isUnsolicited ? SHORT_LIST_LIMITS : LIST_LIMITS;
   }
 
   get unprovenKey(): string | undefined {
@@ -342,6 +353,8 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   async resume(overwrite = false): Promise<void> {
     const loop = this.#loop;
     const isRunning = !isStopped(loop.state) && !this.isOpening;
+    // Their list was too long only for the preview.
+    if (this.isPreview && this.search?.isSaidTooLong) this.candidates.retryAll();
     loop.desired.mode = 'run';
     loop.desired.obstacle = undefined;
     if (overwrite) this.#download?.files.allowOverwriting();

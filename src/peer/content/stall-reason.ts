@@ -38,6 +38,8 @@ export interface StalledContent {
   readonly state: 'metadata' | DownloadState;
   readonly isOpening: boolean;
   readonly isStaged: boolean;
+  readonly isPreview: boolean;
+  readonly torrentBytes: number;
   readonly sent: Sent | undefined;
   readonly tiers: readonly (readonly string[])[];
   readonly announcing: AnnouncingStatus | undefined;
@@ -72,6 +74,12 @@ function localReason({ state, isOpening, isStaged, download, unprovenKey }: Stal
 function connectedReason(content: StalledContent): StallReason | undefined {
   const { download, search, unprovenKey } = content;
   if (!download) {
+    if (content.isPreview && search?.isSaidTooLong) {
+      return {
+        code: 'NO_METADATA',
+        message: 'its list of files is too long for a preview; start the download to get it',
+      };
+    }
     if (!search?.connectedPeers) return undefined;
     return { code: 'NO_METADATA', message: `no connected peer sends the list of files${lostPeer(content)}` };
   }

@@ -11,7 +11,7 @@ import { InProcessMachine } from '../store/testing/in-process-machine.ts';
 import { content as film, hello } from '../swarm/testing/test-download.ts';
 import { TestPeer } from '../swarm/testing/test-peer.ts';
 import { DownloadManager } from './download-manager.ts';
-import { STALL_MS } from './stall.ts';
+import { STALL_MS, StallWatch } from './stall.ts';
 import { type StalledContent, stallReason } from './stall-reason.ts';
 
 const TICK_MS = 1_000;
@@ -58,6 +58,19 @@ async function downloading(t: TestContext, downloadRate = Number.POSITIVE_INFINI
   };
   return { clock, disk, content, download, connect, assertStalls };
 }
+
+test('a long list of files may take longer to open', async () => {
+  const clock = new TestClock();
+  const opening = { scope: Scope.root({ clock }), state: 'metadata', isOpening: true, torrentBytes: 80 * 1024 * 1024 };
+  const watch = new StallWatch(opening as StalledContent, () => {});
+  watch.restart();
+  const codeAfter = async (ms: number) => {
+    await clock.advance(ms);
+    watch.tick();
+    return watch.current?.code;
+  };
+  assert.deepEqual([await codeAfter(3 * STALL_MS), await codeAfter(3 * STALL_MS)], [undefined, 'DISK']);
+});
 
 test('a reason appears after ten seconds, and ends with the first progress', async (t) => {
   const { clock, content, download, connect } = await downloading(t);

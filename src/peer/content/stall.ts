@@ -4,6 +4,8 @@ import { type StalledContent, type StallReason, stallReason } from './stall-reas
 
 /** After this long without progress, a transfer says why. */
 export const STALL_MS = 10_000;
+/** Opening and checking the files shows no progress. It may take a further second for each of these in the torrent. */
+const OPENED_BYTES_PER_SECOND = 2 * 1024 * 1024;
 
 /** Why a transfer makes no progress. */
 export interface ContentStall extends StallReason {
@@ -49,7 +51,10 @@ export class StallWatch {
   /** Call this every second. */
   tick(): void {
     const before = this.#current;
-    const stall = this.after(STALL_MS);
+    const { isOpening, state, torrentBytes } = this.#content;
+    const openingMs =
+      isOpening || state === 'checking' ? 1_000 * Math.floor(torrentBytes / OPENED_BYTES_PER_SECOND) : 0;
+    const stall = this.after(STALL_MS + openingMs);
     this.#current = stall;
     if (stall?.message === before?.message) return;
     const { scope, sha1 } = this.#content;

@@ -106,9 +106,11 @@ export class LocalPeer implements PeerControl {
   }
 
   async send(path: string, to: readonly string[], options: LocalSendOptions = {}): Promise<SentContent> {
-    const { exclude, followLinks, onProgress, signal, confirm, update, mirror, keepEdits, keepOthers } = options;
+    const { exclude, followLinks, onFound, onProgress, signal } = options;
+    const { confirm, update, mirror, keepEdits, keepOthers } = options;
+    const hashing = { exclude, followLinks, onFound, onProgress, signal };
     const sent = { to, confirm, update, mirror, keepEdits, keepOthers };
-    const { magnet: _, ...content } = await this.#share(path, { exclude, followLinks, onProgress, signal, ...sent });
+    const { magnet: _, ...content } = await this.#share(path, { ...hashing, ...sent });
     return { ...content, ...this.#delivery(content.sha1) };
   }
 

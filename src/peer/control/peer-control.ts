@@ -444,6 +444,8 @@ export interface ShareOptions extends SourceChoices {
    * cancel.
    */
   readonly onSecrets?: ((paths: readonly string[]) => void) | undefined;
+  /** Called with the number of files found so far, while a large folder is scanned. That ends before `onProgress`. */
+  readonly onFound?: ((files: number) => void) | undefined;
   /** Called with the bytes hashed so far, and the total. */
   readonly onProgress?: ((done: number, total: number) => void) | undefined;
   /** Cancels hashing. */
@@ -463,7 +465,8 @@ export interface SharedContent {
   readonly leftOut: readonly LeftOut[];
 }
 
-export interface SendOptions extends Pick<ShareOptions, 'exclude' | 'followLinks' | 'onProgress' | 'signal'> {
+export interface SendOptions
+  extends Pick<ShareOptions, 'exclude' | 'followLinks' | 'onFound' | 'onProgress' | 'signal'> {
   /**
    * Makes the earlier delivery of this file or folder equal to it. The machines do not keep the files that it replaces
    * or deletes. They keep edits under another name. A machine is `done` only if that path has this version.
@@ -621,6 +624,8 @@ export interface MachineStatus {
    * Only if it is `silent`, and waiting will not help: the keys differ, or the name is mistyped. `reason` says more.
    */
   readonly mistake?: 'key' | 'name' | undefined;
+  /** Only if it is `paused`: it gets no offer, because its release cannot receive such a long list of files. */
+  readonly needsUpgrade?: boolean | undefined;
   /** For both users to compare, if the content is sent privately and there is no key. */
   readonly code?: string | undefined;
   /**

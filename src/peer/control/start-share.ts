@@ -32,12 +32,14 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   }
   signal.throwIfAborted();
   const [order, ...others] = options.orders ?? (to ? [{ to, mode }] : []);
-  const known = order && deliveries.knownBefore();
+  const willOffer = order ? true : options.willOffer;
+  const known = willOffer ? deliveries.knownBefore() : undefined;
   // The user may change the key while the files are hashed.
   const { circle } = deliveries;
-  const { onProgress, checkSource, ticks } = options;
+  const { onFound, onProgress, checkSource, ticks } = options;
   const onSecrets = to ? undefined : options.onSecrets;
-  const common = { exclude, ticks, followLinks, checkSource, onSecrets, signal, ...(onProgress && { onProgress }) };
+  const listeners = { onSecrets, onFound, ...(onProgress && { onProgress }) };
+  const common = { exclude, ticks, followLinks, checkSource, signal, ...listeners };
   // Otherwise the next change would be published with the old options, and with files that the user has just
   // excluded.
   const isWatched = options.watch || (isPublic && paths.isWatched(path));
@@ -46,19 +48,21 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   const continued = sentBefore.find(({ sha1 }) => deliveries.continuesBeside(sha1, to!));
   const { again, answeredItem } = options;
   const series = to && peer.keys?.handOuts.seriesFor(resolve(path), again);
-  const { content, skipped, leftOut } = await (isWatched
-    ? paths.watch(path, { ...common, trackers })
-    : paths.share(path, {
-        ...common,
-        trackers: trackers.length > 0 ? [trackers] : [],
-        isPrivate,
-        areCopies,
-        isUpdate: order !== undefined && order.mode !== 'plain',
-        willOffer: order ? true : options.willOffer,
-        sentBy: to && peer.discovery.network.name,
-        formerlySentBy: continued?.sent,
-        series,
-      }));
+  const hash = () =>
+    isWatched
+      ? paths.watch(path, { ...common, trackers })
+      : paths.share(path, {
+          ...common,
+          trackers: trackers.length > 0 ? [trackers] : [],
+          isPrivate,
+          areCopies,
+          isUpdate: order !== undefined && order.mode !== 'plain',
+          willOffer,
+          sentBy: to && peer.discovery.network.name,
+          formerlySentBy: continued?.sent,
+          series,
+        });
+  const { content, skipped, leftOut } = await (known ? deliveries.searchWhile(known, hash) : hash());
   const { infoHash, sha1, name = '', size = 0, tiers } = content;
   if (content.download?.info.isFolder !== false) {
     const { choiceNotesOf } = await import('./exclusions/choice-notes.ts');

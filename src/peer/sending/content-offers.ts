@@ -13,7 +13,9 @@ import type { KnownMachine, MachineTable } from './machine-table.ts';
 import { ENTRY_BYTES } from './message-fields.ts';
 import { MAX_TARGETS_BYTES, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { PrivateSender } from './private/private-sender.ts';
-import type { Recipients } from './recipients.ts';
+import type { Recipient } from './recipient-row.ts';
+import { Recipients } from './recipients.ts';
+import { GROUP_ANSWERED_MS } from './silent-targets.ts';
 import { isAddress, sentAs } from './targets.ts';
 
 /**
@@ -60,6 +62,11 @@ export interface OfferedContent {
   readonly isContinued?: boolean | undefined;
   /** True if the offer differs from target to target, so that it cannot go to the group. */
   readonly isIndividual?: boolean | undefined;
+  /**
+   * Returns whether its torrent exceeds SHORT_LIST_LIMITS. It is then offered only to the machines whose hello says that
+   * they take it, and never to the group.
+   */
+  readonly hasLongList?: () => boolean;
   /** Is told how many machines are about to download it, whenever more have answered. */
   readonly expect?: (receivers: number) => void;
 }
@@ -106,6 +113,8 @@ export class ContentOffers {
   readonly #admittedAtMs = new RecentMap<string, number>(MAX_MACHINES);
   /** The number of open scopes of `keepSearching`. */
   #searchers = 0;
+  /** The same for `searchAhead`. */
+  #searchersAhead = 0;
   /** When the search began; undefined while it rests. */
   #searchesSinceMs: number | undefined;
   #listedAtMs = Number.NEGATIVE_INFINITY;
@@ -169,7 +178,7 @@ export class ContentOffers {
     if (carrier) carrier.onReport = (report, host, code, reply) => this.#heard(offered, report, host, code, reply);
     this.search();
     this.#search.callAt(targets.filter(isAddress));
-    recipients.beginRun(this.#search);
+    recipients.beginRun(this.#search, content.hasLongList);
     this.#search.callDoubted();
     this.#announce(offered, true);
   }
@@ -213,6 +222,28 @@ export class ContentOffers {
     if (this.#searchesSinceMs === undefined) this.#begin();
   }
 
+  /** Like `keepSearching`, while a content is hashed. Its first offer then finds the table filled. */
+  searchAhead(scope: Scope): void {
+    this.#searchersAhead++;
+    scope.defer(() => this.#searchersAhead--);
+    this.keepSearching(scope);
+  }
+
+  /**
+   * Gives the machines time to answer, and returns the rows that a delivery to these targets would have. Nothing is
+   * offered. @throws the reason of the scope's signal
+   */
+  async rowsFor(to: readonly string[], scope: Scope): Promise<Recipient[]> {
+    const recipients = new Recipients(to, scope);
+    this.search();
+    this.searchAhead(scope);
+    recipients.beginRun(this.#search);
+    scope.defer(() => recipients.endRun());
+    // In steps, so that the answers are read even if this process stands still for a while.
+    for (let ms = 0; ms < GROUP_ANSWERED_MS + this.#search.slownessMs; ms += REPEAT_MS) await scope.sleep(REPEAT_MS);
+    return recipients.rows;
+  }
+
   /** Can be called twice. */
   close(): Promise<void> {
     return this.#scope.close();
@@ -243,9 +274,13 @@ export class ContentOffers {
   }
 
   #repeat(): void {
-    this.table.expire();
-    const isListing = this.#scope.clock.now() - this.#listedAtMs < LISTING_MS;
-    if (this.#offered.size > 0 || this.#searchers > 0 || isListing) this.#search.tick(this.#addresses);
+    const nowMs = this.#scope.clock.now();
+    const isListing = nowMs - this.#listedAtMs < LISTING_MS;
+    const isInUse = this.#offered.size > 0 || this.#searchers > this.#searchersAhead || isListing;
+    const isAhead = !isInUse && this.#searchersAhead > 0;
+    // The machines that were there at the user's command are owed the delivery.
+    this.table.expire(isAhead && nowMs - this.#begunAtMs > LIST_MS);
+    if (isInUse || isAhead) this.#search.tick(this.#addresses);
     else if (this.#searchesSinceMs !== undefined) {
       this.#searchesSinceMs = undefined;
       this.#begunAtMs = Number.NEGATIVE_INFINITY;
@@ -295,7 +330,8 @@ export class ContentOffers {
     for (const machine of this.table.present) this.#sendTo(machine, offered, isFirst);
     const early = () => (isFirst ? namesIn(offered.to) : this.#repeatedToGroup(offered));
     const names = isLate ? this.#lateToGroup(offered) : early();
-    for (const targets of inDatagrams(names)) this.#search.send(this.#datagramOf(offered, targets));
+    for (const targets of content.hasLongList?.() ? [] : inDatagrams(names))
+      this.#search.send(this.#datagramOf(offered, targets));
     // Complete recipients help those that are behind.
     if (carrier && isLate && !recipients.rows.some(({ state }) => state === 'downloading')) {
       carrier.dismiss((report) => !recipients.needsOffers(this.table.idOf(report) ?? ''));

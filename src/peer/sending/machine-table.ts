@@ -223,11 +223,15 @@ export class MachineTable {
     this.#changed();
   }
 
-  /** Removes the machines that have stopped answering, and keeps the file fresh. Call it with each round of offers. */
-  expire(): void {
+  /**
+   * Removes the machines that have stopped answering, and keeps the file fresh. Call it with each round of offers.
+   * @param isAhead true if nothing is offered yet. A new machine that comes and goes meanwhile must not be missed later
+   */
+  expire(isAhead = false): void {
     const { clock, tracker } = this.#options;
-    if (clock.now() - this.#savedAtMs >= SAVE_MS) this.save();
+    if (!isAhead && clock.now() - this.#savedAtMs >= SAVE_MS) this.save();
     this.#removeSilent();
+    if (isAhead) for (const id of this.#unsaved.keys()) if (!this.get(id)) this.#unsaved.delete(id);
     for (const [id, row] of this.#accepting.rows) {
       if (clock.unixMs() - row.machine.seenAt <= RENEW_MS) continue;
       row.machine = { ...row.machine, seenAt: clock.unixMs() };

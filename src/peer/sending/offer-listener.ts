@@ -89,6 +89,7 @@ export class OfferListener {
       hasKey: key !== null,
       keyMark: key === null ? undefined : keyMarkOf(key, this.#identity.instance),
       asksAboutKeys: true,
+      takesLongLists: true,
       startedAt: Math.floor(options.scope.clock.unixMs() / 1_000),
       member: member === undefined ? undefined : Buffer.from(member, 'hex'),
       port,

@@ -175,6 +175,8 @@ const MESSAGES = {
     cards: field.optional(field.list(field.bytes(undefined, 'c'), (cards) => cards.slice(0, MAX_CARDS))),
     /** When its process began, Unix time in seconds. It orders the logins of one machine. */
     startedAt: field.optional(field.integer('s')),
+    /** True if it takes torrents up to LIST_LIMITS. Otherwise only those within SHORT_LIST_LIMITS. */
+    takesLongLists: field.flag('ll'),
   },
 };
 

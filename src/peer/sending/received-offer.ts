@@ -476,6 +476,7 @@ export class ReceivedOffer {
         if (state.code === 'BUSY') return { ...NOTHING, state: 'downloading' };
         if (state.failure !== undefined) return { ...NOTHING, bytesDone, state: 'paused', reason: state.failure };
         // If the user removed an accepted content, it must not return before it is sent again.
+        if (present?.state === 'downloading' && isGettingList(content!)) return { ...present, isProgressing: true };
         return present ?? (this.#isDisplaced(state) ? DISPLACED : { ...NOTHING, state: 'declined' });
     }
   }
@@ -484,6 +485,11 @@ export class ReceivedOffer {
     const newest = this.#reception.peer.paths.entries.get(entryId)?.contents.at(-1);
     return newest?.offered !== undefined && publisherOf(newest) !== key;
   }
+}
+
+/** A long list of files takes a while to arrive and to open. No byte count in a report shows that. */
+function isGettingList({ download, search, stall }: PeerContent): boolean {
+  return !download && !stall && search !== undefined && search.receivedBytes > 0;
 }
 
 function failedWith(error: Error): Accepted {

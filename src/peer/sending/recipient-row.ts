@@ -1,7 +1,6 @@
 // What the user reads about one machine of a delivery. It follows from the machine's last report, and from its age.
 
 import { STALL_MS } from '../content/stall.ts';
-import { SILENT_MS } from './machine-table.ts';
 import type { Report, ReportState } from './offer-messages.ts';
 import { progressedAtMs, type RecipientStall, reportedStall, silentStall } from './recipient-stall.ts';
 import type { Silence } from './silent-targets.ts';
@@ -26,6 +25,7 @@ export interface Recipient extends Pick<Silence, 'mistake'> {
   readonly code?: string;
   readonly replaced?: { readonly folder: string; readonly files: number };
   /** See `MachineStatus`. */
+  readonly needsUpgrade?: boolean;
   readonly savedAs?: string;
   readonly isBeside?: boolean;
   readonly replacedSource?: string;
@@ -41,6 +41,8 @@ export interface LastReport {
   readonly code: string | undefined;
   readonly atMs: number;
   readonly progressedAtMs: number;
+  /** Without another report, the machine is silent after this time. */
+  readonly silentAtMs: number;
 }
 
 export const UNHEARD = {
@@ -52,10 +54,14 @@ export const UNHEARD = {
 } as const;
 const UNCHECKED = 'its release does not check whether the files are still there';
 
-export function lastReport(report: Report, code: string | undefined, atMs: number, before?: LastReport): LastReport {
+export function lastReport(
+  report: Report,
+  { code, atMs, silentAtMs }: Pick<LastReport, 'code' | 'atMs' | 'silentAtMs'>,
+  before?: LastReport,
+): LastReport {
   const isUnchecked = !report.instance && report.state === 'done' && (!before || before.report.reason === UNCHECKED);
   const counted = isUnchecked ? { ...report, reason: UNCHECKED } : report;
-  return { report: counted, code, atMs, progressedAtMs: progressedAtMs(report, atMs, before) };
+  return { report: counted, code, atMs, silentAtMs, progressedAtMs: progressedAtMs(report, atMs, before) };
 }
 
 export function finalOutcomeOf({ report }: LastReport): FinalOutcome | undefined {
@@ -67,7 +73,7 @@ export function finalOutcomeOf({ report }: LastReport): FinalOutcome | undefined
 export function progressOf(last: LastReport, nowMs: number, epochMs: number): Omit<Recipient, 'id' | 'name' | 'host'> {
   const { report } = last;
   const { state, bytesDone, bytesPerSecond, reason } = report;
-  const isSilent = nowMs - last.atMs > SILENT_MS;
+  const isSilent = nowMs > last.silentAtMs;
   const activity = isSilent
     ? { state: 'silent' as const, bytesPerSecond: 0, reason: undefined }
     : { state, bytesPerSecond, reason };
@@ -77,9 +83,15 @@ export function progressOf(last: LastReport, nowMs: number, epochMs: number): Om
   return stall ? { ...row, stall: { ...stall, since: Math.round(epochMs + last.progressedAtMs) } } : row;
 }
 
+/** Describes a machine that gets no offer, because its release would refuse the torrent. */
+export function tooOldForList(version: string): Omit<Recipient, 'id' | 'name' | 'host'> {
+  const reason = `its release ${version} cannot receive such a long list of files; update Swarmkeeper there`;
+  return { state: 'paused', bytesDone: 0, bytesPerSecond: 0, reason, needsUpgrade: true };
+}
+
 /** Returns the times after which `progressOf` may change without another report. */
 export function deadlinesOf(last: LastReport): number[] {
-  return [last.atMs + SILENT_MS, last.progressedAtMs + STALL_MS];
+  return [last.silentAtMs, last.progressedAtMs + STALL_MS];
 }
 
 function arrivalIn(report: Report): ArrivalDetails {

@@ -20,7 +20,7 @@ import {
 } from '../discovery/machine-ids.ts';
 import { AddressPins, type StoredPins } from './address-pins.ts';
 import type { MachineSearch } from './machine-search.ts';
-import type { KnownMachine, MachineTable } from './machine-table.ts';
+import { type KnownMachine, type MachineTable, SILENT_MS } from './machine-table.ts';
 import type { Report } from './offer-messages.ts';
 import {
   deadlinesOf,
@@ -30,6 +30,7 @@ import {
   lastReport,
   progressOf,
   type Recipient,
+  tooOldForList,
   UNHEARD,
 } from './recipient-row.ts';
 import { silentStall } from './recipient-stall.ts';
@@ -42,6 +43,9 @@ import {
   whyNoFollower,
 } from './silent-targets.ts';
 import { isAddress, isAll, pinOf, sentAs, shownTarget } from './targets.ts';
+
+/** A machine sends no report while it parses a long list of files. */
+const SILENT_WITH_LONG_LIST_MS = 15_000;
 
 /** A machine that is owed a delivery, as it is stored. */
 export interface OwedMachine extends Likeness {
@@ -86,6 +90,7 @@ interface Line extends Likeness {
 
 interface Run {
   readonly search: Search;
+  readonly hasLongList: () => boolean;
   readonly begunAtMs: number;
   /** The Unix time at which the clock was 0. */
   readonly epochMs: number;
@@ -130,6 +135,8 @@ export class Recipients {
     const absent = new Map(table?.absent.map((machine) => [machine.id, machine]));
     const searchedMs = nowMs - this.#searchedSinceMs;
     const machines = Array.from(this.#lines.values(), (line) => {
+      const release = this.#tooOldRelease(line.id);
+      if (release !== undefined) return { id: line.id, name: line.name, host: line.host, ...tooOldForList(release) };
       if (line.outcome || line.last) return this.#reportedRow(line, nowMs);
       const machine = isAbsentId(line.id) ? absent.get(absentIdOf(line)) : table?.get(line.id);
       const reason = this.#options.isFollowed ? whyNoFollower(machine) : undefined;
@@ -224,13 +231,13 @@ export class Recipients {
 
   needsOffers(id: string): boolean {
     const line = this.#lines.get(id);
-    if (!line || this.hasExpired) return false;
+    if (!line || this.hasExpired || this.#tooOldRelease(id) !== undefined) return false;
     if (!line.outcome) return true;
     return !(line.outcome.state === 'done' ? this.#isDoneFinal : this.isStored);
   }
 
-  /** Follows the table of machines until `endRun`. */
-  beginRun(search: Search): void {
+  /** Follows the table of machines until `endRun`. @param hasLongList see `OfferedContent` */
+  beginRun(search: Search, hasLongList = () => false): void {
     const { table } = search;
     const { clock } = this.#environment;
     const stopListening = table.changes.on((machine) => {
@@ -240,7 +247,7 @@ export class Recipients {
       this.#needsReview = true;
       this.changes.emit(machine === undefined && search.isComplete);
     });
-    this.#run = { search, begunAtMs: clock.now(), epochMs: clock.unixMs() - clock.now(), stopListening };
+    this.#run = { search, hasLongList, begunAtMs: clock.now(), epochMs: clock.unixMs() - clock.now(), stopListening };
     this.#pins.begin(table);
     // Whoever has the address now may have got it since the command.
     if (this.#options.hasRestarted) this.#pins.pinAbsent(table);
@@ -272,7 +279,8 @@ export class Recipients {
     const stateBefore = line.last?.report.state;
     const rowBefore = line.last && this.#reportedRow(line, nowMs);
     line.host = host;
-    line.last = lastReport(report, code, nowMs, line.last);
+    const silentAtMs = nowMs + (this.#run!.hasLongList() ? SILENT_WITH_LONG_LIST_MS : SILENT_MS);
+    line.last = lastReport(report, { code, atMs: nowMs, silentAtMs }, line.last);
     if (!this.#isDoneFinal || line.outcome?.state !== 'done') line.outcome = finalOutcomeOf(line.last);
     const { name, state, reason } = report;
     if (state !== stateBefore) logger.debug({ machine: name, host, reason }, `a recipient is ${state}`);
@@ -289,6 +297,12 @@ export class Recipients {
   /** From this time on, even the slowest way has carried the offer. */
   get #searchedSinceMs(): number {
     return this.#run ? this.#run.begunAtMs + this.#run.search.slownessMs : Number.POSITIVE_INFINITY;
+  }
+
+  /** Returns the release of a present machine if it would refuse the torrent. */
+  #tooOldRelease(id: string): string | undefined {
+    const hello = this.#run?.search.table.get(id)?.contact?.hello;
+    return hello && !hello.takesLongLists && this.#run!.hasLongList() ? hello.version : undefined;
   }
 
   #meet(table: MachineTable, machines: readonly KnownMachine[]): void {

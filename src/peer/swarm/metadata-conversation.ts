@@ -12,7 +12,6 @@ import { parseIntroduction, SK_NEIGHBOURS } from '../../bittorrent/introductions
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import {
   encodeMetadataMessage,
-  MAX_METADATA_BYTES,
   METADATA_PIECE_BYTES,
   metadataPieceCount,
   parseMetadataMessage,
@@ -27,6 +26,7 @@ import {
   WANTED_UNSENT_BYTES,
 } from '../base/transport/peer-transport.ts';
 import { BlobChannel, type BlobHolder } from './blobs/blob-channel.ts';
+import { TOO_LONG } from './blobs/fetch-blob.ts';
 import { Backlog } from './connecting/backlog.ts';
 import type { Candidates, KnownPeer } from './connecting/candidates.ts';
 import { type Failover, NO_DATA } from './connecting/failover.ts';
@@ -38,8 +38,9 @@ import { HEARTBEAT_TICKS, Liveness } from './session/liveness.ts';
 import { MessageWriter } from './session/message-writer.ts';
 import { CLOSED_BEFORE_HANDSHAKE, CLOSED_BY_PEER, type EndCause } from './session/session-ends.ts';
 
-/** A peer that has not sent all of the metadata within this time is replaced by another. */
+/** A peer is replaced by another unless it sends the rest of the metadata, or RENEWING_BYTES of it, in this time. */
 export const METADATA_MS = 30_000;
+export const RENEWING_BYTES = 256 * 1024;
 const TICK_MS = 1_000;
 /** Requests in flight to one peer. */
 const MAX_REQUESTED = 4;
@@ -69,6 +70,10 @@ export interface ConversationOwner {
   readonly candidates: Candidates;
   /** True if the content is known to be private. */
   readonly isPrivate: boolean;
+  /** Returns the length of the longest metadata that we take now. */
+  maxBytes(): number;
+  /** The peer's metadata is longer. */
+  tooLong(): void;
   /** Returns whether we still lack the metadata. */
   isSeeking(): boolean;
   /** Returns whether the peer has just connected to us in another way too. */
@@ -120,6 +125,8 @@ export class MetadataConversation implements PeerWireReceiver, OpenedLink {
   readonly #pieces = new Map<number, Uint8Array>();
   #nextPiece = 0;
   #heardBytes = 0;
+  /** When METADATA_MS began last, and how much metadata had arrived by then. */
+  #renewed = { ageTicks: 0, bytes: 0 };
   /** Holds if a scope above closes it. */
   #endReason = 'the search for metadata is over';
 
@@ -274,7 +281,9 @@ export class MetadataConversation implements PeerWireReceiver, OpenedLink {
     if (liveness.isSilent && !wasSilent && this.isEstablished) this.#owner.stalled();
     // While we wait for an answer, our silence tells the peer that the link may be dead.
     if (!isWaiting && liveness.ageTicks % HEARTBEAT_TICKS === 0) this.#out.keepAlive();
-    const isLate = (isSeeking || isWaiting) && liveness.ageTicks * TICK_MS >= METADATA_MS;
+    const bytes = this.blobs?.receivedBytes ?? this.#pieces.size * METADATA_PIECE_BYTES;
+    if (bytes - this.#renewed.bytes >= RENEWING_BYTES) this.#renewed = { ageTicks: liveness.ageTicks, bytes };
+    const isLate = (isSeeking || isWaiting) && (liveness.ageTicks - this.#renewed.ageTicks) * TICK_MS >= METADATA_MS;
     if (!isLate && !failover.mayRestart(link, liveness)) return;
     if (liveness.isSilent) this.end(this.isEstablished ? NO_DATA : 'no handshake came', 'silence');
     else this.end('the peer did not send the file list in time', 'peer');
@@ -314,8 +323,11 @@ export class MetadataConversation implements PeerWireReceiver, OpenedLink {
     if (!this.#owner.isSeeking()) return;
     this.#number = extensions.get(UT_METADATA);
     if (!this.#number || metadataBytes === 0) this.end(NOT_OFFERED, 'peer');
-    else if (metadataBytes > MAX_METADATA_BYTES) this.end('the peer offers a file list that is too large', 'peer');
-    else this.#owner.offered();
+    else if (metadataBytes <= this.#owner.maxBytes()) this.#owner.offered();
+    else {
+      this.#owner.tooLong();
+      this.end(TOO_LONG, 'peer');
+    }
   }
 
   #request(): void {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { encodeMetadataMessage, METADATA_PIECE_BYTES } from '../../bittorrent/metadata-exchange.ts';
+import { encodeMetadataMessage, MAX_METADATA_BYTES, METADATA_PIECE_BYTES } from '../../bittorrent/metadata-exchange.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { testScope } from '../../runtime/testing/test-scope.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
@@ -9,6 +9,7 @@ import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transpo
 import { Dialer } from '../content/dialer.ts';
 import { DownloadManager } from '../content/download-manager.ts';
 import type { PeerContent } from '../content/peer-content.ts';
+import { sha1 } from '../store/local-metainfo.ts';
 import { inProcessScope } from '../store/testing/in-process-machine.ts';
 import { type TestContent, testContent } from '../store/testing/test-content.ts';
 import { BlobServer } from './blobs/blob-server.ts';
@@ -16,6 +17,7 @@ import { Candidates } from './connecting/candidates.ts';
 import { Handshakes } from './connecting/handshakes.ts';
 import type { Traffic } from './connections.ts';
 import { RateLimiter } from './exchange/rate-limiter.ts';
+import { METADATA_MS } from './metadata-conversation.ts';
 import { MAX_ASKED, MetadataFetch } from './metadata-fetch.ts';
 import { MetadataPeer } from './testing/test-metadata-peer.ts';
 
@@ -23,7 +25,7 @@ import { MetadataPeer } from './testing/test-metadata-peer.ts';
 const content = testContent([{ path: [], length: 2_000_000 }], { pieceLength: 1024 });
 const PEER_ID = new TextEncoder().encode('-XX0000-abcdefghijkl');
 
-async function scene(t: TestContext) {
+async function scene(t: TestContext, info: { infoHash: Uint8Array; infoBytes: Uint8Array } = content.info) {
   const network = new MemoryPeerNetwork();
   const { scope, clock } = testScope(t);
   const candidates = new Candidates();
@@ -39,12 +41,13 @@ async function scene(t: TestContext) {
   const dial = () => dialer.connect({ scope, candidates, linkOwner: search, wake: dial } as unknown as PeerContent);
   const search = new MetadataFetch({
     scope,
-    infoHash: content.info.infoHash,
+    infoHash: info.infoHash,
     peerId: PEER_ID,
     transport,
     candidates,
     earlyLinks: traffic.earlyLinks,
     isPrivate: false,
+    maxBytes: () => MAX_METADATA_BYTES,
     dial,
     meet: () => {},
     server: new BlobServer(new RateLimiter(Number.POSITIVE_INFINITY, 0), scope),
@@ -53,10 +56,11 @@ async function scene(t: TestContext) {
   });
   t.after(() => search.close());
   return {
+    clock,
     candidates,
     async enter(host: string, shape: (peer: MetadataPeer) => void = () => {}, fast = false) {
       const listener = await network.transport(host).listen(host, 1, (link) => {
-        shape(new MetadataPeer(link, content.info, fast));
+        shape(new MetadataPeer(link, info, fast));
       });
       t.after(() => listener.close());
       candidates.add({ host, port: 1 });
@@ -87,6 +91,20 @@ describe('Metadata', () => {
     assert.ok(content.info.infoBytes.length > 2 * METADATA_PIECE_BYTES);
     await enter('honest');
     assert.deepEqual(await fetch(), content.info.infoBytes);
+  });
+
+  it('is fetched over one connection if it is long, and keeps arriving for minutes', async (t) => {
+    const infoBytes = new Uint8Array(17 * 1024 * 1024).fill(7);
+    const { clock, enter, fetch } = await scene(t, { infoHash: sha1(infoBytes), infoBytes });
+    const beganMs = clock.now();
+    let connections = 0;
+    await enter('slow', (peer) => {
+      assert.equal(++connections, 1);
+      const answer = peer.answer.bind(peer);
+      peer.answer = (piece) => void clock.after(300, () => answer(piece));
+    });
+    assert.equal((await fetch(100))?.length, infoBytes.length);
+    assert.ok(clock.now() - beganMs > 2 * METADATA_MS);
   });
 
   for (const fast of [true, false]) {

@@ -2,7 +2,6 @@ import { once } from 'node:events';
 import type { BlobStatus } from '../../bittorrent/blob-messages.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
-import { MAX_METADATA_BYTES } from '../../bittorrent/metadata-exchange.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { describeLink, type PeerLink, type PeerTransport } from '../base/transport/peer-transport.ts';
 import { sha1 } from '../store/local-metainfo.ts';
@@ -10,6 +9,7 @@ import type { BlobChannel, BlobHolder } from './blobs/blob-channel.ts';
 import { BlobSearch, TOO_SLOW } from './blobs/blob-search.ts';
 import type { BlobServer, HeldBlob } from './blobs/blob-server.ts';
 import { TOP_BYTES } from './blobs/block-tree.ts';
+import { TOO_LONG } from './blobs/fetch-blob.ts';
 import type { Candidates, KnownPeer } from './connecting/candidates.ts';
 import { Failover, NO_DATA } from './connecting/failover.ts';
 import type { LinkHeir, LinkOwner } from './connecting/link-owner.ts';
@@ -59,6 +59,8 @@ export interface MetadataFetchOptions {
   readonly port: number | undefined;
   /** True if the content is known to be private. */
   readonly isPrivate: boolean;
+  /** Returns the length of the longest metadata that is wanted now. */
+  maxBytes(): number;
   /** Connects to candidates while `seeksPeers` holds. */
   dial(): void;
   /** Opens the firewall for introduced peers, and connects to them. */
@@ -77,6 +79,8 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
   readonly server: BlobServer;
   /** True once a peer has said that it has a manifest of the content, or that it has heard of one. */
   isManifestNamed = false;
+  /** True once a peer has said that the metadata is longer than `maxBytes`. */
+  isSaidTooLong = false;
   readonly #options: MetadataFetchOptions;
   readonly #sha1: string;
   readonly #beganMs: number;
@@ -249,6 +253,9 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
       holder: this,
       isSeeking: () => this.#isSeeking,
       isDuplicate: () => this.#conversations.values().some((other) => isDuplicateOf(conversation, other)),
+      tooLong: () => {
+        this.isSaidTooLong = true;
+      },
       offered: () => this.#offered(conversation),
       received: (bytes) => {
         this.#plainBytes += bytes;
@@ -312,10 +319,12 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
   }
 
   #newSearch(): BlobSearch {
-    const { candidates, earlier, port, isPrivate, dial } = this.#options;
+    const { candidates, earlier, port, isPrivate, maxBytes, dial } = this.#options;
     return new BlobSearch({
       scope: this.#scope,
-      maxBytes: MAX_METADATA_BYTES,
+      get maxBytes() {
+        return maxBytes();
+      },
       trees: this.server.trees,
       channels: () => [...this.#conversations].flatMap((each) => each.blobs ?? []),
       offerOf: ({ status }) => (status?.hasInfo ? this.#sha1 : undefined),
@@ -337,6 +346,7 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
       },
       failed: (channel, reason) => {
         const conversation = this.#conversationOf(channel);
+        this.isSaidTooLong ||= reason === TOO_LONG;
         // We need a busy publisher for the pieces, and connecting again would only add to its work.
         const isBusy = reason === TOO_SLOW && channel.status?.isOrigin && !conversation?.link.incoming;
         if (!isBusy) conversation?.end(reason, 'peer');

@@ -57,7 +57,7 @@ export async function copyFromNeighbours(parts: UrlParts, options: CopyOptions, 
   const wanted = { infoHash: parseInfoHash(sha1), saveAs, trackers: [], peers: [] };
   const beforeOpening = async (metainfo: Uint8Array) => requireAsClaimed(metainfo, options);
   const content = await contents
-    .download(wanted, { folder, place, peers, choices: { overwrite: true }, beforeOpening })
+    .download(wanted, { folder, place, peers, choices: { overwrite: true }, beforeOpening, isUnsolicited: true })
     .catch((error) => {
       if (error.code !== NOT_AS_CLAIMED) throw error;
     });

@@ -91,7 +91,8 @@ export class ConnectedPeer implements PeerControl {
   }
 
   async send(path: string, to: readonly string[], options: SendOptions = {}): Promise<SentContent> {
-    const { exclude, followLinks, onProgress, signal } = options;
+    const { exclude, followLinks, onFound, onProgress, signal } = options;
+    const hashing = { exclude, followLinks, onFound, onProgress, signal };
     const sent = {
       to,
       // Peers up to 0.5.0 know `update` only by this name.
@@ -99,7 +100,7 @@ export class ConnectedPeer implements PeerControl {
       keepEdits: options.keepEdits || undefined,
       keepOthers: options.keepOthers || undefined,
     };
-    const { magnet: _, ...content } = await this.#share(path, { exclude, followLinks, onProgress, signal }, sent);
+    const { magnet: _, ...content } = await this.#share(path, hashing, sent);
     return { ...content, ...this.#delivery(content.sha1) };
   }
 
@@ -140,7 +141,7 @@ export class ConnectedPeer implements PeerControl {
 
   /** Waits until a share is hashed, or cancels it. */
   async #shared(id: number, path: string, options: ShareOptions): Promise<SharedContent> {
-    const { onProgress, signal } = options;
+    const { onFound, onProgress, signal } = options;
     let { onSecrets } = options;
     const delays = new Backoff(LOOK_DELAYS);
     while (!signal?.aborted) {
@@ -152,6 +153,7 @@ export class ConnectedPeer implements PeerControl {
         onSecrets = undefined;
       }
       if (size !== null) onProgress?.(share.bytesHashed, size);
+      else if (share.filesFound !== undefined) onFound?.(share.filesFound);
       if (sha1 && magnet) {
         const { skippedNames: skipped, leftOutEntries } = share;
         // Peers before 0.3.0 report only invalid names.

@@ -47,13 +47,15 @@ async function sendAll(paths: readonly string[], source: SourcePeer, options: Se
   }
   let last: SentContent | undefined;
   try {
-    const failure = await forEachPath(paths, source, async (path) => {
-      last = await send(path, source, options, questions?.ask);
-      if (!isOwn) return;
-      view.show(peer.content(last.sha1));
-      view.watch(last.sha1);
-      machines!.follow(last);
-    });
+    const sendEach = (from: SourcePeer) =>
+      forEachPath(paths, from, async (path) => {
+        last = await send(path, from, options, questions?.ask);
+        if (!isOwn) return;
+        view.show(peer.content(last.sha1));
+        view.watch(last.sha1);
+        machines!.follow(last);
+      });
+    const failure = await (machines ? machines.unlessMistyped(source, sendEach) : sendEach(source));
     if (signal.aborted && isOwn) throw new CommandError('INTERRUPTED', 'interrupted before everything was sent');
     if (signal.aborted && failure) {
       throw new CommandError('INTERRUPTED', 'not everything is being sent; `swarmkeeper list` shows what is');
@@ -83,6 +85,7 @@ async function send(
     update,
     keepEdits,
     keepOthers,
+    onFound: row.found,
     onProgress: row.progress,
     signal,
     confirm,

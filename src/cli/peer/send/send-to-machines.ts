@@ -10,6 +10,7 @@ import { firstAfter, NEWS_GAP_MS, Wakeup } from '../../../runtime/wakeup.ts';
 import { CommandError, EXIT_FAILED } from '../../command-error.ts';
 import { printJson, watchedTerminal } from '../../terminal/output.ts';
 import { formatBytes, formatSaving } from '../../terminal/table.ts';
+import type { SourcePeer } from '../source-peer.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import {
   finalLines,
@@ -78,6 +79,30 @@ export class SendToMachines {
     view.addLines((rows) =>
       this.#sent.size === 0 || this.#scope.isClosed ? [] : machineLines(machineRows(this.#downloads()), rows),
     );
+  }
+
+  /**
+   * Runs the hashing of a command. If `everywhere` would fail because all targets are mistyped, it ends the hashing
+   * early, through the signal of the source that it passes on.
+   * @throws {CommandError} NOT_EVERYWHERE
+   */
+  async unlessMistyped<Source extends Pick<SourcePeer, 'to' | 'signal'>, Result>(
+    source: Source,
+    hash: (source: Source) => Promise<Result>,
+  ): Promise<Result> {
+    if (this.#purpose !== 'wait') return await hash(source);
+    const scope = this.#scope.child();
+    const stop = new AbortController();
+    let mistyped: MachineStatus[] = [];
+    scope.spawn(async () => {
+      mistyped = await this.#peer.deliveries.mistyped(source.to, scope);
+      if (mistyped.length > 0) stop.abort();
+    });
+    const signal = AbortSignal.any([source.signal, stop.signal]);
+    const result = await hash({ ...source, signal }).finally(() => void scope.close());
+    if (mistyped.length === 0 || source.signal.aborted) return result;
+    this.#isMistake = true;
+    throw mistaken(new NotEverywhereError(mistyped, mistyped.length), this.#missed);
   }
 
   /** Shows the machines of a content that is offered already, and lets `everywhere` wait for them. */
@@ -191,6 +216,11 @@ export class SendToMachines {
     return this.#view.isDrawing && this.#purpose !== 'follow';
   }
 
+  /** True if neither a table nor the final lines are about to show the state of a machine. */
+  get #isWorthAWarning(): boolean {
+    return !this.#hasTable && !this.#scope.isClosed;
+  }
+
   #tellRemarks(download: MachineDownload): void {
     for (const line of remarkLines(download)) this.#view.warn(line);
   }
@@ -222,10 +252,11 @@ export class SendToMachines {
     const called = shownName(machine.name);
     const about = { event: 'machine', machine: machine.id, sha1, name: machine.name, host: host ?? undefined };
     const json = { ...about, state, bytes: bytesDone, size, bytesPerSecond, reason: reason ?? undefined, code };
-    const { stall, replacedSource } = machine;
-    if (this.#json) printJson({ ...json, mistake, replaced, replacedSource, savedAs, isBeside, edits, stall });
+    const { stall, replacedSource, needsUpgrade } = machine;
+    const arrival = { replaced, replacedSource, savedAs, isBeside, edits };
+    if (this.#json) printJson({ ...json, mistake, needsUpgrade, ...arrival, stall });
     else if (state === 'asked' && this.showsCodes) this.#view.hint(askedLine(machine.name, name, code));
-    else if (this.#purpose === 'wait') return;
+    else if (this.#purpose === 'wait' && !(needsUpgrade && this.#isWorthAWarning)) return;
     else if (state === 'done') this.#view.hint(`${called} ${this.#purpose === 'follow' ? 'follows' : 'has'} ${name}`);
     else if (state === 'paused' || state === 'declined') {
       this.#view.warn(

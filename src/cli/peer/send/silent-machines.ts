@@ -3,6 +3,7 @@
 import { isRemembered, NotEverywhereError } from '../../../peer/control/deliveries/delivery-wait.ts';
 import type { Delivery, MachineStatus } from '../../../peer/control/peer-control.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
+import { CommandError } from '../../command-error.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { stateText } from './machine-lines.ts';
 
@@ -13,13 +14,18 @@ export function silentLine(machine: MachineStatus): string {
   return `${shownName(machine.name)}: ${stateText(machine, 0)}`;
 }
 
-/** For commands that leave the sending to the background peer. */
+/**
+ * For commands that leave the sending to the background peer.
+ * @throws {CommandError} NOT_EVERYWHERE if a machine's release is too old. The others are served
+ */
 export async function tellHandedOver(delivery: Delivery, view: TransferView): Promise<void> {
   const machines = await firstAnswers(delivery);
   for (const machine of machines.filter(isUnheard)) if (machine.reason !== null) view.warn(silentLine(machine));
   if (machines.length > 0 && machines.every(({ mistake }) => mistake))
     view.warn('nothing is sent until you correct that');
   else view.hint('Your peer sends it now. `swarmkeeper list` shows who lacks it, and any codes to compare.');
+  const lines = machines.filter(({ needsUpgrade }) => needsUpgrade).map(silentLine);
+  if (lines.length > 0) throw Object.assign(new CommandError('NOT_EVERYWHERE', lines.join('; ')), { lines });
 }
 
 /** Returns the machines as soon as all targets have answered, or the peer knows why they do not. */

@@ -105,8 +105,8 @@ async function shareAll(paths: readonly string[], sharing: Sharing): Promise<voi
   const before = await peer.list();
   let first: SharedContent | undefined;
   let delivery: Delivery | undefined;
-  const failure = await forEachPath(paths, sharing, async (path) => {
-    const content = await hash(path, sharing);
+  const shareOne = async (path: string, hashing: Sharing) => {
+    const content = await hash(path, hashing);
     const { sha1 } = content;
     try {
       await publishPresent(path, content, sharing);
@@ -124,15 +124,17 @@ async function shareAll(paths: readonly string[], sharing: Sharing): Promise<voi
     }
     machines?.follow(content);
     first ??= content;
-  });
+  };
+  const shareEach = (hashing: Sharing) => forEachPath(paths, hashing, (path) => shareOne(path, hashing));
+  const failure = await (machines ? machines.unlessMistyped(sharing, shareEach) : shareEach(sharing));
   if (signal.aborted && options.wait) throw interrupted();
   if (signal.aborted && isOwn) return;
   if (signal.aborted && failure) {
     throw new CommandError('INTERRUPTED', 'not everything is shared; `swarmkeeper list` shows what is');
   }
   if (!first) throw failure;
-  if (delivery && !isOwn) await tellHandedOver(delivery, view);
-  if (options.to) view.hint(PUBLIC_HINT);
+  if (delivery && !isOwn) await tellHandedOver(delivery, view).finally(() => view.hint(PUBLIC_HINT));
+  else if (options.to) view.hint(PUBLIC_HINT);
   else if (!options.private) tellHowToGet(first, sharing);
   if (isOwn) {
     const ended = options.wait ? machines!.everywhere(signalled, options.timeout) : signalled;
@@ -179,7 +181,7 @@ async function hash(path: string, sharing: Sharing): Promise<SharedContent> {
   const { exclude, followLinks, watch } = options;
   const choices = { trackers: options.announce, isPrivate: options.private, exclude, followLinks, watch };
   const onSecrets = secretsWarning(path, exclude ?? [], view);
-  const request = { ...choices, willOffer, onSecrets, onProgress: row.progress, signal };
+  const request = { ...choices, willOffer, onSecrets, onFound: row.found, onProgress: row.progress, signal };
   // The temporary file ends with this command, so the running peer needs a copy.
   const shared = path === piped && !isOwn ? peer.upload(path, request) : peer.share(path, request);
   const content = await shared.finally(row.end);

@@ -41,6 +41,7 @@ test('shows progress, size, speed, peers and time left, or what matters in the s
     [{ done: 1, total: 4, stall: { code: 'DISK', message: 'why', since: 0 } }, 'big.iso  waiting at 25.0%: why'],
     [{ state: 'seeding', upSpeed: 2 * MIB, sent: 7 * MIB }, 'big.iso  sharing     2.0 MiB/s  3 peers  7.0 MiB sent'],
     [{ state: 'hashing', done: 0, total: 0 }, 'big.iso  listing files'],
+    [{ state: 'hashing', done: 0, total: 0, filesFound: 123_456 }, 'big.iso  123,456 files found'],
     [{ state: 'metadata' }, 'big.iso  looking for peers'],
     [{ state: 'paused' }, 'big.iso  paused'],
     [{ state: 'paused', reason: 'the disk is full' }, 'big.iso  paused: the disk is full'],

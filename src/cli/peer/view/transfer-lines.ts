@@ -26,6 +26,8 @@ export interface Transfer {
   /** Why it is paused, unless the user paused it. */
   readonly reason: string | undefined;
   readonly stall?: Stall | undefined;
+  /** The progress of a long scan, before the hashing. */
+  readonly filesFound?: number | undefined;
   /** Bytes hashed so far, or downloaded and verified. */
   readonly done: number;
   readonly total: number;
@@ -106,13 +108,18 @@ function transferText(transfer: Transfer, layout: Layout): string {
   if (transfer.stall) return `waiting${total > 0 ? ` at ${percent(done / total)}` : ''}: ${transfer.stall.message}`;
   if (state === 'metadata') return 'looking for peers';
   if (state === 'seeding') return joined(stateWord(transfer), speed, peers, `${formatBytes(sent)} sent`);
-  if (state === 'hashing' && total === 0) return 'listing files';
+  if (state === 'hashing' && total === 0) return scanText(transfer);
   if (transfer.web && (total === 0 || state !== 'checking')) return fileText(transfer, transfer.web, layout);
   const progress = progressText(done, total, layout);
   if (state !== 'downloading') return joined(progress, state, speed, leftText(total - done, downSpeed));
   const sending = details.has('sending') && upSpeed >= 1 && `sending ${rate(upSpeed).trimStart()}`;
   const reusing = details.has('reusing') && reuseSpeed >= 1 && `reusing ${rate(reuseSpeed).trimStart()}`;
   return joined(progress, speed, peers, leftText(total - done, downSpeed + reuseSpeed), reusing, sending);
+}
+
+function scanText({ filesFound }: Transfer): string {
+  if (!filesFound) return 'listing files';
+  return `${filesFound.toLocaleString('en')} ${filesFound === 1 ? 'file' : 'files'} found`;
 }
 
 function fileText(

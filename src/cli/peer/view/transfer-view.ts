@@ -27,6 +27,7 @@ const LEAST_MORE_ROWS = 3;
 
 /** A file or folder that is being hashed, for the view. */
 export interface HashingRow {
+  found(files: number): void;
   progress(done: number, total: number): void;
   end(): void;
 }
@@ -100,15 +101,21 @@ export class TransferView {
   }
 
   hashing(name: string): HashingRow {
-    const startedMs = performance.now();
+    let startedMs = performance.now();
+    let filesFound: number | undefined;
     let done = 0;
     let total = 0;
     const row = () => {
       const downSpeed = averageRate(done, performance.now() - startedMs);
-      return { ...NOTHING, name, state: 'hashing', done, total, downSpeed } as const;
+      return { ...NOTHING, name, state: 'hashing', filesFound, done, total, downSpeed } as const;
     };
     this.#rows.add(row);
     return {
+      found: (files) => {
+        filesFound = files;
+        // The scan must not count in the speed of the hashing.
+        startedMs = performance.now();
+      },
       progress: (...now) => {
         [done, total] = now;
       },

@@ -117,6 +117,32 @@ export class Deliveries {
   }
 
   /**
+   * Like `prepare`, but it keeps looking until the hashing has ended.
+   * @param known from `knownBefore`
+   */
+  async searchWhile<Result>(known: readonly SeenMachine[], hash: () => Promise<Result>): Promise<Result> {
+    const scope = this.#scope.child();
+    this.#lastCommand = { known, atMs: scope.clock.now() };
+    const failed = (error: unknown) => scope.logger.debug(`cannot look for machines yet: ${error}`);
+    const search = (offers: ContentOffers) => scope.isClosed || offers.searchAhead(scope);
+    this.#scope.spawn(() => this.#opened().then(search, failed));
+    return await hash().finally(() => void scope.close());
+  }
+
+  /**
+   * Returns the rows of the targets after a few seconds if all of them are mistyped names, and otherwise none.
+   * @throws the reason of the scope's signal
+   */
+  async mistyped(to: readonly string[], scope: Scope): Promise<MachineStatus[]> {
+    const { statusOfRow } = await import('./delivery-summary.ts');
+    // The delivery tries again, and reports the failure.
+    const offers = await this.#opened().catch(() => undefined);
+    scope.signal.throwIfAborted();
+    const rows = (await offers?.rowsFor(to, scope)) ?? [];
+    return rows.every(({ mistake }) => mistake === 'name') ? rows.map(statusOfRow) : [];
+  }
+
+  /**
    * Returns the machines that were known before the present command. Call it before hashing. Otherwise the search for
    * the first path of a command would make a room known to its other paths.
    */

@@ -1,6 +1,7 @@
 // One run of a delivery: its offers from the command, or from a restart, until it ends or the process does.
 
 import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
+import { isWithin, SHORT_LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
@@ -35,7 +36,7 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
   const isContinued = isResumed || orders.length > 1;
   const common = { infoHash: parseInfoHash(record.id), name: content.name!, size, isResumed, isContinued };
   if (record.mode === 'follow') {
-    offers.offer({ ...common, complete: withLatest(options) }, recipients);
+    offers.offer({ ...common, ...ofLatest(options) }, recipients);
     return;
   }
   const terms = orders.map((order) => termsOf(order, options));
@@ -51,9 +52,11 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
   };
   const hasSeveralModes = orders.length > 1 && orders.some(({ mode }) => mode !== 'plain');
   const ofHandOut = handOutFields(options);
+  const isLong = hasLongList(content);
   const offered: OfferedContent = {
     ...common,
     files: isFolder ? files.filter(({ kind }) => kind === 'file').length : undefined,
+    hasLongList: () => isLong,
     isIndividual: hasSeveralModes || orders.some(({ signed }) => signed?.heldKeys?.length),
     complete: (offer, machine) => ({ ...termsFor(offer.to[0], machine).complete(offer, machine), ...ofHandOut }),
     judge: (report, machine) => termsFor(report.calledAs, machine).judge(report, machine),
@@ -106,10 +109,22 @@ export function sourceOf(peer: SendingPeer, { id, path }: DeliveryRecord): PeerC
   return versions.sort((a, b) => a.version!.number - b.version!.number).at(-1);
 }
 
-function withLatest({ peer, record, content }: RunOptions): (offer: Offer) => Offer {
-  let latest = content;
-  return (offer) => {
-    latest = sourceOf(peer, record) ?? latest;
-    return { ...offer, size: latest.download!.info.size, follow: latest.encodedVersion };
+/** Returns the parts of an offer to follow that change with the versions. */
+function ofLatest({ peer, record, content }: RunOptions): Pick<OfferedContent, 'complete' | 'hasLongList'> {
+  let known = content;
+  const latest = () => {
+    known = sourceOf(peer, record) ?? known;
+    return known;
   };
+  return {
+    complete(offer) {
+      const { download, encodedVersion } = latest();
+      return { ...offer, size: download!.info.size, follow: encodedVersion };
+    },
+    hasLongList: () => hasLongList(latest()),
+  };
+}
+
+function hasLongList({ download, torrentBytes }: PeerContent): boolean {
+  return !isWithin(SHORT_LIST_LIMITS, { files: download?.info.files.length ?? 0, bytes: torrentBytes });
 }

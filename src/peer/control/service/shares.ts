@@ -28,6 +28,7 @@ export interface ShareView {
   readonly to?: string[] | undefined;
   state: 'receiving' | 'waiting' | 'hashing' | 'done' | 'failed';
   bytesReceived: number | null;
+  filesFound?: number | undefined;
   bytesHashed: number;
   size: number | null;
   sha1: string | null;
@@ -261,6 +262,9 @@ export class Shares {
       signal: scope.signal,
       onSecrets: (paths) => {
         view.secrets = paths.slice(0, MAX_SECRETS);
+      },
+      onFound: (files) => {
+        view.filesFound = files;
       },
       onProgress: (done, total) => {
         view.bytesHashed = done;

@@ -16,8 +16,9 @@ import { type BlobServer, type HeldBlob, REJECT } from './blob-server.ts';
 
 /** Questions of one peer that wait for their answers. One transfer has a quarter of this in flight. */
 export const MAX_QUEUED_QUESTIONS = 64;
-/** Answers on one connection: enough for a few copies of the longest blobs. */
+/** Answers on one connection. A long blob raises this to MAX_COPIES of it. */
 export const MAX_ANSWERS = (256 * 1024 * 1024) / PART_BYTES;
+const MAX_COPIES = 4;
 
 /** What a content shows to the peers, and hears of them. */
 export interface BlobHolder {
@@ -42,6 +43,8 @@ export interface BlobLink {
 export class BlobChannel {
   /** What the peer has told; undefined before that, and once the channel is closed. */
   status: BlobStatus | undefined;
+  /** Bytes of the answers to our questions, as they travelled. */
+  receivedBytes = 0;
   readonly remote: PeerEndpoint;
   #holder: BlobHolder;
   #link: BlobLink;
@@ -51,6 +54,7 @@ export class BlobChannel {
   readonly #answering = new Queue();
   #queued = 0;
   #answers = 0;
+  #allowedAnswers = MAX_ANSWERS;
 
   constructor(holder: BlobHolder, link: BlobLink) {
     this.#holder = holder;
@@ -101,6 +105,7 @@ export class BlobChannel {
     } else if (message.type === 'open' || message.type === 'request') {
       this.#queue(message.id, message);
     } else {
+      if (message.type === 'data' && this.#asked.has(message.id)) this.receivedBytes += message.data.length;
       // The link uses the memory of the payload again.
       this.#asked.get(message.id)?.(
         message.type === 'data' ? { ...message, data: Buffer.from(message.data) } : message,
@@ -135,8 +140,11 @@ export class BlobChannel {
 
   async #answer(question: BlobQuestion): Promise<BlobAnswer> {
     const blob = this.#holder.blob(question.hash, this);
-    if (!blob || this.#link.scope.isClosed || !this.#link.hasRoom() || ++this.#answers > MAX_ANSWERS) return REJECT;
-    return await this.#holder.server.answer(blob, question, () => !this.#link.scope.isClosed);
+    if (!blob || this.#link.scope.isClosed || !this.#link.hasRoom()) return REJECT;
+    const { server } = this.#holder;
+    this.#allowedAnswers = Math.max(this.#allowedAnswers, (MAX_COPIES * server.lengthOf(blob.hash)) / PART_BYTES);
+    if (++this.#answers > this.#allowedAnswers) return REJECT;
+    return await server.answer(blob, question, () => !this.#link.scope.isClosed);
   }
 
   #send(message: BlobMessage): void {

@@ -150,8 +150,22 @@ describe('A sender of blobs', () => {
     await Promise.all(Array.from({ length: 50 }, () => ask('first')));
     assert.equal(loads, 1);
     await Promise.all(Array.from({ length: 10 }, (_, i) => ask(`other ${i}`)));
-    assert.equal(server.bytes, CACHE_BYTES);
+    assert.equal(server.bytes, CACHE_BYTES + CACHE_BYTES / 4);
     server.close();
     assert.equal(server.bytes, 0);
+  });
+
+  it('keeps a long file list and a long manifest together', async () => {
+    const server = newServer();
+    let loads = 0;
+    const load = async () => {
+      loads++;
+      return new Uint8Array(2 * CACHE_BYTES);
+    };
+    for (const hash of ['list', 'manifest', 'list', 'manifest']) {
+      await server.answer({ hash, isLimited: hash === 'manifest', load }, open(hash), () => true);
+    }
+    assert.equal(loads, 2);
+    server.close();
   });
 });

@@ -33,6 +33,7 @@ export function earnedMs(receivedBytes: number): number {
 
 export interface BlobSearchOptions {
   readonly scope: Scope;
+  /** It is read for each transfer. */
   readonly maxBytes: number;
   readonly trees: RecentTrees;
   /** The open channels of the content. */

@@ -5,10 +5,13 @@ import { Queue } from '../../../runtime/queue.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { afterInput } from '../../base/after-input.ts';
 import type { RateLimiter } from '../exchange/rate-limiter.ts';
-import { type BlockTree, TOP_BYTES } from './block-tree.ts';
+import { type BlockTree, longestList, TOP_BYTES } from './block-tree.ts';
 import { RecentTrees } from './recent-trees.ts';
 
-/** Blobs that are kept for further questions. The one that was used last stays even if it is larger. */
+/**
+ * Memory for the blobs that are kept for further questions, besides the largest. Otherwise a long manifest and its
+ * file list would push each other out with every question of a crowd.
+ */
 export const CACHE_BYTES = 64 * 1024 * 1024;
 const CACHE_BLOBS = 256;
 /** An unused blob is dropped after this time, so that idle contents keep no manifest in memory. */
@@ -26,7 +29,7 @@ export interface HeldBlob {
   readonly hash: string;
   /** Returns the peers that the asker should turn to; none if it is served here. */
   readonly refer?: (() => readonly PeerEndpoint[]) | undefined;
-  /** True if it counts against the upload rate. */
+  /** True for a manifest, which counts against the upload rate. A file list is in the memory of its content anyway. */
   readonly isLimited: boolean;
   /** Resolves to undefined if it is gone. */
   load(): Promise<Uint8Array | undefined>;
@@ -34,6 +37,8 @@ export interface HeldBlob {
 
 interface CachedBlob {
   readonly bytes: Uint8Array;
+  /** The memory that keeping it costs. */
+  readonly costBytes: number;
   timer: Timer;
   tree: BlockTree | undefined;
 }
@@ -58,7 +63,12 @@ export class BlobServer {
 
   /** The memory of the blobs that are kept now. */
   get bytes(): number {
-    return this.#blobs.values().reduce((sum, { bytes }) => sum + bytes.length, 0);
+    return this.#blobs.values().reduce((sum, { costBytes }) => sum + costBytes, 0);
+  }
+
+  /** Returns 0 unless the blob is kept now. */
+  lengthOf(hash: string): number {
+    return this.#blobs.get(hash)?.bytes.length ?? 0;
   }
 
   /**
@@ -105,15 +115,17 @@ export class BlobServer {
     });
   }
 
-  async #load({ hash, load }: HeldBlob): Promise<CachedBlob | undefined> {
+  async #load({ hash, isLimited, load }: HeldBlob): Promise<CachedBlob | undefined> {
     const bytes = await load();
     if (!bytes) return undefined;
+    const costBytes = isLimited ? bytes.length : longestList(bytes.length);
     for (const oldest of this.#blobs.keys()) {
-      if (this.#blobs.size < CACHE_BLOBS && this.bytes + bytes.length <= CACHE_BYTES) break;
+      const largest = Math.max(costBytes, ...this.#blobs.values().map((each) => each.costBytes));
+      if (this.#blobs.size < CACHE_BLOBS && this.bytes + costBytes - largest <= CACHE_BYTES) break;
       this.#drop(oldest);
     }
     const timer = this.#dropLater(hash);
-    const cached = { bytes, timer, tree: undefined };
+    const cached = { bytes, costBytes, timer, tree: undefined };
     this.#blobs.set(hash, cached);
     return cached;
   }

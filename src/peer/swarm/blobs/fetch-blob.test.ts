@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { deflateRawSync } from 'node:zlib';
-import { type BlobAnswer, PART_BYTES } from '../../../bittorrent/blob-messages.ts';
+import { type BlobAnswer, type BlobQuestion, PART_BYTES } from '../../../bittorrent/blob-messages.ts';
 import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import { BlobError, buildTree, TOP_BYTES } from './block-tree.ts';
+import { CLAIMED_BYTES, fetchBlob } from './fetch-blob.ts';
 import { transfer } from './testing/test-transfer.ts';
 
 const KIB = 1024;
@@ -43,6 +44,26 @@ describe('A blob', () => {
     assert.ok(cost < 30 * KIB, `${cost} bytes`);
   });
 
+  it('arrives if it is longer than a claim is believed, also beside a much shorter earlier version', async () => {
+    const blob = Buffer.alloc(CLAIMED_BYTES + PART_BYTES + 1, noise('long', 1_001));
+    for (const base of [undefined, blob.subarray(0, 100 * KIB)])
+      assert.ok(blob.equals((await transfer(blob, base)).bytes));
+  });
+
+  it('gets little memory for a length that is only claimed', async () => {
+    const claimed = 16 * CLAIMED_BYTES;
+    const before = process.memoryUsage().arrayBuffers;
+    let used = 0;
+    const ask = async ({ type }: BlobQuestion): Promise<BlobAnswer> => {
+      if (type === 'open') return data([claimed], new Uint8Array(PART_BYTES));
+      used = process.memoryUsage().arrayBuffers - before;
+      return { type: 'reject', peers: [] };
+    };
+    const wanted = { clock: SYSTEM_CLOCK, hash: '', maxBytes: claimed, known: undefined, port: undefined, ask };
+    await assert.rejects(fetchBlob(wanted), /refused/);
+    assert.ok(used < 2 * CLAIMED_BYTES, `${used} bytes`);
+  });
+
   it('is cut while the thread does other work', async () => {
     let turns = 0;
     const count = () => {
@@ -75,7 +96,7 @@ describe('A blob', () => {
     data: bytes,
   });
   const lies: [string, BlobAnswer, RegExp][] = [
-    ['is longer than the limit', data([1 << 30], blob.subarray(0, PART_BYTES)), /impossible sizes/],
+    ['is longer than the limit', data([1 << 30], blob.subarray(0, PART_BYTES)), /too long/],
     ['has a level that is too long', data([1000, 1000], new Uint8Array(1000)), /impossible sizes/],
     ['has no size', data([], new Uint8Array(0)), /impossible sizes/],
     ['lists an empty block', data([1000, 10], new Uint8Array(10)), /empty or too long/],

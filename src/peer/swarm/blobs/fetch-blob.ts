@@ -14,6 +14,10 @@ import { BlobError, copyKnown, type KnownBlocks, longestList } from './block-tre
 
 const REQUESTS_IN_FLIGHT = 16;
 const HASHED_PER_STEP = 1024 * 1024;
+/** A peer's claim gets this much memory. Beyond it, memory is at most GROWTH times the bytes that are here. */
+export const CLAIMED_BYTES = 16 * 1024 * 1024;
+const GROWTH = 4;
+export const TOO_LONG = 'the peer offers a file list or manifest that is too long';
 /** Up to this size, a level's difference arrives sooner than a connection to another peer would open. */
 export const SMALL_DIFFERENCE_BYTES = PART_BYTES;
 
@@ -40,15 +44,17 @@ export async function fetchBlob(wanted: WantedBlob): Promise<Uint8Array | readon
   if (first.type === 'reject' && first.peers.length > 0 && port !== undefined) return first.peers;
   if (first.type === 'reject') throw refused();
   const { sizes } = first;
-  const fits = (size: number, level: number) => size <= (level === 0 ? wanted.maxBytes : longestList(sizes[level - 1]));
+  if (sizes[0] > wanted.maxBytes) throw new BlobError(TOO_LONG);
+  const fits = (size: number, level: number) => level === 0 || size <= longestList(sizes[level - 1]);
   if (sizes.length === 0 || !sizes.every(fits) || (sizes.length > 1 && !known)) {
     throw new BlobError('the peer named impossible sizes');
   }
   let level = sizes.length - 1;
-  let bytes = new Uint8Array(sizes[level]);
-  const head = unpack(first, Math.min(PART_BYTES, bytes.length));
-  bytes.set(head);
-  await fetchRanges(wanted, level, [{ offset: head.length, length: bytes.length - head.length }], bytes);
+  // A short list of blocks can describe a huge blob. If that dwarfs the earlier version, most of it must travel anyway.
+  if (known && level > 0 && sizes[0] > CLAIMED_BYTES && sizes[0] > GROWTH * ((await known).at(0)?.length ?? 0)) {
+    return await fetchBlob({ ...wanted, known: undefined });
+  }
+  let bytes = await fetchLevel(wanted, level, sizes[level], unpack(first, Math.min(PART_BYTES, sizes[level])));
   let mayBeReferred = port !== undefined;
   while (known && level > 0) {
     const list = bytes;
@@ -65,6 +71,19 @@ export async function fetchBlob(wanted: WantedBlob): Promise<Uint8Array | readon
   if (sizes.length === 1) throw new BlobError('the peer sent other bytes than it had promised');
   // Two different blocks may have the same entry.
   return await fetchBlob({ ...wanted, known: undefined, port: undefined });
+}
+
+/** Fetches the rest of a whole level. @param head its beginning */
+async function fetchLevel(wanted: WantedBlob, level: number, size: number, head: Uint8Array): Promise<Uint8Array> {
+  let arrived = head;
+  do {
+    const bytes = new Uint8Array(Math.min(size, Math.max(CLAIMED_BYTES, GROWTH * arrived.length)));
+    const offset = arrived.length;
+    bytes.set(arrived);
+    arrived = bytes;
+    await fetchRanges(wanted, level, [{ offset, length: bytes.length - offset }], bytes);
+  } while (arrived.length < size);
+  return arrived;
 }
 
 async function fetchRanges({ hash, ask }: WantedBlob, level: number, missing: readonly ByteRange[], into: Uint8Array) {

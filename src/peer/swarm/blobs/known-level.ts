@@ -26,6 +26,11 @@ export class KnownLevel {
     }
   }
 
+  /** Bytes. */
+  get length(): number {
+    return this.#bytes.length;
+  }
+
   /** Returns the index of the block with the entry at `at` in a list, or -1. @param likely is tried first */
   find(list: Uint8Array, at: number, likely = -1): number {
     if (this.#hasEntry(likely, list, at)) return likely;

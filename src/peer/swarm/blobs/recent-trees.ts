@@ -44,7 +44,8 @@ export class RecentTrees {
     const tree = await buildTree(blob, this.#scope.clock, model?.known);
     const built = { tree, known: knownBlocks(tree) };
     if (model) this.#drop(model);
-    if (blob.length >= LEAST_KEPT_BYTES && !this.#scope.isClosed) this.#keep(built);
+    const isWorthKeeping = blob.length >= LEAST_KEPT_BYTES && blob.length <= MAX_KEPT_BYTES;
+    if (isWorthKeeping && !this.#scope.isClosed) this.#keep(built);
     return built;
   }
 

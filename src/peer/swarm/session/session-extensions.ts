@@ -42,8 +42,8 @@ import {
 
 /** Longest request that all swarmkeeper peers accept. */
 export const LARGE_REQUEST_BYTES = 256 * 1024;
-/** Metadata pieces sent to one peer: enough for a few complete copies. */
-const MAX_METADATA_SERVED = 4096;
+/** One peer gets this many pieces of metadata, or this many copies if that is more. */
+const MAX_METADATA_SERVED = { pieces: 4096, copies: 4 };
 /** Versions of one peer that are looked at. Each may cost the check of a signature. */
 const MAX_VERSIONS_HEARD = 20;
 
@@ -343,8 +343,10 @@ export class SessionExtensions {
     const { infoBytes } = this.#owner.download.info;
     const { piece } = message;
     const at = piece * METADATA_PIECE_BYTES;
-    const isThere = piece < metadataPieceCount(infoBytes.length) && this.#events.hasRoom();
-    const refused = !isThere || ++this.#metadataServed > MAX_METADATA_SERVED;
+    const pieces = metadataPieceCount(infoBytes.length);
+    const isThere = piece < pieces && this.#events.hasRoom();
+    const most = Math.max(MAX_METADATA_SERVED.pieces, MAX_METADATA_SERVED.copies * pieces);
+    const refused = !isThere || ++this.#metadataServed > most;
     const data = infoBytes.subarray(at, at + METADATA_PIECE_BYTES);
     const answer = refused
       ? encodeMetadataMessage({ type: 'reject', piece })

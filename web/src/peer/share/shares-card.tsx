@@ -194,7 +194,7 @@ function Share({ share }: { share: ShareView }) {
   );
 }
 
-function inWords({ state, bytesReceived, bytesHashed, size }: ShareView): string {
+function inWords({ state, bytesReceived, filesFound, bytesHashed, size }: ShareView): string {
   const all = size === null ? '' : ` of ${formatBytes(size)}`;
   switch (state) {
     case 'receiving':
@@ -202,7 +202,8 @@ function inWords({ state, bytesReceived, bytesHashed, size }: ShareView): string
     case 'waiting':
       return 'Waiting for other files to be prepared';
     case 'hashing':
-      return size === null ? 'Looking for files' : `Preparing: ${formatBytes(bytesHashed)}${all}`;
+      if (size !== null) return `Preparing: ${formatBytes(bytesHashed)}${all}`;
+      return filesFound ? `${formatPlural(filesFound, 'file')} found` : 'Looking for files';
     default:
       return size === null ? '' : formatBytes(size);
   }

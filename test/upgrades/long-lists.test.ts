@@ -31,9 +31,8 @@ for (const [command, ...options] of COMMANDS) {
     const { code, stderr } = await stage.run(command, stage.path('data'), '--to', 'lab', ...own, ...options).ended();
     assert.equal(code, 1, stderr);
     assert.match(stderr, REASON);
-    await receiver.printed('it has the folder', ({ event }) => event === 'done');
-    const [{ folder }] = await peers.list('new');
-    assert.equal((await readdir([folder, 'data', ...DEEP].join('/'))).length, FILES);
+    const { path } = await receiver.printed('it has the folder', ({ event }) => event === 'arrived');
+    assert.equal((await readdir([path, ...DEEP].join('/'))).length, FILES);
     assert.deepEqual(await peers.list('old'), []);
   });
 }

@@ -89,7 +89,10 @@ async function start(peer: SendingPeer, offered: Arrival, ask: AskAboutKeys): Pr
     if (mode === 'follow') return destination;
     // Otherwise whoever passes a content on could become its publisher.
     const trusted = isSenders(arrival, destination.content) ? options : { folder: options.folder, sent: options.sent };
-    return { action, content: await peer.contents.download(wanted, trusted) };
+    const content = await peer.contents.download(wanted, trusted);
+    // Other previews wait for the user to choose files. This one would never show any.
+    if (content.isPreview && !content.hasTorrent && content.search?.isSaidTooLong) await peer.contents.resume(content.sha1);
+    return { action, content };
   }
   const remark = await discard(peer, destination.obsolete);
   if (action === 'update') return { ...(await update(peer, destination.entry, arrival)), remark };

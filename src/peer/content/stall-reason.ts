@@ -77,7 +77,7 @@ function connectedReason(content: StalledContent): StallReason | undefined {
     if (content.isPreview && search?.isSaidTooLong) {
       return {
         code: 'NO_METADATA',
-        message: 'its list of files is too long for a preview; start the download to get it',
+        message: 'its list of files is too long for a preview; pause and resume it to download everything',
       };
     }
     if (!search?.connectedPeers) return undefined;

@@ -91,7 +91,8 @@ async function start(peer: SendingPeer, offered: Arrival, ask: AskAboutKeys): Pr
     const trusted = isSenders(arrival, destination.content) ? options : { folder: options.folder, sent: options.sent };
     const content = await peer.contents.download(wanted, trusted);
     // Other previews wait for the user to choose files. This one would never show any.
-    if (content.isPreview && !content.hasTorrent && content.search?.isSaidTooLong) await peer.contents.resume(content.sha1);
+    if (content.isPreview && !content.hasTorrent && content.search?.isSaidTooLong)
+      await peer.contents.resume(content.sha1);
     return { action, content };
   }
   const remark = await discard(peer, destination.obsolete);

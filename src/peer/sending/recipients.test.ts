@@ -25,7 +25,7 @@ const seenAt = (host, name = 'pc') => ({
 const owedAt = (host, outcome?) => ({ ...seenAt(host), targets: ['lab'], outcome });
 
 /** A delivery and its table. Machines of one name are clones, and each address has a process of its own. */
-function deliveryTo(t, targets, { remembered = [], ...options } = {}) {
+function deliveryTo(t, targets, { remembered = [], hasLongList = false, ...options } = {}) {
   const { scope, clock } = testScope(t);
   const network = { isOnLink: () => true, isOwnAddress: () => false };
   const seen = { read: () => remembered, add: () => false, moved() {} };
@@ -34,7 +34,7 @@ function deliveryTo(t, targets, { remembered = [], ...options } = {}) {
   const begin = () => {
     const recipients = new Recipients(to, scope, options);
     table.recall();
-    recipients.beginRun({ table, isComplete: false, slownessMs: 0, isOwn: () => false });
+    recipients.beginRun({ table, isComplete: false, slownessMs: 0, isOwn: () => false }, () => hasLongList);
     return recipients;
   };
   const recipients = begin();
@@ -312,4 +312,17 @@ test('repeated hellos and reports are no news', (t) => {
     report('pc', A, DONE);
     recipients.changes.on(() => assert.fail('an event'));
   }
+});
+
+test('a long list is offered to an older machine after its upgrade, which may then pause to parse it', (t) => {
+  const { recipients, hello, report, pass, states } = deliveryTo(t, 'lab', { hasLongList: true });
+  const id = hello('pc', A);
+  assert.deepEqual([states(), recipients.rows[0].needsUpgrade, recipients.needsOffers(id)], [['paused'], true, false]);
+  hello('pc', A, { takesLongLists: true });
+  assert.ok(recipients.needsOffers(id));
+  report('pc', A);
+  pass(2 * SILENT_MS);
+  assert.deepEqual(states(), ['downloading']);
+  pass(2 * SILENT_MS);
+  assert.deepEqual(states(), ['silent']);
 });

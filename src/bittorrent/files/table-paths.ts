@@ -1,5 +1,6 @@
 // The paths of a table: whether they are valid (../torrent-paths.ts), and which names they have.
 
+import { SHORT_LIST_LIMITS } from '../list-limits.ts';
 import { repairedName, repairedPaths } from '../repaired-paths.ts';
 import {
   checkPaths,
@@ -28,7 +29,8 @@ export function withValidPaths(files: FileTable, rules: PathRules): FileTable {
     checkTable(files, rules);
     return files;
   } catch (error) {
-    if (!(error instanceof TorrentPathError)) throw error;
+    // Repairing needs an object for each file, which a stranger must not cause for millions.
+if (!(error instanceof TorrentPathError) || files.length > SHORT_LIST_LIMITS.files) throw error;
   }
   const paths = repairedPaths([...pathsOnDisk(files)], rules);
   const changed = new Map<number, readonly string[]>();

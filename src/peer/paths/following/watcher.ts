@@ -8,10 +8,10 @@ import type { SharedPath, SharePathOptions } from '../share-path.ts';
 import { WatchedSource, type WatchParts } from './source/watched-source.ts';
 import type { SavedWatch, VersionSource } from './version-source.ts';
 
-/** `onProgress`, `checkSource` and `signal` apply only to the first version. */
+/** `onFound`, `onProgress`, `checkSource` and `signal` apply only to the first version. */
 export interface WatchOptions
   extends Pick<SavedWatch, 'exclude' | 'ticks' | 'followLinks' | 'trackers'>,
-    Pick<SharePathOptions, 'onProgress' | 'checkSource' | 'onSecrets' | 'signal'>,
+    Pick<SharePathOptions, 'onFound' | 'onProgress' | 'checkSource' | 'onSecrets' | 'signal'>,
     Pick<WatchParts, 'pace' | 'watchFolder'> {}
 
 export interface WatcherParts extends Pick<PathParts, 'scope' | 'contents' | 'versions' | 'own' | 'hashes' | 'keys'> {
@@ -36,7 +36,8 @@ export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: Watch
     hashes,
     pace,
     watchFolder,
-    content: (sha1) => contents.get(sha1),
+    onFound: options.onFound,
+content: (sha1) => contents.get(sha1),
     keepPublishing: (key) => versions.keepPublishing(key),
     hasVersions: async () => {
       const key = keys && Buffer.from(keys.keyOf(path, 'public').publicKey).toString('hex');

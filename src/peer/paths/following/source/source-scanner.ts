@@ -7,7 +7,7 @@ import { differentFiles } from '../../../disk/tree/found-files.ts';
 import { IGNORE_FILE, ignoreRules } from '../../../disk/tree/ignore-rules.ts';
 import type { ScanChoices, Source } from '../../../disk/tree/source.ts';
 import { databaseOf } from '../../../disk/work-folders/database-files.ts';
-import { findAgain, findSource } from '../../../store/create-torrent/source-files.ts';
+import { findAgain, findSource, type ScanOptions } from '../../../store/create-torrent/source-files.ts';
 import { ChangeEvents, type ChangeListener, EVERYTHING, type WatchedTree, type WatchFolder } from '../change-events.ts';
 import type { SourceProblem } from '../version-source.ts';
 import { ScannedStates } from './scanned-states.ts';
@@ -76,7 +76,7 @@ export class SourceScanner {
   }
 
   /** @returns also the paths that have changed without an event. They may still be changing. @throws {SourceError} */
-  async scan(signal: AbortSignal): Promise<{ source: Source; unheard: string[] }> {
+  async scan(signal: AbortSignal, onFound?: ScanOptions['onFound']): Promise<{ source: Source; unheard: string[] }> {
     const last = this.#last;
     const named = this.#named;
     const beganMs = this.#scope.clock.now();
@@ -85,7 +85,7 @@ export class SourceScanner {
     // The full scan explains an error better.
     const found =
       last && named.size > 0 ? await findAgain(last, named, signal, this.#scope).catch(() => undefined) : last;
-    const options = { ...this.#choices, signal, scope: this.#scope };
+    const options = { ...this.#choices, signal, onFound, scope: this.#scope };
     const isDue = this.#isDeaf || beganMs >= this.#full.nextAtMs;
     const source = found && !isDue ? found : await findSource(this.#path, options);
     this.scanMs = this.#scope.clock.now() - beganMs;

@@ -51,7 +51,9 @@ export interface WatchParts {
   hasVersions(): Promise<boolean>;
   /** Has the last torrent of the path. Without it, a busy file holds back all others. */
   readonly hashes?: HashMemory | undefined;
-  readonly own?: OwnData | undefined;
+  /** See `ScanOptions`. It is called only before the first version. */
+readonly onFound?: ((files: number) => void) | undefined;
+readonly own?: OwnData | undefined;
   readonly pace?: Partial<WatchPace> | undefined;
   readonly watchFolder?: WatchFolder | undefined;
 }
@@ -230,7 +232,7 @@ export class WatchedSource implements VersionSource {
   }
 
   async #scan(stop: AbortSignal): Promise<{ source: Source; isConfirmed: boolean }> {
-    const { source, unheard } = await this.#scanner.scan(stop);
+    const { source, unheard } = await this.#scanner.scan(stop, this.#saved.sha1 === '' ? this.#parts.onFound : undefined);
     for (const path of unheard) this.#changes.note(path);
     return { source, isConfirmed: unheard.length === 0 };
   }

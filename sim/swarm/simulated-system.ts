@@ -19,8 +19,8 @@ const STAND_INS: Record<string, string> = {
   'peer/disk/copy-bytes.ts': './stand-ins/copy-bytes.ts',
   'peer/sending/offer-messages.ts': './stand-ins/offer-messages.ts',
   'peer/store/piece-hash.ts': './stand-ins/piece-hash.ts',
-  'peer/store/threads/reading.ts': './stand-ins/reading.ts',
-  'peer/store/threads/shared-buffers.ts': './stand-ins/shared-buffers.ts',
+  'peer/store/reading/reading.ts': './stand-ins/reading.ts',
+  'peer/store/shared-buffers.ts': './stand-ins/shared-buffers.ts',
   'peer/swarm/compression/compressible.ts': './stand-ins/compressible.ts',
   'peer/swarm/compression/zstd.ts': './stand-ins/zstd.ts',
 };

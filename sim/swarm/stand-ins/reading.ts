@@ -1,7 +1,7 @@
-import { Reading as RealReading } from '../../../src/peer/store/threads/reading.ts';
+import { Reading as RealReading } from '../../../src/peer/store/reading/reading.ts';
 import { isFiller } from '../world/payload.ts';
 
-export * from '../../../src/peer/store/threads/reading.ts';
+export * from '../../../src/peer/store/reading/reading.ts';
 
 export class Reading extends RealReading {
   /** Filler is always in the page cache. */

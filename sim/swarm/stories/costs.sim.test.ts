@@ -66,7 +66,7 @@ simulate('a publisher and its follower keep nothing of earlier versions in memor
 
 simulate('shares that nobody asks for have no parts for transfers, and most have no store', async (lab) => {
   // The simulation must load the peer's modules first.
-  const { DORMANT_TOGETHER } = await import('../../../src/peer/store/threads/open-contents.ts');
+  const { DORMANT_TOGETHER } = await import('../../../src/peer/store/writing/open-contents.ts');
   const shares = DORMANT_TOGETHER + 2;
   const seeder = await lab.add('seeder');
   const before = liveObjects();

@@ -30,7 +30,7 @@ export function withValidPaths(files: FileTable, rules: PathRules): FileTable {
     return files;
   } catch (error) {
     // Repairing needs an object for each file, which a stranger must not cause for millions.
-if (!(error instanceof TorrentPathError) || files.length > SHORT_LIST_LIMITS.files) throw error;
+    if (!(error instanceof TorrentPathError) || files.length > SHORT_LIST_LIMITS.files) throw error;
   }
   const paths = repairedPaths([...pathsOnDisk(files)], rules);
   const changed = new Map<number, readonly string[]>();

@@ -7,7 +7,7 @@ import { Emitter } from '../../runtime/emitter.ts';
 import { KeyedQueue } from '../../runtime/queue.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import type { Content as StoredContent } from '../store/database.ts';
-import { toStoreError } from '../store/threads/storage-messages.ts';
+import { toStoreError } from '../store/storage-messages.ts';
 import { ContentVersion } from '../swarm/versions/content-version.ts';
 import { type ContentOwner, jobOf } from './content-job.ts';
 import type { PeerContentOptions, StartMode } from './content-options.ts';

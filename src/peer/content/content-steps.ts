@@ -1,7 +1,7 @@
 // The work of a content's loop. Only one step runs at a time, so none needs to check its state after an `await`. A step
 // never sets the state: it returns a transition, which the loop drops if it has aborted the step.
 
-import type { StoreError } from '../store/threads/storage-messages.ts';
+import type { StoreError } from '../store/storage-messages.ts';
 import type { Download } from '../swarm/download.ts';
 import { isStopped, type LoopState, shownState } from './content-state.ts';
 import type { DesiredState } from './desired-state.ts';

@@ -18,7 +18,7 @@ import { infoSavedAs } from '../store/content-info.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { Storage } from '../store/storage.ts';
-import type { OpenContent, Purpose } from '../store/threads/storage-messages.ts';
+import type { OpenContent, Purpose } from '../store/storage-messages.ts';
 import { BlobServer } from '../swarm/blobs/blob-server.ts';
 import type { KnownPeer } from '../swarm/connecting/candidates.ts';
 import { Handshakes } from '../swarm/connecting/handshakes.ts';

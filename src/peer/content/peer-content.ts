@@ -19,7 +19,7 @@ import type { AnnouncedContent, AnnouncingStatus, Progress } from '../discovery/
 import type { Place } from '../disk/work-folders/place.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { CHANGES, type Storage } from '../store/storage.ts';
-import type { StoreError } from '../store/threads/storage-messages.ts';
+import type { StoreError } from '../store/storage-messages.ts';
 import { Candidates, type KnownPeer } from '../swarm/connecting/candidates.ts';
 import type { LinkOwner } from '../swarm/connecting/link-owner.ts';
 import type { Download, DownloadEvent } from '../swarm/download.ts';

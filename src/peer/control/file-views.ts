@@ -1,5 +1,5 @@
 import { pieceBytes } from '../../bittorrent/content-layout.ts';
-import type { FileConditions } from '../store/threads/storage-messages.ts';
+import type { FileConditions } from '../store/storage-messages.ts';
 import type { Download } from '../swarm/download.ts';
 import type { FileStatus } from './peer-control.ts';
 

@@ -1,7 +1,7 @@
 // Lists one folder of a content as its user sees it: first the folders, each with all files below it added up, then the
 // files. Pieces say how far a download is. Once it is finished, the conditions of the files on the disk count.
 
-import type { FileConditions } from '../store/threads/storage-messages.ts';
+import type { FileConditions } from '../store/storage-messages.ts';
 import type { Download } from '../swarm/download.ts';
 import { notFound } from './file-choice.ts';
 import { bytesOfFile } from './file-views.ts';

@@ -7,7 +7,7 @@ import type { PeerContent } from '../content/peer-content.ts';
 import { type AddedFiles, findAddedFiles } from '../disk/added-files.ts';
 import { findUserFile, type ReadableFile } from '../disk/user-file.ts';
 import type { Entry } from '../paths/entry.ts';
-import type { FileConditions } from '../store/threads/storage-messages.ts';
+import type { FileConditions } from '../store/storage-messages.ts';
 import type { Download } from '../swarm/download.ts';
 import { bytesOfFile, type FilesPage, fileViews } from './file-views.ts';
 import { childrenOf, type FolderRow, rowOf } from './folder-view.ts';

@@ -13,7 +13,7 @@ import { Paths } from '../paths/paths.ts';
 import { Publisher, type PublisherWarning } from '../paths/versions/publisher.ts';
 import { VersionNetwork } from '../paths/versions/version-network.ts';
 import type { HashMemory } from '../store/create-torrent/hash-memory.ts';
-import { poolOf } from '../store/threads/thread-pool.ts';
+import { poolOf } from '../store/pool/thread-pool.ts';
 
 /**
  * What changed around the peer. After an outage or a move, it has told the trackers immediately, or will when one

@@ -2,7 +2,7 @@ import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
 import { inSlices } from '../../runtime/steps.ts';
 import type { Manifest, ManifestInfo } from '../base/manifest/manifest.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
-import type { StoreError } from '../store/threads/storage-messages.ts';
+import type { StoreError } from '../store/storage-messages.ts';
 import { StreamEndedError, streamContent } from '../swarm/content-stream.ts';
 import type { Download } from '../swarm/download.ts';
 

@@ -12,7 +12,7 @@ import type { Place } from '../disk/work-folders/place.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import { visibleName } from '../store/ownership/saved-name.ts';
 import type { UpdateStatus } from '../store/stage/update-status.ts';
-import { toStoreError } from '../store/threads/storage-messages.ts';
+import { toStoreError } from '../store/storage-messages.ts';
 import { DAMAGED } from '../swarm/damage-check.ts';
 import { Entries } from './entries.ts';
 import { type Entry, type EntryParts, PlacedEntry } from './entry.ts';

@@ -31,7 +31,7 @@ import { fileConditions, findUserModified, readUntouched } from './ownership/use
 import { VerifiedFiles } from './ownership/verified-files.ts';
 import { PartNames } from './part-names.ts';
 import type { SourceAttributes } from './source-attributes.ts';
-import type { FileConditions, FileNews, FileSurvey, Purpose, UserModified } from './threads/storage-messages.ts';
+import type { FileConditions, FileNews, FileSurvey, Purpose, UserModified } from './storage-messages.ts';
 
 /** Rows are written for a group of chunks of this size. A crash loses the open group, and one that is being synced. */
 export const GROUP_BYTES = 32 * 1024 * 1024;

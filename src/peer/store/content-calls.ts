@@ -1,12 +1,6 @@
 import type { Bitfield } from '../base/bitfield.ts';
 import type { FileRange } from '../base/transport/peer-transport.ts';
-import type {
-  ArrivedPiece,
-  ClaimChoices,
-  ClaimedFiles,
-  ContentToOpen,
-  OpenContent,
-} from './threads/storage-messages.ts';
+import type { ArrivedPiece, ClaimChoices, ClaimedFiles, ContentToOpen, OpenContent } from './storage-messages.ts';
 
 /**
  * What a download does with its files, wherever they are: in their place (`PlacedContents`), or in the work folder of

@@ -23,9 +23,9 @@ import { testManifest } from '../base/manifest/testing/test-manifest.ts';
 import { DiskFiles, SYNC_ALL_FROM } from '../disk/disk-files.ts';
 import { FileError } from '../disk/file-layer.ts';
 import { isOwnName } from '../disk/tree/own-names.ts';
-import { MAX_CACHED_FILES } from './cached-files.ts';
 import { LOOK_MS } from './ownership/sealed-files.ts';
 import { PartNames, partName, partTag } from './part-names.ts';
+import { MAX_CACHED_FILES } from './reading/cached-files.ts';
 import { PIECE, TestCopy } from './testing/test-copy.ts';
 import { KillableDownload } from './testing/test-download.ts';
 

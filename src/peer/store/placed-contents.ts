@@ -17,11 +17,11 @@ import { infoSavedAs, passInfo } from './content-info.ts';
 import { IdleFiles } from './idle-files.ts';
 import { readMetainfo } from './local-metainfo.ts';
 import { ChangedFiles } from './ownership/changed-files.ts';
+import { PieceHashing } from './pool/piece-hashing.ts';
+import { expectWork } from './pool/thread-pool.ts';
+import { Reading } from './reading/reading.ts';
+import { adjacentBuffers } from './shared-buffers.ts';
 import type { HandOver } from './stage/hand-over.ts';
-import { PieceHashing } from './threads/piece-hashing.ts';
-import { PieceWriting } from './threads/piece-writing.ts';
-import { Reading } from './threads/reading.ts';
-import { adjacentBuffers } from './threads/shared-buffers.ts';
 import {
   type ArrivedPiece,
   type ChunkToWrite,
@@ -36,8 +36,8 @@ import {
   type PlacedContent,
   type StoreError,
   type WritingCalls,
-} from './threads/storage-messages.ts';
-import { expectWork } from './threads/thread-pool.ts';
+} from './storage-messages.ts';
+import { PieceWriting } from './writing/piece-writing.ts';
 
 /** The coarsest clock that file systems use for the time of a change (Linux before 6.13 with HZ=100). */
 const CLOCK_TICK_MS = 10;

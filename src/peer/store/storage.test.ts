@@ -13,7 +13,7 @@ import { PEER_FILE } from './database-format.ts';
 import { Storage } from './storage.ts';
 import { InProcessMachine, inProcessScope } from './testing/in-process-machine.ts';
 import { testContent } from './testing/test-content.ts';
-import { BACKLOG_BYTES, SMALL_CONTENT_BYTES } from './threads/piece-writing.ts';
+import { BACKLOG_BYTES, SMALL_CONTENT_BYTES } from './writing/piece-writing.ts';
 
 const PIECE = 16 * 1024;
 const MIB = 1024 * 1024;

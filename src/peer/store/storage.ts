@@ -11,9 +11,10 @@ import type { EarlierQuery } from './earlier-blob.ts';
 import type { StoredVersion } from './earlier-version.ts';
 import type { EntryCalls } from './entry-table.ts';
 import { PlacedContents, type StorageListener } from './placed-contents.ts';
+import { lease, poolOf, withLease } from './pool/thread-pool.ts';
 import type { LiveRecord, PlacedRecord } from './stage/records.ts';
 import { Stage, type StageOptions } from './stage/stage.ts';
-import type { FileConditions, FileSurvey, UserModified } from './threads/storage-messages.ts';
+import type { FileConditions, FileSurvey, UserModified } from './storage-messages.ts';
 import {
   type ArrivedPiece,
   type ClaimChoices,
@@ -24,8 +25,7 @@ import {
   toStoreError,
   type WritingCalls,
   type WritingThreadOptions,
-} from './threads/storage-messages.ts';
-import { lease, poolOf, withLease } from './threads/thread-pool.ts';
+} from './storage-messages.ts';
 
 export { CHANGES, LARGE_CONTENT_BYTES, type StorageListener } from './placed-contents.ts';
 
@@ -52,7 +52,7 @@ export class Storage implements ContentCalls {
   constructor(dataFolder: string, owner: Scope, isTemporary = false) {
     const scope = Scope.root(owner.environment);
     this.#scope = scope;
-    this.#writing = new ThreadCalls(workerUrl('./threads/writing-thread', import.meta.url), {
+    this.#writing = new ThreadCalls(workerUrl('./writing/writing-thread', import.meta.url), {
       machine: machineOf(scope),
       workerData: { dataFolder, isTemporary, logging: scope.logger.settings } satisfies WritingThreadOptions,
       toError: toStoreError,

@@ -7,7 +7,7 @@ import type { Bitfield } from '../base/bitfield.ts';
 import { wantedPieces } from '../base/file-choice.ts';
 import type { OnEdit } from '../base/file-policy.ts';
 import type { Storage } from '../store/storage.ts';
-import type { FileConditions, FileSurvey, StoreError, UserModified } from '../store/threads/storage-messages.ts';
+import type { FileConditions, FileSurvey, StoreError, UserModified } from '../store/storage-messages.ts';
 import type { DownloadOptions } from './download-options.ts';
 import type { DownloadStatus } from './download-status.ts';
 

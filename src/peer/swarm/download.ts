@@ -8,7 +8,7 @@ import type { Bitfield } from '../base/bitfield.ts';
 import type { ManifestErrorCode } from '../base/manifest/manifest.ts';
 import type { NotCopiedGroup } from '../disk/tree/not-copied.ts';
 import type { Storage } from '../store/storage.ts';
-import type { StoreError, UserModified } from '../store/threads/storage-messages.ts';
+import type { StoreError, UserModified } from '../store/storage-messages.ts';
 import { ManifestExchange } from './blobs/manifest-exchange.ts';
 import { Connections } from './connections.ts';
 import { DoubtfulPieces } from './doubtful-pieces.ts';

@@ -7,7 +7,7 @@ import type { NeededBytes, PieceSpan } from '../base/needed-bytes.ts';
 import type { EarlierVersions } from '../store/reuse/earlier-versions.ts';
 import { type Recipe, Recipes, type RepeatPart } from '../store/reuse/recipes.ts';
 import { storedIndex } from '../store/reuse/stored-index.ts';
-import { StoreError } from '../store/threads/storage-messages.ts';
+import { StoreError } from '../store/storage-messages.ts';
 import type { DownloadStatus } from './download-status.ts';
 import { SpeedMeter } from './exchange/speed-meter.ts';
 import { gapRecipe } from './partial/gap-recipe.ts';

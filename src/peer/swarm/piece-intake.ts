@@ -1,8 +1,8 @@
 import type { TorrentInfo } from '../../bittorrent/metainfo.ts';
 import { knownZeros } from '../base/zeros.ts';
 import type { Recipe } from '../store/reuse/recipes.ts';
+import { SharedBuffers } from '../store/shared-buffers.ts';
 import type { Storage } from '../store/storage.ts';
-import { SharedBuffers } from '../store/threads/shared-buffers.ts';
 import type { Judge } from './judge.ts';
 import type { ActivePiece } from './picking/active-piece.ts';
 import type { PiecePicker } from './picking/piece-picker.ts';

@@ -44,7 +44,7 @@ describe('With musl', { skip }, () => {
     const files = [
       'src/net/udp/udp-socket.test.ts',
       'src/peer/disk/disk-files.test.ts',
-      'src/peer/store/cached-files.test.ts',
+      'src/peer/store/reading/cached-files.test.ts',
       'src/peer/store/native-fallbacks.system.test.ts',
     ];
     const { NODE_TEST_CONTEXT: _, ...env } = process.env;

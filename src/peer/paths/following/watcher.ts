@@ -37,7 +37,7 @@ export function watcherOf(saved: SavedWatch, options: WatchOptions, parts: Watch
     pace,
     watchFolder,
     onFound: options.onFound,
-content: (sha1) => contents.get(sha1),
+    content: (sha1) => contents.get(sha1),
     keepPublishing: (key) => versions.keepPublishing(key),
     hasVersions: async () => {
       const key = keys && Buffer.from(keys.keyOf(path, 'public').publicKey).toString('hex');

@@ -12,7 +12,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { ChunkList } from '../../base/manifest/chunk-list.ts';
 import type { ChunkColumns } from '../../base/manifest/manifest.ts';
 import { SourceError } from '../../disk/tree/source.ts';
-import { type Lease, lease, OWN_THREAD, poolOf } from '../threads/thread-pool.ts';
+import { type Lease, lease, OWN_THREAD, poolOf } from '../pool/thread-pool.ts';
 import type { Batch, HashedFolder } from './hashing-calls.ts';
 import type { TorrentPlan } from './torrent-plan.ts';
 

@@ -14,7 +14,7 @@ import { manifestHash } from '../../base/manifest/manifest-hash.ts';
 import type { StateTable } from '../../disk/state-table.ts';
 import { SHARE_LESS } from '../../disk/tree/source.ts';
 import { readMetainfo } from '../local-metainfo.ts';
-import { poolOf } from '../threads/thread-pool.ts';
+import { poolOf } from '../pool/thread-pool.ts';
 import { type HashingOptions, hashContent } from './hash-content.ts';
 import { type HashMemory, isSmallFile, type Recalled } from './hash-memory.ts';
 import { findSource, isStillAsFound, listTooLong, type ScanOptions, type Source, SourceError } from './source-files.ts';

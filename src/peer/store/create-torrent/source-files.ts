@@ -19,7 +19,7 @@ import {
 } from '../../disk/tree/source.ts';
 import { withSpellingsOf } from '../../disk/tree/typed-patterns.ts';
 import { secretPattern } from '../../disk/tree/well-known-secrets.ts';
-import { type Lease, OWN_THREAD, withLease } from '../threads/thread-pool.ts';
+import { type Lease, OWN_THREAD, withLease } from '../pool/thread-pool.ts';
 
 export { type FoundFile, listTooLong, type Source, SourceError } from '../../disk/tree/source.ts';
 

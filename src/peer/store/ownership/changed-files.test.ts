@@ -3,7 +3,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { layOut } from '../../../bittorrent/content-layout.ts';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
 import type { FileState } from '../../disk/file-layer.ts';
-import type { StoreError } from '../threads/storage-messages.ts';
+import type { StoreError } from '../storage-messages.ts';
 import { ChangedFiles, LONGEST_PAUSE, LONGEST_RESTORE_MS, REST_MS } from './changed-files.ts';
 
 const PIECE = 1024;

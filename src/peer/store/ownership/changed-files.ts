@@ -3,7 +3,7 @@ import { Queue } from '../../../runtime/queue.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import type { FileState } from '../../disk/file-layer.ts';
-import { StoreError } from '../threads/storage-messages.ts';
+import { StoreError } from '../storage-messages.ts';
 import { changeError, type FileStates } from './sealed-files.ts';
 
 /**

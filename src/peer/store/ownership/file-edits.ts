@@ -7,7 +7,7 @@ import type { FileLayer } from '../../disk/file-layer.ts';
 import type { ChunkRows, DoubtedChunks } from '../chunk-rows.ts';
 import type { KnownFiles } from '../database.ts';
 import type { PartNames } from '../part-names.ts';
-import type { FileNews } from '../threads/storage-messages.ts';
+import type { FileNews } from '../storage-messages.ts';
 import type { OwnFiles } from './own-files.ts';
 import type { FileStates } from './sealed-files.ts';
 import type { VerifiedFiles } from './verified-files.ts';

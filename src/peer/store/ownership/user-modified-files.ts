@@ -2,7 +2,7 @@ import { fileSpans, isEmptyFile, piecesOf } from '../../../bittorrent/content-la
 import type { Bitfield } from '../../base/bitfield.ts';
 import type { StoreParts } from '../chunk-writer.ts';
 import { readContent, readerOf } from '../content-reader.ts';
-import type { FileConditions, UserModified, UserModifiedFile } from '../threads/storage-messages.ts';
+import type { FileConditions, UserModified, UserModifiedFile } from '../storage-messages.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 
 // A finished download belongs to the user. What the user moves, deletes or edits is neither offered nor wanted.

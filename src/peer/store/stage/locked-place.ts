@@ -15,7 +15,7 @@ import { EarlierFiles } from '../reuse/earlier-files.ts';
 import { type ChunkFindings, NO_FINDINGS, type Sought } from '../reuse/earlier-messages.ts';
 import type { EarlierPart } from '../reuse/recipes.ts';
 import { usableIndex } from '../reuse/stored-index.ts';
-import type { UserModified } from '../threads/storage-messages.ts';
+import type { UserModified } from '../storage-messages.ts';
 import { type HandOver, handOverOf, recordOf } from './hand-over.ts';
 import type { LiveRecord } from './records.ts';
 import { StagedUpdate, type StagedUpdateOptions, type UpdateCalls } from './staged-update.ts';

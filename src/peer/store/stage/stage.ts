@@ -7,14 +7,14 @@ import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
 import { passInfo } from '../content-info.ts';
 import { readMetainfo } from '../local-metainfo.ts';
 import type { PlacedContents } from '../placed-contents.ts';
+import type { Lease } from '../pool/thread-pool.ts';
 import {
   type ClaimedFiles,
   type ContentToOpen,
   type OpenContent,
   toStoreError,
   type WritingCalls,
-} from '../threads/storage-messages.ts';
-import type { Lease } from '../threads/thread-pool.ts';
+} from '../storage-messages.ts';
 import type { HandOver } from './hand-over.ts';
 import type { Dropped, LockedPlace } from './locked-place.ts';
 import { bytesIn, type VersionRecord } from './records.ts';

@@ -2,13 +2,7 @@ import type { ParametersOf, ResultOf } from '../../../runtime/threads/thread-mes
 import type { Bitfield } from '../../base/bitfield.ts';
 import { sentBytes } from '../../base/zeros.ts';
 import type { ContentCalls } from '../content-calls.ts';
-import type {
-  ArrivedPiece,
-  ClaimChoices,
-  ClaimedFiles,
-  ContentToOpen,
-  OpenContent,
-} from '../threads/storage-messages.ts';
+import type { ArrivedPiece, ClaimChoices, ClaimedFiles, ContentToOpen, OpenContent } from '../storage-messages.ts';
 import type { LockedPlace } from './locked-place.ts';
 
 /** See `Stage`. */

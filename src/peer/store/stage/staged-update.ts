@@ -18,7 +18,7 @@ import { look, markOf, type SwitchCalls, syncEntries, tryLink, withOpen } from '
 import { copyEntry } from '../../disk/work-folders/move-entry.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
 import { audienceOf } from '../reuse/earlier-messages.ts';
-import type { UserModified } from '../threads/storage-messages.ts';
+import type { UserModified } from '../storage-messages.ts';
 import { bothVersions, type NextRecord } from './both-versions.ts';
 import { Delta } from './delta.ts';
 import { findMoves } from './find-moves.ts';

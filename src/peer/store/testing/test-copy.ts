@@ -7,7 +7,7 @@ import { type TestEntry, type TestTree, testManifest } from '../../base/manifest
 import { stateTable } from '../../disk/state-table.ts';
 import type { NotCopied } from '../../disk/tree/tree.ts';
 import { Storage } from '../storage.ts';
-import type { ContentToOpen, OpenContent } from '../threads/storage-messages.ts';
+import type { ContentToOpen, OpenContent } from '../storage-messages.ts';
 import { inProcessScope } from './in-process-machine.ts';
 import { partPath } from './part-path.ts';
 

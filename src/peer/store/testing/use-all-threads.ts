@@ -12,7 +12,7 @@ if (isMainThread) {
   syncBuiltinESMExports();
   const { Scope } = await import('../../../runtime/scope.ts');
   const { Storage } = await import('../storage.ts');
-  const { lease, OWN_THREAD, poolOf } = await import('../threads/thread-pool.ts');
+  const { lease, OWN_THREAD, poolOf } = await import('../pool/thread-pool.ts');
   const { chunkSizes, MAX_CHUNK_SCALE } = await import('../../base/manifest/manifest.ts');
   const scope = Scope.root();
   const { mostThreads } = poolOf(scope);

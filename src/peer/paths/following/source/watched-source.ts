@@ -14,7 +14,7 @@ import { fileIn } from '../../../disk/tree/found-files.ts';
 import type { OwnData } from '../../../disk/tree/own-data.ts';
 import { type LeftOut, type LeftOutReason, type Source, SourceError } from '../../../disk/tree/source.ts';
 import type { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
-import { keepTorrentThread } from '../../../store/threads/thread-pool.ts';
+import { keepTorrentThread } from '../../../store/pool/thread-pool.ts';
 import { DAMAGED } from '../../../swarm/damage-check.ts';
 import { EVERYTHING, type WatchFolder } from '../change-events.ts';
 import { Notifier } from '../notifier.ts';
@@ -52,8 +52,8 @@ export interface WatchParts {
   /** Has the last torrent of the path. Without it, a busy file holds back all others. */
   readonly hashes?: HashMemory | undefined;
   /** See `ScanOptions`. It is called only before the first version. */
-readonly onFound?: ((files: number) => void) | undefined;
-readonly own?: OwnData | undefined;
+  readonly onFound?: ((files: number) => void) | undefined;
+  readonly own?: OwnData | undefined;
   readonly pace?: Partial<WatchPace> | undefined;
   readonly watchFolder?: WatchFolder | undefined;
 }
@@ -232,7 +232,10 @@ export class WatchedSource implements VersionSource {
   }
 
   async #scan(stop: AbortSignal): Promise<{ source: Source; isConfirmed: boolean }> {
-    const { source, unheard } = await this.#scanner.scan(stop, this.#saved.sha1 === '' ? this.#parts.onFound : undefined);
+    const { source, unheard } = await this.#scanner.scan(
+      stop,
+      this.#saved.sha1 === '' ? this.#parts.onFound : undefined,
+    );
     for (const path of unheard) this.#changes.note(path);
     return { source, isConfirmed: unheard.length === 0 };
   }

@@ -23,7 +23,7 @@ import type {
   FileSurvey,
   FinishedContent,
   WritingCalls,
-} from './storage-messages.ts';
+} from '../storage-messages.ts';
 
 /** A group that does not fill up ends this long after its first chunk. */
 const GROUP_MS = 2_000;

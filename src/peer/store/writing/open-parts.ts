@@ -18,7 +18,7 @@ import type { PeerDatabase, Saved } from '../database.ts';
 import { earlierVersions } from '../earlier-version.ts';
 import { stillAsHashed } from '../ownership/verified-files.ts';
 import { type Placed, placeDownload, placedAs, placedAsBefore } from '../place-content.ts';
-import type { ContentToOpen, OpenedContent } from './storage-messages.ts';
+import type { ContentToOpen, OpenedContent } from '../storage-messages.ts';
 import { type ContentParts, saveManifest, type Writer } from './writable-content.ts';
 
 /** The writing thread, and its other contents. */

@@ -7,8 +7,8 @@ import { ChunkStore } from '../chunk-store.ts';
 import { passInfo } from '../content-info.ts';
 import type { PeerDatabase } from '../database.ts';
 import { installRecord, type LiveRecord, liveRecord, type NewRecord } from '../stage/records.ts';
+import { type ContentToOpen, notOpen, type OpenedContent } from '../storage-messages.ts';
 import { type Opener, openParts } from './open-parts.ts';
-import { type ContentToOpen, notOpen, type OpenedContent } from './storage-messages.ts';
 import { type ContentParts, WritableContent, type Writer } from './writable-content.ts';
 
 /** Other processes cannot write to the database while a share of at most this size is synced. */

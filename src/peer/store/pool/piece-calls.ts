@@ -11,7 +11,7 @@ import { takeInfo } from '../content-info.ts';
 import { readContent, readerOf } from '../content-reader.ts';
 import { PartNames } from '../part-names.ts';
 import { hasHash, hashOfPiece, isZeroPiece } from '../piece-hash.ts';
-import { notOpen, type PassedContent } from './storage-messages.ts';
+import { notOpen, type PassedContent } from '../storage-messages.ts';
 
 // What a thread of the pool does to hash pieces: new ones in memory, and existing ones on the disk.
 

@@ -10,9 +10,9 @@ import { PEER_FILE } from '../database-format.ts';
 import { earlierBlob } from '../earlier-blob.ts';
 import { storedVersion } from '../earlier-version.ts';
 import { bytesIn, isUnfinished, recordAt } from '../stage/records.ts';
+import type { OpenedContent, WritingCalls, WritingThreadOptions } from '../storage-messages.ts';
 import { inOrderOfContent } from './content-order.ts';
 import { OpenContents } from './open-contents.ts';
-import type { OpenedContent, WritingCalls, WritingThreadOptions } from './storage-messages.ts';
 
 /**
  * Opens the database, and returns what the writing thread offers.

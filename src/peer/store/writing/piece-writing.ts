@@ -1,8 +1,8 @@
 import type { ContentInfo } from '../../../bittorrent/metainfo.ts';
 import { sentBytes } from '../../base/zeros.ts';
-import { Batches } from './batches.ts';
-import type { PieceHashing } from './piece-hashing.ts';
-import type { ArrivedPiece, ChunkToWrite } from './storage-messages.ts';
+import { Batches } from '../pool/batches.ts';
+import type { PieceHashing } from '../pool/piece-hashing.ts';
+import type { ArrivedPiece, ChunkToWrite } from '../storage-messages.ts';
 
 /** Hashing a content of this size takes less time than starting another thread for it. */
 export const SMALL_CONTENT_BYTES = 32 * 1024 * 1024;

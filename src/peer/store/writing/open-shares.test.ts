@@ -10,9 +10,9 @@ import { ChunkStore } from '../chunk-store.ts';
 import { makeTorrent } from '../create-torrent/make-torrent.ts';
 import { PeerDatabase } from '../database.ts';
 import { readMetainfo } from '../local-metainfo.ts';
+import type { ContentToOpen } from '../storage-messages.ts';
 import { inProcessScope } from '../testing/in-process-machine.ts';
 import { DORMANT_TOGETHER, OpenContents } from './open-contents.ts';
-import type { ContentToOpen } from './storage-messages.ts';
 
 /** A higher number needs a reason. */
 const MOST_STATEMENTS = 25;

@@ -3,11 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
-import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { DiskFiles } from '../disk/disk-files.ts';
+import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { DiskFiles } from '../../disk/disk-files.ts';
+import { statesOf, testContent } from '../testing/test-content.ts';
+import { keepCached } from '../testing/test-page-cache.ts';
 import { CachedFiles, MAX_CACHED_FILES } from './cached-files.ts';
-import { statesOf, testContent } from './testing/test-content.ts';
-import { keepCached } from './testing/test-page-cache.ts';
 
 const PIECE = 16 * 1024;
 

@@ -1,7 +1,7 @@
 import { KeyedQueue } from '../../../runtime/queue.ts';
 import type { Answers } from '../../../runtime/threads/thread-messages.ts';
+import type { WritingCalls } from '../storage-messages.ts';
 import type { OpenContents } from './open-contents.ts';
-import type { WritingCalls } from './storage-messages.ts';
 
 type Answer = (...parameters: readonly unknown[]) => unknown;
 

@@ -4,8 +4,8 @@ import { takeInfo } from '../content-info.ts';
 import { readContent } from '../content-reader.ts';
 import { SealedFiles, type SealOf } from '../ownership/sealed-files.ts';
 import { PartNames } from '../part-names.ts';
+import { notOpen, type ReadingCalls } from '../storage-messages.ts';
 import { type SealRange, sealsIn } from './seals.ts';
-import { notOpen, type ReadingCalls } from './storage-messages.ts';
 
 /** Uploads notice a read that takes longer. */
 const SLOW_MS = 1_000;

@@ -9,18 +9,18 @@ import { workerUrl } from '../../../runtime/threads/worker-url.ts';
 import type { FileRange } from '../../base/transport/peer-transport.ts';
 import { type FileState, isSameState } from '../../disk/file-layer.ts';
 import { type StateChanges, type StateTable, stateTable } from '../../disk/state-table.ts';
-import { CachedFiles } from '../cached-files.ts';
 import { passInfo } from '../content-info.ts';
 import type { FileStates, Seal } from '../ownership/sealed-files.ts';
-import { type SealRange, Seals, sealsIn } from './seals.ts';
+import { IDLE_MS } from '../pool/thread-pool.ts';
 import {
   notOpen,
   type PlacedContent,
   type ReadingCalls,
   type StoreThreadOptions,
   toStoreError,
-} from './storage-messages.ts';
-import { IDLE_MS } from './thread-pool.ts';
+} from '../storage-messages.ts';
+import { CachedFiles } from './cached-files.ts';
+import { type SealRange, Seals, sealsIn } from './seals.ts';
 
 interface Readable {
   readonly content: PlacedContent;

@@ -1,4 +1,4 @@
-import { BLOCK_BYTES } from '../../../bittorrent/peer-wire.ts';
+import { BLOCK_BYTES } from '../../bittorrent/peer-wire.ts';
 
 /** Of the memory that `adjacentBuffers` allocates for several buffers. */
 const ADJACENT_BYTES = 1024 * 1024;

@@ -3,9 +3,9 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { sentBytes } from '../../base/zeros.ts';
 import { passInfo } from '../content-info.ts';
 import { hashOfPiece } from '../piece-hash.ts';
+import { type ArrivedPiece, notOpen, type PlacedContent, toStoreError } from '../storage-messages.ts';
 import { Batches } from './batches.ts';
 import type { PieceToVerify } from './piece-calls.ts';
-import { type ArrivedPiece, notOpen, type PlacedContent, toStoreError } from './storage-messages.ts';
 import { poolOf, type Spread, type Thread, withLease } from './thread-pool.ts';
 
 /**

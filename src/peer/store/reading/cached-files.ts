@@ -1,15 +1,15 @@
-import { fileSpans } from '../../bittorrent/content-layout.ts';
-import { SYSTEM_CLOCK } from '../../runtime/clock.ts';
-import type { FileRange } from '../base/transport/peer-transport.ts';
-import { DiskFiles } from '../disk/disk-files.ts';
-import { readContent } from './content-reader.ts';
+import { fileSpans } from '../../../bittorrent/content-layout.ts';
+import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
+import type { FileRange } from '../../base/transport/peer-transport.ts';
+import { DiskFiles } from '../../disk/disk-files.ts';
+import { readContent } from '../content-reader.ts';
 
-import { SealedFiles, type SealOf } from './ownership/sealed-files.ts';
-import { PartNames } from './part-names.ts';
-import type { PlacedContent } from './threads/storage-messages.ts';
-import { unlessFileError } from './unless-file-error.ts';
+import { SealedFiles, type SealOf } from '../ownership/sealed-files.ts';
+import { PartNames } from '../part-names.ts';
+import type { PlacedContent } from '../storage-messages.ts';
+import { unlessFileError } from '../unless-file-error.ts';
 
-let calls: typeof import('../disk/linux-cached-read.ts') | undefined;
+let calls: typeof import('../../disk/linux-cached-read.ts') | undefined;
 let loading: Promise<void> | undefined;
 
 /**
@@ -33,7 +33,7 @@ export class CachedFiles {
 
   /** Loads the native calls, which only uploads need. Does nothing on systems without them. */
   static makeReady(): Promise<void> {
-    loading ??= import('../disk/linux-cached-read.ts').then(
+    loading ??= import('../../disk/linux-cached-read.ts').then(
       (loaded) => {
         calls = loaded;
       },

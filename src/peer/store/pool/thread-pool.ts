@@ -4,8 +4,8 @@ import { type Machine, machineOf } from '../../../runtime/threads/machine.ts';
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import type { ParametersOf, ResultOf } from '../../../runtime/threads/thread-messages.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
+import { toStoreError } from '../storage-messages.ts';
 import type { CallsOf, PoolCalls, WorkKind } from './pool-calls.ts';
-import { toStoreError } from './storage-messages.ts';
 
 // The threads of a machine that hash, scan, reuse and stage. A thread has one kind of work at a time, so that no piece
 // waits behind a scan or a slow disk. An idle one takes any kind, does not keep the process alive, and ends after a

@@ -13,8 +13,10 @@ const THRESHOLD_BYTES = 128 << 10;
  *
  * It affects the whole process, so call it before threads start, and never in the library. It does not suit code that allocates large
  * buffers all the time, since each gets fresh pages.
+ * @param bytes the length from which a block counts as large
+ * @param keptBytes of free memory that a thread may keep at the end of its heap
  */
-export function fixMallocThresholds(): void {
-  mallopt(M_MMAP_THRESHOLD, THRESHOLD_BYTES);
-  mallopt(M_TRIM_THRESHOLD, THRESHOLD_BYTES);
+export function fixMallocThresholds(bytes = THRESHOLD_BYTES, keptBytes = bytes): void {
+  mallopt(M_MMAP_THRESHOLD, bytes);
+  mallopt(M_TRIM_THRESHOLD, keptBytes);
 }

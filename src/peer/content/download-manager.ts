@@ -324,6 +324,7 @@ export class DownloadManager implements ContentHost {
       port: this.#listener?.port,
       isPrivate: content.isPrivate,
       maxBytes: () => content.listLimits.bytes,
+      trackers: () => content.tiers,
       dial: () => this.#dialer.connect(content),
       meet: (peers) => this.#meet(content, peers),
       earlier: (name) => this.#earlier(content, 'torrent', name),

@@ -9,7 +9,6 @@ import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { LIST_LIMITS, type ListLimits, SHORT_LIST_LIMITS } from '../../bittorrent/list-limits.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Metainfo, Sent } from '../../bittorrent/metainfo.ts';
-import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
 import { isOnLink } from '../../net/nearby.ts';
 import { Emitter } from '../../runtime/emitter.ts';
 import type { Scope } from '../../runtime/scope.ts';
@@ -561,8 +560,8 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
     this.search?.close();
     this.search = search;
     const closing = addAbortListener(signal, () => search.close());
-    const infoBytes = await search.run().finally(() => closing[Symbol.dispose]());
-    if (infoBytes) this.#learn(encodeMetainfo(infoBytes, { trackers: this.tiers }));
+    const torrent = await search.run().finally(() => closing[Symbol.dispose]());
+    if (torrent) this.#learn(torrent);
     // These connections have proven no key.
     if (this.sent && !this.#options.sent) search.close();
   }

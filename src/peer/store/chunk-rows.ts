@@ -1,4 +1,4 @@
-import { pieceBytes } from '../../bittorrent/content-layout.ts';
+import { fileAt, pieceBytes } from '../../bittorrent/content-layout.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { ContentInfo } from '../../bittorrent/metainfo.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
@@ -9,6 +9,8 @@ import { isZeroPiece } from './piece-hash.ts';
 
 /** A chunk of zeros is a hole, which a sync need not write and a crash does not make anybody fetch again. */
 const ZEROS_WEIGHT = 1 / 64;
+/** A file takes a block on the disk, and memory until its group has ended. */
+const LEAST_FILE_BYTES = 4096;
 
 /** Chunks that cannot be trusted when a content is opened, by what is wrong with one of their files. */
 export interface DoubtedChunks {
@@ -73,7 +75,7 @@ export class ChunkRows {
     this.saved = new Bitfield(info.pieceCount);
   }
 
-  /** Bytes in the open group. Those of chunks of zeros count little. */
+  /** Bytes in the open group. Those of chunks of zeros count little, and tiny files count more. */
   get groupBytes(): number {
     return this.#groupBytes;
   }
@@ -119,7 +121,7 @@ export class ChunkRows {
   join(piece: number): void {
     this.have.add(piece);
     this.#group.push(piece);
-    this.#groupBytes += pieceBytes(this.#info, piece) * (isZeroPiece(this.#info, piece) ? ZEROS_WEIGHT : 1);
+    this.#groupBytes += weightOf(this.#info, piece);
   }
 
   /** The chunks of the open group. */
@@ -237,4 +239,11 @@ export class ChunkRows {
   #offsets(pieces: Iterable<number>): number[] {
     return Array.from(pieces, (piece) => piece * this.#info.pieceLength);
   }
+}
+
+function weightOf(info: ContentInfo, piece: number): number {
+  const start = piece * info.pieceLength;
+  const bytes = pieceBytes(info, piece);
+  const filesEnded = fileAt(info.files, start + bytes - 1) - fileAt(info.files, start);
+  return Math.max(isZeroPiece(info, piece) ? bytes * ZEROS_WEIGHT : bytes, filesEnded * LEAST_FILE_BYTES);
 }

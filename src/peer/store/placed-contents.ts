@@ -102,7 +102,10 @@ export class PlacedContents implements ContentCalls {
 
   async open(wanted: ContentToOpen, pieceCount: number): Promise<OpenContent> {
     const info = passInfo(readMetainfo(wanted.metainfo).info);
-    return await this.#opened(wanted, pieceCount, await this.#writing.call('open', wanted, info));
+    // A message would make two copies.
+    const metainfo = new Uint8Array(wanted.metainfo);
+    const opened = await this.#writing.call('open', moving({ ...wanted, metainfo }, metainfo), info);
+    return await this.#opened(wanted, pieceCount, opened);
   }
 
   /**

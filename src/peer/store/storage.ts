@@ -56,6 +56,7 @@ export class Storage implements ContentCalls {
       machine: machineOf(scope),
       workerData: { dataFolder, isTemporary, logging: scope.logger.settings } satisfies WritingThreadOptions,
       toError: toStoreError,
+      keepsLittle: true,
     });
     this.#writing.start();
     this.#placed = new PlacedContents(scope, this.#writing);

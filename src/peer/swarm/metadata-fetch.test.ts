@@ -48,6 +48,7 @@ async function scene(t: TestContext, info: { infoHash: Uint8Array; infoBytes: Ui
     earlyLinks: traffic.earlyLinks,
     isPrivate: false,
     maxBytes: () => MAX_METADATA_BYTES,
+    trackers: () => [],
     dial,
     meet: () => {},
     server: new BlobServer(new RateLimiter(Number.POSITIVE_INFINITY, 0), scope),
@@ -80,7 +81,8 @@ async function scene(t: TestContext, info: { infoHash: Uint8Array; infoBytes: Ui
         isOver = true;
       });
       while (!isOver) await clock.advance(stepMs);
-      return await found;
+      // The torrent file has only the key `info`.
+      return (await found)?.subarray('d4:info'.length, -1);
     },
   };
 }

@@ -2,6 +2,8 @@ import { once } from 'node:events';
 import type { BlobStatus } from '../../bittorrent/blob-messages.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
+import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
+import { freeBuffer } from '../../runtime/free-buffer.ts';
 import type { Scope } from '../../runtime/scope.ts';
 import { describeLink, type PeerLink, type PeerTransport } from '../base/transport/peer-transport.ts';
 import { sha1 } from '../store/local-metainfo.ts';
@@ -61,6 +63,8 @@ export interface MetadataFetchOptions {
   readonly isPrivate: boolean;
   /** Returns the length of the longest metadata that is wanted now. */
   maxBytes(): number;
+  /** For the torrent file. */
+  trackers(): readonly (readonly string[])[];
   /** Connects to candidates while `seeksPeers` holds. */
   dial(): void;
   /** Opens the firewall for introduced peers, and connects to them. */
@@ -92,7 +96,8 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
   readonly #failover: Failover;
   readonly #search: BlobSearch;
   #earlier: Promise<Uint8Array | undefined> | undefined;
-  #found: Uint8Array | undefined;
+  /** `info` is a part of `torrent`. */
+  #found: { readonly torrent: Uint8Array; readonly info: Uint8Array } | undefined;
   /** Bytes that have arrived by BEP 9. */
   #plainBytes = 0;
 
@@ -152,7 +157,7 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
     return [...this.#conversations].filter(({ isEstablished }) => isEstablished).length;
   }
 
-  /** Call it once. @returns undefined after `close` */
+  /** Call it once. @returns the torrent file; undefined after `close` */
   async run(): Promise<Uint8Array | undefined> {
     const asking = this.#scope.child();
     this.#asking = asking;
@@ -163,7 +168,7 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
     this.#earlier = undefined;
     // Peers that failed here may still have pieces.
     this.#options.candidates.retryAll();
-    return this.#found;
+    return this.#found?.torrent;
   }
 
   /** Also ends the connections on which the metadata is passed on. Can be called twice. */
@@ -213,7 +218,7 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
 
   blob(hash: string): HeldBlob | undefined {
     if (hash !== this.#sha1 || !this.#found) return undefined;
-    return { hash, isLimited: false, load: async () => this.#found };
+    return { hash, isLimited: false, load: async () => this.#found?.info };
   }
 
   get #isSeeking(): boolean {
@@ -294,7 +299,10 @@ export class MetadataFetch implements BlobHolder, LinkOwner {
 
   #finish(bytes: Uint8Array, sender: MetadataConversation | undefined): void {
     if (!this.#isSeeking) return;
-    this.#found = bytes;
+    const torrent = encodeMetainfo(bytes, { trackers: this.#options.trackers() });
+    // Only the end of the dictionary follows.
+    this.#found = { torrent, info: torrent.subarray(-1 - bytes.length, -1) };
+    freeBuffer(bytes);
     void this.#asking!.close();
     // A preview closes the connection, and other clients wait a minute before they connect again.
     if (sender?.endpoint) this.#options.candidates.add(sender.endpoint);

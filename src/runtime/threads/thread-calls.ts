@@ -40,10 +40,14 @@ export interface ThreadOptions<Notice> {
   readonly isBusy?: boolean;
   /** The thread always runs, but creates only a few objects for each message. The limit is then 1 MiB. */
   readonly isLean?: boolean;
+  /** The thread keeps few objects, but many outlive the limit for new ones. V8 then collects those sooner. */
+  readonly keepsLittle?: boolean;
 }
 
 const YOUNG_MIB = 4;
 const LEAN_YOUNG_MIB = 1;
+/** Below 2,048, V8 lets a heap grow to twice its live objects before it collects them, instead of four times. */
+const LITTLE_OLD_MIB = 2_000;
 
 /**
  * The caller's side of a thread that offers the functions of `Offered` (answer-calls.ts). The first call starts the
@@ -156,12 +160,15 @@ export class ThreadCalls<Offered extends Functions<Offered>, Notice = never> {
 
   #thread(): StartedThread {
     if (this.#worker) return this.#worker;
-    const { name, workerData, transfer = [], isBusy = false } = this.#options;
+    const { name, workerData, transfer = [], isBusy, isLean, keepsLittle } = this.#options;
     const worker = this.#machine.startThread(this.#entry, {
       ...(name !== undefined && { name: systemName(name) }),
       workerData,
       transferList: [...transfer],
-      resourceLimits: isBusy ? {} : { maxYoungGenerationSizeMb: this.#options.isLean ? LEAN_YOUNG_MIB : YOUNG_MIB },
+      resourceLimits: {
+        ...(!isBusy && { maxYoungGenerationSizeMb: isLean ? LEAN_YOUNG_MIB : YOUNG_MIB }),
+        ...(keepsLittle && { maxOldGenerationSizeMb: LITTLE_OLD_MIB }),
+      },
     });
     worker.on('message', (message: ThreadMessage<Notice>) => this.#receive(message));
     worker.on('error', (error: ThrownError) => this.#stop(this.#toError(error)));

@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { loadNative } from '../../../net/platform.ts';
+import { withBytes } from '../../../runtime/free-buffer.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { type Answers, moving } from '../../../runtime/threads/thread-messages.ts';
 import { bytesOf } from '../../disk/state-table.ts';
@@ -34,7 +35,10 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
     entries: () => database.entries.all(),
     writeEntries: (rows, deletedIds, isDurable) => write(isDurable, () => database.entries.write(rows, deletedIds)),
     patchEntry: (row, isDurable) => write(isDurable, () => database.entries.patch(row)),
-    open: (wanted, info) => movingStates(database.rememberingRows(() => contents.open(wanted, takeInfo(info)))),
+    open(wanted, info) {
+      const open = () => database.rememberingRows(() => contents.open(wanted, takeInfo(info)));
+      return movingStates(withBytes(wanted.metainfo, open));
+    },
     version: (sha1) => database.version(sha1),
     // A download syncs before it is done, and a share gets its version again from the counter.
     saveVersion: (sha1, stored) => database.withoutSyncs(() => database.saveVersion(sha1, stored)),

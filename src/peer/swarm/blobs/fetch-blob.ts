@@ -9,6 +9,7 @@ import {
 import { INFO_HASH_DIGITS } from '../../../bittorrent/info-hash.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { Clock } from '../../../runtime/clock.ts';
+import { freeBuffer } from '../../../runtime/free-buffer.ts';
 import { afterInput } from '../../base/after-input.ts';
 import { BlobError, copyKnown, type KnownBlocks, longestList } from './block-tree.ts';
 
@@ -80,6 +81,7 @@ async function fetchLevel(wanted: WantedBlob, level: number, size: number, head:
     const bytes = new Uint8Array(Math.min(size, Math.max(CLAIMED_BYTES, GROWTH * arrived.length)));
     const offset = arrived.length;
     bytes.set(arrived);
+    if (arrived !== head) freeBuffer(arrived);
     arrived = bytes;
     await fetchRanges(wanted, level, [{ offset, length: bytes.length - offset }], bytes);
   } while (arrived.length < size);

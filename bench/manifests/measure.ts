@@ -62,8 +62,9 @@ async function measure(root: string): Promise<Waits[]> {
   });
   if (download.manifest.hash === undefined) throw new Error('the manifest did not arrive');
   await phase('archive', async () => {
-    const { name, files, details } = servedContent(download, metainfo);
-    const { bytes } = await zipStream({ name, files, details: await details() }, new AbortController().signal);
+    const { name, fileCount, files, details } = servedContent(download, metainfo);
+    const zipped = { name, files: files(0, fileCount), details: await details() };
+    const { bytes } = await zipStream(zipped, new AbortController().signal);
     for await (const _ of bytes) await undefined;
   });
   await phase('removal', () => receiver.remove(download.sha1, true));

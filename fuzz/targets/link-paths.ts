@@ -6,7 +6,8 @@ import type { Target } from '../target.ts';
 const SOME_TOKEN = 'AbCdEfGhIjKlMnOpQrSt-w';
 const PATHS = ['', 'big.iso', 'photos/a b/100% #1?.txt', 'grüße/<b>"x".html', '../../x'];
 const markup = (page: string) => page.replaceAll(/[^<>"']/g, '');
-const pageOf = (name: string) => linkPage({ name, isFolder: false, files: [{ path: name, size: 1 }] }, SOME_TOKEN, 0);
+const pageOf = (name: string) =>
+  linkPage({ name, isFolder: false, fileCount: 1, size: 1, files: () => [{ path: name, size: 1 }] }, SOME_TOKEN, 0);
 
 /** The targets of requests to a link, and the same text as a name on its page. */
 export const linkPaths: Target = {

@@ -179,9 +179,7 @@ export class FileTable implements Nodes {
 
   /** Returns whether a stored file or a folder has this path. @param text as from `textOf` */
   has(text: string): boolean {
-    const [top, ...inside] = text.split('/');
-    if (top !== this.top) return false;
-    return this.pathIndex.find(inside) !== undefined || this.pathIndex.findFolder(inside) !== undefined;
+    return this.indexOf(text) !== undefined || this.folderAt(text) !== undefined;
   }
 
   /** Returns the indexes of the files that pass a test, in order. */
@@ -224,6 +222,12 @@ export class FileTable implements Nodes {
 
   folderName(folder: number): string {
     return folder === TOP ? this.top : this.#nodeName(this.length + folder);
+  }
+
+  /** Finds a folder. @param text its names from `top` on, with slashes */
+  folderAt(text: string): number | undefined {
+    const [top, ...inside] = text.split('/');
+    return top === this.top && this.folderCount > 0 ? this.pathIndex.findFolder(inside) : undefined;
   }
 
   /** Returns its names from `top` on. */

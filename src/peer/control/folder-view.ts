@@ -1,6 +1,8 @@
 // Lists one folder of a content as its user sees it: first the folders, each with all files below it added up, then the
 // files. Pieces say how far a download is. Once it is finished, the conditions of the files on the disk count.
 
+import { NO_FOLDER } from '../../bittorrent/files/file-columns.ts';
+import type { FileTable } from '../../bittorrent/files/file-table.ts';
 import type { FileConditions } from '../store/storage-messages.ts';
 import type { Download } from '../swarm/download.ts';
 import { notFound } from './file-choice.ts';
@@ -15,6 +17,11 @@ export interface FolderChild {
   readonly indexes: number[];
 }
 
+interface FolderPage {
+  readonly page: FolderChild[];
+  readonly total: number;
+}
+
 /** `ContentFolderSchema` describes the fields. */
 export interface FolderRow extends Omit<FolderChild, 'indexes'> {
   size: number;
@@ -24,23 +31,50 @@ export interface FolderRow extends Omit<FolderChild, 'indexes'> {
   changes?: { edited: number; missing: number; sizeNow: number };
 }
 
-/** @param folder inside the content, with slashes @throws {PeerError} NOT_FOUND */
-export function childrenOf({ info }: Download, folder: string): FolderChild[] {
-  const names = folder === '' ? [] : folder.split('/');
-  const found = { folder: new Map<string, FolderChild>(), file: new Map<string, FolderChild>() };
-  for (const index of info.files.stored()) {
-    const path = info.files.pathOf(index);
-    const isInside = path.length > names.length && names.every((name, depth) => path[depth] === name);
-    if (!isInside) continue;
-    const kind = path.length === names.length + 1 ? 'file' : 'folder';
-    const name = path[names.length];
-    const child: FolderChild = found[kind].get(name) ?? { path: [...names, name].join('/'), name, kind, indexes: [] };
-    child.indexes.push(index);
-    found[kind].set(name, child);
+/**
+ * Returns some of the children of a folder, and how many it has.
+ * @param path inside the content, with slashes
+ * @throws {PeerError} NOT_FOUND
+ */
+export function childrenOf(files: FileTable, path: string, after: number, limit: number): FolderPage {
+  const listed = path === '' ? NO_FOLDER : files.folderAt(path);
+  if (listed === undefined) throw notFound(path);
+  const subfolderOf = subfoldersOf(files, listed);
+  const below = new Map<number, number[]>();
+  const here: number[] = [];
+  for (let index = 0; index < files.length; index++) {
+    if (!files.isStored(index)) continue;
+    const folder = files.folderOf(index);
+    if (folder === listed) here.push(index);
+    else if (subfolderOf[folder] !== NO_FOLDER) {
+      const indexes = below.get(subfolderOf[folder]);
+      if (indexes) indexes.push(index);
+      else below.set(subfolderOf[folder], [index]);
+    }
   }
-  const all = [...found.folder.values(), ...found.file.values()];
-  if (all.length === 0 && folder !== '') throw notFound(folder);
-  return all;
+  const total = below.size + here.length;
+  if (total === 0 && path !== '') throw notFound(path);
+  const child = (kind: FolderChild['kind'], name: string, indexes: number[]): FolderChild => {
+    return { path: path === '' ? name : `${path}/${name}`, name, kind, indexes };
+  };
+  const folders = [...below].slice(after, after + limit);
+  const first = Math.max(0, after - below.size);
+  const page = [
+    ...folders.map(([folder, indexes]) => child('folder', files.folderName(folder), indexes)),
+    ...here.slice(first, first + limit - folders.length).map((index) => child('file', files.nameOf(index), [index])),
+  ];
+  return { page, total };
+}
+
+/** Returns for each folder the child of `listed` that is that folder or contains it; NO_FOLDER if there is none. */
+function subfoldersOf(files: FileTable, listed: number): Int32Array {
+  const subfolders = new Int32Array(files.folderCount).fill(NO_FOLDER);
+  for (let folder = 0; folder < files.folderCount; folder++) {
+    const above = files.folderAbove(folder);
+    if (above === listed) subfolders[folder] = folder;
+    else if (above !== NO_FOLDER) subfolders[folder] = subfolders[above];
+  }
+  return subfolders;
 }
 
 export function rowOf(download: Download, { indexes, ...child }: FolderChild, conditions: FileConditions): FolderRow {

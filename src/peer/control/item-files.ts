@@ -57,17 +57,19 @@ export class ItemFiles {
   async folder(given: string | undefined, after: number, limit: number): Promise<ContentFolder> {
     const download = this.#download;
     const path = given ?? (download.info.isFolder ? download.savedAs : '');
-    const all = childrenOf(download, path);
-    const page = all.slice(after, after + limit);
+    const { page, total } = childrenOf(download.info.files, path, after, limit);
     const here = page.flatMap(({ kind, indexes }) => (kind === 'file' ? indexes : []));
-    const below = page.flatMap(({ kind, indexes }) => (kind === 'folder' ? indexes : []));
-    const byUrgency = [...here, ...below.filter(this.#lacksPieces), ...below].slice(0, MAX_LOOKED_AT);
+    const below = ([] as number[]).concat(
+      ...page.filter(({ kind }) => kind === 'folder').map(({ indexes }) => indexes),
+    );
+    const lacking = download.have.isFull ? [] : below.filter(this.#lacksPieces);
+    const byUrgency = [here, lacking, below].flatMap((each) => each.slice(0, MAX_LOOKED_AT)).slice(0, MAX_LOOKED_AT);
     const conditions = await this.#checkedConditions([...new Set(byUrgency)]);
     const entries = page.map((child) => rowOf(download, child, conditions));
     const kept = await this.#keptRows();
     const added = await this.#added();
-    const next = after + limit < all.length ? after + limit : null;
-    return { path, entries, total: all.length, next, ...(kept.length > 0 && { kept }), ...(added && { added }) };
+    const next = after + limit < total ? after + limit : null;
+    return { path, entries, total, next, ...(kept.length > 0 && { kept }), ...(added && { added }) };
   }
 
   /** Returns a file that the pieces cannot supply: an edited one, its neighbour, a renamed or an added one. */

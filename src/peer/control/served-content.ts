@@ -1,3 +1,4 @@
+import { contentBytes } from '../../bittorrent/content-layout.ts';
 import { encodeMetainfo } from '../../bittorrent/metainfo-create.ts';
 import { inSlices } from '../../runtime/steps.ts';
 import type { Manifest, ManifestInfo } from '../base/manifest/manifest.ts';
@@ -14,7 +15,11 @@ export interface ServedContent {
   readonly sha1: string;
   readonly name: string;
   readonly isFolder: boolean;
-  readonly files: readonly ServedFile[];
+  readonly fileCount: number;
+  /** Of all files, in bytes. */
+  readonly size: number;
+  /** @param after the number of files to skip */
+  files(after: number, limit: number): ServedFile[];
   /** @param path with slashes, beginning with `name`, as a client asks a web seed for it (BEP 19) */
   find(path: string): ServedFile | undefined;
   /** Returns a torrent file that names this web seed, and no trackers: their URLs may contain the user's passkey. */
@@ -44,7 +49,7 @@ export interface ServedFile {
 /** The user may raise the rate limit during a wait. */
 const LONGEST_WAIT_MS = 1_000;
 
-/** A folder may have 200,000 files, and a web seed gets a request for each. */
+/** A web seed gets a request for each file. */
 const known = new WeakMap<Download, ServedContent>();
 
 export function servedContent(download: Download, metainfo: Uint8Array): ServedContent {
@@ -62,27 +67,27 @@ export function withWebSeed(metainfo: Uint8Array, url: string): Uint8Array {
 function indexed(download: Download, metainfo: Uint8Array): ServedContent {
   const { info } = readMetainfo(metainfo);
   const { name, isFolder, infoBytes, files: all } = info;
-  const files: ServedFile[] = [];
-  const byPath = new Map<string, ServedFile>();
-  for (const index of all.stored()) {
-    const { path, torrentPath, offset, length, executable } = all.at(index);
-    const file: ServedFile = {
+  const fileAt = (index: number): ServedFile => {
+    const offset = all.offsetOf(index);
+    return {
       index,
-      path: path.join('/'),
-      size: length,
-      isExecutable: executable,
+      path: all.textOf(index),
+      size: all.lengthOf(index),
+      isExecutable: all.isExecutable(index),
       read: (start, end, signal) => upload(download, offset + start, offset + end, signal),
     };
-    files.push(file);
-    byPath.set(file.path, file);
-    if (torrentPath) byPath.set(torrentPath.join('/'), file);
-  }
+  };
   return {
     sha1: download.sha1,
     name,
     isFolder,
-    files,
-    find: (path) => byPath.get(path),
+    fileCount: all.count((index) => all.isStored(index)),
+    size: contentBytes(info),
+    files: (after, limit) => Array.from(all.stored().drop(after).take(limit), fileAt),
+    find(path) {
+      const index = all.indexOf(path) ?? all.original.indexOf(path);
+      return index === undefined ? undefined : fileAt(index);
+    },
     torrent: (webSeed) => encodeMetainfo(infoBytes, { webSeeds: [webSeed] }),
     details: detailsOf(download, info),
   };

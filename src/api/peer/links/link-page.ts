@@ -3,9 +3,14 @@ import type { ServedContent, ServedDetails, ServedFile } from '../../../peer/con
 import { formatBytes } from '../../../runtime/text/format-bytes.ts';
 import { visibleText } from '../../../runtime/text/visible-text.ts';
 import { formatLinkPath } from './link-path.ts';
+import { MAX_ZIPPED_FILES, TOO_MANY_FOR_ZIP, zipEntries } from './zip-stream.ts';
 
 export const FILES_PER_PAGE = 500;
 const NAMED_LINKS = 5;
+
+interface ListedContent extends Pick<ServedContent, 'name' | 'isFolder' | 'fileCount' | 'size'> {
+  files(after: number, limit: number): readonly Pick<ServedFile, 'path' | 'size'>[];
+}
 
 const STYLE = `
 :root { color-scheme: light dark; background: Canvas; font: 1rem/1.4 system-ui, sans-serif; }
@@ -26,24 +31,21 @@ export const PAGE_HEADERS = {
 } as const;
 
 /** Returns the page that lists the files of a content. @param after the number of files to skip */
-export function linkPage(
-  { name, isFolder, files }: Pick<ServedContent, 'name' | 'isFolder'> & { readonly files: readonly ListedFile[] },
-  token: string,
-  after: number,
-  links: ServedDetails['links'] = [],
-): string {
+export function linkPage(content: ListedContent, token: string, after: number, details?: ServedDetails): string {
+  const { name, isFolder, fileCount } = content;
   const href = (path: string, query = '') => `href="${formatLinkPath(token, path)}${query}"`;
-  const size = formatBytes(files.reduce((sum, file) => sum + file.size, 0));
+  const size = formatBytes(content.size);
   const end = after + FILES_PER_PAGE;
-  const rows = files.slice(after, end).map(({ path, size }) => {
+  const rows = content.files(after, FILES_PER_PAGE).map(({ path, size }) => {
     const shown = isFolder ? path.slice(path.indexOf('/') + 1) : path;
     return `<li><a ${href(path)}><bdi>${text(shown)}</bdi></a> <span>${formatBytes(size)}</span></li>`;
   });
   const turns = [
     ...(after > 0 ? [`<a ${href('', `?after=${Math.max(0, after - FILES_PER_PAGE)}`)}>Previous files</a>`] : []),
-    ...(end < files.length ? [`<a ${href('', `?after=${end}`)}>Next files</a>`] : []),
+    ...(end < fileCount ? [`<a ${href('', `?after=${end}`)}>Next files</a>`] : []),
   ];
   const all = isFolder ? `${href(`${name}.zip`)}>Download all as ZIP` : `${href(name, '?save')}>Download`;
+  const hasButton = zipEntries(content, details) <= MAX_ZIPPED_FILES;
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -52,9 +54,9 @@ export function linkPage(
 <style>${STYLE}</style>
 <main>
 <h1><bdi>${text(name)}</bdi></h1>
-<p>${files.length === 1 ? '1 file' : `${files.length} files`}, ${size}</p>
-<p><a class="button" ${all}</a></p>
-${lacking(links)}
+<p>${fileCount === 1 ? '1 file' : `${fileCount} files`}, ${size}</p>
+<p>${hasButton ? `<a class="button" ${all}</a>` : TOO_MANY_FOR_ZIP}</p>
+${lacking(details?.links ?? [])}
 <ul>
 ${rows.join('\n')}
 </ul>
@@ -72,8 +74,6 @@ function lacking(links: ServedDetails['links']): string {
   const more = links.length > names.length ? ` and ${links.length - names.length} more` : '';
   return `<p>The ZIP archive and this list lack the folder's symbolic links: ${names.join(', ')}${more}. <code>swarmkeeper get</code> copies them too.</p>`;
 }
-
-type ListedFile = Pick<ServedFile, 'path' | 'size'>;
 
 function text(untrusted: string): string {
   return visibleText(untrusted).replaceAll(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);

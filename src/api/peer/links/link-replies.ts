@@ -6,10 +6,8 @@ import { parseRange } from '../byte-range.ts';
 import { fileHeaders } from '../file-headers.ts';
 import { linkPage, PAGE_HEADERS } from './link-page.ts';
 import type { LinkPath } from './link-path.ts';
-import { zipStream } from './zip-stream.ts';
+import { MAX_ZIPPED_FILES, TOO_MANY_FOR_ZIP, zipEntries, zipStream } from './zip-stream.ts';
 
-/** The files and folders of all archives that are being sent. Each takes about 500 bytes of memory meanwhile. */
-export const MAX_ZIPPED_FILES = 400_000;
 const TORRENT_TYPE = 'application/x-bittorrent';
 const HOST = /^(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])(?::\d{1,5})?$/i;
 
@@ -28,8 +26,8 @@ let zippedFiles = 0;
 /** Sends the page, a file, the archive or the torrent of a content. @throws if the reply breaks off */
 export async function reply(visit: Visit): Promise<void> {
   const { request, response, asked, content } = visit;
-  const { name, isFolder, files } = content;
-  const { path = isFolder ? '' : files[0].path } = asked;
+  const { name, isFolder } = content;
+  const { path = isFolder ? '' : content.files(0, 1)[0].path } = asked;
   const isWhole = path === '' || path === name || path === `${name}/`;
   // This is how `swarmkeeper get LINK` asks.
   const wantsTorrent = isWhole && request.headers.accept?.startsWith(TORRENT_TYPE);
@@ -39,12 +37,7 @@ export async function reply(visit: Visit): Promise<void> {
     sendWhole(response, 200, fileHeaders(`${name}.torrent`, 'attachment'), torrent);
   } else if (file) await sendFile(visit, file);
   else if (isWhole)
-    sendWhole(
-      response,
-      200,
-      PAGE_HEADERS,
-      linkPage(content, asked.token, asked.after, (await content.details())?.links),
-    );
+    sendWhole(response, 200, PAGE_HEADERS, linkPage(content, asked.token, asked.after, await content.details()));
   else if (path === `${name}.zip`) await sendZip(visit);
   else sendText(response, 404, 'This link has no such file.');
 }
@@ -81,9 +74,13 @@ async function sendFile({ request, response, asked, content, signal }: Visit, fi
 }
 
 async function sendZip({ request, response, content, signal }: Visit): Promise<void> {
-  const { name, files } = content;
+  const { name, fileCount } = content;
   const details = await content.details();
-  const entries = files.length + (details?.folders.length ?? 0);
+  const entries = zipEntries(content, details);
+  if (entries > MAX_ZIPPED_FILES) {
+    sendText(response, 404, TOO_MANY_FOR_ZIP);
+    return;
+  }
   if (zippedFiles + entries > MAX_ZIPPED_FILES) {
     sendText(response, 503, 'Too many archives are being downloaded. Try again in a minute.', { 'retry-after': '60' });
     return;
@@ -91,6 +88,7 @@ async function sendZip({ request, response, content, signal }: Visit): Promise<v
   zippedFiles += entries;
   try {
     const isHead = request.method === 'HEAD';
+    const files = content.files(0, fileCount);
     const { size, bytes } = await zipStream({ name, files, details }, isHead ? AbortSignal.abort() : signal);
     const headers = fileHeaders(`${name}.zip`, 'attachment');
     response.writeHead(200, { ...headers, 'accept-ranges': 'none', 'content-length': size });

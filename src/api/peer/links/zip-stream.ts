@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
-import type { ServedDetails, ServedFile } from '../../../peer/control/served-content.ts';
+import type { ServedContent, ServedDetails, ServedFile } from '../../../peer/control/served-content.ts';
 import { inSlices, type Steps } from '../../../runtime/steps.ts';
 import {
   descriptor,
@@ -12,6 +12,11 @@ import {
   packedSize,
   type ZipEntry,
 } from './zip-records.ts';
+
+/** The files and folders of all archives that are being sent. Each takes about 500 bytes of memory meanwhile. */
+export const MAX_ZIPPED_FILES = 400_000;
+export const TOO_MANY_FOR_ZIP =
+  'This folder has too many files for a ZIP archive. Give this link to "swarmkeeper get", or use the torrent file.';
 
 export interface ZipStream {
   /** The exact number of bytes, so that a browser shows the progress and notices a download that broke off. */
@@ -126,4 +131,12 @@ async function* inBatches(parts: AsyncIterable<Buffer>): AsyncGenerator<Buffer> 
 /** Windows would take `c:` for a drive. */
 function unpackable(path: string): string {
   return path.replace(/^([a-z]):/i, '$1_');
+}
+
+/** Returns the number of files and folders in the archive of a content. */
+export function zipEntries(
+  { fileCount }: Pick<ServedContent, 'fileCount'>,
+  details: ServedDetails | undefined,
+): number {
+  return fileCount + (details?.folders.length ?? 0);
 }

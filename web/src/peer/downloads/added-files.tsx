@@ -4,6 +4,9 @@ import { formatBytes } from '../../formatting/bytes.ts';
 import { lastName } from './edit-words.ts';
 import { FileActions } from './file-actions.tsx';
 
+const MAYBE_MORE = 'There may be more. Open the folder to see them all.';
+const NOT_SEARCHED = 'The folder is too large to search. Open it to see what you have added.';
+
 /** Lists the files that the user has put into a received folder. They are handed in with it. */
 export function AddedFiles({ id, added }: { id: string; added: NonNullable<ContentFolderView['added']> }) {
   return (
@@ -19,7 +22,7 @@ export function AddedFiles({ id, added }: { id: string; added: NonNullable<Conte
           </li>
         ))}
       </ul>
-      {!added.isComplete && <p class="soft">There may be more. Open the folder to see them all.</p>}
+      {!added.isComplete && <p class="soft">{added.files.length > 0 ? MAYBE_MORE : NOT_SEARCHED}</p>}
     </div>
   );
 }

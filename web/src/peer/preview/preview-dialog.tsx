@@ -11,7 +11,7 @@ import { Banner } from '../../components/banner.tsx';
 import { Button } from '../../components/button.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { ProgressBar } from '../../components/progress-bar.tsx';
-import { formatCount } from '../../formatting/numbers.ts';
+import { formatCount, formatPlural } from '../../formatting/numbers.ts';
 import { lastName } from '../downloads/edit-words.ts';
 import { peer } from '../live/peer-live.ts';
 import { cancelShare, dismissShare } from '../share/share-actions.ts';
@@ -154,7 +154,14 @@ export function PreviewDialog(props: PreviewQuestion & { readonly onBack?: () =>
           </p>
         )}
       </section>
-      {sending && <ProgressBar label="Preparing" value={share?.size ? share.bytesHashed / share.size : undefined} />}
+      {sending && share?.size ? <ProgressBar label="Preparing" value={share.bytesHashed / share.size} /> : null}
+      {sending && !share?.size && (
+        <ProgressBar
+          label="Preparing"
+          value={undefined}
+          text={`${formatPlural(share?.filesFound ?? 0, 'file')} found`}
+        />
+      )}
     </Dialog>
   );
 }

@@ -1,10 +1,11 @@
+import { ContentLayoutError } from './files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { inspect } from 'node:util';
 import fc from 'fast-check';
 import { BencodeError, type BencodeInput, encode } from './bencode.ts';
-import { ContentLayoutError, fileAt, fileSpans, MAX_PIECE_LENGTH, pieceBytes } from './content-layout.ts';
+import { fileAt, fileSpans, MAX_PIECE_LENGTH, pieceBytes } from './content-layout.ts';
 import { MAX_TRACKERS, MetainfoError, PIECE_HASH_BYTES, parseInfo, parseMetainfo } from './metainfo.ts';
 import { choosePieceLength, encodeInfo, encodeMetainfo, planContent, WANTED_PIECES } from './metainfo-create.ts';
 import { POSIX_PATHS, TorrentPathError } from './torrent-paths.ts';
@@ -110,7 +111,7 @@ describe('A torrent file', () => {
       ),
     );
     assert.deepEqual(
-      info.files.map(({ path, offset, kind, executable }) => [path.join('/'), offset, kind, executable]),
+      [...info.files].map(({ path, offset, kind, executable }) => [path.join('/'), offset, kind, executable]),
       [
         ['folder/sub/run.sh', 0, 'file', true],
         ['folder/.pad/54', 10, 'pad', false],
@@ -139,7 +140,7 @@ describe('A torrent file', () => {
       ),
     );
     assert.deepEqual(
-      info.files.map(({ length, kind }) => [length, kind]),
+      [...info.files].map(({ length, kind }) => [length, kind]),
       [
         [10, 'file'],
         [54, 'pad'],
@@ -158,10 +159,10 @@ describe('A torrent file', () => {
       folder([old(0xe4), old(0xf6), { length: 1, path: ['x'.repeat(300)] }], 1, { name: 'AC\\DC' }),
     );
     assert.deepEqual(
-      [info.name, ...info.files.map(({ path }) => path.join('/'))],
+      [info.name, ...[...info.files].map(({ path }) => path.join('/'))],
       ['AC_DC', 'AC_DC/\ufffd.a', 'AC_DC/\ufffd (2).a', `AC_DC/${'x'.repeat(255)}`],
     );
-    assert.deepEqual(parse(single({ name: 'a\\b' })).info.files[0].path, ['a_b']);
+    assert.deepEqual(parse(single({ name: 'a\\b' })).info.files.at(0).path, ['a_b']);
   });
 
   it('without any bytes has no pieces', () => {
@@ -193,7 +194,7 @@ describe('A torrent file', () => {
     assert.equal(parse(single(names)).info.name, '你');
     assert.equal(parse(single({ name: Uint8Array.of(0x61, 0xff) })).info.name, 'a\ufffd');
     const path = { length: 1, path: [Uint8Array.of(0xff)], 'path.utf-8': ['é'] };
-    assert.deepEqual(parse(folder([path], 1)).info.files[0].path, ['folder', 'é']);
+    assert.deepEqual(parse(folder([path], 1)).info.files.at(0).path, ['folder', 'é']);
   });
 
   it('has its trackers in tiers, without invalid URLs and up to a limit', () => {
@@ -335,7 +336,7 @@ describe('A new torrent', () => {
           pieceHashes: hashes(layout.pieceCount),
           isPrivate,
         });
-        const real = layout.files.filter((file) => file.kind === 'file');
+        const real = [...layout.files].filter((file) => file.kind === 'file');
         assert.deepEqual(
           real.map((file) => file.length),
           source.map((file) => file.length),
@@ -349,7 +350,7 @@ describe('A new torrent', () => {
     const layout = planContent('a.bin', [{ path: [], length: 100 }], { pieceLength: 64 });
     const info = parseInfo(encodeInfo(layout, hashes(2)), sha1);
     assert.equal(info.isFolder, false);
-    assert.deepEqual(info.files[0].path, ['a.bin']);
+    assert.deepEqual(info.files.at(0).path, ['a.bin']);
     assert.equal(planContent('a', [{ path: ['b'], length: 1 }]).isFolder, true);
   });
 
@@ -407,13 +408,13 @@ describe('The files of a content', () => {
         const end = Math.min(start + count, size);
         let at = start;
         for (const span of fileSpans(files, start, end)) {
-          assert.equal(files[span.file].offset + span.offset, at);
-          assert.ok(span.length > 0 && span.offset + span.length <= files[span.file].length);
+          assert.equal(files.at(span.file).offset + span.offset, at);
+          assert.ok(span.length > 0 && span.offset + span.length <= files.at(span.file).length);
           at += span.length;
         }
         assert.equal(at, end);
         if (start < size) {
-          const file = files[fileAt(files, start)];
+          const file = files.at(fileAt(files, start));
           assert.ok(file.offset <= start && start < file.offset + file.length);
         }
       }),

@@ -141,9 +141,11 @@ describe('Paths of a torrent', () => {
       fc.property(fc.array(path, { maxLength: 8 }), fc.boolean(), fc.boolean(), (paths, isSorted, caseSensitive) => {
         if (isSorted) paths.sort();
         const rules = { caseSensitive, windowsNames: true };
+        // A list that returns to a folder makes it keep all names.
+        const returning = [['x', '1'], ['y'], ['x', '2']];
         assert.equal(
           refusal(() => checkPaths(paths, rules)),
-          refusal(() => checkPaths(paths, rules, new Set(paths))),
+          refusal(() => checkPaths([...returning, ...paths], rules)),
         );
       }),
       { numRuns: 5000 },

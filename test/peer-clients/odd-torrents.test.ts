@@ -103,11 +103,11 @@ test('torrents that libtorrent reads have the same info-hash, and their files th
     const bytesOf = (all: readonly { offset: number; length: number }[]) =>
       all.filter(({ length }) => length > 0).map(({ offset, length }) => [offset, length]);
     assert.deepEqual(
-      [formatInfoHash(info.infoHash), info.pieceLength, info.isPrivate, bytesOf(info.files)],
+      [formatInfoHash(info.infoHash), info.pieceLength, info.isPrivate, bytesOf([...info.files])],
       [theirs.sha1, theirs.pieceLength, theirs.isPrivate, bytesOf(theirs.files)],
       shown,
     );
-    for (const each of info.files.flatMap((file) => (file.kind === 'file' ? file.path : []))) {
+    for (const each of [...info.files].flatMap((file) => (file.kind === 'file' ? file.path : []))) {
       assert.doesNotMatch(each, /^\.{0,2}$|[/\\\0]/, shown);
     }
   }

@@ -28,7 +28,8 @@ test('rTorrent downloads a version with two pad files of one length', { skip }, 
   await versionOf(2 * VIDEO_BYTES + 30);
   await Promise.all(['1/task', '2/task'].map((task) => rm(join(path, task))));
   const { sha1, torrent } = (await versionOf(2 * VIDEO_BYTES)) as unknown as Shared;
-  const padLengths = padsOf(readMetainfo(await readFile(torrent)).info).map(({ length }) => length);
+  const { info } = readMetainfo(await readFile(torrent));
+  const padLengths = padsOf(info).map((index) => info.files.lengthOf(index));
   assert.deepEqual(padLengths, [15, 15]);
 
   const client = await rtorrent.start(await place.seat(t, 'g'), {});

@@ -17,7 +17,7 @@ describe('A download of only some files', { concurrency: true }, () => {
     ],
     { pieceLength: 64 * KIB },
   );
-  const big = (index: number) => content.info.files[index].path.includes('big');
+  const big = (index: number) => content.info.files.at(index).path.includes('big');
   const isThere = (folder: string, ...path: string[]) => existsSync(join(folder, 'content', ...path));
 
   it('downloads only those, remembers the choice, and gets the others later', async (t) => {

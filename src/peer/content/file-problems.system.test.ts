@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { smallDisk } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
-import { listStates } from '../store/ownership/state-list.ts';
+import { stateTable } from '../disk/state-table.ts';
 import { partPath } from '../store/testing/part-path.ts';
 import { testContent } from '../store/testing/test-content.ts';
 import {
@@ -41,7 +41,7 @@ describe('The download manager', { concurrency: 4 }, () => {
       const content = testContent([{ path: [], length: 1_000_000 }], { pieceLength: 64 * KIB });
       const { manager: source, folder } = await peer(t);
       writeFiles(folder, content);
-      const shared = await source.add({ metainfo: content.metainfo, folder, hashedStates: listStates(1, () => null) });
+      const shared = await source.add({ metainfo: content.metainfo, folder, hashedStates: stateTable(1, () => null) });
       await reached(shared, 'seeding');
       const path = join(folder, 'content');
       const changed = readFileSync(path);

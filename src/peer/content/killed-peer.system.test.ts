@@ -73,7 +73,7 @@ test(`a download completes although its peer is killed ${KILLS} times, and repea
     { pieceLength: PIECE },
   );
   const seeds = temporaryFolder();
-  for (const [index, { path }] of content.info.files.entries()) {
+  for (const [index, { path }] of [...content.info.files].entries()) {
     mkdirSync(join(seeds, ...path.slice(0, -1)), { recursive: true });
     writeFileSync(join(seeds, ...path), content.file(index));
   }
@@ -96,7 +96,7 @@ test(`a download completes although its peer is killed ${KILLS} times, and repea
     const folder = temporaryFolder();
     const args = [folder, torrent, String(seeder.address?.port)];
     const assertComplete = () => {
-      for (const [index, { path }] of content.info.files.entries()) {
+      for (const [index, { path }] of [...content.info.files].entries()) {
         assert.ok(readFileSync(join(folder, ...path)).equals(content.file(index)), path.join('/'));
       }
     };

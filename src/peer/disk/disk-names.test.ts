@@ -10,7 +10,7 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { Bitfield } from '../base/bitfield.ts';
 import { PeerDatabase } from '../store/database.ts';
 import { PEER_FILE } from '../store/database-format.ts';
-import { infoSavedAs } from '../store/known-info.ts';
+import { infoSavedAs } from '../store/content-info.ts';
 import { sha1 } from '../store/local-metainfo.ts';
 import { placeDownload } from '../store/place-content.ts';
 import { renamedFiles } from '../store/renamed-files.ts';
@@ -29,7 +29,7 @@ function torrentOf(paths: readonly string[], name = 'top'): TorrentInfo {
 function pathsOf(info: TorrentInfo, renamed: RenamedPaths): Record<string, string> {
   const { files } = infoSavedAs(info, 'top', renamed);
   return Object.fromEntries(
-    files.map(({ path }, index) => [info.files[index].path.slice(1).join('/'), path.slice(1).join('/')]),
+    files.map(({ path }, index) => [info.files.at(index).path.slice(1).join('/'), path.slice(1).join('/')]),
   );
 }
 

@@ -27,7 +27,7 @@ async function secondVersion(t: TestContext, meanwhile: string) {
     const { metainfo, folder, states } = await makeTorrent(top, { pieceLength: PIECE, scope });
     const content = { sha1: formatInfoHash(readMetainfo(metainfo).info.infoHash), folder, metainfo };
     beforeOpening();
-    return { content, ...(await storage.open({ ...content, hashed: { states }, replaces }, 3)) };
+    return { content, ...(await storage.open({ ...content, purpose: 'share', hashed: { states }, replaces }, 3)) };
   };
   mkdirSync(top);
   for (const name of ['a', 'b', 'c']) save(name);

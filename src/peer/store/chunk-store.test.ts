@@ -9,7 +9,7 @@ import { LostChunksError } from './chunk-rows.ts';
 import { ChunkStore } from './chunk-store.ts';
 import { PeerDatabase } from './database.ts';
 import { PEER_FILE } from './database-format.ts';
-import { listStates } from './ownership/state-list.ts';
+import { stateTable } from '../disk/state-table.ts';
 import { hashOfPiece } from './piece-hash.ts';
 import { PowerCutError, PowerCutFiles } from './testing/storage-faults.ts';
 import { type TestContent, testContent } from './testing/test-content.ts';
@@ -69,7 +69,7 @@ describe('The chunk store', () => {
     store.flush();
     store.makeEmptyFiles();
     assert.ok(store.have.isFull);
-    for (const [at, { path, kind }] of content.info.files.entries()) {
+    for (const [at, { path, kind }] of [...content.info.files].entries()) {
       assert.deepEqual(place.files.content(path), kind === 'file' ? content.file(at) : undefined, path.join('/'));
     }
     const all = new Uint8Array(content.info.size).fill(0xee);
@@ -388,10 +388,10 @@ describe('The chunk store', () => {
       { pieceLength: PIECE },
     );
     const place = setting(t, content);
-    for (const [at, { path }] of content.info.files.entries()) place.files.place(path, content.file(at));
+    for (const [at, { path }] of [...content.info.files].entries()) place.files.place(path, content.file(at));
     const store = place.open();
-    const hashed = listStates(2, (index) => ({
-      ...place.files.stat(content.info.files[index].path)!,
+    const hashed = stateTable(2, (index) => ({
+      ...place.files.stat(content.info.files.at(index).path)!,
       ...(index === 1 && { changed: 'earlier' }),
     }));
     store.adopt(hashed);
@@ -556,7 +556,7 @@ describe('The chunk store', () => {
               else if (what === 'flush') store.flush();
               else if (what === 'recheck') store.doubtAll();
               else if (what === 'damage') {
-                const index = info.files.findIndex(({ kind, length }) => kind === 'file' && length > 0);
+                const index = [...info.files].findIndex(({ kind, length }) => kind === 'file' && length > 0);
                 store.flush();
                 const path = store.names.path(index);
                 const bytes = files.content(path);
@@ -566,7 +566,7 @@ describe('The chunk store', () => {
                 store.close();
                 files.place(path, bytes.subarray(0, bytes.length - 1));
                 safe = new Set(
-                  [...safe].filter((one) => one * PIECE >= info.files[index].offset + info.files[index].length),
+                  [...safe].filter((one) => one * PIECE >= info.files.at(index).offset + info.files.at(index).length),
                 );
                 store = open();
               } else {
@@ -581,7 +581,7 @@ describe('The chunk store', () => {
             if (!(cause instanceof PowerCutError)) throw error;
           }
           files.restore(random);
-          for (const [index, { path }] of info.files.entries()) {
+          for (const [index, { path }] of [...info.files].entries()) {
             const named = files.content(path);
             if (named && !isDamaged)
               assert.deepEqual(named, content.file(index), 'a file with its final name is complete');
@@ -604,7 +604,7 @@ describe('The chunk store', () => {
         last.flush();
         last.finish();
         last.close();
-        for (const [index, { path, kind, length }] of info.files.entries()) {
+        for (const [index, { path, kind, length }] of [...info.files].entries()) {
           if (kind === 'file' && length > 0) assert.deepEqual(files.content(path), content.file(index));
         }
         database.close();

@@ -109,7 +109,7 @@ describe('The database of a peer', () => {
     const database = PeerDatabase.open(join(temporaryFolder(), PEER_FILE));
     const made = new Map([-1, 0, 2, 63, 64, 1_000].map((index) => [index, `"${index}"\n`]));
     database.change(DIGITS, { made });
-    assert.deepEqual(database.madeFiles(DIGITS), made);
+    assert.deepEqual(new Map(database.madeFiles(DIGITS)), made);
     database.change(DIGITS, {
       made: new Map([
         [63, undefined],
@@ -117,7 +117,7 @@ describe('The database of a peer', () => {
       ]),
     });
     made.set(1, '').delete(63);
-    assert.deepEqual(database.madeFiles(DIGITS), made);
+    assert.deepEqual(new Map(database.madeFiles(DIGITS)), made);
     database.close();
   });
 
@@ -129,8 +129,8 @@ describe('The database of a peer', () => {
     }
     database.removeContent(DIGITS);
     assert.deepEqual(
-      [database.chunks(DIGITS), database.tail(DIGITS), database.knownFiles(DIGITS).stamps.size],
-      [[], [], 0],
+      [database.chunks(DIGITS), database.tail(DIGITS), database.knownFiles(DIGITS).stampOf(0)],
+      [[], [], undefined],
     );
     assert.deepEqual([database.chunks(EXPONENT), database.tail(EXPONENT)], [[1], [1]]);
     assert.deepEqual(database.contents(), [content(EXPONENT)]);

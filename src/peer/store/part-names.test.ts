@@ -1,3 +1,4 @@
+import { tableOf } from '../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import {
@@ -44,14 +45,15 @@ describe('Temporary names', () => {
   });
 
   it('differ from all names of a torrent, even if its author has guessed the first digits of its sha1', () => {
-    const twin = partName('a', partTag([{ path: ['a'] }], SHA1), 0);
+    const filesAt = (...paths: string[][]) => tableOf('top', paths.map((path) => ({ path, length: 1 })));
+    const twin = partName('a', partTag(filesAt(['a']), SHA1), 0);
     for (const path of [[twin], [twin.toUpperCase()], [twin, 'inside']]) {
-      assert.equal(partTag([{ path: ['a'] }, { path }], SHA1), SHA1);
+      assert.equal(partTag(filesAt(['a'], path), SHA1), SHA1);
     }
   });
 
   it('lead a reader to the final name only if the file is being renamed', () => {
-    const files = [{ path: ['a'], length: 1, offset: 0, kind: 'file', executable: false } as const];
+    const files = tableOf('a', [{ path: [], length: 1 }]);
     const writer = new PartNames(files, SHA1);
     const reader = new PartNames(files, SHA1, writer.shared);
     const read = () =>
@@ -282,7 +284,7 @@ describe('A shared content whose source has vanished', () => {
     await copy.begin();
     await assert.rejects(copy.put(), { code: 'MISSING', message: 'tree/a no longer exists; put it back' });
     assert.deepEqual([readdirSync(copy.folder), statSync(copy.folder).mtimeMs], [[], 1_000]);
-    assert.equal((await copy.begin({ isRequested: true })).isShared, false);
+    assert.equal((await copy.begin({ purpose: 'get' })).isShared, false);
     await copy.complete();
     assert.deepEqual(copy.files(), ['a', 'empty?']);
   });

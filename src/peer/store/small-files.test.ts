@@ -8,7 +8,7 @@ import { DiskFiles } from '../disk/disk-files.ts';
 import { ChunkStore } from './chunk-store.ts';
 import { PeerDatabase } from './database.ts';
 import { PEER_FILE } from './database-format.ts';
-import { listStates, stateIn } from './ownership/state-list.ts';
+import { stateTable, stateIn } from '../disk/state-table.ts';
 import { statesOf, testContent } from './testing/test-content.ts';
 
 const FILES = 256;
@@ -53,20 +53,21 @@ describe('A small file', () => {
     assert.deepEqual([opens, looks], [1, process.platform === 'win32' ? 4 : 3]);
   });
 
-  it('takes one look when it is shared, and its state stays in the list unless it has changed', (t) => {
+  it('takes one look when it is shared, and the readers get the state that it has now', (t) => {
     const folder = temporaryFolder();
     download(partsIn(t, folder, false));
     const parts = partsIn(t, folder, true);
     const states = statesOf(info, parts.files);
-    const hashed = listStates(FILES, (index) => states[index]);
-    fs.appendFileSync(join(folder, ...info.files[0].path), 'more');
+    const hashed = stateTable(FILES, (index) => states[index]);
+    fs.appendFileSync(join(folder, ...info.files.at(0).path), 'more');
+    const now = parts.files.stat(info.files.pathOf(0));
     const calls = callsForEachFile(t, () => {
-      const store = ChunkStore.open({ ...parts, purpose: 'share', hashed });
+      const store = ChunkStore.open({ ...parts, purpose: 'share' });
       store.adopt(hashed);
       assert.deepEqual([...store.doubtful], [0]);
       const list = store.takeStates();
-      assert.deepEqual([stateIn(list, 0), stateIn(list, 1)], [null, states[1]]);
-      assert.deepEqual([...store.takeNews().states.keys()], [0]);
+      assert.deepEqual([stateIn(list, 0), stateIn(list, 1)], [now, states[1]]);
+      assert.deepEqual([...store.takeNews().states.indexes], []);
     });
     assert.deepEqual(calls, { opens: 0, looks: 1 });
   });

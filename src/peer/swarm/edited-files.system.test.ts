@@ -221,7 +221,7 @@ describe('An edit to a file of an incomplete download', { concurrency: 8 }, () =
         await assertStopped(at, 'FILE_EXISTS', 'a');
         assert.ok(hasNote(at, 'a'));
       } else {
-        assert.deepEqual(at.download.restored, [at.download.info.files[0]]);
+        assert.deepEqual(at.download.restored, [at.download.info.files.at(0)]);
         await offerAll(at);
         await at.finished();
       }

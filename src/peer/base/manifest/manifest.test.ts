@@ -1,10 +1,12 @@
+import { SHORT_LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { planContent } from '../../../bittorrent/metainfo-create.ts';
-import { infoSavedAs } from '../../store/known-info.ts';
+import { infoSavedAs } from '../../store/content-info.ts';
 import { haveSameChunks } from './compare-manifests.ts';
 import { encodeManifest, type ManifestParts } from './encode-manifest.ts';
-import { chunkAt, MAX_CHUNKS, MAX_TREE_BYTES, MAX_TREE_ENTRIES, ZEROS } from './manifest.ts';
+import { chunkAt, MAX_CHUNKS, MAX_MANIFEST_BYTES, MAX_TREE_BYTES, MAX_TREE_ENTRIES, manifestLimits, ZEROS } from './manifest.ts';
 import { FieldWriter } from './manifest-bytes.ts';
 import { parseManifest } from './parse-manifest.ts';
 import { noise } from './testing/test-data.ts';
@@ -88,10 +90,10 @@ describe('A manifest', () => {
   });
 
   it('is refused if it disagrees with its torrent', () => {
-    const { files, folders, chunks } = sample.parts;
+    const { modes, folders, chunks } = sample.parts;
     const wrong: Record<string, Partial<ManifestParts>> = {
       'a file is longer': { chunks: { ...chunks, lengths: chunks.lengths.with(0, 101) } },
-      'a file is executable': { files: files.with(0, { mode: 0o755, mtimeUs }) },
+      'a file is executable': { modes: Array.from(modes).with(0, 0o755) },
       'a folder is missing': { folders: [folder('')], links: [] },
       'a file lies behind a link': { folders: [folder('')], links: [link('a', '.')] },
       'a file is a link': { links: [link('run', 'a')] },
@@ -155,9 +157,9 @@ describe('A manifest', () => {
       lengths: new Float64Array(MAX_CHUNKS + 1).fill(1),
       hashes: new BigUint64Array(MAX_CHUNKS + 1).fill(7n),
     };
-    const files = layout.files.map(() => ({ mode: 0o600, mtimeUs }));
+    const attributes = { modes: [0o600, 0o600], mtimesUs: [mtimeUs, mtimeUs] };
     const manifest = parseManifest(
-      encodeManifest(info, { files, folders: [folder('')], links: [], chunkScale: 0, chunks }),
+      encodeManifest(info, { ...attributes, folders: [folder('')], links: [], chunkScale: 0, chunks }),
       info,
     );
     assert.deepEqual(
@@ -169,6 +171,29 @@ describe('A manifest', () => {
     );
     assert.ok(!haveSameChunks(manifest, manifest));
     assert.throws(() => parseWith({ folders: Array(MAX_TREE_ENTRIES).fill(folder('')) }), { code: 'TOO_LARGE' });
+  });
+
+  it('has room for one more chunk with each file beyond the limit of older releases', () => {
+    const short = SHORT_LIST_LIMITS.files;
+    const withFiles = (count: number) => {
+      const entries = Array.from({ length: count }, (_, i) => ({ path: [`${i}`], length: i === 0 ? MAX_CHUNKS + 2 : 0 }));
+      return { name: 'big', isFolder: true, files: tableOf('big', entries), infoHash: new Uint8Array(20) };
+    };
+    const keptChunks = (info: ReturnType<typeof withFiles>, count: number) => {
+      const first = new Uint32Array(info.files.length + 1).fill(count, 1);
+      const lengths = new Float64Array(count).fill(1).fill(MAX_CHUNKS + 3 - count, 0, 1);
+      const chunks = { first, lengths, hashes: new BigUint64Array(count).fill(7n) };
+      const modes = new Uint16Array(info.files.length).fill(0o600);
+      const mtimesUs = new Float64Array(info.files.length);
+      const bytes = encodeManifest(info, { modes, mtimesUs, folders: [folder('')], links: [], chunkScale: 0, chunks });
+      return parseManifest(bytes, info).chunks.lengths.length;
+    };
+    const full = withFiles(short);
+    assert.deepEqual(manifestLimits(full), { bytes: MAX_MANIFEST_BYTES, chunks: MAX_CHUNKS });
+    assert.deepEqual([keptChunks(full, MAX_CHUNKS), keptChunks(full, MAX_CHUNKS + 1)], [MAX_CHUNKS, 0]);
+    const longer = withFiles(short + 1);
+    assert.ok(manifestLimits(longer).bytes > MAX_MANIFEST_BYTES);
+    assert.deepEqual([keptChunks(longer, MAX_CHUNKS + 1), keptChunks(longer, MAX_CHUNKS + 2)], [MAX_CHUNKS + 1, 0]);
   });
 
   it('tells whether another has the same files', () => {

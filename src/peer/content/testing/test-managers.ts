@@ -51,7 +51,7 @@ export async function peer(
 }
 
 export function writeFiles(folder: string, content: TestContent): void {
-  for (const [index, { path, kind }] of content.info.files.entries()) {
+  for (const [index, { path, kind }] of [...content.info.files].entries()) {
     if (kind !== 'file') continue;
     mkdirSync(join(folder, dirname(join(...path))), { recursive: true });
     writeFileSync(join(folder, ...path), content.file(index));
@@ -59,7 +59,7 @@ export function writeFiles(folder: string, content: TestContent): void {
 }
 
 export function assertFiles(folder: string, content: TestContent): void {
-  for (const [index, { path, kind }] of content.info.files.entries()) {
+  for (const [index, { path, kind }] of [...content.info.files].entries()) {
     if (kind === 'file') assert.ok(readFileSync(join(folder, ...path)).equals(content.file(index)), path.join('/'));
   }
 }

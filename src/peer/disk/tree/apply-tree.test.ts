@@ -1,3 +1,4 @@
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import fs, { chmodSync, existsSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -7,7 +8,7 @@ import fc from 'fast-check';
 import { atOnce } from '../../../runtime/steps.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TEST_MTIME_US, type TestEntry, testManifest } from '../../base/manifest/testing/test-manifest.ts';
-import { infoSavedAs } from '../../store/known-info.ts';
+import { infoSavedAs } from '../../store/content-info.ts';
 import type { TreeRoot } from './apply-tree.ts';
 import * as steps from './apply-tree.ts';
 import { judgeLinks, type PlannedEntry } from './judge-entries.ts';
@@ -29,7 +30,7 @@ const link = (path: string, target: string) => ({ path: path.split('/'), target,
 /** Returns a download whose files have arrived. */
 function downloaded(entries: Record<string, TestEntry>, top = newTop()): TreeRoot {
   const { info, manifest } = testManifest(entries);
-  makeEntries(top, ...info.files.map(({ path }) => path.slice(1).join('/')));
+  makeEntries(top, ...[...info.files].map(({ path }) => path.slice(1).join('/')));
   return { top, tree: manifest, files: info.files, isOwnFolder: true };
 }
 
@@ -183,8 +184,8 @@ test('whatever links two versions have, none leads outside', () => {
     rmSync(top, { recursive: true, force: true });
     makeEntries(room, 'tree/');
     const [older, newer] = trees.map((each) => ({ ...each, folders: each.folders.toSorted() }));
-    applyTree({ top, tree: older, files: [], isOwnFolder: true });
-    applyTree({ top, tree: newer, files: [], isOwnFolder: true }, isUpdate ? older : undefined);
+    applyTree({ top, tree: older, files: tableOf('tree', []), isOwnFolder: true });
+    applyTree({ top, tree: newer, files: tableOf('tree', []), isOwnFolder: true }, isUpdate ? older : undefined);
     for (const entry of listEntries(room)) {
       const end = realPathOf(join(room, entry.split(' -> ')[0]));
       assert.ok(end === undefined || namesBelow(top, end), entry);

@@ -6,7 +6,7 @@ import { formatMemberKey, generateMemberKey } from '../../../cluster/transport/m
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { findSource, type Source } from '../../store/create-torrent/source-files.ts';
 import { ignoreRules } from './ignore-rules.ts';
-import { filesIn } from './packed-files.ts';
+import { filesIn } from './found-files.ts';
 import { makeEntries } from './testing/disk-tree.ts';
 
 const PEER = ['data/peer/peer.db', 'data/peer/note', 'data/peer/uploads/film', 'data/torrents/a.torrent', 'data/mine'];

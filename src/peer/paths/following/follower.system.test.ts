@@ -93,7 +93,7 @@ test('answers a read that meets the switch without the reading thread', { skip: 
     function (this: PlacedContents, ...what: Parameters<typeof takeOver>) {
       const downloads = states.mock.calls.map((call) => call.this as Download);
       const download = downloads.find(({ sha1, isShared }) => sha1 === what[0].sha1 && !isShared)!;
-      const { offset } = download.info.files.find(({ path }) => path.at(-1) === 'task')!;
+      const { offset } = [...download.info.files].find(({ path }) => path.at(-1) === 'task')!;
       reading = download.read(offset, into);
       return takeOver.apply(this, what);
     },

@@ -145,7 +145,7 @@ test('a file that every client takes for a pad file gets no chunks', async () =>
   for (const name of ['a', 'b']) writeFileSync(join(path, name), name);
   const { info, manifest } = await made(path);
   assert.deepEqual(
-    info.files.map((_, index) => chunksAt(manifest.chunks, index)),
+    [...info.files].map((_, index) => chunksAt(manifest.chunks, index)),
     [[], chunksOf(Buffer.from('a')), chunksOf(Buffer.from('b'))],
   );
 });

@@ -1,3 +1,6 @@
+import { storedState } from '../../disk/stored-state.ts';
+import { foundAt } from '../../disk/tree/found-files.ts';
+import { decodeRecord, ENDING, FORMER_ENDING } from './hash-record.ts';
 import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
 import {
@@ -14,9 +17,9 @@ import {
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { deserialize, serialize } from 'node:v8';
+import { serialize } from 'node:v8';
 import fc from 'fast-check';
-import { LEAST_KNOWN_FILES } from '../../../bittorrent/file-list.ts';
+import { outsideRuns } from '../../../bittorrent/files/file-runs.ts';
 import { SENT_SECRET_BYTES } from '../../../bittorrent/metainfo.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TestClock } from '../../../runtime/testing/test-clock.ts';
@@ -27,9 +30,10 @@ import { inProcessScope } from '../testing/in-process-machine.ts';
 import { HashMemory, KEPT_MS } from './hash-memory.ts';
 import { type MakeTorrentOptions, makeTorrent } from './make-torrent.ts';
 import { findSource } from './source-files.ts';
-import { planTorrent } from './torrent-plan.ts';
+import { type Hashed, planTorrent } from './torrent-plan.ts';
 
 const PIECE = 1 << 18;
+const MANY_FILES = 1_000;
 const OLD = new Date('2020-01-01');
 
 /**
@@ -61,12 +65,12 @@ function stage(t: TestContext) {
     };
     const choices = { pieceLength: PIECE, onProgress, ...options, memory, scope };
     const earlier = await memory.recall(path, options.isWatched ? 'watched' : options.sent ? 'sent' : 'shared');
-    const { known, sameAs } = planTorrent(await findSource(path, { scope }), earlier, {
+    const { known, unchanged, layout } = planTorrent(await findSource(path, { scope }), earlier, {
       ...choices,
       keepsPieces: options.isWatched || options.isUpdate,
     });
     const { metainfo, manifest } = await makeTorrent(path, choices);
-    const cut = [...sameAs.keys()].filter((index) => sameAs[index] < 0);
+    const cut = outsideRuns(unchanged, layout.files.length);
     // The clock of the file system must move before the next change.
     await pause(20);
     return { metainfo, manifest, known: known.join(''), cut, reads };
@@ -74,6 +78,20 @@ function stage(t: TestContext) {
   const fresh = async (options: MakeTorrentOptions = {}) =>
     makeTorrent(path, { pieceLength: PIECE, scope, ...options });
   return { path, records, scope, clock, write, share, fresh };
+}
+
+/** Returns a record as release 0.4.0 wrote it. */
+function withoutPadNames({ files, ...rest }: Hashed): Buffer {
+  const { table } = files;
+  const sorted = [...table.stored()].sort((one, other) => (table.textOf(one) < table.textOf(other) ? -1 : 1));
+  const rows = sorted.map((index) => {
+    const { path, length, executable, mode, mtimeUs, state, isSettled } = foundAt(files, index);
+    const { changed, inode } = storedState(state);
+    return [path, length, executable, mode, mtimeUs, changed, inode, isSettled];
+  });
+  const order = Int32Array.from(table, ({ kind, length }, index) => (kind === 'pad' ? -length : sorted.indexOf(index)));
+  const bytes = serialize({ ...rest, batches: [JSON.stringify(rows)], order });
+  return Buffer.concat([hash('sha1', bytes, 'buffer'), bytes]);
 }
 
 test('an unchanged folder is not read again, whatever else its torrent says', async (t) => {
@@ -125,9 +143,9 @@ test('later versions of a watched folder read only the pieces of what has change
     change();
     const { metainfo, manifest, known } = await share(watched);
     const { info } = readMetainfo(metainfo);
-    const names = info.files.map((file) => file.path.slice(1).join('/'));
+    const names = [...info.files].map((file) => file.path.slice(1).join('/'));
     assert.deepEqual([names.join(' '), known.replaceAll('1', '').length], [entries, unknownPieces]);
-    const data = info.files.map(({ kind, length }, i) =>
+    const data = [...info.files].map(({ kind, length }, i) =>
       kind === 'pad' ? Buffer.alloc(length) : readFileSync(join(path, names[i])),
     );
     const whole = Buffer.concat(data);
@@ -136,7 +154,7 @@ test('later versions of a watched folder read only the pieces of what has change
     );
     assert.equal(Buffer.from(info.pieceHashes).toString('hex'), pieces.join(''), entries);
     const chunks = data.flatMap((bytes, i) =>
-      info.files[i].kind === 'pad' ? [] : chunksOf(bytes).map((each) => each.hash),
+      info.files.at(i).kind === 'pad' ? [] : chunksOf(bytes).map((each) => each.hash),
     );
     assert.deepEqual([...parseManifest(manifest, info).chunks.hashes], chunks, entries);
     assert.deepEqual((await share()).metainfo, (await fresh()).metainfo, entries);
@@ -165,7 +183,7 @@ test('pad files have distinct names, which survive a restart; a record without t
   const watched = { isWatched: true, pieceLength: PIECE / 8 };
   const pads = async () => {
     const { files } = readMetainfo((await share(watched)).metainfo).info;
-    return files.flatMap(({ kind, path }) => (kind === 'pad' ? path[2] : []));
+    return [...files].flatMap(({ kind, path }) => (kind === 'pad' ? path[2] : []));
   };
   for (const name of ['a-note', 'b-note']) write(name, 100);
   await share(watched);
@@ -176,9 +194,7 @@ test('pad files have distinct names, which survive a restart; a record without t
   assert.deepEqual(await pads(), ['100-2', '100']);
 
   const file = join(records, readdirSync(records)[0]);
-  const { padNames: _, ...record } = deserialize(readFileSync(file).subarray(20));
-  const bytes = serialize(record);
-  writeFileSync(file, Buffer.concat([hash('sha1', bytes, 'buffer'), bytes]));
+  writeFileSync(file.replace(ENDING, FORMER_ENDING), withoutPadNames(decodeRecord(readFileSync(file))!));
   assert.deepEqual(await pads(), ['100', '100-2']);
   assert.equal((await share(watched)).reads, false);
 
@@ -190,9 +206,9 @@ test('pad files have distinct names, which survive a restart; a record without t
 test('a running watcher makes the same versions as one that restarts for each', async (t) => {
   const { path, records, scope, write } = stage(t);
   const nameOf = (number: number) => `file-${number}`;
-  for (let number = 0; number < LEAST_KNOWN_FILES; number++) write(nameOf(number), number % 7 === 0 ? 0 : number);
+  for (let number = 0; number < MANY_FILES; number++) write(nameOf(number), number % 7 === 0 ? 0 : number);
   const running = new HashMemory(`${records}-running`, scope);
-  const change = fc.tuple(fc.nat(LEAST_KNOWN_FILES + 200), fc.constantFrom(-1, 0, 1, 100, 40_000), fc.boolean());
+  const change = fc.tuple(fc.nat(MANY_FILES + 200), fc.constantFrom(-1, 0, 1, 100, 40_000), fc.boolean());
   for (const changes of fc.sample(fc.array(change, { maxLength: 4 }), { numRuns: 12, seed: 1 })) {
     for (const [number, length, isExecutable] of changes) {
       rmSync(join(path, nameOf(number)), { force: true });
@@ -262,7 +278,7 @@ test('records that are not used any more are deleted, and nothing else', async (
   const { records, share } = stage(t);
   mkdirSync(records);
   const unused = `${'a'.repeat(40)}.v2`;
-  const newer = `${'a'.repeat(40)}.v4`;
+  const newer = `${'a'.repeat(40)}.v5`;
   for (const name of [unused, newer, 'notes.v2']) {
     writeFileSync(join(records, name), '');
     utimesSync(join(records, name), OLD, new Date(Date.now() - KEPT_MS - 1_000));

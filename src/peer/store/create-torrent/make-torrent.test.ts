@@ -2,14 +2,12 @@ import assert from 'node:assert/strict';
 import { chmodSync, linkSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { LEAST_KNOWN_FILES } from '../../../bittorrent/file-list.ts';
 import { MAX_METAINFO_BYTES, parseMetainfo } from '../../../bittorrent/metainfo.ts';
 import { MAX_PATH_BYTES, POSIX_PATHS } from '../../../bittorrent/torrent-paths.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { parseManifest } from '../../base/manifest/parse-manifest.ts';
 import { DownloadManager } from '../../content/download-manager.ts';
 import { makeEntries } from '../../disk/tree/testing/disk-tree.ts';
-import { KNOWN_LISTS } from '../known-info.ts';
 import { readMetainfo, sha1 } from '../local-metainfo.ts';
 import { scopeWithSettledFiles } from '../testing/in-process-machine.ts';
 import { makeTorrent } from './make-torrent.ts';
@@ -42,7 +40,7 @@ describe('A torrent created from files', () => {
       onProgress: (done, total) => progress.push(done / total),
     });
     const { info, trackers, comment } = readMetainfo(made.metainfo);
-    const files = info.files.filter(({ kind }) => kind === 'file');
+    const files = [...info.files].filter(({ kind }) => kind === 'file');
     assert.deepEqual(
       files.map((file) => [file.path.join('/'), file.length, file.executable]),
       [
@@ -59,20 +57,15 @@ describe('A torrent created from files', () => {
     assert.equal(download.state, 'seeding');
   });
 
-  it('has only one object for each file of a long list', async (t) => {
+  it('has the table that a parse of it gives', async () => {
     const path = folderOf();
-    for (let file = 0; file < LEAST_KNOWN_FILES; file++) writeFileSync(join(path, 'b', `${file}`), 'x');
-    // It is a file in the plan, and a pad file for everybody who reads the torrent.
+    for (let file = 0; file < 1_000; file++) writeFileSync(join(path, 'b', `${file}`), 'x');
+    // It is a file on the disk, and a pad file for everybody who reads the torrent.
     writeFileSync(join(path, 'b', '_____padding_file_0'), new Uint8Array(5));
-    const { mock } = t.mock.method(KNOWN_LISTS, 'addPlanned');
     const { metainfo } = await makeTorrent(path);
-    const planned = new Set(mock.calls[0].arguments[0]);
     const { files } = readMetainfo(metainfo).info;
-    assert.deepEqual(files, parseMetainfo(metainfo, sha1, POSIX_PATHS).info.files);
-    assert.deepEqual(
-      files.filter((file) => !planned.has(file)).map(({ kind }) => kind),
-      ['pad'],
-    );
+    assert.deepEqual([...files], [...parseMetainfo(metainfo, sha1, POSIX_PATHS).info.files]);
+    assert.equal(files.count((index) => files.kindOf(index) === 'pad'), 1);
   });
 
   it('leaves out files and folders with names that a torrent cannot contain, and says which', async () => {
@@ -84,7 +77,7 @@ describe('A torrent created from files', () => {
     mkdirSync(named(Buffer.from('\xfcber', 'latin1')));
     const { metainfo, skipped } = await makeTorrent(path);
     assert.deepEqual(skipped, ['b/AC\\DC.mp3', 'caf\ufffd.jpg', '\ufffdber']);
-    const names = readMetainfo(metainfo).info.files.map((file) => file.path.slice(1).join('/'));
+    const names = [...readMetainfo(metainfo).info.files].map((file) => file.path.slice(1).join('/'));
     assert.deepEqual(names, ['a', 'b/deep/file', 'caf\ufffd.jpg', 'empty']);
   });
 
@@ -94,7 +87,7 @@ describe('A torrent created from files', () => {
     writeFileSync(join(path, '_____padding_file_1'), 'data');
     const made = await makeTorrent(path);
     assert.deepEqual(made.skipped, ['_____padding_file_0', '_____padding_file_1']);
-    const pads = readMetainfo(made.metainfo).info.files.filter(({ kind }) => kind === 'pad');
+    const pads = [...readMetainfo(made.metainfo).info.files].filter(({ kind }) => kind === 'pad');
     assert.deepEqual(
       pads.map(({ length }) => length),
       [100],
@@ -120,7 +113,7 @@ describe('A torrent created from files', () => {
     const { metainfo, manifest, skipped } = await makeTorrent(path);
     assert.deepEqual(skipped, [file, folder, link, far]);
     const { info } = parseManifest(manifest, readMetainfo(metainfo).info);
-    assert.ok(info.files.some((each) => each.path.join('/') === `shared/${longest}`));
+    assert.ok(info.files.has(`shared/${longest}`));
   });
 
   it('is refused if an empty file gets data while the others are hashed', async () => {

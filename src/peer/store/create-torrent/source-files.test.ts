@@ -7,7 +7,7 @@ import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import { nowNs } from '../../disk/tree/found-entries.ts';
 import { IGNORE_FILE, ignoreRules } from '../../disk/tree/ignore-rules.ts';
-import { filesIn } from '../../disk/tree/packed-files.ts';
+import { filesIn } from '../../disk/tree/found-files.ts';
 import { scanFolder } from '../../disk/tree/scan-folder.ts';
 import { asOrdinaryUser, makeEntries } from '../../disk/tree/testing/disk-tree.ts';
 import { scopeWithSettledFiles } from '../testing/in-process-machine.ts';
@@ -37,20 +37,6 @@ describe('The scan of a folder', () => {
     const folder = source.folders[4];
     assert.deepEqual([file.mode, file.executable, file.mtimeUs], [0o750, true, 1_000_250_000]);
     assert.deepEqual([folder.mode, folder.mtimeUs, source.follows], [0o700, 1_000_250_000, undefined]);
-  });
-
-  it('passes only the batches between threads that differ from an earlier scan', async (t) => {
-    const path = app(...Array.from({ length: 1_000 }, (_, file) => `${file}`));
-    // All files count as settled in all scans.
-    const scope = scopeWithSettledFiles();
-    const earlier = await findSource(path, { scope });
-    writeFileSync(join(path, '500'), 'changed');
-    const { mock } = t.mock.method(ThreadCalls.prototype, 'call');
-    const { files } = await findSource(path, { scope }, earlier.files);
-    const passed: string[] = (await mock.calls[0].result).files.batches;
-    assert.equal(passed.filter((batch) => files.batches.includes(batch)).length, 1);
-    assert.ok(passed.length > 2);
-    assert.deepEqual(files, (await findSource(path, { scope })).files);
   });
 
   it('keeps links that stay inside as they are, even if they lead to nothing', async () => {

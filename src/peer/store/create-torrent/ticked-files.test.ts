@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { IGNORE_FILE, ignoreRules } from '../../disk/tree/ignore-rules.ts';
-import { filesIn } from '../../disk/tree/packed-files.ts';
+import { filesIn } from '../../disk/tree/found-files.ts';
 import { makeEntries } from '../../disk/tree/testing/disk-tree.ts';
 import { findSource, type ScanOptions } from './source-files.ts';
 

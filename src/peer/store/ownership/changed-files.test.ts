@@ -1,3 +1,4 @@
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { layOut } from '../../../bittorrent/content-layout.ts';
@@ -13,7 +14,7 @@ const CHECK_MS = 10;
 function setting(t: TestContext) {
   const { scope, clock } = testScope(t);
   const file = (name: string) => ({ path: [name], length: 4 * PIECE, kind: 'file', executable: false }) as const;
-  const layout = layOut('x', true, [file('a'), file('b')], PIECE);
+  const layout = layOut(tableOf('x', [file('a'), file('b')]), true, PIECE);
   const disk = [1, 1];
   const accepted = [1, 1];
   const wrong = new Set<number>();
@@ -21,7 +22,7 @@ function setting(t: TestContext) {
   const failures: StoreError[] = [];
   let verified = 0;
   const stateOf = (index: number): FileState | undefined =>
-    disk[index] === 0 ? undefined : { bytes: 4 * PIECE, changed: String(disk[index]), inode: '1' };
+    disk[index] === 0 ? undefined : { bytes: 4 * PIECE, mtimeNs: 0n, ctimeNs: BigInt(disk[index]), inode: 1n };
   const files = new ChangedFiles(scope, {
     layout,
     has: () => true,

@@ -28,7 +28,7 @@ class NumberedFiles extends DiskFiles {
 
   override stat(path: FilePath): FileState | undefined {
     const state = super.stat(path);
-    return state && { ...state, inode: String(this.mount) };
+    return state && { ...state, inode: BigInt(this.mount) };
   }
 
   override createWith(path: FilePath, bytes: Uint8Array, how: NewFile): WrittenFile | undefined {
@@ -236,7 +236,7 @@ describe('On a disk that numbers its files anew', () => {
     const { download } = begin(t, [2, 5]);
     download.store.close();
     download.restart((database) => {
-      const indexes = database.madeFiles(download.content.sha1).keys();
+      const indexes = new Map(database.madeFiles(download.content.sha1)).keys();
       database.change(download.content.sha1, { made: indexes.map((index) => [index, 'born 1234567891']) });
     });
     download.store.claim();

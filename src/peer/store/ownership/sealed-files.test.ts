@@ -1,27 +1,38 @@
+import { type FileTable } from '../../../bittorrent/files/file-table.ts';
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { renameSync, utimesSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
-import { FileError } from '../../disk/file-layer.ts';
+import { FileError, type FileLayer } from '../../disk/file-layer.ts';
 import { PartNames } from '../part-names.ts';
 import { PowerCutFiles } from '../testing/storage-faults.ts';
 import { statesOf } from '../testing/test-content.ts';
-import { LOOK_MS, SealedFiles } from './sealed-files.ts';
+import { LOOK_MS, type Seal, SealedFiles } from './sealed-files.ts';
 
-const file = (name: string, length: number) =>
-  ({ path: [name], length, offset: 0, kind: 'file', executable: false }) as const;
+const threeBytes = (name: string) => ({ path: [name], length: 3 });
+const SINGLE = tableOf('a', [{ path: [], length: 3 }]);
 
-const FINAL_NAMES = new PartNames([file('a', 3), file('b', 3), file('empty', 0)], '0'.repeat(40));
+/** Returns files that have their final names, and a function that seals some of them. */
+function sealable(all: FileTable, layer: FileLayer, now = () => 0) {
+  const seals = new Map<number, Seal>();
+  const sealOf = (index: number) => (seals.has(index) ? seals.get(index) : null);
+  const files = new SealedFiles(all, layer, new PartNames(all, '0'.repeat(40)), sealOf, now);
+  const seal = (states: Iterable<readonly [number, Seal]>) => {
+    for (const [index, state] of states) seals.set(index, state);
+  };
+  return Object.assign(files, { seal });
+}
 
 function setting() {
   const layer = new PowerCutFiles();
-  for (const name of ['a', 'b']) layer.place([name], Uint8Array.of(1, 2, 3));
-  const all = [file('a', 3), file('b', 3), file('empty', 0)];
+  for (const name of ['a', 'b']) layer.place(['top', name], Uint8Array.of(1, 2, 3));
+  const all = tableOf('top', [threeBytes('a'), threeBytes('b'), { path: ['empty'], length: 0 }]);
   let now = 0;
-  const files = new SealedFiles(all, layer, FINAL_NAMES, () => now);
-  const read = (index = 0) => files.read(all[index].path, 0, new Uint8Array(3));
+  const files = sealable(all, layer, () => now);
+  const read = (index = 0) => files.read(index, 0, new Uint8Array(3));
   const wait = () => {
     now += LOOK_MS;
   };
@@ -34,7 +45,7 @@ describe('Files read for uploads', () => {
   it('may change until they are sealed', () => {
     const { layer, read, wait, seal } = setting();
     read();
-    layer.place(['a'], Uint8Array.of(3, 2, 1));
+    layer.place(['top', 'a'], Uint8Array.of(3, 2, 1));
     seal();
     read();
     wait();
@@ -43,15 +54,15 @@ describe('Files read for uploads', () => {
 
   it('are checked at each read if they are small, and too many to stay open', (t) => {
     const folder = temporaryFolder();
-    const all = Array.from({ length: 200 }, (_, i) => file(`${i}`, 3));
-    for (const { path } of all) writeFileSync(join(folder, ...path), 'abc');
-    const layer = new DiskFiles({ folder, readOnly: true });
+    const all = tableOf(basename(folder), Array.from({ length: 200 }, (_, i) => threeBytes(`${i}`)));
+    for (const { path } of all) writeFileSync(join(folder, path[1]), 'abc');
+    const layer = new DiskFiles({ folder: dirname(folder), readOnly: true });
     t.after(() => layer.close());
-    const files = new SealedFiles(all, layer, new PartNames(all, '0'.repeat(40)), () => 0);
+    const files = sealable(all, layer);
     files.seal(statesOf({ files: all }, layer).entries());
     const read = (index: number, offset = 0) => {
       const into = Buffer.alloc(3 - offset);
-      files.read(all[index].path, offset, into);
+      files.read(index, offset, into);
       return into.toString();
     };
     assert.deepEqual([read(0), read(1), read(2, 1)], ['abc', 'abc', 'bc']);
@@ -64,9 +75,9 @@ describe('Files read for uploads', () => {
 
   it('are no longer read once they are changed, truncated or deleted, while others still are', () => {
     const changes: [string, (layer: PowerCutFiles) => void][] = [
-      ['CHANGED', (layer) => layer.place(['a'], Uint8Array.of(3, 2, 1))],
-      ['CHANGED', (layer) => layer.resize(['a'], 2)],
-      ['MISSING', (layer) => layer.remove(['a'])],
+      ['CHANGED', (layer) => layer.place(['top', 'a'], Uint8Array.of(3, 2, 1))],
+      ['CHANGED', (layer) => layer.resize(['top', 'a'], 2)],
+      ['MISSING', (layer) => layer.remove(['top', 'a'])],
     ];
     for (const [code, change] of changes) {
       const { layer, read, wait, seal } = setting();
@@ -87,10 +98,10 @@ describe('Files read for uploads', () => {
     const layer = new DiskFiles({ folder, readOnly: true });
     t.after(() => layer.close());
     let now = 0;
-    const files = new SealedFiles([file('a', 3)], layer, FINAL_NAMES, () => now);
+    const files = sealable(SINGLE, layer, () => now);
     const read = () => {
       const into = new Uint8Array(3);
-      files.read(files.all[0].path, 0, into);
+      files.read(0, 0, into);
       return Buffer.from(into).toString();
     };
     files.seal([[0, layer.stat(['a'])]]);
@@ -118,21 +129,21 @@ describe('Files read for uploads', () => {
     writeFileSync(fullPath, 'abc');
     const layer = new DiskFiles({ folder, readOnly: true });
     t.after(() => layer.close());
-    const files = new SealedFiles([file('a', 3)], layer, FINAL_NAMES);
+    const files = sealable(SINGLE, layer);
     const into = new Uint8Array(3);
     files.seal([[0, layer.stat(['a'])]]);
-    files.read(['a'], 0, into);
+    files.read(0, 0, into);
     renameSync(fullPath, join(folder, 'other'));
     writeFileSync(fullPath, 'xyz');
     files.seal([[0, layer.stat(['a'])]]);
-    files.read(['a'], 0, into);
+    files.read(0, 0, into);
     assert.equal(Buffer.from(into).toString(), 'xyz');
   });
 
   it('are read again after they are sealed again, or while this peer writes to them', () => {
     const { layer, files, read, wait, seal } = setting();
     seal();
-    layer.place(['a'], Uint8Array.of(3, 2, 1));
+    layer.place(['top', 'a'], Uint8Array.of(3, 2, 1));
     assert.throws(() => read(), refusal('CHANGED'));
     files.seal([[0, 'writing']]);
     assert.deepEqual(files.changed([0]), new Map());

@@ -1,3 +1,4 @@
+import { type Seal } from '../ownership/sealed-files.ts';
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,12 +14,13 @@ const PIECE = 16 * 1024;
 
 describe('Cached files', { skip: process.platform !== 'linux' }, () => {
   const content = testContent([{ path: [], length: 100_000 }], { pieceLength: PIECE });
-  const { sha1, metainfo, info } = content;
+  const { sha1, info } = content;
   const buffer = () => new Uint8Array(new SharedArrayBuffer(50_000));
 
   it('are read immediately, unless they are not cached, truncated or changed', async (t) => {
     const folder = temporaryFolder();
-    const files = CachedFiles.open({ sha1, folder, metainfo })!;
+    let seals: Seal[] | undefined;
+const files = CachedFiles.open({ sha1, folder, info }, (index) => seals?.[index] ?? null)!;
     t.after(() => files.close());
     const fullPath = join(folder, info.name);
     const write = (bytes: Uint8Array) => {
@@ -34,11 +36,11 @@ describe('Cached files', { skip: process.platform !== 'linux' }, () => {
     const into = buffer();
     assert.ok(files.read(30_000, into));
     assert.deepEqual(Buffer.from(into), Buffer.from(content.bytes.subarray(30_000, 80_000)));
-    files.seal(statesOf(info, new DiskFiles({ folder })).entries());
+    seals = statesOf(info, new DiskFiles({ folder }));
     assert.ok(files.read(0, into));
     write(content.bytes.toReversed());
     await until(() => !files.read(0, into));
-    files.seal([[0, 'writing']]);
+    seals = ['writing'];
     assert.ok(files.read(0, into));
   });
 
@@ -51,10 +53,11 @@ describe('Cached files', { skip: process.platform !== 'linux' }, () => {
       ],
       { pieceLength: PIECE },
     );
-    const files = CachedFiles.open({ sha1: two.sha1, folder, metainfo: two.metainfo })!;
+    let seals: Seal[] | undefined;
+const files = CachedFiles.open({ sha1: two.sha1, folder, info: two.info }, (index) => seals?.[index] ?? null)!;
     t.after(() => files.close());
     await CachedFiles.makeReady();
-    const [a, b] = two.info.files.map(({ path }) => join(folder, ...path));
+    const [a, b] = [...two.info.files].map(({ path }) => join(folder, ...path));
     mkdirSync(dirname(a), { recursive: true });
     for (const [index, path] of [a, b].entries()) writeFileSync(path, two.file(index));
     const range = files.range(61_000, 30_000);
@@ -70,7 +73,7 @@ describe('Cached files', { skip: process.platform !== 'linux' }, () => {
     execFileSync('dd', [`of=${b}`, 'oflag=nocache', 'conv=notrunc,fdatasync', 'count=0', 'status=none']);
     // The system may load it again between the two calls.
     await until(() => (files.range(61_000, 30_000) === undefined) === !files.read(61_000, read));
-    files.seal(statesOf(two.info, new DiskFiles({ folder })).entries());
+    seals = statesOf(two.info, new DiskFiles({ folder }));
     writeFileSync(a, two.file(0).toReversed());
     await until(() => files.range(0, 10_000) === undefined);
     rmSync(b);
@@ -81,9 +84,9 @@ describe('Cached files', { skip: process.platform !== 'linux' }, () => {
     const folder = temporaryFolder();
     mkdirSync(join(folder, 'there'));
     const many = Array.from({ length: MAX_CACHED_FILES + 1 }, (_, i) => ({ path: [`${i}`], length: 1 }));
-    const { metainfo: ofMany, sha1: many1 } = testContent(many, { pieceLength: PIECE });
-    assert.equal(CachedFiles.open({ sha1: many1, folder, metainfo: ofMany }), undefined);
-    assert.equal(CachedFiles.open({ sha1, folder: join(folder, 'none'), metainfo }), undefined);
+    const { info: ofMany, sha1: many1 } = testContent(many, { pieceLength: PIECE });
+    assert.equal(CachedFiles.open({ sha1: many1, folder, info: ofMany }, () => null), undefined);
+    assert.equal(CachedFiles.open({ sha1, folder: join(folder, 'none'), info }, () => null), undefined);
   });
 });
 

@@ -1,3 +1,4 @@
+import { infoSavedAs } from '../content-info.ts';
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs';
@@ -10,7 +11,7 @@ import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { stateOf } from '../../disk/file-identity.ts';
 import { LOOK_MS } from '../ownership/sealed-files.ts';
-import { listStates } from '../ownership/state-list.ts';
+import { stateTable } from '../../disk/state-table.ts';
 import { PartNames } from '../part-names.ts';
 import { IDLE_MS } from '../pool/thread-pool.ts';
 import { StoreError } from '../storage-messages.ts';
@@ -18,7 +19,6 @@ import { InProcessMachine } from '../testing/in-process-machine.ts';
 import { statesOf, testContent } from '../testing/test-content.ts';
 import { keepCached } from '../testing/test-page-cache.ts';
 import { CachedFiles, MAX_CACHED_FILES } from './cached-files.ts';
-import { MAX_KNOWN_FILES } from './files-to-read.ts';
 import { Reading } from './reading.ts';
 
 const PIECE = 16 * 1024;
@@ -35,21 +35,21 @@ function newReading(t: TestContext) {
 }
 
 describe('Data read for uploads', () => {
-  const { sha1, metainfo, info, bytes } = testContent([{ path: [], length: SIZE }], { pieceLength: PIECE });
+  const { sha1, info, bytes } = testContent([{ path: [], length: SIZE }], { pieceLength: PIECE });
 
   function setting(t: TestContext) {
     const folder = temporaryFolder();
     const fullPath = join(folder, info.name);
     writeFileSync(fullPath, bytes);
     const { reading, clock, threads } = newReading(t);
-    reading.open({ sha1, folder, metainfo });
+    reading.open({ sha1, folder, info });
     const read = async (offset: number, length: number) => {
       const into = new Uint8Array(new SharedArrayBuffer(length));
       // Read as an upload does.
       if (!reading.readCached(sha1, offset, into)) await reading.read(sha1, offset, into);
       return Buffer.from(into);
     };
-    const seal = () => reading.seal(sha1, new Map(statesOf(info, new DiskFiles({ folder })).entries()));
+    const seal = () => reading.accept(sha1, new Map(statesOf(info, new DiskFiles({ folder })).entries()));
     return { folder, fullPath, reading, read, seal, clock, threads };
   }
 
@@ -105,7 +105,7 @@ describe('Data read for uploads', () => {
     // The call is on its way after these turns, and its reply cannot arrive before the next one of the event loop.
     for (let turn = 0; turn < 10; turn++) await Promise.resolve();
     reading.beginWrite(sha1, [0]);
-    assert.deepEqual([await changed, reading.sealed(sha1)], [new Map(), new Map()]);
+    assert.deepEqual([await changed, reading.sealed(sha1, [0])], [new Map(), new Map()]);
   });
 
   it('is refused if the content is not open, or no longer open', async (t) => {
@@ -116,7 +116,7 @@ describe('Data read for uploads', () => {
   });
 
   it('is checked against its seals, however many other files the thread has read since', async (t) => {
-    const many = Array.from({ length: 3 * MAX_KNOWN_FILES }, (_, i) => ({ path: ['in', `${i}`], length: 10 }));
+    const many = Array.from({ length: 768 }, (_, i) => ({ path: ['in', `${i}`], length: 10 }));
     const content = testContent(many, { pieceLength: PIECE });
     const { files } = content.info;
     const folder = temporaryFolder();
@@ -124,12 +124,12 @@ describe('Data read for uploads', () => {
     names.setPart(1, true);
     const fullPathOf = (index: number) => join(folder, 'saved', ...names.path(index).slice(1));
     mkdirSync(dirname(fullPathOf(0)), { recursive: true });
-    for (const [index, { offset }] of files.entries())
+    for (const [index, { offset }] of [...files].entries())
       writeFileSync(fullPathOf(index), content.bytes.subarray(offset, offset + 10));
     const stateAt = (index: number) => stateOf(statSync(fullPathOf(index), { bigint: true }));
     const { reading } = newReading(t);
-    const { sha1, metainfo } = content;
-    reading.open({ sha1, folder, metainfo, savedAs: 'saved', parts: names.shared }, listStates(files.length, stateAt));
+    const { sha1 } = content;
+    reading.open({ sha1, folder, info: infoSavedAs(content.info, 'saved'), parts: names.shared }, stateTable(files.length, stateAt));
     const read = async (from: number, to: number) => {
       const into = new Uint8Array(new SharedArrayBuffer(to - from));
       await reading.read(sha1, from, into);
@@ -146,10 +146,10 @@ describe('Data read for uploads', () => {
     await assert.rejects(read(5, 10), code('CHANGED'));
     const changed = await reading.changed(sha1, [0, 1, 2]);
     assert.deepEqual(changed, new Map([[0, stateAt(0)]]));
-    reading.seal(sha1, changed);
+    reading.accept(sha1, changed);
     await readFrom(10);
     assert.equal((await read(5, 10)).toString(), 'fghij');
-    assert.deepEqual(reading.sealed(sha1), new Map(files.map((_, index) => [index, stateAt(index)])));
+    assert.deepEqual(reading.sealed(sha1, files.stored()), new Map([...files].map((_, index) => [index, stateAt(index)])));
   });
 
   it('is available as soon as its folder exists', async (t) => {
@@ -158,7 +158,7 @@ describe('Data read for uploads', () => {
     const folder = join(temporaryFolder(), 'later');
     const { reading } = newReading(t);
     const { mock } = t.mock.method(ThreadCalls.prototype, 'call');
-    reading.open({ sha1: content.sha1, folder, metainfo: content.metainfo });
+    reading.open({ sha1: content.sha1, folder, info: content.info });
     assert.equal(mock.callCount(), 0, 'no thread starts before the first read');
     const into = new Uint8Array(new SharedArrayBuffer(30));
     await assert.rejects(reading.read(content.sha1, 5, into), StoreError);

@@ -46,10 +46,10 @@ async function update(t: TestContext) {
   const files: Files = { ...first, a: noise(NEW_BYTES, 11) };
   const version = await publish(t, publisher, files, { pieceLength: 8 * BLOCK_BYTES });
   const { info } = version.download;
-  const file = (index: number): Uint8Array => files[info.files[index].path.slice(1).join('/')];
+  const file = (index: number): Uint8Array => files[info.files.at(index).path.slice(1).join('/')];
   /** Downloads it from a client that sends what `change` returns for each block. */
   const getFromClient = async (change: (block: Block, bytes: Uint8Array) => Uint8Array) => {
-    const bytes = Buffer.concat(info.files.map((_, index) => file(index)));
+    const bytes = Buffer.concat([...info.files].map((_, index) => file(index)));
     const answer = (client: TestPeer, block: Block) => {
       const at = block.piece * info.pieceLength + block.begin;
       client.send(block, change(block, bytes.subarray(at, at + block.length)));
@@ -154,7 +154,8 @@ describe('A stranger', () => {
         hashes: BigUint64Array.of(known.hash, ZEROS, 5n, 5n, known.hash),
       };
       return encodeManifest(info, {
-        files: [{ mode: modes[0], mtimeUs: mtimesUs[0] }],
+        modes,
+mtimesUs,
         folders,
         links,
         chunkScale,

@@ -176,7 +176,7 @@ test('an update clears away the parts that a kill has left without records', asy
   const { record } = await place.update(first);
   place.record = { ...record, chunks: [], made: [], stamps: [] };
   const names = new PartNames(first.info.files, record.sha1);
-  for (const [index, { kind, path }] of first.info.files.entries()) {
+  for (const [index, { kind, path }] of [...first.info.files].entries()) {
     if (kind === 'file')
       fs.renameSync(join(place.place.folder, ...path), join(place.place.folder, ...names.partPath(index)));
   }

@@ -115,7 +115,7 @@ test('an update names a new link whose target is not among the chosen files', as
   await place.update(version({ 'model/config': 'a' }));
   const next = version({ 'model/config': 'a', 'model/weights': '-> ../store/11', 'store/11': 'b' });
   const unwanted = new Bitfield(next.info.files.length);
-  unwanted.add(next.info.files.findIndex(({ path }) => path.includes('store')));
+  unwanted.add([...next.info.files].findIndex(({ path }) => path.includes('store')));
   place.unwanted = unwanted.bytes;
   const { notCopied } = await place.update(next);
   assert.equal(entries(place)['model/weights'], '-> ../store/11');

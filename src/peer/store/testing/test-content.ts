@@ -25,7 +25,7 @@ export function statesOf(
   { files }: Pick<TorrentInfo, 'files'>,
   layer: Pick<FileLayer, 'stat'>,
 ): (FileState | undefined)[] {
-  return files.map(({ kind, path }) => (kind === 'file' ? layer.stat(path) : undefined));
+  return [...files].map(({ kind, path }) => (kind === 'file' ? layer.stat(path) : undefined));
 }
 
 const sha1 = (bytes: Uint8Array) => new Uint8Array(createHash('sha1').update(bytes).digest());
@@ -72,6 +72,6 @@ export function testContent(
     bytes,
     piece,
     file: (index) =>
-      bytes.subarray(layout.files[index].offset, layout.files[index].offset + layout.files[index].length),
+      bytes.subarray(layout.files.at(index).offset, layout.files.at(index).offset + layout.files.at(index).length),
   };
 }

@@ -116,7 +116,7 @@ export class KillableDownload {
   }
 
   assertComplete(): void {
-    for (const [index, { path }] of this.content.info.files.entries()) {
+    for (const [index, { path }] of [...this.content.info.files].entries()) {
       const there = readFileSync(join(this.folder, ...path));
       assert.ok(there.equals(this.content.file(index)), path.join('/'));
     }

@@ -1,25 +1,19 @@
+import { earlierIndex } from '../../../bittorrent/files/file-runs.ts';
+import { commonFiles } from '../../../bittorrent/files/compare-tables.ts';
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import fc from 'fast-check';
-import type { ContentFile } from '../../../bittorrent/content-layout.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { PeerDatabase } from '../database.ts';
 import { PEER_FILE } from '../database-format.ts';
 import { moveDownload } from '../move-download.ts';
 import { entryReader } from './file-entries.ts';
-import { commonRuns, earlierIndex, FileFinder } from './file-runs.ts';
 
 /** A name that begins with a dot is a pad file. */
-const filesOf = (names: readonly string[]): ContentFile[] =>
-  names.map((name) => ({
-    path: ['top', name],
-    length: 1,
-    offset: 0,
-    executable: false,
-    kind: name[0] === '.' ? 'pad' : 'file',
-  }));
+const filesOf = (names: readonly string[]) => tableOf('top', names.map((name) => ({ path: [name], length: 1, kind: name[0] === '.' ? 'pad' : 'file' })));
 const numbered = (count: number, start = 'file') => Array.from({ length: count }, (_, at) => `${start}-${at}`);
 const torrentOf = (names: readonly string[]) => new Uint8Array(Buffer.from(names.join(' is in this long list, ')));
 
@@ -44,7 +38,7 @@ class Path {
   publish(names: readonly string[]) {
     const { database, sha1: replaces } = this;
     const sha1 = String(++this.#number).padStart(40, '0');
-    const runs = commonRuns(filesOf(this.names), filesOf(names));
+    const runs = commonFiles(filesOf(this.names), filesOf(names));
     const added = [...names.entries()].filter(
       ([index, name]) => name[0] !== '.' && earlierIndex(runs, index) === undefined,
     );
@@ -63,7 +57,7 @@ class Path {
   assertRight(database = this.database) {
     const sha1 = this.sha1!;
     const expected = new Map([[-1, 'folder'], ...[...this.names.entries()].filter(([, name]) => name[0] !== '.')]);
-    assert.deepEqual(database.madeFiles(sha1), expected);
+    assert.deepEqual(new Map(database.madeFiles(sha1)), expected);
     const entryOf = entryReader(database.fileLists(sha1).made);
     for (let index = -1; index < this.names.length; index++) assert.equal(entryOf(index), expected.get(index));
     assert.deepEqual(
@@ -132,14 +126,4 @@ test('a later version moves to another database with its entries and its bases',
   path.assertRight(other.database);
   assert.deepEqual(other.rows('BASE'), path.rows('BASE'));
   assert.equal(other.rows('MADE').size, path.rows('MADE').size);
-});
-
-test('the finder of files gives the same answers before and after it has built its map', () => {
-  const names = [...numbered(50), '.pad'];
-  const index = new FileFinder(filesOf(names));
-  for (let round = 0; round < 40; round++) {
-    assert.equal(index.indexOf(`top/none-${round}`), undefined);
-    assert.equal(index.indexOf(`top/file-${(round * 7) % 50}`), (round * 7) % 50);
-    assert.equal(index.indexOf('top/.pad'), undefined);
-  }
 });

@@ -27,7 +27,7 @@ function setUp(t: TestContext) {
     writeFileSync(join(folder, name), name);
     const { metainfo, manifest, states } = await makeTorrent(join(folder, name), { scope });
     const sha1 = formatInfoHash(readMetainfo(metainfo).info.infoHash);
-    return { sha1, folder, metainfo, manifest, hashed: { states } };
+    return { sha1, folder, metainfo, manifest, purpose: 'share', hashed: { states } };
   };
   const open = (wanted: ContentToOpen) => database.rememberingRows(() => contents.open(wanted));
   return { folder, database, contents, hash, open };

@@ -1,3 +1,4 @@
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { layOut } from '../../../bittorrent/content-layout.ts';
@@ -19,8 +20,8 @@ const blockOf = (piece: number): Block => ({ piece, begin: 0, length: BLOCK_BYTE
 
 /** A download whose pieces have one block each, with a planner that requests all that it may. */
 function setUp({ canFill = true } = {}) {
-  const file = { path: ['file'], length: PIECES * BLOCK_BYTES, kind: 'file', executable: false } as const;
-  const info = layOut('file', false, [file], BLOCK_BYTES);
+  const files = tableOf('file', [{ path: [], length: PIECES * BLOCK_BYTES }]);
+  const info = layOut(files, false, BLOCK_BYTES);
   const picker = new PiecePicker({ layout: info, have: new Bitfield(PIECES), random: () => 0, maxActive: PIECES });
   const counts = { nowMs: 0, recipes: 0 };
   const download = { info, picker, state: 'downloading', now: () => counts.nowMs } as unknown as DownloadStatus;

@@ -1,3 +1,4 @@
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -10,7 +11,7 @@ import { RemotePieces } from './remote-pieces.ts';
 
 const PIECE = 4 * BLOCK_BYTES;
 const layoutOf = (size: number, pieceLength = PIECE) =>
-  layOut('x', false, [{ path: ['x'], length: size, kind: 'file', executable: false }], pieceLength);
+  layOut(tableOf('x', [{ path: [], length: size }]), false, pieceLength);
 const some = (size: number, ...pieces: number[]) => {
   const field = new Bitfield(size);
   for (const piece of pieces) field.add(piece);

@@ -108,7 +108,7 @@ export async function scene(t: TestContext, given: TestContent = content, option
     },
     async finished() {
       await until('the download is complete', () => download.state === 'seeding');
-      for (const [index, { path }] of given.info.files.entries()) {
+      for (const [index, { path }] of [...given.info.files].entries()) {
         assert.ok(readFileSync(join(folder, ...path)).equals(given.file(index)), path.join('/'));
       }
     },

@@ -3,7 +3,7 @@ import { watch, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { after, before, test } from 'node:test';
-import { filesIn } from '../../../disk/tree/packed-files.ts';
+import { filesIn } from '../../../disk/tree/found-files.ts';
 import { findSource } from '../../../store/create-torrent/source-files.ts';
 import type { WatchFolder } from '../change-events.ts';
 import { WatchingPeer } from '../testing/watching-peer.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { testScope } from '../../../../runtime/testing/test-scope.ts';
-import { fileIn } from '../../../disk/tree/packed-files.ts';
+import { fileIn } from '../../../disk/tree/found-files.ts';
 import { findSource } from '../../../store/create-torrent/source-files.ts';
 import { InProcessMachine } from '../../../store/testing/in-process-machine.ts';
 import type { WatchFolder } from '../change-events.ts';

@@ -1,32 +1,39 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { BencodeDictionary, decodePrefix, encode } from './bencode.ts';
-import { PlainFileEntries } from './plain-file-entries.ts';
+import { BencodeDictionary, decodePrefix, encode } from '../bencode.ts';
+import { PlainEntries } from './read-entries.ts';
+import { TableBuilder } from './table-builder.ts';
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);
 const textOf = (bytes: unknown) => new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes as Uint8Array);
 const names = fc.array(fc.oneof(fc.constantFrom('folder', 'file', '', 'ä', '\ufeffx'), fc.string()), { minLength: 1 });
 
+/** Reads entries until one has another form. */
+function readAll(bytes: Uint8Array, start = 0) {
+  const table = new TableBuilder();
+  const plain = new PlainEntries(bytes, table);
+  let end = start;
+  for (let next = plain.read(end); next !== undefined; next = plain.read(end)) end = next;
+  const files = Array.from(table.finish('top'), ({ offset: _, path, ...file }) => ({ path: path.slice(1), ...file }));
+  return { files, end };
+}
+
 describe('Plain entries in the file list of a torrent', () => {
   it('are read one after the other, with names in any language', () => {
     const entry = fc.record({ length: fc.integer({ min: 0, max: 1e15 - 1 }), path: names });
     fc.assert(
-      fc.property(fc.array(entry), (entries) => {
+      // The sum of the lengths must be a safe integer.
+      fc.property(fc.array(entry, { maxLength: 9 }), (entries) => {
         const bytes = encode(entries);
-        const plain = new PlainFileEntries(bytes);
-        let at = 1;
-        for (const { length, path } of entries) {
-          assert.deepEqual(plain.read(at), { path, length, kind: 'file', executable: false });
-          at = plain.end;
-        }
-        assert.equal(at, bytes.length - 1);
+        const files = entries.map((entry) => ({ ...entry, kind: 'file', executable: false }));
+        assert.deepEqual(readAll(bytes, 1), { files, end: bytes.length - 1 });
       }),
     );
   });
 
   it('may be executable, or pad files', () => {
-    const read = (attr: string) => new PlainFileEntries(encode({ attr, length: 7, path: ['a'] })).read(0);
+    const read = (attr: string) => readAll(encode({ attr, length: 7, path: ['a'] })).files[0];
     assert.deepEqual(read('x'), { path: ['a'], length: 7, kind: 'file', executable: true });
     assert.deepEqual(read('p'), { path: ['a'], length: 7, kind: 'pad', executable: false });
   });
@@ -51,7 +58,7 @@ describe('Plain entries in the file list of a torrent', () => {
       'd6:leng',
       '',
     ];
-    for (const other of others) assert.equal(new PlainFileEntries(bytesOf(other)).read(0), undefined, other);
+    for (const other of others) assert.deepEqual(readAll(bytesOf(other)), { files: [], end: 0 }, other);
   });
 
   it('give the same result and end as the decoder, whatever the bytes', () => {
@@ -80,8 +87,8 @@ describe('Plain entries in the file list of a torrent', () => {
     const texts = fc.array(pieces, { maxLength: 12 }).map((parts) => bytesOf(parts.join('')));
     fc.assert(
       fc.property(fc.oneof(almost, texts), (bytes) => {
-        const plain = new PlainFileEntries(bytes);
-        const file = plain.read(0);
+        const plain = readAll(bytes);
+        const [file] = plain.files;
         if (!file) return;
         const { value, end } = decodePrefix(bytes);
         assert.ok(value instanceof BencodeDictionary);

@@ -70,7 +70,7 @@ describe('A torrent file', () => {
       [0, 1].map((piece) => pieceBytes(info, piece)),
       [64, 36],
     );
-    assert.deepEqual(info.files, [{ path: ['a.bin'], length: 100, offset: 0, kind: 'file', executable: false }]);
+    assert.deepEqual([...info.files], [{ path: ['a.bin'], length: 100, offset: 0, kind: 'file', executable: false }]);
     assert.deepEqual(info.infoHash, sha1(encode(single())));
   });
 

@@ -29,7 +29,7 @@ function torrentOf(paths: readonly string[], name = 'top'): TorrentInfo {
 function pathsOf(info: TorrentInfo, renamed: RenamedPaths): Record<string, string> {
   const { files } = infoSavedAs(info, 'top', renamed);
   return Object.fromEntries(
-    files.map(({ path }, index) => [info.files.at(index).path.slice(1).join('/'), path.slice(1).join('/')]),
+    [...files].map(({ path }, index) => [info.files.at(index).path.slice(1).join('/'), path.slice(1).join('/')]),
   );
 }
 

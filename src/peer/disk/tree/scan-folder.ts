@@ -16,7 +16,7 @@ import {
 import { basename, join, resolve, sep } from 'node:path';
 import { MAX_FILES } from '../../../bittorrent/content-layout.ts';
 import { hasPadName } from '../../../bittorrent/files/read-entries.ts';
-import { MAX_METAINFO_BYTES } from '../../../bittorrent/metainfo.ts';
+import { LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
 import { LONGEST_CHOSEN_PIECE } from '../../../bittorrent/metainfo-create.ts';
 import { isStorable, MAX_PATH_BYTES, MAX_PATH_NAMES, utf8Bytes } from '../../../bittorrent/torrent-paths.ts';
 import { atOnce } from '../../../runtime/steps.ts';
@@ -290,7 +290,7 @@ class Scan {
     this.#found.hasHardLinks ||= stats.nlink > 1n;
     this.#requireRoom();
     this.#bytes += ENTRY_BYTES + folderBytes + nameBytes(path.at(-1)!);
-    if (this.#bytes > MAX_METAINFO_BYTES) throw listTooLong(this.#scan.path);
+    if (this.#bytes > LIST_LIMITS.bytes) throw listTooLong(this.#scan.path);
     this.#scan.onFile(foundFile(path, stats, this.#scan.beganNs));
   }
 

@@ -1,8 +1,9 @@
+import { LIST_LIMITS, SHORT_LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
 import assert from 'node:assert/strict';
 import { chmodSync, linkSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { MAX_METAINFO_BYTES, parseMetainfo } from '../../../bittorrent/metainfo.ts';
+import { parseMetainfo } from '../../../bittorrent/metainfo.ts';
 import { MAX_PATH_BYTES, POSIX_PATHS } from '../../../bittorrent/torrent-paths.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { parseManifest } from '../../base/manifest/parse-manifest.ts';
@@ -158,19 +159,23 @@ describe('A torrent created from files', () => {
     assert.equal(download.state, 'seeding');
   });
 
-  it('is refused before hashing if the list of its files is too long', async () => {
+  it('is refused before hashing if the list of its files is too long', async (t) => {
+    // The real limit would take 130,000 files. The scan sees this one because it runs on this thread.
+    const limit = SHORT_LIST_LIMITS.bytes;
+    t.mock.property(LIST_LIMITS, 'bytes', limit);
+    const scope = scopeWithSettledFiles();
     const path = temporaryFolder();
     const deep = join(path, ...Array<string>(7).fill('d'.repeat(250)));
     mkdirSync(deep, { recursive: true });
     const onProgress = () => assert.fail('it hashes');
-    const tooLong = { code: 'LIST_TOO_LONG', message: /list of its files.* 16 MiB; share its folders one by one/ };
+    const tooLong = { code: 'LIST_TOO_LONG', message: /list of its files.* 256 MiB; share its folders one by one/ };
     writeFileSync(join(deep, 'first'), 'x');
     // Only the torrent as a whole is too long.
-    await assert.rejects(makeTorrent(path, { onProgress, comment: 'x'.repeat(MAX_METAINFO_BYTES - 1_000) }), tooLong);
+    await assert.rejects(makeTorrent(path, { scope, onProgress, comment: 'x'.repeat(limit - 1_000) }), tooLong);
     // The names alone are too long.
-    for (let i = 0; i < MAX_METAINFO_BYTES / 2_000; i++)
+    for (let i = 0; i < limit / 2_000; i++)
       linkSync(join(deep, 'first'), join(deep, `${i}`.padEnd(230, 'x')));
-    await assert.rejects(findSource(path), tooLong);
+    await assert.rejects(findSource(path, { scope }), tooLong);
   });
 
   it('fails with the reason if the files cannot be shared', async () => {

@@ -116,7 +116,7 @@ describe('Data read for uploads', () => {
   });
 
   it('is checked against its seals, however many other files the thread has read since', async (t) => {
-    const many = Array.from({ length: 768 }, (_, i) => ({ path: ['in', `${i}`], length: 10 }));
+    const many = Array.from({ length: 384 }, (_, i) => ({ path: ['in', `${i}`], length: 10 }));
     const content = testContent(many, { pieceLength: PIECE });
     const { files } = content.info;
     const folder = temporaryFolder();
@@ -136,8 +136,9 @@ describe('Data read for uploads', () => {
       return Buffer.from(into);
     };
     const readFrom = async (start: number) => {
-      for (let at = start; at + 70 <= content.info.size; at += 70) {
-        assert.deepEqual(await read(at, at + 70), Buffer.from(content.bytes.subarray(at, at + 70)));
+      // Each read ends inside a file, which then stays open until there are too many.
+      for (let at = start; at + 20 <= content.info.size; at += 20) {
+        assert.deepEqual(await read(at, at + 20), Buffer.from(content.bytes.subarray(at, at + 20)));
       }
     };
     await readFrom(5);

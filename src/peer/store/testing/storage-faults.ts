@@ -191,6 +191,19 @@ export class PowerCutFiles implements FileLayer {
     this.#renamings = [];
   }
 
+  /** Returns a function that makes durable what these files and all names are now, and nothing that changes later. */
+  protected beginSync(paths: readonly FilePath[]): () => void {
+    const before = paths.map((path) => ({ path, file: this.#get(path), bytes: this.#get(path).bytes.slice() }));
+    const renamings = new Set(this.#renamings);
+    return () => {
+      for (const { path, file, bytes } of before) {
+        this.#step('sync', path);
+        file.durable = bytes;
+      }
+      this.#renamings = this.#renamings.filter((each) => !renamings.has(each));
+    };
+  }
+
   close(): void {}
 
   #get(path: FilePath): MemoryFile {
@@ -206,6 +219,25 @@ export class PowerCutFiles implements FileLayer {
     if (fault?.method !== method) return;
     this.failNext = undefined;
     throw failure(fault.code, path);
+  }
+}
+
+/** A sync in the background lasts until `endSync`. */
+export class BackgroundSyncFiles extends PowerCutFiles {
+  #end: ((error?: Error) => void) | undefined;
+
+  async syncInBackground(paths: readonly FilePath[]): Promise<void> {
+    const makeDurable = this.beginSync(paths);
+    await new Promise<void>((resolve, reject) => {
+      this.#end = (error) => (error ? reject(error) : resolve());
+    });
+    makeDurable();
+  }
+
+  /** @param error makes the sync fail */
+  endSync(error?: Error): void {
+    this.#end!(error);
+    this.#end = undefined;
   }
 }
 

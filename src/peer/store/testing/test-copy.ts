@@ -62,9 +62,9 @@ export class TestCopy {
   async open({ isShared, ...options }: OpenOptions = {}): Promise<OpenContent> {
     const { sha1, folder, storage, tree } = this;
     await this.close();
-    const hashed = isShared ? { states: stateTable(0, () => null) } : undefined;
+    const share = isShared ? ({ purpose: 'share', hashed: { states: stateTable(0) } } as const) : undefined;
     const opened = await storage.open(
-      { sha1, folder, metainfo: tree.metainfo, hashed, ...options },
+      { sha1, folder, metainfo: tree.metainfo, ...share, ...options },
       tree.info.pieceCount,
     );
     this.#isOpen = true;

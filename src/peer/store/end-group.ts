@@ -77,7 +77,7 @@ function closeGroup(store: StoreParts, writer: ChunkWriter, adopted?: readonly n
 }
 
 function* afterSync(store: StoreParts, writer: ChunkWriter, { pieces, written, complete }: ClosedGroup): Steps {
-  const { info, files, names, rows, verified, edits, finalNames } = store;
+  const { info, files, names, rows, verified, edits } = store;
   const finished: number[] = [];
   const check = (index: number) => {
     const isDue = complete.has(index) && names.isPart(index) && writer.isWhole(index) && !edits.isFromThisRun(index);
@@ -95,10 +95,18 @@ function* afterSync(store: StoreParts, writer: ChunkWriter, { pieces, written, c
   // The rows come first: after a crash, only they show that a change of a file under its final name is an edit.
   files.close();
   for (const some of inSteps(finished)) {
-    for (const index of some) finalNames.tryToTake(index);
+    for (const index of some) rename(store, index);
     yield;
   }
   verified.withoutSaving(arriving(), () => rows.saveStamps());
+}
+
+/** Other calls may have run since the look at the file. If it was edited meanwhile, its former state must show that. */
+function rename({ verified, finalNames }: StoreParts, index: number): void {
+  const before = verified.stateOf(index);
+  finalNames.tryToTake(index);
+  const after = verified.stateOf(index);
+  if (before && (before.mtimeNs !== after?.mtimeNs || before.bytes !== after.bytes)) verified.note(index, before);
 }
 
 function orLost<Result>(store: StoreParts, pieces: readonly number[], act: () => Result): Result {

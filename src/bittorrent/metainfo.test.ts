@@ -1,4 +1,3 @@
-import { ContentLayoutError } from './files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
@@ -6,6 +5,7 @@ import { inspect } from 'node:util';
 import fc from 'fast-check';
 import { BencodeError, type BencodeInput, encode } from './bencode.ts';
 import { fileAt, fileSpans, MAX_PIECE_LENGTH, pieceBytes } from './content-layout.ts';
+import { ContentLayoutError } from './files/table-builder.ts';
 import { MAX_TRACKERS, MetainfoError, PIECE_HASH_BYTES, parseInfo, parseMetainfo } from './metainfo.ts';
 import { choosePieceLength, encodeInfo, encodeMetainfo, planContent, WANTED_PIECES } from './metainfo-create.ts';
 import { POSIX_PATHS, TorrentPathError } from './torrent-paths.ts';

@@ -7,8 +7,8 @@ import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
-import { isAddedPad } from '../../src/bittorrent/pad-files.ts';
 import { SENT_SECRET_BYTES } from '../../src/bittorrent/metainfo.ts';
+import { isAddedPad } from '../../src/bittorrent/pad-files.ts';
 import { noise } from '../../src/peer/base/manifest/testing/test-data.ts';
 import { stateOf } from '../../src/peer/disk/file-identity.ts';
 import { isSameStored, parsedState } from '../../src/peer/disk/stored-state.ts';
@@ -19,7 +19,7 @@ import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
 import { releaseOf, sourceOf } from './releases.ts';
 
 const PIECE = 16 * 1024;
-const RUNS = Number(process.env.RUNS ?? 3);
+const RUNS = 4;
 
 type Modules = typeof import('../../src/peer/store/create-torrent/make-torrent.ts') &
   typeof import('../../src/peer/store/create-torrent/hash-memory.ts') &
@@ -45,7 +45,17 @@ const present = await modulesIn(join(import.meta.dirname, '../..'));
 /** Few lengths, so that files take the places of others, and pad files have equal lengths. */
 const length = fc.constantFrom(0, 1, 100, 100, 100, 700, PIECE, 3 * PIECE + 5, 9 * PIECE);
 const folder = fc.constantFrom('', '', 'a/', 'a.b/', 'a/b/', 'ä/', '\u{1f600}/', '\uff5e/', 'z/', '.pad/');
-const name = fc.constantFrom('0', '100', '100-2', 'a-b', 'm5x', 'é', '\u{1f600}.txt', '\uff5e.txt', '_____padding_file_0');
+const name = fc.constantFrom(
+  '0',
+  '100',
+  '100-2',
+  'a-b',
+  'm5x',
+  'é',
+  '\u{1f600}.txt',
+  '\uff5e.txt',
+  '_____padding_file_0',
+);
 const change = fc.record({
   what: fc.constantFrom('write', 'write', 'write', 'link', 'resize', 'resize', 'remove', 'remove', 'rename', 'chmod'),
   path: fc.tuple(folder, name).map((parts) => parts.join('')),
@@ -127,7 +137,10 @@ for (const [use, optionsOf] of Object.entries(USES)) {
       changes: fc.array(change, { maxLength: 6 }),
       isPlain: fc.constantFrom(false, false, false, false, true),
     });
-    const history = fc.tuple(fc.array(change, { minLength: 20, maxLength: 30 }), fc.array(version, { minLength: 6, maxLength: 6 }));
+    const history = fc.tuple(
+      fc.array(change, { minLength: 20, maxLength: 30 }),
+      fc.array(version, { minLength: 6, maxLength: 6 }),
+    );
     let padded = 0;
     for (const [first, versions] of fc.sample(history, { numRuns: RUNS, seed: 80 })) {
       const tree = new Tree();
@@ -154,7 +167,10 @@ for (const [use, optionsOf] of Object.entries(USES)) {
 
 /** Returns the rows of a finished download. Times and identities are replaced by their names if they are the file's. */
 async function rowsOfDownload(t: TestContext, modules: Modules) {
-  const entries = Array.from({ length: 150 }, (_, index) => [`é/${index}`, noise(index % 9 === 0 ? 0 : 20 * index, index)]);
+  const entries = Array.from({ length: 150 }, (_, index) => [
+    `é/${index}`,
+    noise(index % 9 === 0 ? 0 : 20 * index, index),
+  ]);
   const copy = new modules.TestCopy(t, { ...Object.fromEntries(entries), large: noise(200_000) });
   await copy.begin({ purpose: 'get' });
   await copy.giveManifest();
@@ -166,6 +182,7 @@ async function rowsOfDownload(t: TestContext, modules: Modules) {
   using database = new DatabaseSync(join(copy.dataFolder, PEER_FILE), { readOnly: true });
   return ['FILE', 'MADE', 'CHUNK'].map((table) =>
     JSON.stringify(database.prepare(`SELECT * FROM ${table} ORDER BY 1, 2`).all())
+      .replace(/"owner":"[0-9a-f]{24}"/g, '"owner":"RANDOM"')
       .replace(/\d{19} \d{19}/g, (text) => (times.has(text) ? 'TIMES' : text))
       .replace(/(born|inode) \d+/g, (text, word) => (identities.has(text) ? `${word} NUMBER` : text)),
   );

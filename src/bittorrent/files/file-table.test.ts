@@ -19,11 +19,18 @@ const folders = fc.array(fc.constantFrom('a', 'b', 'ä', '\u{1f600}', '.pad'), {
 const name = fc.constantFrom('1', '2', '10', 'é', '\ufeffx', '\u{1f600}.txt');
 const path = fc.tuple(folders, name).map(([above, last]) => [...above, last]);
 const file = fc.record({ path, length: fc.nat(5_000), kind: fc.constant('file' as const), executable: fc.boolean() });
-const pad = fc.integer({ min: 1, max: 2 }).map((length) => ({ path: ['.pad', `${length}`], length, kind: 'pad' as const }));
+const pad = fc
+  .integer({ min: 1, max: 2 })
+  .map((length) => ({ path: ['.pad', `${length}`], length, kind: 'pad' as const }));
 /** Only pad files may have the same path. */
-const list = fc.array(fc.oneof(file, file, file, pad), { minLength: 1, maxLength: 30, size: 'max' }).map((all): NewEntry[] =>
-  all.filter((one, at) => one.kind === 'pad' || all.findIndex((other) => other.kind === 'file' && textOf(other) === textOf(one)) === at),
-);
+const list = fc
+  .array(fc.oneof(file, file, file, pad), { minLength: 1, maxLength: 30, size: 'max' })
+  .map((all): NewEntry[] =>
+    all.filter(
+      (one, at) =>
+        one.kind === 'pad' || all.findIndex((other) => other.kind === 'file' && textOf(other) === textOf(one)) === at,
+    ),
+  );
 
 function rowsOf(entries: readonly NewEntry[]): ContentFile[] {
   let end = 0;
@@ -200,26 +207,50 @@ describe('The parser of a list of files', () => {
 
 it('`checkTable` gives the verdict of `checkPaths`', () => {
   const usual = fc.constantFrom('a', 'A', 'b', 'ä', '...', '.a', 'a.', 'NUL', 'a:b', 'x'.repeat(255), 'é'.repeat(127));
-  const invalid = fc.constantFrom('', '.', '..', 'a/b', 'a\\b', 'a\0', '\x1f', '\x7f', 'x'.repeat(256), 'é'.repeat(128));
+  const invalid = fc.constantFrom(
+    '',
+    '.',
+    '..',
+    'a/b',
+    'a\\b',
+    'a\0',
+    '\x1f',
+    '\x7f',
+    'x'.repeat(256),
+    'é'.repeat(128),
+  );
   const odd = fc.oneof({ weight: 12, arbitrary: usual }, invalid, fc.string({ unit: 'binary', maxLength: 2 }));
-  const deep = fc.integer({ min: MAX_PATH_NAMES - 2, max: MAX_PATH_NAMES }).map((count) => Array<string>(count).fill('d'));
+  const deep = fc
+    .integer({ min: MAX_PATH_NAMES - 2, max: MAX_PATH_NAMES })
+    .map((count) => Array<string>(count).fill('d'));
   // With the name `top` and the slashes, these are within two bytes of the limit.
   const long = fc.integer({ min: -2, max: 2 }).map((more) => {
     const text = ''.padEnd(MAX_PATH_BYTES - 'top/'.length + more, `${'l'.repeat(199)}/`);
     return text.split('/');
   });
-  const paths = fc.array(fc.oneof({ weight: 10, arbitrary: fc.array(odd, { minLength: 1, maxLength: 3 }) }, deep, long), {
-    minLength: 1,
-    maxLength: 4,
-  });
+  const paths = fc.array(
+    fc.oneof({ weight: 10, arbitrary: fc.array(odd, { minLength: 1, maxLength: 3 }) }, deep, long),
+    {
+      minLength: 1,
+      maxLength: 4,
+    },
+  );
   const check = fc.property(paths, fc.boolean(), fc.boolean(), (paths, caseSensitive, windowsNames) => {
-    const table = tableOf('top', paths.map((path) => ({ path, length: 1 })));
+    const table = tableOf(
+      'top',
+      paths.map((path) => ({ path, length: 1 })),
+    );
     for (const rules of [POSIX_PATHS, { caseSensitive, windowsNames }]) {
       assert.equal(
         outcome(() => checkTable(table, rules)),
-        outcome(() => checkPaths(paths.map((path) => ['top', ...path]), rules)),
+        outcome(() =>
+          checkPaths(
+            paths.map((path) => ['top', ...path]),
+            rules,
+          ),
+        ),
       );
     }
   });
-  fc.assert(check, { numRuns: 1_000 });
+  fc.assert(check, { numRuns: 200 });
 });

@@ -2,7 +2,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { type FileState, isSameState } from './file-layer.ts';
-import { applyChanges, bytesOnDisk, changesAt, haveSameState, resized, stateIn, statesOfRuns, stateTable } from './state-table.ts';
+import {
+  applyChanges,
+  bytesOnDisk,
+  changesAt,
+  haveSameState,
+  resized,
+  stateIn,
+  statesOfRuns,
+  stateTable,
+} from './state-table.ts';
 import { parsedState, storedState } from './stored-state.ts';
 
 /** Nanoseconds since 1970 reach this in the year 2262. */
@@ -33,7 +42,10 @@ test('two rows are the same only if the file is there, and every field is equal'
     const other = { ...one, [key]: source[key] };
     assert.equal(haveSameState(tableOf([one]), 0, tableOf([null, other]), 1), isSameState(one, other));
     const table = tableOf([one, { ...one, mtimeNs: one.mtimeNs + 2n * LIMIT }, undefined, null]);
-    assert.deepEqual([0, 1].map((index) => haveSameState(table, 0, table, index)), [true, false]);
+    assert.deepEqual(
+      [0, 1].map((index) => haveSameState(table, 0, table, index)),
+      [true, false],
+    );
     for (const index of [2, 3, 4]) assert.equal(haveSameState(table, index, table, index), false);
   });
   fc.assert(check);
@@ -56,5 +68,7 @@ test('rows stay the same in changes, in runs and in a table of another size', ()
 });
 
 test('a state stays the same in JSON', () => {
-  fc.assert(fc.property(state, (one) => assert.deepEqual(parsedState(JSON.parse(JSON.stringify(storedState(one)))), one)));
+  fc.assert(
+    fc.property(state, (one) => assert.deepEqual(parsedState(JSON.parse(JSON.stringify(storedState(one)))), one)),
+  );
 });

@@ -5,11 +5,11 @@ import { describe, it, type TestContext } from 'node:test';
 import fc from 'fast-check';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { FileError } from '../disk/file-layer.ts';
+import { stateTable } from '../disk/state-table.ts';
 import { LostChunksError } from './chunk-rows.ts';
 import { ChunkStore } from './chunk-store.ts';
 import { PeerDatabase } from './database.ts';
 import { PEER_FILE } from './database-format.ts';
-import { stateTable } from '../disk/state-table.ts';
 import { hashOfPiece } from './piece-hash.ts';
 import { PowerCutError, PowerCutFiles } from './testing/storage-faults.ts';
 import { type TestContent, testContent } from './testing/test-content.ts';
@@ -392,7 +392,7 @@ describe('The chunk store', () => {
     const store = place.open();
     const hashed = stateTable(2, (index) => ({
       ...place.files.stat(content.info.files.at(index).path)!,
-      ...(index === 1 && { changed: 'earlier' }),
+      ...(index === 1 && { ctimeNs: -1n }),
     }));
     store.adopt(hashed);
     assert.deepEqual(

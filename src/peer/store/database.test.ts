@@ -91,17 +91,22 @@ describe('The database of a peer', () => {
   it('keeps the states in which files were verified, and whether the last stop was clean', () => {
     const database = PeerDatabase.open(join(temporaryFolder(), PEER_FILE));
     database.saveContent(content(DIGITS));
-    assert.deepEqual(database.knownFiles(DIGITS), { isClean: false, stamps: new Map() });
+    const known = () => {
+      const { isClean, stampOf } = database.knownFiles(DIGITS);
+      const all = Array.from({ length: 10 }, (_, index) => [index, stampOf(index)] as const);
+      return { isClean, stamps: new Map(all.filter(([, stamp]) => stamp)) };
+    };
+    assert.deepEqual(known(), { isClean: false, stamps: new Map() });
     const stamps = new Map([
       [3, { bytes: 5, changed: '1234567890123456789' }],
       [4, { bytes: 6, changed: '1' }],
     ]);
     database.change(DIGITS, { files: stamps, clean: true });
     database.saveContent({ ...content(DIGITS), folder: '/elsewhere' });
-    assert.deepEqual(database.knownFiles(DIGITS), { isClean: true, stamps });
+    assert.deepEqual(known(), { isClean: true, stamps });
     database.change(DIGITS, { files: new Map([[3, { bytes: 5, changed: '2' }]]), clean: false });
     stamps.set(3, { bytes: 5, changed: '2' });
-    assert.deepEqual(database.knownFiles(DIGITS), { isClean: false, stamps });
+    assert.deepEqual(known(), { isClean: false, stamps });
     database.close();
   });
 

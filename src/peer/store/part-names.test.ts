@@ -1,4 +1,3 @@
-import { tableOf } from '../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import {
@@ -16,6 +15,7 @@ import {
 import { basename, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { tableOf } from '../../bittorrent/files/table-builder.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
@@ -45,7 +45,11 @@ describe('Temporary names', () => {
   });
 
   it('differ from all names of a torrent, even if its author has guessed the first digits of its sha1', () => {
-    const filesAt = (...paths: string[][]) => tableOf('top', paths.map((path) => ({ path, length: 1 })));
+    const filesAt = (...paths: string[][]) =>
+      tableOf(
+        'top',
+        paths.map((path) => ({ path, length: 1 })),
+      );
     const twin = partName('a', partTag(filesAt(['a']), SHA1), 0);
     for (const path of [[twin], [twin.toUpperCase()], [twin, 'inside']]) {
       assert.equal(partTag(filesAt(['a'], path), SHA1), SHA1);

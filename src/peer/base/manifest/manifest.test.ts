@@ -1,12 +1,20 @@
-import { SHORT_LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
-import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
+import { SHORT_LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
 import { planContent } from '../../../bittorrent/metainfo-create.ts';
 import { infoSavedAs } from '../../store/content-info.ts';
 import { haveSameChunks } from './compare-manifests.ts';
 import { encodeManifest, type ManifestParts } from './encode-manifest.ts';
-import { chunkAt, MAX_CHUNKS, MAX_MANIFEST_BYTES, MAX_TREE_BYTES, MAX_TREE_ENTRIES, manifestLimits, ZEROS } from './manifest.ts';
+import {
+  chunkAt,
+  MAX_CHUNKS,
+  MAX_MANIFEST_BYTES,
+  MAX_TREE_BYTES,
+  MAX_TREE_ENTRIES,
+  manifestLimits,
+  ZEROS,
+} from './manifest.ts';
 import { FieldWriter } from './manifest-bytes.ts';
 import { parseManifest } from './parse-manifest.ts';
 import { noise } from './testing/test-data.ts';
@@ -176,7 +184,10 @@ describe('A manifest', () => {
   it('has room for one more chunk with each file beyond the limit of older releases', () => {
     const short = SHORT_LIST_LIMITS.files;
     const withFiles = (count: number) => {
-      const entries = Array.from({ length: count }, (_, i) => ({ path: [`${i}`], length: i === 0 ? MAX_CHUNKS + 2 : 0 }));
+      const entries = Array.from({ length: count }, (_, i) => ({
+        path: [`${i}`],
+        length: i === 0 ? MAX_CHUNKS + 2 : 0,
+      }));
       return { name: 'big', isFolder: true, files: tableOf('big', entries), infoHash: new Uint8Array(20) };
     };
     const keptChunks = (info: ReturnType<typeof withFiles>, count: number) => {

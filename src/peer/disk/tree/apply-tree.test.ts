@@ -1,10 +1,10 @@
-import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import fs, { chmodSync, existsSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import { atOnce } from '../../../runtime/steps.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TEST_MTIME_US, type TestEntry, testManifest } from '../../base/manifest/testing/test-manifest.ts';

@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { formatMemberKey, generateMemberKey } from '../../../cluster/transport/member-key.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { findSource, type Source } from '../../store/create-torrent/source-files.ts';
-import { ignoreRules } from './ignore-rules.ts';
 import { filesIn } from './found-files.ts';
+import { ignoreRules } from './ignore-rules.ts';
 import { makeEntries } from './testing/disk-tree.ts';
 
 const PEER = ['data/peer/peer.db', 'data/peer/note', 'data/peer/uploads/film', 'data/torrents/a.torrent', 'data/mine'];

@@ -1,9 +1,9 @@
-import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { type FSWatcher, mkdirSync, renameSync, symlinkSync, unlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TestClock } from '../../../runtime/testing/test-clock.ts';
 import { Bitfield } from '../../base/bitfield.ts';
@@ -33,7 +33,10 @@ async function followed(t: TestContext, paths = PATHS, prepare = (_at: (path: st
   const edits: number[] = [];
   const versionWith = (list: string[]) => {
     for (const parent of new Set(list.map(dirname))) mkdirSync(at(parent), { recursive: true });
-    const files = tableOf(list[0].split('/')[0], list.map((path) => ({ path: path.split('/').slice(1), length: 1 })));
+    const files = tableOf(
+      list[0].split('/')[0],
+      list.map((path) => ({ path: path.split('/').slice(1), length: 1 })),
+    );
     const userModified: { index: number; isMissing: boolean; isNew: boolean }[] = [];
     const download = { info: { files }, unwanted: new Bitfield(files.length), userModified };
     const verify = async (indexes?: readonly number[]) => {

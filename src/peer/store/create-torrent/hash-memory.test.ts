@@ -1,6 +1,3 @@
-import { storedState } from '../../disk/stored-state.ts';
-import { foundAt } from '../../disk/tree/found-files.ts';
-import { decodeRecord, ENDING, FORMER_ENDING } from './hash-record.ts';
 import assert from 'node:assert/strict';
 import { hash, randomBytes } from 'node:crypto';
 import {
@@ -25,9 +22,12 @@ import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { TestClock } from '../../../runtime/testing/test-clock.ts';
 import { parseManifest } from '../../base/manifest/parse-manifest.ts';
 import { chunksOf } from '../../base/manifest/testing/test-data.ts';
+import { storedState } from '../../disk/stored-state.ts';
+import { foundAt } from '../../disk/tree/found-files.ts';
 import { readMetainfo } from '../local-metainfo.ts';
 import { inProcessScope } from '../testing/in-process-machine.ts';
 import { HashMemory, KEPT_MS } from './hash-memory.ts';
+import { decodeRecord, ENDING, FORMER_ENDING } from './hash-record.ts';
 import { type MakeTorrentOptions, makeTorrent } from './make-torrent.ts';
 import { findSource } from './source-files.ts';
 import { type Hashed, planTorrent } from './torrent-plan.ts';

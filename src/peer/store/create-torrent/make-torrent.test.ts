@@ -1,8 +1,8 @@
-import { LIST_LIMITS, SHORT_LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
 import assert from 'node:assert/strict';
 import { chmodSync, linkSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { LIST_LIMITS, SHORT_LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
 import { parseMetainfo } from '../../../bittorrent/metainfo.ts';
 import { MAX_PATH_BYTES, POSIX_PATHS } from '../../../bittorrent/torrent-paths.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
@@ -66,7 +66,10 @@ describe('A torrent created from files', () => {
     const { metainfo } = await makeTorrent(path);
     const { files } = readMetainfo(metainfo).info;
     assert.deepEqual([...files], [...parseMetainfo(metainfo, sha1, POSIX_PATHS).info.files]);
-    assert.equal(files.count((index) => files.kindOf(index) === 'pad'), 1);
+    assert.equal(
+      files.count((index) => files.kindOf(index) === 'pad'),
+      1,
+    );
   });
 
   it('leaves out files and folders with names that a torrent cannot contain, and says which', async () => {
@@ -173,8 +176,7 @@ describe('A torrent created from files', () => {
     // Only the torrent as a whole is too long.
     await assert.rejects(makeTorrent(path, { scope, onProgress, comment: 'x'.repeat(limit - 1_000) }), tooLong);
     // The names alone are too long.
-    for (let i = 0; i < limit / 2_000; i++)
-      linkSync(join(deep, 'first'), join(deep, `${i}`.padEnd(230, 'x')));
+    for (let i = 0; i < limit / 2_000; i++) linkSync(join(deep, 'first'), join(deep, `${i}`.padEnd(230, 'x')));
     await assert.rejects(findSource(path, { scope }), tooLong);
   });
 

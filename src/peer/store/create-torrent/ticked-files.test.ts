@@ -3,8 +3,8 @@ import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
-import { IGNORE_FILE, ignoreRules } from '../../disk/tree/ignore-rules.ts';
 import { filesIn } from '../../disk/tree/found-files.ts';
+import { IGNORE_FILE, ignoreRules } from '../../disk/tree/ignore-rules.ts';
 import { makeEntries } from '../../disk/tree/testing/disk-tree.ts';
 import { findSource, type ScanOptions } from './source-files.ts';
 

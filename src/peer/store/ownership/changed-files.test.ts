@@ -1,7 +1,7 @@
-import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { layOut } from '../../../bittorrent/content-layout.ts';
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
 import type { FileState } from '../../disk/file-layer.ts';
 import type { StoreError } from '../storage-messages.ts';

@@ -14,7 +14,13 @@ test('records behave like a map, whatever their identities are', () => {
     fc.constantFrom('', '0', '7', '007', '1 2', '8999999999999999999', `${2n ** 63n - 1n}`, `${2n ** 63n}`),
   );
   const identity = fc.tuple(fc.constantFrom('born ', 'inode ', 'other ', ''), number).map((parts) => parts.join(''));
-  const difference = fc.constantFrom<Partial<MadeRecord>>({}, {}, { isUnproven: true }, { origin: 'found' }, { origin: 'resumed' });
+  const difference = fc.constantFrom<Partial<MadeRecord>>(
+    {},
+    {},
+    { isUnproven: true },
+    { origin: 'found' },
+    { origin: 'resumed' },
+  );
   const record = fc.tuple(identity, difference).map(([text, fields]) => ({ ...madeAs(text), ...fields }));
   const steps = fc.array(fc.tuple(fc.constantFrom(...INDEXES), fc.option(record)));
   const check = fc.property(steps, (all) => {
@@ -25,7 +31,8 @@ test('records behave like a map, whatever their identities are', () => {
         if (each) map.set(index, each);
         else map.delete(index);
       }
-      for (const at of INDEXES) assert.deepEqual([records.has(at), records.get(at)], [expected.has(at), expected.get(at)]);
+      for (const at of INDEXES)
+        assert.deepEqual([records.has(at), records.get(at)], [expected.has(at), expected.get(at)]);
     }
   });
   fc.assert(check, { numRuns: 300 });

@@ -1,9 +1,9 @@
-import { type FileTable } from '../../../bittorrent/files/file-table.ts';
-import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { renameSync, utimesSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
+import type { FileTable } from '../../../bittorrent/files/file-table.ts';
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { FileError, type FileLayer } from '../../disk/file-layer.ts';
@@ -54,7 +54,10 @@ describe('Files read for uploads', () => {
 
   it('are checked at each read if they are small, and too many to stay open', (t) => {
     const folder = temporaryFolder();
-    const all = tableOf(basename(folder), Array.from({ length: 200 }, (_, i) => threeBytes(`${i}`)));
+    const all = tableOf(
+      basename(folder),
+      Array.from({ length: 200 }, (_, i) => threeBytes(`${i}`)),
+    );
     for (const { path } of all) writeFileSync(join(folder, path[1]), 'abc');
     const layer = new DiskFiles({ folder: dirname(folder), readOnly: true });
     t.after(() => layer.close());

@@ -1,4 +1,3 @@
-import { type Seal } from '../ownership/sealed-files.ts';
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readSync, rmSync, writeFileSync } from 'node:fs';
@@ -6,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
+import type { Seal } from '../ownership/sealed-files.ts';
 import { statesOf, testContent } from '../testing/test-content.ts';
 import { keepCached } from '../testing/test-page-cache.ts';
 import { CachedFiles, MAX_CACHED_FILES } from './cached-files.ts';
@@ -20,7 +20,7 @@ describe('Cached files', { skip: process.platform !== 'linux' }, () => {
   it('are read immediately, unless they are not cached, truncated or changed', async (t) => {
     const folder = temporaryFolder();
     let seals: Seal[] | undefined;
-const files = CachedFiles.open({ sha1, folder, info }, (index) => seals?.[index] ?? null)!;
+    const files = CachedFiles.open({ sha1, folder, info }, (index) => seals?.[index] ?? null)!;
     t.after(() => files.close());
     const fullPath = join(folder, info.name);
     const write = (bytes: Uint8Array) => {
@@ -54,7 +54,7 @@ const files = CachedFiles.open({ sha1, folder, info }, (index) => seals?.[index]
       { pieceLength: PIECE },
     );
     let seals: Seal[] | undefined;
-const files = CachedFiles.open({ sha1: two.sha1, folder, info: two.info }, (index) => seals?.[index] ?? null)!;
+    const files = CachedFiles.open({ sha1: two.sha1, folder, info: two.info }, (index) => seals?.[index] ?? null)!;
     t.after(() => files.close());
     await CachedFiles.makeReady();
     const [a, b] = [...two.info.files].map(({ path }) => join(folder, ...path));
@@ -85,8 +85,14 @@ const files = CachedFiles.open({ sha1: two.sha1, folder, info: two.info }, (inde
     mkdirSync(join(folder, 'there'));
     const many = Array.from({ length: MAX_CACHED_FILES + 1 }, (_, i) => ({ path: [`${i}`], length: 1 }));
     const { info: ofMany, sha1: many1 } = testContent(many, { pieceLength: PIECE });
-    assert.equal(CachedFiles.open({ sha1: many1, folder, info: ofMany }, () => null), undefined);
-    assert.equal(CachedFiles.open({ sha1, folder: join(folder, 'none'), info }, () => null), undefined);
+    assert.equal(
+      CachedFiles.open({ sha1: many1, folder, info: ofMany }, () => null),
+      undefined,
+    );
+    assert.equal(
+      CachedFiles.open({ sha1, folder: join(folder, 'none'), info }, () => null),
+      undefined,
+    );
   });
 });
 

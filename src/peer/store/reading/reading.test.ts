@@ -1,4 +1,3 @@
-import { infoSavedAs } from '../content-info.ts';
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs';
@@ -10,8 +9,9 @@ import { TestClock } from '../../../runtime/testing/test-clock.ts';
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { stateOf } from '../../disk/file-identity.ts';
-import { LOOK_MS } from '../ownership/sealed-files.ts';
 import { stateTable } from '../../disk/state-table.ts';
+import { infoSavedAs } from '../content-info.ts';
+import { LOOK_MS } from '../ownership/sealed-files.ts';
 import { PartNames } from '../part-names.ts';
 import { IDLE_MS } from '../pool/thread-pool.ts';
 import { StoreError } from '../storage-messages.ts';
@@ -129,7 +129,10 @@ describe('Data read for uploads', () => {
     const stateAt = (index: number) => stateOf(statSync(fullPathOf(index), { bigint: true }));
     const { reading } = newReading(t);
     const { sha1 } = content;
-    reading.open({ sha1, folder, info: infoSavedAs(content.info, 'saved'), parts: names.shared }, stateTable(files.length, stateAt));
+    reading.open(
+      { sha1, folder, info: infoSavedAs(content.info, 'saved'), parts: names.shared },
+      stateTable(files.length, stateAt),
+    );
     const read = async (from: number, to: number) => {
       const into = new Uint8Array(new SharedArrayBuffer(to - from));
       await reading.read(sha1, from, into);
@@ -150,7 +153,10 @@ describe('Data read for uploads', () => {
     reading.accept(sha1, changed);
     await readFrom(10);
     assert.equal((await read(5, 10)).toString(), 'fghij');
-    assert.deepEqual(reading.sealed(sha1, files.stored()), new Map([...files].map((_, index) => [index, stateAt(index)])));
+    assert.deepEqual(
+      reading.sealed(sha1, files.stored()),
+      new Map([...files].map((_, index) => [index, stateAt(index)])),
+    );
   });
 
   it('is available as soon as its folder exists', async (t) => {

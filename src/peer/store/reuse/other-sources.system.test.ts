@@ -155,7 +155,7 @@ describe('A stranger', () => {
       };
       return encodeManifest(info, {
         modes,
-mtimesUs,
+        mtimesUs,
         folders,
         links,
         chunkScale,

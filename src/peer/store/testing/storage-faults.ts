@@ -24,6 +24,8 @@ interface MemoryFile {
   /** The contents that programs see. */
   bytes: Uint8Array;
   changed: number;
+  /** When another program wrote to it. */
+  placed?: number;
   /** The contents at the last sync; undefined if the file is not on the disk yet. */
   durable: Uint8Array | undefined;
 }
@@ -77,7 +79,8 @@ export class PowerCutFiles implements FileLayer {
   place(path: FilePath, bytes: Uint8Array): void {
     const name = path.join('/');
     const identity = this.#files.get(name)?.identity ?? String(++this.#made);
-    this.#files.set(name, { identity, bytes: bytes.slice(), durable: bytes.slice(), changed: ++this.#clock });
+    const changed = ++this.#clock;
+    this.#files.set(name, { identity, bytes: bytes.slice(), durable: bytes.slice(), changed, placed: changed });
   }
 
   identify(path: FilePath, kind: 'file' | 'folder' = 'file'): FileIdentity | undefined {
@@ -114,7 +117,9 @@ export class PowerCutFiles implements FileLayer {
 
   stat(path: FilePath): FileState | undefined {
     const file = this.#files.get(path.join('/'));
-    return file && { bytes: file.bytes.length, mtimeNs: 0n, ctimeNs: BigInt(file.changed), inode: 1n };
+    return (
+      file && { bytes: file.bytes.length, mtimeNs: BigInt(file.placed ?? 0), ctimeNs: BigInt(file.changed), inode: 1n }
+    );
   }
 
   length(path: FilePath): number | undefined {

@@ -1,11 +1,11 @@
-import { earlierIndex } from '../../../bittorrent/files/file-runs.ts';
-import { commonFiles } from '../../../bittorrent/files/compare-tables.ts';
-import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import fc from 'fast-check';
+import { commonFiles } from '../../../bittorrent/files/compare-tables.ts';
+import { earlierIndex } from '../../../bittorrent/files/file-runs.ts';
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { PeerDatabase } from '../database.ts';
 import { PEER_FILE } from '../database-format.ts';
@@ -13,7 +13,11 @@ import { moveDownload } from '../move-download.ts';
 import { entryReader } from './file-entries.ts';
 
 /** A name that begins with a dot is a pad file. */
-const filesOf = (names: readonly string[]) => tableOf('top', names.map((name) => ({ path: [name], length: 1, kind: name[0] === '.' ? 'pad' : 'file' })));
+const filesOf = (names: readonly string[]) =>
+  tableOf(
+    'top',
+    names.map((name) => ({ path: [name], length: 1, kind: name[0] === '.' ? 'pad' : 'file' })),
+  );
 const numbered = (count: number, start = 'file') => Array.from({ length: count }, (_, at) => `${start}-${at}`);
 const torrentOf = (names: readonly string[]) => new Uint8Array(Buffer.from(names.join(' is in this long list, ')));
 

@@ -29,7 +29,8 @@ function setUp(t: TestContext) {
     const sha1 = formatInfoHash(readMetainfo(metainfo).info.infoHash);
     return { sha1, folder, metainfo, manifest, purpose: 'share', hashed: { states } };
   };
-  const open = (wanted: ContentToOpen) => database.rememberingRows(() => contents.open(wanted, readMetainfo(wanted.metainfo).info));
+  const open = (wanted: ContentToOpen) =>
+    database.rememberingRows(() => contents.open(wanted, readMetainfo(wanted.metainfo).info));
   return { folder, database, contents, hash, open };
 }
 

@@ -1,7 +1,7 @@
-import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { layOut } from '../../../bittorrent/content-layout.ts';
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import type { Gap } from '../../../bittorrent/partial-pieces.ts';
 import { BLOCK_BYTES, type Block } from '../../../bittorrent/peer-wire.ts';
 import { Bitfield } from '../../base/bitfield.ts';

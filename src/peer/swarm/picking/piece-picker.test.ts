@@ -1,8 +1,8 @@
-import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { layOut } from '../../../bittorrent/content-layout.ts';
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import { BLOCK_BYTES, type Block } from '../../../bittorrent/peer-wire.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { ActivePiece, MAX_REQUESTERS } from './active-piece.ts';

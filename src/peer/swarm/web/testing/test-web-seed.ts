@@ -38,7 +38,9 @@ export function sendRange(
   response: ServerResponse,
   maxBytes = Number.POSITIVE_INFINITY,
 ): void {
-  const file = content.file([...content.info.files].findIndex(({ path }) => request.url?.endsWith(`/${path.join('/')}`)));
+  const file = content.file(
+    [...content.info.files].findIndex(({ path }) => request.url?.endsWith(`/${path.join('/')}`)),
+  );
   const [first, wanted] = (request.headers.range?.match(/\d+/g) ?? []).map(Number);
   const last = Math.min(wanted, first + maxBytes - 1);
   response.writeHead(206, {

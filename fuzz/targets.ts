@@ -15,6 +15,7 @@ import { encryptedHandshakes } from './targets/encrypted-handshakes.ts';
 import { etcdValues } from './targets/etcd-values.ts';
 import { extendedMessages } from './targets/extended-messages.ts';
 import { forwardedMessages } from './targets/forwarded-messages.ts';
+import { hashRecords } from './targets/hash-records.ts';
 import { httpQueries } from './targets/http-queries.ts';
 import { httpReplies } from './targets/http-replies.ts';
 import { infoHashLists } from './targets/info-hash-lists.ts';
@@ -87,6 +88,7 @@ export const TARGETS: readonly Target[] = [
   madeRecords,
   magnet,
   manifests,
+  hashRecords,
   memberFrames,
   memberMessages,
   memberProfiles,

@@ -18,8 +18,9 @@ export const metainfo: Target = {
   name: 'metainfo',
   covers: [
     'bittorrent/bep19.ts',
+    'bittorrent/files/read-entries.ts',
+    'bittorrent/files/table-paths.ts',
     'bittorrent/metainfo.ts',
-    'bittorrent/plain-file-entries.ts',
     'bittorrent/repaired-paths.ts',
     'bittorrent/torrent-paths.ts',
   ],

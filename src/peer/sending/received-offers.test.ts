@@ -99,7 +99,9 @@ test('a refusal holds although a check of the content ends after it', async (t) 
   const content = await receiver.contents.download(wanted, { folder: downloads, peers });
   await waitFor('the download', () => content.state === 'seeding');
   const verified = Promise.withResolvers<void>();
-  t.mock.method(content, 'verify', () => verified.promise);
+  const { files } = content.download!;
+  const survey = files.survey.bind(files);
+  t.mock.method(files, 'survey', () => verified.promise.then(survey));
   send();
   await waitFor('the check', () => states.includes('downloading'));
   offers.decline(sha1);

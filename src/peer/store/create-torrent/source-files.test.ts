@@ -4,7 +4,6 @@ import { chmodSync, realpathSync, renameSync, utimesSync, writeFileSync } from '
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
-import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import { nowNs } from '../../disk/tree/found-entries.ts';
 import { filesIn } from '../../disk/tree/found-files.ts';
 import { IGNORE_FILE, ignoreRules } from '../../disk/tree/ignore-rules.ts';

@@ -26,7 +26,7 @@ async function damagedSource(t: TestContext) {
   await makeTorrent(path, { scope, memory });
   const hashed = (await memory.recall(path, 'shared'))!;
   hashed.hashes[0] ^= 1;
-  await memory.remember(path, 'shared', hashed, undefined);
+  await memory.remember(path, 'shared', hashed, Number.POSITIVE_INFINITY);
 
   const { control: receiver } = await room.machine('pc', key);
   const openSender = () => room.open('sender', 'everything', { key, environment: scope.environment });

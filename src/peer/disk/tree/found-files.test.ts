@@ -32,7 +32,7 @@ test('any file can be added, changed and deleted, with the result of a new scan'
   }
 });
 
-test('many changes at once give the result of a new scan, and only the changed paths differ', () => {
+test('many changes in one call give the result of a new scan, and only the changed paths differ', () => {
   // The order of UTF-16 differs from that of UTF-8 for the last two.
   const name = fc.constantFrom('a', 'a-b', 'a.b', 'a0', 'ä', '\u{1f600}', '\uff5e');
   const path = fc.array(name, { minLength: 1, maxLength: 3 }).map((names) => `${names.join('/')}.txt`);

@@ -15,6 +15,7 @@ import {
 import { basename, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { tableOf } from '../../bittorrent/files/table-builder.ts';
 import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
@@ -44,14 +45,19 @@ describe('Temporary names', () => {
   });
 
   it('differ from all names of a torrent, even if its author has guessed the first digits of its sha1', () => {
-    const twin = partName('a', partTag([{ path: ['a'] }], SHA1), 0);
+    const filesAt = (...paths: string[][]) =>
+      tableOf(
+        'top',
+        paths.map((path) => ({ path, length: 1 })),
+      );
+    const twin = partName('a', partTag(filesAt(['a']), SHA1), 0);
     for (const path of [[twin], [twin.toUpperCase()], [twin, 'inside']]) {
-      assert.equal(partTag([{ path: ['a'] }, { path }], SHA1), SHA1);
+      assert.equal(partTag(filesAt(['a'], path), SHA1), SHA1);
     }
   });
 
   it('lead a reader to the final name only if the file is being renamed', () => {
-    const files = [{ path: ['a'], length: 1, offset: 0, kind: 'file', executable: false } as const];
+    const files = tableOf('a', [{ path: [], length: 1 }]);
     const writer = new PartNames(files, SHA1);
     const reader = new PartNames(files, SHA1, writer.shared);
     const read = () =>
@@ -282,7 +288,7 @@ describe('A shared content whose source has vanished', () => {
     await copy.begin();
     await assert.rejects(copy.put(), { code: 'MISSING', message: 'tree/a no longer exists; put it back' });
     assert.deepEqual([readdirSync(copy.folder), statSync(copy.folder).mtimeMs], [[], 1_000]);
-    assert.equal((await copy.begin({ isRequested: true })).isShared, false);
+    assert.equal((await copy.begin({ purpose: 'get' })).isShared, false);
     await copy.complete();
     assert.deepEqual(copy.files(), ['a', 'empty?']);
   });

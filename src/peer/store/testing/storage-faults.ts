@@ -24,6 +24,8 @@ interface MemoryFile {
   /** The contents that programs see. */
   bytes: Uint8Array;
   changed: number;
+  /** When another program wrote to it. */
+  placed?: number;
   /** The contents at the last sync; undefined if the file is not on the disk yet. */
   durable: Uint8Array | undefined;
 }
@@ -77,7 +79,8 @@ export class PowerCutFiles implements FileLayer {
   place(path: FilePath, bytes: Uint8Array): void {
     const name = path.join('/');
     const identity = this.#files.get(name)?.identity ?? String(++this.#made);
-    this.#files.set(name, { identity, bytes: bytes.slice(), durable: bytes.slice(), changed: ++this.#clock });
+    const changed = ++this.#clock;
+    this.#files.set(name, { identity, bytes: bytes.slice(), durable: bytes.slice(), changed, placed: changed });
   }
 
   identify(path: FilePath, kind: 'file' | 'folder' = 'file'): FileIdentity | undefined {
@@ -114,7 +117,9 @@ export class PowerCutFiles implements FileLayer {
 
   stat(path: FilePath): FileState | undefined {
     const file = this.#files.get(path.join('/'));
-    return file && { bytes: file.bytes.length, mtimeNs: 0n, ctimeNs: BigInt(file.changed), inode: 1n };
+    return (
+      file && { bytes: file.bytes.length, mtimeNs: BigInt(file.placed ?? 0), ctimeNs: BigInt(file.changed), inode: 1n }
+    );
   }
 
   length(path: FilePath): number | undefined {
@@ -191,6 +196,19 @@ export class PowerCutFiles implements FileLayer {
     this.#renamings = [];
   }
 
+  /** Returns a function that makes durable what these files and all names are now, and nothing that changes later. */
+  protected beginSync(paths: readonly FilePath[]): () => void {
+    const before = paths.map((path) => ({ path, file: this.#get(path), bytes: this.#get(path).bytes.slice() }));
+    const renamings = new Set(this.#renamings);
+    return () => {
+      for (const { path, file, bytes } of before) {
+        this.#step('sync', path);
+        file.durable = bytes;
+      }
+      this.#renamings = this.#renamings.filter((each) => !renamings.has(each));
+    };
+  }
+
   close(): void {}
 
   #get(path: FilePath): MemoryFile {
@@ -206,6 +224,25 @@ export class PowerCutFiles implements FileLayer {
     if (fault?.method !== method) return;
     this.failNext = undefined;
     throw failure(fault.code, path);
+  }
+}
+
+/** A sync in the background lasts until `endSync`. */
+export class BackgroundSyncFiles extends PowerCutFiles {
+  #end: ((error?: Error) => void) | undefined;
+
+  async syncInBackground(paths: readonly FilePath[]): Promise<void> {
+    const makeDurable = this.beginSync(paths);
+    await new Promise<void>((resolve, reject) => {
+      this.#end = (error) => (error ? reject(error) : resolve());
+    });
+    makeDurable();
+  }
+
+  /** @param error makes the sync fail */
+  endSync(error?: Error): void {
+    this.#end!(error);
+    this.#end = undefined;
   }
 }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { layOut } from '../../../bittorrent/content-layout.ts';
+import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import { BLOCK_BYTES, type Block } from '../../../bittorrent/peer-wire.ts';
 import { Bitfield } from '../../base/bitfield.ts';
 import { ActivePiece, MAX_REQUESTERS } from './active-piece.ts';
@@ -10,7 +11,7 @@ import { RemotePieces } from './remote-pieces.ts';
 
 const PIECE = 4 * BLOCK_BYTES;
 const layoutOf = (size: number, pieceLength = PIECE) =>
-  layOut('x', false, [{ path: ['x'], length: size, kind: 'file', executable: false }], pieceLength);
+  layOut(tableOf('x', [{ path: [], length: size }]), false, pieceLength);
 const some = (size: number, ...pieces: number[]) => {
   const field = new Bitfield(size);
   for (const piece of pieces) field.add(piece);

@@ -70,7 +70,7 @@ describe('A group that ends in the background', () => {
     assert.deepEqual([rows(), named(), store.doubtChanged()], [[0, 1, 2, 3, 4], [0, 1, 2, 3], []]);
   });
 
-  it('is lost if its sync fails, and no other group is', async (t) => {
+  it('is lost if its sync fails, and so is the open group, whose error that may be', async (t) => {
     const { files, store, put, flush, rows, named } = storeOf(newDatabase(t), content);
     put(0);
     store.flush();
@@ -79,17 +79,10 @@ describe('A group that ends in the background', () => {
     put(3, 4);
     const cause = diskError();
     files.endSync(cause);
-    await assert.rejects(ending, { code: 'CHUNKS_LOST', pieces: [1, 2], cause });
+    await assert.rejects(ending, { code: 'CHUNKS_LOST', pieces: [1, 2, 3, 4], cause });
     store.flush();
-    assert.deepEqual(
-      [[...store.have], rows(), named()],
-      [
-        [0, 3, 4],
-        [0, 3, 4],
-        [0, 3],
-      ],
-    );
-    put(1, 2);
+    assert.deepEqual([[...store.have], rows(), named()], [[0], [0], [0]]);
+    put(1, 2, 3, 4);
     store.flush();
     assert.deepEqual(named(), [0, 1, 2, 3]);
   });
@@ -265,7 +258,7 @@ describe('While the writing thread syncs a group', () => {
     await copy.put([2, 3]);
     const finished = copy.storage.finish(copy.sha1, true);
     sync.reject(diskError());
-    await assert.rejects(finished, { code: 'CHUNKS_LOST', pieces: [0, 1] });
+    await assert.rejects(finished, { code: 'CHUNKS_LOST', pieces: [0, 1, 2, 3] });
     assert.deepEqual([rows(), named()], [[], []]);
     await copy.complete();
     assert.deepEqual(rows(), [0, 1, 2, 3]);

@@ -52,7 +52,8 @@ export function endGroupInBackground(store: StoreParts, writer: ChunkWriter, sco
   }
   return synced.then(
     () => inSlices(whileOpen(), scope.clock),
-    (error) => Promise.reject(lose(store, group.pieces, error)),
+    // The system reports a failed write only once, and it may have been one of the open group.
+    (error) => Promise.reject(lose(store, [...group.pieces, ...store.rows.takeGroup()], error)),
   );
 }
 

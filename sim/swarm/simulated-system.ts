@@ -50,6 +50,7 @@ export async function simulateSystem(): Promise<void> {
 /** Reading modules and compiling WebAssembly take real time, which must not pass during a run. */
 async function loadPeer(): Promise<void> {
   await import('./peer-process.ts');
+  await import('../../src/peer/store/writing/open-contents.ts');
   await import('../../src/peer/control/web-downloads.ts');
   await import('../../src/peer/control/previews/previews.ts');
   await import('../../src/peer/base/manifest/chunker.ts');

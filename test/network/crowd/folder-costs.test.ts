@@ -1,4 +1,4 @@
-// Counts the system calls that each file of a sent folder costs. `npm run bench -- trees` has the times.
+// Counts the system calls that each file of a sent folder costs, and the parses of its list. `npm run bench -- trees` has the times.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -37,13 +37,17 @@ function traced(room, name) {
   const program = join(room.folder, name);
   const log = `${program}.log`;
   const strace = `strace -D -f -y -A --seccomp-bpf -e trace=%file,fsync,fdatasync,syncfs -o '${log}'`;
-  writeFileSync(program, `#!/bin/sh\nexec ${strace} '${SWARMKEEPER}' "$@"\n`, { mode: 0o755 });
+  // The hook needs the source, and not the built program.
+  const env = `env -u SWARMKEEPER_BUILT_CHECKOUT NODE_OPTIONS='--import=${new URL('count-calls.ts', import.meta.url)}'`;
+  writeFileSync(program, `#!/bin/sh\nexec ${strace} ${env} '${SWARMKEEPER}' "$@"\n`, { mode: 0o755 });
   const take = () => {
     const calls = readFileSync(log, 'utf8');
     truncateSync(log);
-    const perFile = (pattern) => Math.round((calls.match(pattern)?.length ?? 0) / FILES);
+    const count = (pattern) => calls.match(pattern)?.length ?? 0;
+    const perFile = (pattern) => Math.round(count(pattern) / FILES);
     return {
       perFile: { opens: perFile(/openat\([^"\n]*"[^"]*\.small/g), looks: perFile(/statx\([^"\n]*"[^"]*\.small/g) },
+      lists: { parses: count(/\/counted\/parse/g), encodes: count(/\/counted\/encode/g) },
       syncs: calls.match(/\b(?:fsync|fdatasync|syncfs)\(.*/g) ?? [],
     };
   };
@@ -62,13 +66,23 @@ test('a sent folder costs few calls per file, and its update opens no unchanged 
     const sent = sender.take();
     const needless = sent.syncs.filter((call) => /syncfs|swarmkeeper-share-|\.small/.test(call));
     assert.deepEqual(needless, [], "the sender syncs neither its temporary database nor the user's files");
-    return { sender: sent.perFile, receiver: receiver.take().perFile };
+    const received = receiver.take();
+    return { sender: { ...sent.perFile, ...sent.lists }, receiver: { ...received.perFile, ...received.lists } };
   };
 
-  assert.deepEqual(await costs(), { sender: { opens: 2, looks: 2 }, receiver: { opens: 1, looks: 3 } });
+  assert.deepEqual(await costs(), {
+    sender: { opens: 2, looks: 2, parses: 0, encodes: 1 },
+    receiver: { opens: 1, looks: 3, parses: 1, encodes: 0 },
+  });
   appendFileSync(tree.files[0], 'longer');
-  assert.deepEqual(await costs(), { sender: { opens: 0, looks: 2 }, receiver: { opens: 0, looks: 2 } });
-  assert.deepEqual(await costs(), { sender: { opens: 0, looks: 2 }, receiver: { opens: 0, looks: 4 } });
+  assert.deepEqual(await costs(), {
+    sender: { opens: 0, looks: 1, parses: 0, encodes: 1 },
+    receiver: { opens: 0, looks: 2, parses: 1, encodes: 0 },
+  });
+  assert.deepEqual(await costs(), {
+    sender: { opens: 0, looks: 1, parses: 0, encodes: 1 },
+    receiver: { opens: 0, looks: 1, parses: 0, encodes: 0 },
+  });
   await crowd.stop();
 });
 

@@ -11,7 +11,7 @@ type Answer = (...parameters: readonly unknown[]) => unknown;
  */
 export function inOrderOfContent(
   answers: Answers<WritingCalls>,
-  contents: Pick<OpenContents, 'ending' | 'allEnded'>,
+  contents: () => Pick<OpenContents, 'ending' | 'allEnded'> | undefined,
 ): Answers<WritingCalls> {
   const queues = new KeyedQueue<unknown>();
   const ordered =
@@ -19,14 +19,14 @@ export function inOrderOfContent(
     (...parameters) => {
       const sha1 = (parameters[0] as { sha1?: string } | undefined)?.sha1 ?? parameters[0];
       return queues.run(sha1, () => {
-        const ending = name === 'put' ? undefined : contents.ending(sha1 as string);
+        const ending = name === 'put' ? undefined : contents()?.ending(sha1 as string);
         return ending ? ending.then(() => answer(...parameters)) : answer(...parameters);
       });
     };
   const all = Object.entries(answers).map(([name, answer]) => [name, ordered(name, answer as Answer)]);
   const stop = async () => {
     await queues.drained();
-    await contents.allEnded();
+    await contents()?.allEnded();
     await answers.stop();
   };
   // The manifests of all other contents would wait behind a read. Entries are written in the order of their calls.

@@ -77,13 +77,6 @@ export class OpenContents {
     content?.parts.applied?.rest();
   }
 
-  /** @throws {StoreError} NOT_OPEN */
-  get(sha1: string): WritableContent {
-    const content = this.find(sha1);
-    if (!content) throw notOpen(sha1);
-    return content;
-  }
-
   /** @param userModified defined if the records of an open content can be trusted; see `NextVersion` */
   liveRecord(sha1: string, userModified: readonly number[] | undefined): LiveRecord {
     const content = this.find(sha1);
@@ -159,9 +152,10 @@ export class OpenContents {
     return content;
   }
 
-  /** Closes a content cleanly. */
+  /** Closes a content cleanly. @throws {StoreError} NOT_OPEN */
   close(sha1: string): void {
-    const content = this.get(sha1);
+    const content = this.find(sha1);
+    if (!content) throw notOpen(sha1);
     try {
       content.parts.store.close();
     } finally {

@@ -71,7 +71,7 @@ test('a dormant share notices edits, keeps its file, and needs no work at a stop
   writeFileSync(join(folder, '1'), 'x');
   rmSync(join(folder, '2'));
   const wakes = t.mock.method(ChunkStore, 'open');
-  const changedPieces = async (sha1: string) => (await contents.get(sha1).finish(true)).changed;
+  const changedPieces = async (sha1: string) => (await contents.find(sha1)!.finish(true)).changed;
   assert.deepEqual(await changedPieces(unchanged), []);
   assert.deepEqual(await changedPieces(edited), [0]);
   assert.deepEqual(await changedPieces(deleted), [0]);

@@ -11,9 +11,10 @@ import { PEER_FILE } from '../database-format.ts';
 import { earlierBlob } from '../earlier-blob.ts';
 import { storedVersion } from '../earlier-version.ts';
 import { bytesIn, isUnfinished, recordAt } from '../stage/records.ts';
-import type { OpenedContent, WritingCalls, WritingThreadOptions } from '../storage-messages.ts';
+import { notOpen, type OpenedContent, type WritingCalls, type WritingThreadOptions } from '../storage-messages.ts';
 import { inOrderOfContent } from './content-order.ts';
-import { OpenContents } from './open-contents.ts';
+import type { OpenContents } from './open-contents.ts';
+import type { WritableContent } from './writable-content.ts';
 
 /**
  * Opens the database, and returns what the writing thread offers.
@@ -29,68 +30,88 @@ export async function writingCalls(scope: Scope, options: WritingThreadOptions):
   }
   if (database.entries.hasFormerJobs()) (await import('../compat/former-jobs.ts')).convertFormerJobs(database);
   const write = (isDurable: boolean, change: () => void) => (isDurable ? change() : database.withoutSyncs(change));
-  const contents = new OpenContents(scope, database, native);
+  let contents: OpenContents | undefined;
+  // Half of this thread's code, which a peer without contents does not need.
+  const load = async (): Promise<OpenContents> => {
+    const { OpenContents } = await import('./open-contents.ts');
+    contents ??= new OpenContents(scope, database, native);
+    return contents;
+  };
+  const withContents = async <Result>(use: (loaded: OpenContents) => Result | Promise<Result>): Promise<Result> =>
+    await use(contents ?? (await load()));
+  const opened = (sha1: string): WritableContent => {
+    const content = contents?.find(sha1);
+    if (!content) throw notOpen(sha1);
+    return content;
+  };
+  // It was started for a content.
+  if (isTemporary) await load();
   const answers: Answers<WritingCalls> = {
     contents: () => database.contents(),
     entries: () => database.entries.all(),
     writeEntries: (rows, deletedIds, isDurable) => write(isDurable, () => database.entries.write(rows, deletedIds)),
     patchEntry: (row, isDurable) => write(isDurable, () => database.entries.patch(row)),
-    open(wanted, info) {
-      const open = () => database.rememberingRows(() => contents.open(wanted, takeInfo(info)));
-      return movingStates(withBytes(wanted.metainfo, open));
-    },
+    open: (wanted, info) =>
+      withContents((loaded) => {
+        const open = () => database.rememberingRows(() => loaded.open(wanted, takeInfo(info)));
+        return movingStates(withBytes(wanted.metainfo, open));
+      }),
     version: (sha1) => database.version(sha1),
     // A download syncs before it is done, and a share gets its version again from the counter.
     saveVersion: (sha1, stored) => database.withoutSyncs(() => database.saveVersion(sha1, stored)),
     keepAsOriginals: (sha1) => database.saveSharedAs(sha1, 'originals'),
     manifestBytes: (sha1) => moved(database.manifest(sha1)),
     earlierBlob: (query, part) => moved(earlierBlob(database, query, part)),
-    saveManifest: (sha1, bytes) => contents.get(sha1).saveManifest(bytes),
+    saveManifest: (sha1, bytes) => opened(sha1).saveManifest(bytes),
     storedVersion(sha1) {
       const stored = storedVersion(database, sha1);
       return moving(stored, stored?.manifest);
     },
-    put: (sha1, chunks) => contents.get(sha1).put(chunks),
-    checked: (sha1, piece, isRight) => contents.get(sha1).change((store) => store.checked(piece, isRight)),
-    claim: (sha1, choices) => contents.get(sha1).claim(choices),
-    choose: (sha1, unwanted) => contents.get(sha1).choose(unwanted),
-    finish: (sha1, looksForChanges) => contents.get(sha1).finish(looksForChanges),
-    lookAt: (sha1, indexes) => contents.get(sha1).lookAt(indexes),
-    userModified: (sha1) => contents.get(sha1).parts.store.userModified(),
-    fileConditions: (sha1, indexes, isShared) => contents.get(sha1).parts.store.fileConditions(indexes, isShared),
-    readUntouched: (sha1, offset, into) => contents.get(sha1).parts.store.readUntouched(offset, into),
-    survey: (sha1) => contents.get(sha1).survey(),
-    news: (sha1) => contents.get(sha1).parts.store.takeNews(),
-    verified: (sha1, states) => contents.get(sha1).change((store) => store.verified(states)),
-    doubtAll: (sha1) => contents.get(sha1).doubtAll(),
-    forgetFiles: (sha1) => contents.forgetFiles(sha1),
+    put: (sha1, chunks) => opened(sha1).put(chunks),
+    checked: (sha1, piece, isRight) => opened(sha1).change((store) => store.checked(piece, isRight)),
+    claim: (sha1, choices) => opened(sha1).claim(choices),
+    choose: (sha1, unwanted) => opened(sha1).choose(unwanted),
+    finish: (sha1, looksForChanges) => opened(sha1).finish(looksForChanges),
+    lookAt: (sha1, indexes) => opened(sha1).lookAt(indexes),
+    userModified: (sha1) => opened(sha1).parts.store.userModified(),
+    fileConditions: (sha1, indexes, isShared) => opened(sha1).parts.store.fileConditions(indexes, isShared),
+    readUntouched: (sha1, offset, into) => opened(sha1).parts.store.readUntouched(offset, into),
+    survey: (sha1) => opened(sha1).survey(),
+    news: (sha1) => opened(sha1).parts.store.takeNews(),
+    verified: (sha1, states) => opened(sha1).change((store) => store.verified(states)),
+    doubtAll: (sha1) => opened(sha1).doubtAll(),
+    forgetFiles: (sha1) => contents?.forgetFiles(sha1),
     saveNotCopied: (sha1, notCopied) => database.saveNotCopied(sha1, notCopied),
-    close: (sha1) => contents.close(sha1),
-    deletable: (sha1) => contents.get(sha1).parts.store.deletable(),
-    remove: (sha1, deletesFiles) => contents.remove(sha1, deletesFiles),
+    close: (sha1) => withContents((loaded) => loaded.close(sha1)),
+    deletable: (sha1) => opened(sha1).parts.store.deletable(),
+    remove: (sha1, deletesFiles) => withContents((loaded) => loaded.remove(sha1, deletesFiles)),
     chunkPage: (sha1, limit, after) => database.chunkPage(sha1, limit, after),
     recordAt: (place) => recordAt(database, place),
-    isUnfinished: (sha1) => isUnfinished(database, sha1, contents.find(sha1)?.parts.info),
-    liveRecord(sha1, userModified) {
-      const record = contents.liveRecord(sha1, userModified);
-      return moving(record, ...bytesIn(record));
-    },
-    expectInstall: (sha1) => contents.expectInstall(sha1),
+    isUnfinished: (sha1) => isUnfinished(database, sha1, contents?.find(sha1)?.parts.info),
+    liveRecord: (sha1, userModified) =>
+      withContents((loaded) => {
+        const record = loaded.liveRecord(sha1, userModified);
+        return moving(record, ...bytesIn(record));
+      }),
+    expectInstall: (sha1) => contents?.expectInstall(sha1),
     install: (place, from, record) =>
-      void contents.install(place, from, record, storedInfo({ sha1: record.sha1, metainfo: record.metainfo })),
-    installAndOpen(wanted, passed, place, from, record) {
-      const info = takeInfo(passed);
-      const carried = contents.install(place, from, record, info);
-      return movingStates(database.rememberingRows(() => contents.open(wanted, info, carried)));
-    },
+      withContents((loaded) => {
+        loaded.install(place, from, record, storedInfo({ sha1: record.sha1, metainfo: record.metainfo }));
+      }),
+    installAndOpen: (wanted, passed, place, from, record) =>
+      withContents((loaded) => {
+        const info = takeInfo(passed);
+        const carried = loaded.install(place, from, record, info);
+        return movingStates(database.rememberingRows(() => loaded.open(wanted, info, carried)));
+      }),
     stop() {
       // A sync for each of thousands of contents would take minutes on some disks.
-      const failures = database.withoutSyncs(() => contents.closeAll());
+      const failures = database.withoutSyncs(() => contents?.closeAll() ?? []);
       database.close();
       if (failures.length > 0) throw failures[0];
     },
   };
-  return inOrderOfContent(answers, contents);
+  return inOrderOfContent(answers, () => contents);
 }
 
 function movingStates(opened: OpenedContent): OpenedContent {

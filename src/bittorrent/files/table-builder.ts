@@ -1,8 +1,8 @@
 import { CodedError } from '../../runtime/coded-error.ts';
-import { free, grown } from '../../runtime/columns.ts';
 import { LIST_LIMITS } from '../list-limits.ts';
 import { type FileColumns, FLAGS, NO_FOLDER, newMemory, positionsOf, TOP } from './file-columns.ts';
 import { type FileKind, FileTable } from './file-table.ts';
+import { free, grown } from './growing-columns.ts';
 
 export interface NewEntry {
   /** Inside the torrent's folder. Empty if the torrent is a single file. */

@@ -1,5 +1,5 @@
 import type { FileRun } from '../../../bittorrent/files/file-runs.ts';
-import { free, grown } from '../../../runtime/columns.ts';
+import { free, grown } from '../../../bittorrent/files/growing-columns.ts';
 import { type ChunkColumns, ZEROS } from './manifest.ts';
 
 const SPARE_CHUNKS = 64;

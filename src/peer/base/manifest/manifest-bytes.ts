@@ -1,6 +1,6 @@
 // The fields of a manifest. Numbers of a fixed length are big-endian, and times are doubles. Counts are LEB128 in its shortest form.
 
-import { free, grown } from '../../../runtime/columns.ts';
+import { free, grown } from '../../../bittorrent/files/growing-columns.ts';
 import { ManifestError, MODE_BITS } from './manifest.ts';
 
 const encoder = new TextEncoder();

@@ -3,10 +3,10 @@
 import { compareTables } from '../../../bittorrent/files/compare-tables.ts';
 import { type FileRun, filterRuns, outsideRuns, reversedRuns } from '../../../bittorrent/files/file-runs.ts';
 import type { FileTable } from '../../../bittorrent/files/file-table.ts';
+import { grown } from '../../../bittorrent/files/growing-columns.ts';
 import { hasPadName } from '../../../bittorrent/files/read-entries.ts';
 import { TableBuilder } from '../../../bittorrent/files/table-builder.ts';
 import { type Arrangement, arranged } from '../../../bittorrent/pad-files.ts';
-import { grown } from '../../../runtime/columns.ts';
 import { freeBuffer } from '../../../runtime/free-buffer.ts';
 import { type Attributes, MODE_BITS } from '../../base/manifest/manifest.ts';
 import type { FileState } from '../file-layer.ts';

@@ -20,7 +20,7 @@ export function groupNotCopied(all: readonly NotCopied[]): NotCopiedGroup[] {
   }));
 }
 
-/** Returns a list with the same groups, but only the paths that they name. Receiving 200,000 paths would hold up the main thread. */
+/** Returns a list with the same groups, but only the paths that they name. Receiving all paths would hold up the main thread. */
 export function condensed(all: readonly NotCopied[]): NotCopied[] {
   return groupsOf(all).flatMap((group) => {
     if (group.length <= MAX_NAMED) return group;

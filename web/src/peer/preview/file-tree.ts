@@ -1,5 +1,5 @@
 // The tree of a preview and its tick boxes, without any rendering. A click costs one pass over the files below it, and
-// needs no request. Nodes change in place, because a tree may have 200,000 of them.
+// needs no request. Nodes change in place, because a tree may have millions of them.
 
 import type { PreviewView, TickBody } from '../../../../src/api/peer/preview-schemas.ts';
 import { MARK } from '../../../../src/peer/control/limits.ts';

@@ -1,7 +1,5 @@
 // Typed arrays that grow while they are filled.
 
-import { freeBuffer } from './free-buffer.ts';
-
 type Column = Uint8Array | Uint16Array | Int32Array | Uint32Array | Float64Array | BigUint64Array;
 
 /** The collector copes with smaller ones. */
@@ -15,7 +13,8 @@ export function grown<Kind extends Column>(column: Kind, length: number): Kind {
   return larger;
 }
 
-/** See `freeBuffer`. */
-export function free(column: Column): void {
-  if (column.byteLength >= LEAST_FREED_BYTES) freeBuffer(column);
+/** Frees a column now, because the collector would be late. Only its sole owner may call this. */
+export function free({ buffer, byteLength }: Column): void {
+  const isWhole = buffer instanceof ArrayBuffer && buffer.byteLength === byteLength;
+  if (isWhole && byteLength >= LEAST_FREED_BYTES) buffer.transfer(0);
 }

@@ -7,7 +7,7 @@ import { checkPaths, MAX_PATH_BYTES, MAX_PATH_NAMES, PORTABLE_PATHS, POSIX_PATHS
 import { areSameTables, commonFiles, compareTables } from './compare-tables.ts';
 import type { FileRun } from './file-runs.ts';
 import { type ContentFile, FileTable } from './file-table.ts';
-import { type NewEntry, tableOf, withPaths } from './table-builder.ts';
+import { MAX_FOLDERS, type NewEntry, tableOf, withPaths } from './table-builder.ts';
 import { checkTable } from './table-paths.ts';
 import { entriesBytes, writeEntries } from './write-entries.ts';
 
@@ -253,4 +253,10 @@ it('`checkTable` gives the verdict of `checkPaths`', () => {
     }
   });
   fc.assert(check, { numRuns: 200 });
+});
+
+it('A table refuses more folders than its limit, however few its files are', () => {
+  const deep = (at: number): NewEntry => ({ path: [`${at}`, ...Array(49).fill('a'), 'file'], length: 1, kind: 'file' });
+  const entries = Array.from({ length: MAX_FOLDERS / 50 + 1 }, (_, at) => deep(at));
+  assert.throws(() => tableOf('top', entries), { code: 'TOO_MANY_FILES', message: /1000000 folders/ });
 });

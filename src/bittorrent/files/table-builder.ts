@@ -4,6 +4,9 @@ import { type FileColumns, FLAGS, NO_FOLDER, newMemory, positionsOf, TOP } from 
 import { type FileKind, FileTable } from './file-table.ts';
 import { free, grown } from './growing-columns.ts';
 
+/** A folder costs ten times as much to parse as a file, and three bytes of a stranger's list can name one. */
+export const MAX_FOLDERS = 1_000_000;
+
 export interface NewEntry {
   /** Inside the torrent's folder. Empty if the torrent is a single file. */
   readonly path: readonly string[];
@@ -108,7 +111,7 @@ export class TableBuilder {
     const key = `${above}/${name}`;
     const known = this.#folderNumbers.get(key);
     if (known !== undefined) return known;
-    if (this.#folders.count > LIST_LIMITS.files) throw tooMany('folders');
+    if (this.#folders.count > MAX_FOLDERS) throw tooMany(MAX_FOLDERS, 'folders');
     this.#folderNumbers.set(key, this.#folders.count);
     this.#folders.addText(above, name);
     return this.#folders.count - 1;
@@ -132,7 +135,7 @@ export class TableBuilder {
 
   #addRow(length: number, flags: number): void {
     const index = this.count;
-    if (index >= LIST_LIMITS.files) throw tooMany('files');
+    if (index >= LIST_LIMITS.files) throw tooMany(LIST_LIMITS.files, 'files');
     if (!Number.isSafeInteger(length) || length < 0 || !Number.isSafeInteger(this.#size + length)) {
       throw new ContentLayoutError('INVALID_LENGTH', `the file at byte ${this.#size} has an invalid length, ${length}`);
     }
@@ -204,8 +207,8 @@ class NodeList {
   }
 }
 
-function tooMany(what: string): ContentLayoutError {
-  return new ContentLayoutError('TOO_MANY_FILES', `the torrent has more than ${LIST_LIMITS.files} ${what}`);
+function tooMany(limit: number, what: string): ContentLayoutError {
+  return new ContentLayoutError('TOO_MANY_FILES', `the torrent has more than ${limit} ${what}`);
 }
 
 const utf8 = new TextEncoder();

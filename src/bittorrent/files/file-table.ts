@@ -172,6 +172,11 @@ export class FileTable implements Nodes {
     return top === this.top ? this.pathIndex.find(inside) : undefined;
   }
 
+  /** The same for a path as from `insideOf`. */
+  indexInside(text: string): number | undefined {
+    return this.pathIndex.find(text === '' ? [] : text.split('/'));
+  }
+
   /** Returns the indexes of the stored files, in order. */
   *stored(): Generator<number, undefined> {
     for (let index = 0; index < this.length; index++) if (this.isStored(index)) yield index;

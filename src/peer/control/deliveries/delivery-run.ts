@@ -55,11 +55,8 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
   const isLong = hasLongList(content);
   const offered: OfferedContent = {
     ...common,
-
     files: isFolder ? files.count((index) => files.isStored(index)) : undefined,
-
     hasLongList: () => isLong,
-
     isIndividual: hasSeveralModes || orders.some(({ signed }) => signed?.heldKeys?.length),
     complete: (offer, machine) => ({ ...termsFor(offer.to[0], machine).complete(offer, machine), ...ofHandOut }),
     judge: (report, machine) => termsFor(report.calledAs, machine).judge(report, machine),

@@ -103,7 +103,7 @@ export class EarlierFiles {
     const namesakes = new Map<number, Namesake>();
     const files = this.#info.files.original;
     for (const [at, path] of paths.entries()) {
-      const index = files.pathIndex.find(path === '' ? [] : path.split('/'));
+      const index = files.indexInside(path);
       if (index !== undefined) namesakes.set(at, { offset: files.offsetOf(index), length: files.lengthOf(index) });
     }
     return namesakes;

@@ -15,7 +15,6 @@ import { stateOf } from '../../../disk/file-identity.ts';
 import { type FileState, isSameState } from '../../../disk/file-layer.ts';
 import { type FoundFile, foundAt } from '../../../disk/tree/found-files.ts';
 import type { HashMemory } from '../../../store/create-torrent/hash-memory.ts';
-import type { Hashed } from '../../../store/create-torrent/torrent-plan.ts';
 
 /** More than the files that may be busy together. */
 const MAX_LOST = 64;
@@ -40,13 +39,13 @@ export class QuietCopies {
   /** Returns whether the last torrent of the source has a file; undefined if that torrent is not remembered. */
   async has(path: string): Promise<boolean | undefined> {
     const last = await this.#memory.recall(this.#top, 'watched');
-    return last && indexIn(last, path) !== undefined;
+    return last && last.files.table.indexInside(path) !== undefined;
   }
 
   /** @returns `new` if the last torrent of the source lacks the file, and `lost` if its bytes cannot be had */
   async of(path: string): Promise<QuietCopy | 'new' | 'lost'> {
     const last = await this.#memory.recall(this.#top, 'watched');
-    const index = last && indexIn(last, path);
+    const index = last?.files.table.indexInside(path);
     if (!last || index === undefined) return 'new';
     const file = foundAt(last.files, index);
     if (file.length > MAX_COPY_BYTES || isSameState(this.#lost.get(path), file.state)) return 'lost';
@@ -70,10 +69,6 @@ export class QuietCopies {
       if (!copies.includes(join(folder, name))) await rm(join(folder, name), { force: true });
     }
   }
-}
-
-function indexIn({ files }: Hashed, path: string): number | undefined {
-  return files.table.pathIndex.find(path === '' ? [] : path.split('/'));
 }
 
 /** Copies the beginning of a file. @returns false if it does not have these chunks */

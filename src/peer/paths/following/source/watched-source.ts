@@ -203,7 +203,7 @@ export class WatchedSource implements VersionSource {
     const mayBePublished = async (path: string) =>
       published
         ? fileIn(published.files, path) !== undefined
-        : last.files?.indexOf(`${last.files.top}/${path}`) !== undefined ||
+        : last.files?.indexInside(path) !== undefined ||
           ((await this.#copies?.has(path)) ?? (await this.#parts.hasVersions()));
     const setting = { nowMs: this.#now(), pace: this.#pace, copies: this.#copies, published, mayBePublished, others };
     const version = await aroundBusyFiles(source, busy, setting);

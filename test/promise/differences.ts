@@ -19,5 +19,12 @@ export const DIFFERENCES: Readonly<Record<string, readonly Difference[] | undefi
         '/readyz never returned 200 at the second of two instances, although it served clients. In 0.4.0 it did.',
     },
   ],
-  '0.6.0': [],
+  '0.6.0': [
+    {
+      file: 'test/network/crowd/folder-costs.test.ts',
+      name: 'a sent folder costs few calls per file, and its update opens no unchanged file',
+      wrongResult:
+        'An update looked up to four times at files that it never read. The test demands those exact numbers.',
+    },
+  ],
 };

@@ -189,10 +189,10 @@ describe('The parser of a list of files', () => {
     const rules = fc.constantFrom(POSIX_PATHS, PORTABLE_PATHS);
     const check = fc.property(fc.array(entry, { maxLength: 6 }), fc.nat(63), rules, (files, mask, rules) => {
       const mixed = files.map((each, at) => (mask & (1 << at) ? forDecoder(each) : each));
-      const [one, ...others] = [files, mixed, files.map(forDecoder)].map((each) =>
-        outcome(() => [...parse(torrentOf(each), rules)]),
-      );
-      assert.deepEqual(others, [one, one]);
+      const parsed = (entries: typeof mixed) => outcome(() => [...parse(torrentOf(entries), rules)]);
+      const expected = parsed(files);
+      assert.deepEqual(parsed(mixed), expected);
+      assert.deepEqual(parsed(files.map(forDecoder)), expected);
     });
     fc.assert(check, { numRuns: 300 });
   });

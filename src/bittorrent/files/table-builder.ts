@@ -4,7 +4,7 @@ import { type FileColumns, FLAGS, NO_FOLDER, newMemory, positionsOf, TOP } from 
 import { type FileKind, FileTable } from './file-table.ts';
 import { free, grown } from './growing-columns.ts';
 
-/** A folder costs ten times as much to parse as a file, and three bytes of a stranger's list can name one. */
+/** Parsing a folder takes time and memory, and three bytes of a stranger's list can name one. */
 export const MAX_FOLDERS = 1_000_000;
 
 export interface NewEntry {

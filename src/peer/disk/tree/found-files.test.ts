@@ -21,7 +21,8 @@ test('any file can be added, changed and deleted, with the result of a new scan'
   let found = scanOf(files);
   for (const length of [0, 2, undefined]) {
     for (const path of paths) {
-      const [before, file] = [found, length === undefined ? undefined : fileOf(path, length)];
+      const before = found;
+      const file = length === undefined ? undefined : fileOf(path, length);
       if (file) files.set(path, file);
       else files.delete(path);
       found = withFiles(found, new Map([[path, file]]));

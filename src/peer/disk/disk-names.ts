@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContentLayout } from '../../bittorrent/content-layout.ts';
+import { isPlainlyPortable } from '../../bittorrent/files/portable-names.ts';
 import { hasName, withValidPaths } from '../../bittorrent/files/table-paths.ts';
 import { repairedName, repairedPaths } from '../../bittorrent/repaired-paths.ts';
 import { isStorable, PORTABLE_PATHS, POSIX_PATHS } from '../../bittorrent/torrent-paths.ts';
@@ -41,7 +42,7 @@ export function storableName(folder: string, name: string, canHold?: NameTest): 
 export function storablePaths(options: DiskNamesOptions): RenamedPaths {
   const { info, folder, savedAs, canHold } = options;
   const former = outsideWorkFolders(options);
-  if (!info.isFolder) return former;
+  if (!info.isFolder || (former.size === 0 && isPlainlyPortable(info.files))) return former;
   const indexes = [...info.files.stored()];
   const pathOf = (index: number) => former.get(index) ?? info.files.pathOf(index).slice(1);
   const paths = { [Symbol.iterator]: () => indexes.values().map(pathOf) };

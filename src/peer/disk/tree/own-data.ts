@@ -45,8 +45,9 @@ export class OwnDataCheck {
     if (stats.size === PATH_KEYS.bytes) return PATH_KEYS.name.test(basename(fullPath));
     // The digits alone could be a checksum.
     if (fullPath.endsWith('.key')) return keyIn(fullPath) !== undefined;
+    if (!BARE_KEY_BYTES.includes(stats.size)) return false;
     const isNamedKey = /key/i.test(basename(fullPath));
-    const key = (isNamedKey || this.#key) && BARE_KEY_BYTES.includes(stats.size) ? keyIn(fullPath) : undefined;
+    const key = isNamedKey || this.#key ? keyIn(fullPath) : undefined;
     return key !== undefined && (isNamedKey || key.equals(this.#key!));
   }
 

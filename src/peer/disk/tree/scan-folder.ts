@@ -170,9 +170,8 @@ class Scan {
       throw notReadable(path, cause);
     }
     const { folders, links, leftOut } = this.#found;
-    for (const list of [folders, links]) list.sort((a, b) => compare(a.path.join('/'), b.path.join('/')));
     leftOut.sort((a, b) => compare(a.path, b.path));
-    return this.#found;
+    return { ...this.#found, folders: byPath(folders), links: byPath(links) };
   }
 
   /** @throws the system's error if the folder itself cannot be read; {@link SourceError} */
@@ -197,14 +196,15 @@ class Scan {
     this.#noteSecret(path);
     this.#found.folders.push(foundFolder(path, stats, this.#scan.beganNs));
     this.#requireRoom();
-    const hasIgnoreFile = listed.some((each) => each.name.toString() === IGNORE_FILE && !each.isDirectory());
+    const hasIgnoreFile = listed[names.indexOf(IGNORE_FILE)]?.isDirectory() === false;
     const patterns = hasIgnoreFile ? readIgnoreFile(join(fullPath, IGNORE_FILE)) : undefined;
     if (patterns) this.#found.ignoreFiles.push({ folder: path, patterns });
     const room = MAX_PATH_BYTES - Buffer.byteLength([this.#name, ...path, ''].join('/'));
     const folder = { fullPath, path, roots, room, isDataFolder, rules: outer.inside(path, patterns) };
-    const [{ only }, prefix] = [this.#scan, [...path, ''].join('/')];
-    const wanted = only ? listed.filter((_, index) => only.has(prefix + names[index])) : listed;
-    const entries = wanted.flatMap((each) => this.#choose(each, folder) ?? []).sort((a, b) => compare(a.key, b.key));
+    const { only } = this.#scan;
+    const wanted = only ? listed.filter((_, index) => only.has([...path, names[index]].join('/'))) : listed;
+    const chosen = wanted.map((each) => this.#choose(each, folder));
+    const entries = chosen.filter((entry) => entry !== undefined).sort((a, b) => compare(a.key, b.key));
     const folderBytes = path.reduce((sum, name) => sum + nameBytes(name), 0);
     for (const entry of entries) {
       if (this.#scan.isCancelled()) throw new SourceError('ABORTED', 'hashing was cancelled');
@@ -220,7 +220,8 @@ class Scan {
   /** Returns the entry if it is a file or folder to share. Takes note of all others. */
   #choose(listed: Dirent<string | Buffer>, folder: Inside): Entry | undefined {
     const name = listed.name.toString();
-    const [path, fullPath] = [[...folder.path, name], folder.fullPath + sep + name];
+    const path = [...folder.path, name];
+    const fullPath = folder.fullPath + sep + name;
     const isFolder = listed.isDirectory();
     const unwanted = folder.rules.test(path, isFolder, isFolder || listed.isSymbolicLink());
     if (unwanted) return this.#leaveOut(path, unwanted);
@@ -350,8 +351,13 @@ function notReadable(fullPath: string, cause: unknown): SourceError {
 
 /** Returns the length of a name in a torrent, where its length and a colon precede it. */
 function nameBytes(name: string): number {
-  const bytes = Buffer.byteLength(name);
+  const bytes = utf8Bytes(name);
   return `${bytes}:`.length + bytes;
+}
+
+function byPath<Each extends { readonly path: readonly string[] }>(entries: readonly Each[]): Each[] {
+  const keyed = entries.map((entry) => ({ entry, key: entry.path.join('/') }));
+  return keyed.sort((a, b) => compare(a.key, b.key)).map(({ entry }) => entry);
 }
 
 function compare(one: string, other: string): number {

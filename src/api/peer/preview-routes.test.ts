@@ -75,3 +75,11 @@ test('a share takes tens of thousands of ticks, and its preview has a tree only 
   await waitFor('the share', async () => (await peer.ask('GET', `/shares/${id}`)).body.state === 'done');
   assert.deepEqual((await peer.ask('POST', '/previews', { share })).body.files.paths, ['kept']);
 });
+
+test('a preview takes an ID for its progress, which ends with it', async (t) => {
+  const peer = await TestPeerApi.start(t);
+  const share = await peer.write('exam', 10);
+  assert.equal((await peer.ask('POST', '/previews', { share, progressId: 'mine' })).status, 200);
+  assert.deepEqual((await peer.ask('GET', '/previews/progress/mine')).body, { filesFound: 0 });
+  assert.equal((await peer.ask('POST', '/previews', { share, progressId: 'x'.repeat(65) })).status, 400);
+});

@@ -8,6 +8,8 @@ import { refuse } from './peer-errors.ts';
 import {
   DiskQuerySchema,
   DiskSchema,
+  PreviewProgressParamsSchema,
+  PreviewProgressSchema,
   PreviewRequestSchema,
   PreviewSchema,
   SendPreviewedSchema,
@@ -55,6 +57,18 @@ export function previewRoutes(service: PeerService): FastifyPluginAsyncZod {
         const previews = await service.previews();
         return await previews.preview(body, closed.signal).catch(refuse);
       },
+    });
+
+    app.route({
+      method: 'GET',
+      url: '/api/v1/previews/progress/:progressId',
+      schema: {
+        operationId: 'getPreviewProgress',
+        summary: 'Say how far a preview has come with its scan',
+        params: PreviewProgressParamsSchema,
+        response: { 200: PreviewProgressSchema, 400: ErrorSchema },
+      },
+      handler: async ({ params }) => ({ filesFound: (await service.previews()).filesFound(params.progressId) }),
     });
 
     app.route({

@@ -66,7 +66,11 @@ const ofDrop = SendSchema.partial().extend({
     .meta({ description: 'Files that have yet to be uploaded. Without `to`, they would be public' }),
 });
 const token = z.hash('sha256').meta({ description: 'Stands for the targets and the files of the preview' });
-const asked = { withTree: z.boolean().optional().meta({ description: 'Adds `tree` to the preview' }) };
+const progressId = z.string().min(1).max(64);
+const asked = {
+  withTree: z.boolean().optional().meta({ description: 'Adds `tree` to the preview' }),
+  progressId: progressId.optional().meta({ description: 'Any text of your choice, for `getPreviewProgress`' }),
+};
 const confirmed = {
   token,
   treeId: text.optional().meta({ description: 'The `id` of its `tree`. With it, `ticks` may have grown since' }),
@@ -86,6 +90,12 @@ export const SendPreviewedSchema = z.union([
   ofCorrection.extend(confirmed),
   ofShare.extend(confirmed),
 ]);
+
+export const PreviewProgressParamsSchema = z.object({ progressId });
+export const PreviewProgressSchema = z.object({
+  filesFound: count.meta({ description: 'So far. It is 0 if no preview with this ID is under way' }),
+});
+export type PreviewProgressView = z.infer<typeof PreviewProgressSchema>;
 
 const firstPaths = z.object({ count, paths: z.array(z.string()).meta({ description: 'The first 200' }) });
 

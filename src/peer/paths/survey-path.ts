@@ -5,14 +5,15 @@ import { inSlices } from '../../runtime/steps.ts';
 import { differencesOf, type TreeDifferences } from '../base/manifest/compare-manifests.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-import { storedState } from '../disk/stored-state.ts';
-import { filesIn } from '../disk/tree/found-files.ts';
+
+import { bytesOfScan } from '../disk/tree/found-files.ts';
 import { makeTorrent } from '../store/create-torrent/make-torrent.ts';
 import { findSource, type ScanOptions, type Source, SourceError } from '../store/create-torrent/source-files.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 import type { PathParts } from './path-parts.ts';
 
-export interface PathSurveyOptions extends Pick<ScanOptions, 'exclude' | 'followLinks' | 'ticks' | 'signal'> {
+export interface PathSurveyOptions
+  extends Pick<ScanOptions, 'exclude' | 'followLinks' | 'ticks' | 'signal' | 'onFound'> {
   /** Asks for `PathSurvey.all`. */
   readonly withExcluded?: boolean | undefined;
   /** The version to compare with. That needs hashing, because the time of a file says nothing about its bytes. */
@@ -57,7 +58,7 @@ async function withExcludedFiles(path: string, source: Source, options: ScanOpti
 /** Returns a text that changes with anything that the source shares. Files that are left out do not affect it. */
 export function sourceDigest({ files, folders, links }: Source): string {
   const digest = createHash('sha256');
-  for (const { path, mode, state } of filesIn(files)) digest.update(JSON.stringify([path, mode, storedState(state)]));
+  for (const bytes of bytesOfScan(files)) digest.update(bytes);
   for (const { path } of folders) digest.update(JSON.stringify(path));
   for (const { path, target } of links) digest.update(JSON.stringify([path, target]));
   return digest.digest('hex');

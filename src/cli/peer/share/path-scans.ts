@@ -1,5 +1,6 @@
 // Lets `share` and `send` look at their paths before they have a peer.
 
+import { basename } from 'node:path';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import { peerFolder } from '../../../peer/control/peer-folder.ts';
 import { type Source, scanPath } from '../../../peer/control/previews/scan-path.ts';
@@ -7,6 +8,7 @@ import type { Scope } from '../../../runtime/scope.ts';
 import { dataOfPeer } from '../running/peer-data.ts';
 import { secretPaths } from '../secret-paths.ts';
 import type { SendOptions } from '../send/send-options.ts';
+import { TransferView } from '../view/transfer-view.ts';
 import type { ShareOptions } from './share-options.ts';
 
 export type SourceOptions = ShareOptions | SendOptions;
@@ -39,6 +41,12 @@ export class PathScans {
   async #scan(path: string): Promise<Source> {
     const { exclude, followLinks } = this.options;
     const own = { paths: [await this.userFolder(), ...(await secretPaths(this.options))], key: this.#key };
-    return await scanPath(path, { exclude, followLinks, own, scope: this.#scope });
+    const view = new TransferView(this.options.json === true);
+    try {
+      const { found } = view.hashing(basename(path));
+      return await scanPath(path, { exclude, followLinks, own, onFound: found, scope: this.#scope });
+    } finally {
+      view.close();
+    }
   }
 }

@@ -1,7 +1,7 @@
 // Finds the two slips that make a command offer too much: a forgotten exclusion, and a pattern that matches nothing.
 
 import { join } from 'node:path';
-import { filesIn } from '../../disk/tree/found-files.ts';
+import { pathsOfFiles } from '../../disk/tree/found-files.ts';
 import { excludesItself, IgnoreRules, ignoreRules } from '../../disk/tree/ignore-rules.ts';
 import type { Source, SourceChoices } from '../../disk/tree/source.ts';
 import { withSpellingsOf } from '../../disk/tree/typed-patterns.ts';
@@ -11,8 +11,9 @@ export async function excludedBy({ exclude = [], ticks }: SourceChoices, source:
   const choices = { exclude: await withSpellingsOf(rootOf(source), exclude), ticks };
   // Ignore files have had their say in the scan.
   const isExcluded = ignoreRules({ ...source, choices, ignoreFiles: [] });
-  const entries = [...filesIn(source.files), ...source.links];
-  return entries.filter(({ path }) => isExcluded(path, false)).map(({ path }) => path.join('/'));
+  const files = pathsOfFiles(source.files).filter((path) => isExcluded(path, false));
+  const links = source.links.map(({ path }) => path).filter((path) => isExcluded(path, false));
+  return [...files, ...links].map((path) => path.join('/'));
 }
 
 /** Returns whether a pattern matches a path itself, as in `share * --exclude private`. */
@@ -46,7 +47,7 @@ function* entriesOf({ leftOut, folders, files, links }: Source): Generator<Found
   // The scan does not say which of them are folders.
   for (const { path } of leftOut) yield { path: path.split('/'), isFolder: true };
   for (const { path } of folders.slice(1)) yield { path, isFolder: true };
-  for (const { path } of filesIn(files)) yield { path, isFolder: false };
+  for (const path of pathsOfFiles(files)) yield { path, isFolder: false };
   for (const { path } of links) yield { path, isFolder: false };
 }
 

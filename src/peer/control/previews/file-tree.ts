@@ -1,7 +1,8 @@
 // The files of a preview as the pages get them: all of them in one reply, so that ticking a box needs no request.
 
+import { TOP } from '../../../bittorrent/files/file-columns.ts';
 import type { TreeDifferences } from '../../base/manifest/compare-manifests.ts';
-import { filesIn } from '../../disk/tree/found-files.ts';
+
 import type { Source } from '../../disk/tree/source.ts';
 import { foldersAbove } from '../../disk/tree/ticks.ts';
 import { secretPattern } from '../../disk/tree/well-known-secrets.ts';
@@ -39,10 +40,13 @@ export interface LeafFacts {
 }
 
 export function leavesOf({ files, links, folders }: Source): Leaf[] {
-  const leaves = Array.from(filesIn(files), ({ path, length }) => ({ path: path.join('/'), size: length, marks: 0 }));
+  const { table } = files;
+  const leafAt = (index: number) => ({ path: table.insideOf(index), size: table.lengthOf(index), marks: 0 });
+  const leaves = Array.from({ length: table.length }, (_, index) => leafAt(index));
   for (const { path } of links) leaves.push({ path: path.join('/'), size: 0, marks: MARK.link });
   const inner = folders.slice(1).map(({ path }) => path.join('/'));
-  const filled = new Set([...leaves.map(({ path }) => path), ...inner].map((path) => splitPath(path).folder));
+  const filled = new Set([...folders, ...links].map(({ path }) => path.slice(0, -1).join('/')));
+  for (let folder = TOP; folder < table.folderCount; folder++) filled.add(table.folderPath(folder).slice(1).join('/'));
   for (const path of inner) if (!filled.has(path)) leaves.push({ path, size: 0, marks: MARK.folder });
   return leaves;
 }

@@ -13,7 +13,7 @@ import type { Source, Tick } from '../../disk/tree/source.ts';
 import { Ticks } from '../../disk/tree/ticks.ts';
 import { pathOfPlace } from '../../disk/work-folders/place.ts';
 import { mayExist } from '../../paths/may-exist.ts';
-import { type PathSurvey, sourceDigest } from '../../paths/survey-path.ts';
+import { type PathSurvey, type PathSurveyOptions, sourceDigest } from '../../paths/survey-path.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import { coversTarget, shownTarget } from '../../sending/targets.ts';
 import type { Deliveries } from '../deliveries/deliveries.ts';
@@ -55,10 +55,8 @@ interface PathRequest {
 type UploadRequest = { readonly upload: string; readonly to: readonly string[] };
 type ContentRequest = { readonly content: string; readonly to?: readonly string[] | undefined };
 type DropRequest = { readonly dropped: readonly Omit<Leaf, 'marks'>[]; readonly to?: readonly string[] | undefined };
-export type PreviewRequest =
-  | ((SendRequest | UploadRequest) & { readonly withTree?: boolean | undefined })
-  | ContentRequest
-  | DropRequest;
+type Wishes = { readonly withTree?: boolean | undefined; readonly progressId?: string | undefined };
+export type PreviewRequest = ((SendRequest | UploadRequest) & Wishes) | ContentRequest | DropRequest;
 
 /** `PreviewSchema` describes the fields. */
 export interface SendPreview extends PreviewFiles {
@@ -86,6 +84,11 @@ interface SharingService {
   requireFreeLinks(): void;
 }
 
+interface Progress {
+  readonly id: string | undefined;
+  filesFound: number;
+}
+
 interface KeptTree extends ShownFiles {
   readonly token: string;
   /** See `#planText`. */
@@ -100,7 +103,7 @@ export class Previews {
   readonly #service: SharingService;
   readonly #notes: ChoiceNotes;
   readonly #trees = new RecentMap<string, KeptTree>(MAX_TREES);
-  #underWay = 0;
+  readonly #underWay = new Set<Progress>();
 
   constructor(peer: Peer, deliveries: Deliveries, service: SharingService, userFolder: string) {
     this.#peer = peer;
@@ -111,10 +114,11 @@ export class Previews {
 
   /** @throws {PeerError} TOO_MANY, UNKNOWN_OPTIONS, NOT_COMPLETE, and as `send`; as `Paths.survey` */
   async preview(request: PreviewRequest, signal: AbortSignal): Promise<SendPreview> {
-    if (this.#underWay >= MAX_UNDER_WAY) {
+    if (this.#underWay.size >= MAX_UNDER_WAY) {
       throw new PeerError('TOO_MANY', `${MAX_UNDER_WAY} previews are already in progress; wait until one is finished`);
     }
-    this.#underWay++;
+    const progress = { id: 'progressId' in request ? request.progressId : undefined, filesFound: 0 };
+    this.#underWay.add(progress);
     try {
       if ('content' in request) return await this.#describeContent(request);
       if ('dropped' in request) return await this.#describeDrop(request);
@@ -123,10 +127,19 @@ export class Previews {
       // A user who sends a received item itself means it.
       const inside = received.some(({ path }) => path === '') ? [] : received;
       const ticks = 'upload' in request ? [] : [...inside, ...(request.ticks ?? [])];
-      return await this.#describe({ ...plan, choices: withTicks(plan.choices, ticks) }, request.withTree, signal);
+      const onFound = (files: number) => {
+        progress.filesFound = files;
+      };
+      const options = { withExcluded: request.withTree, onFound, signal };
+      return await this.#describe({ ...plan, choices: withTicks(plan.choices, ticks) }, options);
     } finally {
-      this.#underWay--;
+      this.#underWay.delete(progress);
     }
+  }
+
+  /** Returns the number of files that a preview has found so far; 0 if none with this ID is under way. */
+  filesFound(progressId: string): number {
+    return this.#underWay.values().find(({ id }) => id === progressId)?.filesFound ?? 0;
   }
 
   /**
@@ -202,10 +215,11 @@ export class Previews {
     return received.map(({ path }) => ({ path, isTicked: false }));
   }
 
-  async #describe(plan: SendPlan, withTree: boolean | undefined, signal: AbortSignal): Promise<SendPreview> {
+  async #describe(plan: SendPlan, options: PathSurveyOptions): Promise<SendPreview> {
+    const withTree = options.withExcluded;
     const { path, isPublic, isWatched, orders, choices, earlier } = plan;
     if (orders.length > 0) this.#deliveries.prepare();
-    const survey = await this.#peer.paths.survey(path, { ...choices, earlier, withExcluded: withTree, signal });
+    const survey = await this.#peer.paths.survey(path, { ...choices, ...options, earlier });
     if (plan.areChoicesUnknown) requireNoOptions(survey);
     const { source, all = source, differences } = survey;
     const { name, secrets } = source;
@@ -213,13 +227,13 @@ export class Previews {
     const inbox = this.#inbox;
     const received = await receivedIn(path, inbox);
     const included = leavesOf(source);
-    const paths = pathsIn(included);
+    const paths = all === source ? undefined : pathsIn(included);
     const isSingleUnticked = !isFolder && isAllUnticked(choices);
     const leaves = withMarks(all === source ? included : leavesOf(all), {
       name,
       differences,
       isReceived: (each) => received.at(each) === true,
-      isTicked: (each) => paths.has(each) && !isSingleUnticked,
+      isTicked: (each) => (paths?.has(each) ?? true) && !isSingleUnticked,
     });
     const token = this.#tokenOf(plan, source);
     const { added = [], changed = [], removed = [] } = differences ?? {};

@@ -1,9 +1,10 @@
 // What a preview with tick boxes has shown. A token cannot stand for it, because the user changes the ticks afterwards,
 // and because a file that keeps changing must not hold up the others once it is unticked.
 
-import { storedState } from '../../disk/stored-state.ts';
-import { filesIn } from '../../disk/tree/found-files.ts';
-import type { FoundFile, Source, Tick } from '../../disk/tree/source.ts';
+import { compareTables } from '../../../bittorrent/files/compare-tables.ts';
+import { countOf, filterRuns } from '../../../bittorrent/files/file-runs.ts';
+import { isAlike } from '../../disk/tree/found-files.ts';
+import type { Source, Tick } from '../../disk/tree/source.ts';
 import { Ticks } from '../../disk/tree/ticks.ts';
 
 export interface ShownFiles {
@@ -15,7 +16,8 @@ export interface ShownFiles {
 
 export function hasTickedFile(shown: ShownFiles, ticks: readonly Tick[]): boolean {
   const isTicked = tickedIn(shown, ticks);
-  return filesIn(shown.all.files).some(isTicked);
+  const { table } = shown.all.files;
+  return table.some((index) => isTicked(table.insideOf(index)));
 }
 
 /**
@@ -23,27 +25,28 @@ export function hasTickedFile(shown: ShownFiles, ticks: readonly Tick[]): boolea
  * @param isWatched true if later changes are published anyway. Its files may then have changed, or be missing while busy
  */
 export function isAsShown(source: Source, shown: ShownFiles, ticks: readonly Tick[], isWatched: boolean): boolean {
+  const { all } = shown;
   const isTicked = tickedIn(shown, ticks);
-  const textsOf = ({ files, links }: Source, keeps: typeof isTicked) => [
-    ...filesIn(files)
-      .filter(keeps)
-      .map(({ path, mode, state }) => JSON.stringify(isWatched ? path : [path, mode, storedState(state)])),
-    ...links.filter(keeps).map(({ path, target }) => JSON.stringify([path, target])),
-  ];
-  const wanted = new Set(textsOf(shown.all, isTicked));
-  const found = textsOf(source, () => true);
-  const folders = new Set(shown.all.folders.map(({ path }) => path.join('/')));
+  const isTickedAt = (index: number) => isTicked(all.files.table.insideOf(index));
+  const isShown = (from: number, to: number) =>
+    isTickedAt(from) && (isWatched || isAlike(all.files, from, source.files, to));
+  const files = countOf(filterRuns(compareTables(all.files.table, source.files.table), isShown));
+  const links = new Set(all.links.filter(({ path }) => isTicked(path.join('/'))).map(textOf));
+  const folders = new Set(all.folders.map(({ path }) => path.join('/')));
+  const hasAll = files === all.files.table.count(isTickedAt) && source.links.length === links.size;
   return (
-    (isWatched || found.length === wanted.size) &&
-    found.every((text) => wanted.has(text)) &&
+    (isWatched || hasAll) &&
+    files === source.files.table.length &&
+    source.links.every((link) => links.has(textOf(link))) &&
     source.folders.every(({ path }) => folders.has(path.join('/')))
   );
 }
 
-function tickedIn({ unticked }: ShownFiles, list: readonly Tick[]): (entry: Pick<FoundFile, 'path'>) => boolean {
+function textOf({ path, target }: Source['links'][number]): string {
+  return JSON.stringify([path, target]);
+}
+
+function tickedIn({ unticked }: ShownFiles, list: readonly Tick[]): (path: string) => boolean {
   const ticks = new Ticks(list);
-  return (entry) => {
-    const path = entry.path.join('/');
-    return ticks.at(path) ?? !unticked.has(path);
-  };
+  return (path) => ticks.at(path) ?? !unticked.has(path);
 }

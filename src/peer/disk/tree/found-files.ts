@@ -115,6 +115,17 @@ export function* filesIn(files: FoundFiles): Generator<FoundFile, undefined> {
   for (let index = 0; index < files.table.length; index++) yield foundAt(files, index);
 }
 
+/** Yields the path of each file inside the shared folder, at a fraction of the cost of `filesIn`. */
+export function* pathsOfFiles({ table }: FoundFiles): Generator<readonly string[], undefined> {
+  for (let index = 0; index < table.length; index++) yield table.pathOf(index).slice(1);
+}
+
+/** Returns bytes that are the same for two scans if their files have the same paths, states and modes. */
+export function bytesOfScan({ table, states, modes }: FoundFiles): Uint8Array[] {
+  const plainModes = modes.map((mode) => mode & MODE_BITS);
+  return [new Uint8Array(table.columns.memory), bytesOf(states), new Uint8Array(plainModes.buffer)];
+}
+
 /** @param files sorted by path @param path with slashes */
 export function fileIn(files: FoundFiles, path: string): FoundFile | undefined {
   const index = positionOf(files.table, path);
@@ -170,7 +181,8 @@ export function arrangedFiles(files: FoundFiles, arrangement: Arrangement): Foun
   return { table, states, modes, mtimesUs, unsettled: files.unsettled };
 }
 
-function isAlike(one: FoundFiles, index: number, other: FoundFiles, otherIndex: number): boolean {
+/** Returns whether a file has the same state and mode in two scans. */
+export function isAlike(one: FoundFiles, index: number, other: FoundFiles, otherIndex: number): boolean {
   const hasSameMode = (one.modes[index] & MODE_BITS) === (other.modes[otherIndex] & MODE_BITS);
   return hasSameMode && haveSameState(one.states, index, other.states, otherIndex);
 }

@@ -16,6 +16,7 @@ import { lastName } from '../downloads/edit-words.ts';
 import { peer } from '../live/peer-live.ts';
 import { cancelShare, dismissShare } from '../share/share-actions.ts';
 import { type Again, AgainQuestion, mayBeNewClass } from './again-question.tsx';
+import { CheckingFiles } from './checking-files.tsx';
 import { FileTree, type TreeNode } from './file-tree.ts';
 import { openPreviews, type PreviewQuestion } from './open-previews.ts';
 import { isUnchanged, PreviewSummary } from './preview-summary.tsx';
@@ -44,8 +45,9 @@ export function PreviewDialog(props: PreviewQuestion & { readonly onBack?: () =>
   const [sending, setSending] = useState<{ readonly begun?: Promise<ShareView>; readonly shareId?: number }>();
   const [again, setAgain] = useState<Again>();
   const [failure, setFailure] = useState<Failure>();
+  const [progressId] = useState(() => Math.random().toString(36).slice(2));
   const { data, error, busy } = useResource(String(attempt.number), (signal) => {
-    const body = action ? request : { ...request, ticks: attempt.ticks, withTree: true };
+    const body = action ? request : { ...request, ticks: attempt.ticks, withTree: true, progressId };
     return send<PreviewView>('POST', '/api/v1/previews', body, PREVIEW_MS, signal);
   });
   const loaded = busy || error ? undefined : data;
@@ -149,9 +151,7 @@ export function PreviewDialog(props: PreviewQuestion & { readonly onBack?: () =>
             onTick={'content' in request ? undefined : tick}
           />
         ) : (
-          <p class="soft" role="status">
-            Checking the files …
-          </p>
+          !error && <CheckingFiles progressId={progressId} />
         )}
       </section>
       {sending && share?.size ? <ProgressBar label="Preparing" value={share.bytesHashed / share.size} /> : null}

@@ -10,6 +10,7 @@ import { lastingFolder } from '../../../peer/control/peer-folder.ts';
 import { type Leaf, leavesOf, withMarks } from '../../../peer/control/previews/file-tree.ts';
 import { type Inbox, receivedIn } from '../../../peer/control/previews/received-files.ts';
 import type { LeftOut } from '../../../peer/control/previews/scan-path.ts';
+import { atOnce } from '../../../runtime/steps.ts';
 import { printJson, printLine, shownPath } from '../../terminal/output.ts';
 import { formatBytes } from '../../terminal/table.ts';
 import { allOrReport, printFailure } from '../all-or-report.ts';
@@ -92,12 +93,12 @@ async function namesIn(peer: PeerControl, sha1: string): Promise<Set<string>> {
 async function filesOf(path: string, scans: PathScans, inbox: Inbox, earlier: ReadonlySet<string> | undefined) {
   const source = await scans.of(path);
   const received = await receivedIn(path, inbox);
-  const found = leavesOf(source);
+  const found = atOnce(leavesOf(source));
   const now = new Set(found.filter(({ marks }) => marks === 0).map((each) => each.path));
   const removed = [...(earlier?.difference(now) ?? [])];
   const differences = earlier && { added: [...now.difference(earlier)], changed: [], removed };
   const { name, leftOut } = source;
-  const marked = withMarks(found, { name, differences, isReceived: (each) => received.at(each) === true });
+  const marked = atOnce(withMarks(found, { name, differences, isReceived: (each) => received.at(each) === true }));
   const leaves = marked.map((each) => ({ ...each, path: each.path || name })).sort((a, b) => rankOf(a) - rankOf(b));
   return { leaves, removed, leftOut };
 }

@@ -1,6 +1,7 @@
 // The files of a preview as the pages get them: all of them in one reply, so that ticking a box needs no request.
 
 import { TOP } from '../../../bittorrent/files/file-columns.ts';
+import { endsStep, type Steps } from '../../../runtime/steps.ts';
 import type { TreeDifferences } from '../../base/manifest/compare-manifests.ts';
 
 import type { Source } from '../../disk/tree/source.ts';
@@ -39,10 +40,12 @@ export interface LeafFacts {
   readonly differences?: TreeDifferences | undefined;
 }
 
-export function leavesOf({ files, links, folders }: Source): Leaf[] {
-  const { table } = files;
-  const leafAt = (index: number) => ({ path: table.insideOf(index), size: table.lengthOf(index), marks: 0 });
-  const leaves = Array.from({ length: table.length }, (_, index) => leafAt(index));
+export function* leavesOf({ files: { table }, links, folders }: Source): Steps<Leaf[]> {
+  const leaves: Leaf[] = [];
+  for (let index = 0; index < table.length; index++) {
+    leaves.push({ path: table.insideOf(index), size: table.lengthOf(index), marks: 0 });
+    if (endsStep(index)) yield;
+  }
   for (const { path } of links) leaves.push({ path: path.join('/'), size: 0, marks: MARK.link });
   const inner = folders.slice(1).map(({ path }) => path.join('/'));
   const filled = new Set([...folders, ...links].map(({ path }) => path.slice(0, -1).join('/')));
@@ -51,7 +54,8 @@ export function leavesOf({ files, links, folders }: Source): Leaf[] {
   return leaves;
 }
 
-export function withMarks(leaves: readonly Leaf[], { name, isReceived, isTicked, differences }: LeafFacts): Leaf[] {
+export function* withMarks(leaves: readonly Leaf[], facts: LeafFacts): Steps<Leaf[]> {
+  const { name, isReceived, isTicked, differences } = facts;
   const setOf = (paths: readonly string[] = []) => new Set(paths.map((path) => path.replace(/\/$/, '')));
   const added = setOf(differences?.added);
   const changed = setOf(differences?.changed);
@@ -65,7 +69,8 @@ export function withMarks(leaves: readonly Leaf[], { name, isReceived, isTicked,
     const parts = splitPath(path);
     return secretPattern(parts.name) !== undefined || isSecretFolder(parts.folder);
   };
-  return leaves.map(({ path, size, marks }) => {
+  const marked: Leaf[] = [];
+  for (const { path, size, marks } of leaves) {
     const isOut = isTicked?.(path) === false;
     const isNew = differences !== undefined && (isOut ? !removed.has(path) : added.has(path));
     const more =
@@ -74,14 +79,17 @@ export function withMarks(leaves: readonly Leaf[], { name, isReceived, isTicked,
       (changed.has(path) ? MARK.changed : 0) |
       (isSecret(path) || BACKUP.test(path) ? MARK.secret : 0) |
       (isReceived(path) ? MARK.received : 0);
-    return { path, size, marks: marks | more };
-  });
+    marked.push({ path, size, marks: marks | more });
+    if (endsStep(marked.length)) yield;
+  }
+  return marked;
 }
 
 /** Returns the paths of all that a source has, folders included. */
-export function pathsIn(leaves: readonly Leaf[]): Set<string> {
+export function* pathsIn(leaves: readonly Leaf[]): Steps<Set<string>> {
   const paths = new Set<string>();
-  for (const { path } of leaves) {
+  for (const [index, { path }] of leaves.entries()) {
+    if (endsStep(index)) yield;
     paths.add(path);
     for (const folder of foldersAbove(path)) {
       if (paths.has(folder)) break;
@@ -91,9 +99,10 @@ export function pathsIn(leaves: readonly Leaf[]): Set<string> {
   return paths;
 }
 
-export function byFolder(leaves: readonly Leaf[]): TreeFolder[] {
+export function* byFolder(leaves: readonly Leaf[]): Steps<TreeFolder[]> {
   const folders = new Map<string, TreeFolder>();
-  for (const { path, size, marks } of leaves) {
+  for (const [index, { path, size, marks }] of leaves.entries()) {
+    if (endsStep(index)) yield;
     const { folder, name } = splitPath(path);
     const columns = folders.get(folder) ?? { path: folder, names: [], sizes: [], marks: [] };
     folders.set(folder, columns);

@@ -7,6 +7,7 @@
 import { hash } from 'node:crypto';
 import { basename } from 'node:path';
 import { RecentMap } from '../../../runtime/recent-map.ts';
+import { inSlices, type Steps } from '../../../runtime/steps.ts';
 import { sharedPathOf } from '../../base/manifest/manifest.ts';
 import type { SentAgain } from '../../content/signing/hand-outs.ts';
 import type { Source, Tick } from '../../disk/tree/source.ts';
@@ -226,15 +227,14 @@ export class Previews {
     const isFolder = source.folders.length > 0;
     const inbox = this.#inbox;
     const received = await receivedIn(path, inbox);
-    const included = leavesOf(source);
-    const paths = all === source ? undefined : pathsIn(included);
+    const included = await this.#inTurns(leavesOf(source));
+    const paths = all === source ? undefined : await this.#inTurns(pathsIn(included));
     const isSingleUnticked = !isFolder && isAllUnticked(choices);
-    const leaves = withMarks(all === source ? included : leavesOf(all), {
-      name,
-      differences,
-      isReceived: (each) => received.at(each) === true,
-      isTicked: (each) => (paths?.has(each) ?? true) && !isSingleUnticked,
-    });
+    const listed = all === source ? included : await this.#inTurns(leavesOf(all));
+    const isReceived = (each: string) => received.at(each) === true;
+    const isTicked = (each: string) => (paths?.has(each) ?? true) && !isSingleUnticked;
+    const leaves = await this.#inTurns(withMarks(listed, { name, differences, isReceived, isTicked }));
+    const folders = withTree ? await this.#inTurns(byFolder(leaves)) : undefined;
     const token = this.#tokenOf(plan, source);
     const { added = [], changed = [], removed = [] } = differences ?? {};
     const otherTargets = this.#droppedBy(plan);
@@ -255,7 +255,7 @@ export class Previews {
       ...(await this.#audience(orders)),
       dropped: added.length + changed.length + removed.length > 0 ? otherTargets : [],
       otherTargets,
-      ...(withTree && { tree: { id: this.#keepTree(plan, token, all, leaves), folders: byFolder(leaves) } }),
+      ...(folders && { tree: { id: this.#keepTree(plan, token, all, leaves), folders } }),
     };
   }
 
@@ -269,14 +269,9 @@ export class Previews {
     const inbox = this.#inbox;
     const received = await receivedIn(path, inbox);
     const { files } = download.info;
-    const leaves = withMarks(
-      Array.from(files.stored(), (index) => ({
-        path: sharedPathOf(files, index),
-        size: files.lengthOf(index),
-        marks: 0,
-      })),
-      { name: place.savedAs, isReceived: (each) => received.at(each) === true },
-    );
+    const leafAt = (index: number) => ({ path: sharedPathOf(files, index), size: files.lengthOf(index), marks: 0 });
+    const facts = { name: place.savedAs, isReceived: (each: string) => received.at(each) === true };
+    const leaves = await this.#inTurns(withMarks(Array.from(files.stored(), leafAt), facts));
     const isWatched = !sent && this.#peer.paths.isWatched(path);
     const { isFolder } = download.info;
     const fixed = await this.#describeFixed(leaves, place.savedAs, to);
@@ -289,7 +284,8 @@ export class Previews {
     const isReceived = (path: string) => looksReceived(path, inbox);
     const isTicked = (path: string) => to !== undefined || !isReceived(path);
     const leaves = dropped.map((each) => ({ ...each, marks: 0 }));
-    return await this.#describeFixed(withMarks(leaves, { name: '', isReceived, isTicked }), '', to);
+    const marked = await this.#inTurns(withMarks(leaves, { name: '', isReceived, isTicked }));
+    return await this.#describeFixed(marked, '', to);
   }
 
   /** Describes files that `send` cannot send. */
@@ -308,8 +304,13 @@ export class Previews {
       ...(await this.#audience(to ? [{ to, mode: 'plain' }] : [])),
       dropped: [],
       otherTargets: [],
-      tree: { folders: byFolder(leaves) },
+      tree: { folders: await this.#inTurns(byFolder(leaves)) },
     };
+  }
+
+  /** A million files take seconds, during which the peer must keep answering. */
+  #inTurns<Result>(steps: Steps<Result>): Promise<Result> {
+    return inSlices(steps, this.#peer.scope.clock);
   }
 
   async #audience(orders: SendPlan['orders']): Promise<Pick<SendPreview, 'targets' | 'machines'>> {

@@ -27,13 +27,15 @@ export function hasTickedFile(shown: ShownFiles, ticks: readonly Tick[]): boolea
 export function isAsShown(source: Source, shown: ShownFiles, ticks: readonly Tick[], isWatched: boolean): boolean {
   const { all } = shown;
   const isTicked = tickedIn(shown, ticks);
-  const isTickedAt = (index: number) => isTicked(all.files.table.insideOf(index));
+  const { table } = all.files;
+  const hasExceptions = ticks.length > 0 || shown.unticked.size > 0;
+  const unticked = new Set(hasExceptions ? table.where((index) => !isTicked(table.insideOf(index))) : []);
   const isShown = (from: number, to: number) =>
-    isTickedAt(from) && (isWatched || isAlike(all.files, from, source.files, to));
-  const files = countOf(filterRuns(compareTables(all.files.table, source.files.table), isShown));
+    !unticked.has(from) && (isWatched || isAlike(all.files, from, source.files, to));
+  const files = countOf(filterRuns(compareTables(table, source.files.table), isShown));
   const links = new Set(all.links.filter(({ path }) => isTicked(path.join('/'))).map(textOf));
   const folders = new Set(all.folders.map(({ path }) => path.join('/')));
-  const hasAll = files === all.files.table.count(isTickedAt) && source.links.length === links.size;
+  const hasAll = files === table.length - unticked.size && source.links.length === links.size;
   return (
     (isWatched || hasAll) &&
     files === source.files.table.length &&

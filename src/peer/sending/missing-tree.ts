@@ -3,7 +3,7 @@
 import { lstat, readlink } from 'node:fs/promises';
 import { join, normalize } from 'node:path';
 import { inSlices } from '../../runtime/steps.ts';
-import { readManifest } from '../base/manifest/parse-manifest.ts';
+import { readFoldersAndLinks } from '../base/manifest/parse-manifest.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 
@@ -18,7 +18,7 @@ export async function lacksTree(content: PeerContent, isExact: boolean): Promise
   const bytes = await download.files.manifestBytes();
   if (!bytes) return false;
   const { info } = readMetainfo(content.wanted.metainfo!);
-  const { folders, links } = await inSlices(readManifest(bytes, info), content.scope.clock);
+  const { folders, links } = await inSlices(readFoldersAndLinks(bytes, info), content.scope.clock);
   const top = join(content.folder, download.savedAs);
   const { files } = info;
   const withFiles = new Set(files.foldersWith(() => true).map((folder) => files.folderPath(folder).slice(1).join('/')));

@@ -44,10 +44,16 @@ export function parseManifest(bytes: Uint8Array, info: ManifestInfo): Manifest {
 /** `parseManifest` in steps. At the limits it takes a second. */
 export function* readManifest(bytes: Uint8Array, info: ManifestInfo): Steps<Manifest> {
   const { fields, chunkScale, chunkCount } = readHead(bytes, info);
-  const tree = yield* readTree(fields, info);
+  const { root, ...tree } = yield* readTree(fields, info);
+  if (info.isFolder) yield* checkFolders(info.files.original, root);
   const files = yield* readFiles(fields, info, chunkCount, chunkSizes(chunkScale).max);
   if (fields.left > 0) throw malformed('bytes follow its end');
   return { bytes, info, chunkScale, ...tree, ...files };
+}
+
+/** Reads only the folders and links of a manifest that was parsed before, and nothing for each file. @throws {ManifestError} */
+export function readFoldersAndLinks(bytes: Uint8Array, info: ManifestInfo): Steps<Pick<Manifest, 'folders' | 'links'>> {
+  return readTree(readHead(bytes, info).fields, info);
 }
 
 /** Reads only the chunks of a manifest that was parsed before, which needs no memory for its tree. @throws {ManifestError} */
@@ -86,17 +92,21 @@ function readHead(bytes: Uint8Array, info: ManifestInfo) {
   return { fields, chunkScale, chunkCount };
 }
 
-function* readTree(fields: FieldReader, info: ManifestInfo): Steps<Pick<Manifest, 'folders' | 'links'>> {
+interface ParsedTree extends Pick<Manifest, 'folders' | 'links'> {
+  readonly root: FolderTree;
+}
+
+function* readTree(fields: FieldReader, info: ManifestInfo): Steps<ParsedTree> {
   const count = fields.count();
   if (count > MAX_TREE_ENTRIES) throw tooLarge(`${MAX_TREE_ENTRIES} folders and links`);
   if (count > 0 !== info.isFolder) throw disagrees('only one of them is for a folder');
   const folders: ManifestFolder[] = [];
   const links: ManifestLink[] = [];
-  if (count === 0) return { folders, links };
+  const root: FolderTree = new Map();
+  if (count === 0) return { folders, links, root };
 
   if (fields.count() !== 0 || fields.text() !== '') throw malformed('it does not begin with the folder itself');
   folders.push({ path: [], mtimeUs: fields.time(), mode: fields.mode() });
-  const root: FolderTree = new Map();
   /** The folders that the next entry may be in, by depth. */
   const open = [{ path: folders[0].path, pathBytes: -1, entries: root, lastName: '' }];
   let treeBytes = 0;
@@ -132,8 +142,7 @@ function* readTree(fields: FieldReader, info: ManifestInfo): Steps<Pick<Manifest
     if (!staysInside(path, target, root)) throw badPath(path, 'is a link that may lead outside the folder');
     yield;
   }
-  yield* checkFolders(info.files.original, root);
-  return { folders, links };
+  return { folders, links, root };
 }
 
 /** Checks that the tree has the folders of all files, and nothing else with their paths. */

@@ -10,6 +10,7 @@ import { setImmediate } from 'node:timers/promises';
 import { KEY_VARIABLE, readMemberKey } from '../../../cluster/transport/member-key.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import type { Tick } from '../../disk/tree/source.ts';
+import { Paths } from '../../paths/paths.ts';
 import { pathOf } from '../completion.ts';
 import { MARK } from '../limits.ts';
 import { Room, type RoomMachine } from '../testing/room.ts';
@@ -203,4 +204,19 @@ test("an editor's backup of a file may be as secret as the file", async (t) => {
   const backups = ['#solutions#', '.solutions.swp', 'private/solutions~', 'solutions.BAK'];
   for (const name of [...backups, '~draft', 'feedback']) await room.write(`exam/${name}`, name);
   assert.deepEqual(marked(await preview(teacher, { path, to: ['lab'] }), MARK.secret), backups);
+});
+
+test('a preview tells how many files it has found, for as long as it is under way', async (t) => {
+  const { teacher, path } = await openRoom(t);
+  const previews = await teacher.service.previews();
+  const { survey } = Paths.prototype;
+  const seen: number[] = [];
+  // A scan of four files ends before its first report.
+  t.mock.method(Paths.prototype, 'survey', function (scanned, options) {
+    options.onFound(3);
+    seen.push(previews.filesFound('mine'), previews.filesFound('another'));
+    return survey.call(this, scanned, options);
+  });
+  await previews.preview({ share: path, progressId: 'mine' }, new AbortController().signal);
+  assert.deepEqual([...seen, previews.filesFound('mine')], [3, 0, 0]);
 });

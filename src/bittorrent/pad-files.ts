@@ -3,6 +3,7 @@
 // `.pad/100-3` and so on.
 
 import { FLAGS, TOP } from './files/file-columns.ts';
+import type { FileRun } from './files/file-runs.ts';
 import type { FileTable } from './files/file-table.ts';
 import { TableBuilder } from './files/table-builder.ts';
 
@@ -27,11 +28,30 @@ export function arranged(files: FileTable, arrangement: Arrangement): FileTable 
   if (order.every((index, at) => index === at)) return files;
   const names = namesOfPads(files, arrangement).values();
   const table = new TableBuilder();
-  for (const index of order) {
-    if (index >= 0) table.copy(files, index, index + 1);
-    else table.add({ path: [PAD_FOLDER, names.next().value!], length: -index, kind: 'pad' });
+  const addPadsUpTo = (end: number) => {
+    while (table.count < end) {
+      table.add({ path: [PAD_FOLDER, names.next().value!], length: -order[table.count], kind: 'pad' });
+    }
+  };
+  for (const { from, to, count } of runsOf(arrangement)) {
+    addPadsUpTo(to);
+    table.copy(files, from, from + count);
   }
+  addPadsUpTo(order.length);
   return table.finish(files.top);
+}
+
+/** Returns where the files go: `from` is an index in their table, and `to` one in the torrent. */
+export function runsOf({ order }: Arrangement): FileRun[] {
+  const runs: FileRun[] = [];
+  for (let to = 0; to < order.length; to++) {
+    const from = order[to];
+    if (from < 0) continue;
+    const first = to;
+    while (to + 1 < order.length && order[to + 1] === order[to] + 1) to++;
+    runs.push({ from, to: first, count: to + 1 - first });
+  }
+  return runs;
 }
 
 function namesOfPads(files: FileTable, { order, padNames }: Arrangement): string[] {

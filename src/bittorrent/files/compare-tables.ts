@@ -1,11 +1,13 @@
 // The one comparison of two versions of a folder. Hashing, the delta of an update and the slots in `peer.db` all start here.
 
-import { NO_FOLDER, TOP } from './file-columns.ts';
+import { KIND_FLAGS, NO_FOLDER, TOP } from './file-columns.ts';
 import { type FileRun, filterRuns } from './file-runs.ts';
 import type { FileTable } from './file-table.ts';
 import { isLike } from './path-index.ts';
 
 const ABSENT = -2;
+/** The names of this many files are compared in one native call. */
+const BLOCK_FILES = 128;
 
 /** Returns the entries that have the same kind and the same path in both tables. The first name does not count. */
 export function compareTables(earlier: FileTable, later: FileTable): FileRun[] {
@@ -15,18 +17,39 @@ export function compareTables(earlier: FileTable, later: FileTable): FileRun[] {
   const folders = new FolderPairs(earlier, later);
   const runs: { from: number; to: number; count: number }[] = [];
   // Most files follow the same file in both tables, and need no search.
-  for (let to = 0, expected = 0; to < later.length; to++) {
-    const folder = folders.earlierOf(later.folderOf(to));
-    if (folder === ABSENT) continue;
-    const isExpected = expected < earlier.length && isLike(earlier, expected, folder, later, to);
-    const from: number = isExpected ? expected : earlier.pathIndex.findLike(folder, later, to);
-    if (from < 0) continue;
+  let expected = 0;
+  const add = (from: number, to: number, count: number) => {
     const last = runs.at(-1);
-    if (last && isExpected && last.to + last.count === to) last.count++;
-    else runs.push({ from, to, count: 1 });
-    expected = from + 1;
+    if (last && from === expected && last.to + last.count === to) last.count += count;
+    else runs.push({ from, to, count });
+    expected = from + count;
+  };
+  const addIfFound = (to: number) => {
+    const folder = folders.earlierOf(later.folderOf(to));
+    if (folder === ABSENT) return;
+    const isExpected = expected < earlier.length && isLike(earlier, expected, folder, later, to);
+    const from = isExpected ? expected : earlier.pathIndex.findLike(folder, later, to);
+    if (from >= 0) add(from, to, 1);
+  };
+  for (let first = 0; first < later.length; first += BLOCK_FILES) {
+    const count = Math.min(BLOCK_FILES, later.length - first);
+    if (isRun(earlier, later, folders, { from: expected, to: first, count })) add(expected, first, count);
+    else for (let to = first; to < first + count; to++) addIfFound(to);
   }
   return runs;
+}
+
+function isRun(earlier: FileTable, later: FileTable, folders: FolderPairs, { from, to, count }: FileRun): boolean {
+  if (from + count > earlier.length) return false;
+  const shift = earlier.nameStart(from) - later.nameStart(to);
+  for (let at = 0; at < count; at++) {
+    if (earlier.nameStart(from + at + 1) - later.nameStart(to + at + 1) !== shift) return false;
+    if (earlier.folderOf(from + at) !== folders.earlierOf(later.folderOf(to + at))) return false;
+    if ((earlier.flagsOf(from + at) & KIND_FLAGS) !== (later.flagsOf(to + at) & KIND_FLAGS)) return false;
+  }
+  const start = later.nameStart(to);
+  const end = later.nameStart(to + count);
+  return later.names.compare(earlier.names, start + shift, end + shift, start, end) === 0;
 }
 
 /** Like `compareTables`, without pad files and links. */

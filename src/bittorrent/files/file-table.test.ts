@@ -146,6 +146,35 @@ describe('The comparison of two tables', () => {
     fc.assert(check);
   });
 
+  it('notices one difference anywhere in a long list', () => {
+    const earlier = Array.from(
+      { length: 300 },
+      (_, at): NewEntry => ({ path: [`d${at >> 6}`, `f${at + 100}`], length: 1 }),
+    );
+    const table = tableOf('top', earlier);
+    for (const [index, entry] of earlier.entries()) {
+      const [folder, name] = entry.path;
+      const others = [
+        { path: [folder, `g${name.slice(1)}`] },
+        { path: [folder === 'd0' ? 'd1' : 'd0', name] },
+        { kind: 'pad' },
+      ];
+      const rest = [...earlier.keys()].filter((each) => each !== index);
+      for (const other of others) {
+        const later = tableOf('top', earlier.with(index, { ...entry, ...other }));
+        assert.deepEqual(
+          pairsOf(compareTables(table, later)),
+          rest.map((each) => [each, each]),
+        );
+      }
+      const shorter = tableOf('top', earlier.toSpliced(index, 1));
+      assert.deepEqual(
+        pairsOf(compareTables(table, shorter)),
+        rest.map((from, to) => [from, to]),
+      );
+    }
+  });
+
   it('gives one run for equal lists, even if pad files have the same path', () => {
     const check = fc.property(list, fc.nat(), (entries, pick) => {
       const table = tableOf('top', entries);

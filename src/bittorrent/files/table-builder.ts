@@ -85,25 +85,23 @@ export class TableBuilder {
       }
       folder = this.#way[depth].folder;
     }
-    this.#addRow(length, flags);
+    this.#setRow(this.count, length, flags);
     this.#files.addText(folder, path.at(-1) ?? '');
   }
 
   /** Adds a file whose name is a range of valid UTF-8. */
   addBytes(folder: number, bytes: Uint8Array, start: number, end: number, length: number, flags: number): void {
-    this.#addRow(length, flags);
+    this.#setRow(this.count, length, flags);
     this.#files.addBytes(folder, bytes, start, end);
   }
 
   /** Adds the files of another table from index `first` up to, but not including, `end`. */
   copy(files: FileTable, first: number, end: number): void {
     if (this.#copied?.files !== files) this.#copied = { files, folders: new Int32Array(files.folderCount) };
-    const { names } = files;
-    for (let index = first; index < end; index++) {
-      const folder = this.#copyFolder(files.folderOf(index));
-      const start = files.nameStart(index);
-      this.addBytes(folder, names, start, files.nameStart(index + 1), files.lengthOf(index), files.flagsOf(index));
-    }
+    const shift = this.count - first;
+    for (let index = first; index < end; index++)
+      this.#setRow(index + shift, files.lengthOf(index), files.flagsOf(index));
+    this.#files.copy(files, first, end, this.#copyFolder);
   }
 
   /** Returns the number of a folder, and adds it if it is new. */
@@ -133,8 +131,7 @@ export class TableBuilder {
     return new FileTable({ memory, fileCount, folderCount, top, ...(original && { original }) });
   }
 
-  #addRow(length: number, flags: number): void {
-    const index = this.count;
+  #setRow(index: number, length: number, flags: number): void {
     if (index >= LIST_LIMITS.files) throw tooMany(LIST_LIMITS.files, 'files');
     if (!Number.isSafeInteger(length) || length < 0 || !Number.isSafeInteger(this.#size + length)) {
       throw new ContentLayoutError('INVALID_LENGTH', `the file at byte ${this.#size} has an invalid length, ${length}`);
@@ -148,7 +145,7 @@ export class TableBuilder {
     this.#flags[index] = flags;
   }
 
-  #copyFolder(folder: number): number {
+  readonly #copyFolder = (folder: number): number => {
     if (folder <= TOP) return folder;
     const { files, folders } = this.#copied!;
     if (folders[folder] === TOP) {
@@ -156,7 +153,7 @@ export class TableBuilder {
       folders[folder] = names.reduce((above, name) => this.folderIn(above, name), TOP);
     }
     return folders[folder];
-  }
+  };
 }
 
 class NodeList {
@@ -184,6 +181,18 @@ class NodeList {
     this.#end(parent);
   }
 
+  /** @param folderOf gives the number that a folder of `files` has here */
+  copy(files: FileTable, first: number, end: number, folderOf: (folder: number) => number): void {
+    const names = files.names.subarray(files.nameStart(first), files.nameStart(end));
+    const shift = this.nameBytes - files.nameStart(first);
+    this.#reserve(names.length, end - first);
+    this.#names.set(names, this.nameBytes);
+    for (let index = first; index < end; index++) {
+      this.nameBytes = files.nameStart(index + 1) + shift;
+      this.#end(folderOf(files.folderOf(index)));
+    }
+  }
+
   /** Writes the nodes into the memory of a table, and frees its own. */
   moveTo(view: DataView, at: ReturnType<typeof positionsOf>, firstNode: number, firstByte: number): void {
     for (let node = 0; node < this.count; node++) {
@@ -194,11 +203,11 @@ class NodeList {
     for (const column of [this.#parents, this.#nameEnds, this.#names]) free(column);
   }
 
-  #reserve(bytes: number): void {
+  #reserve(bytes: number, nodes = 1): void {
     if (this.nameBytes + bytes > this.#names.length) this.#names = grown(this.#names, this.nameBytes + bytes);
-    if (this.count < this.#parents.length) return;
-    this.#parents = grown(this.#parents, this.count + 1);
-    this.#nameEnds = grown(this.#nameEnds, this.count + 1);
+    if (this.count + nodes <= this.#parents.length) return;
+    this.#parents = grown(this.#parents, this.count + nodes);
+    this.#nameEnds = grown(this.#nameEnds, this.count + nodes);
   }
 
   #end(parent: number): void {

@@ -6,13 +6,12 @@ import type { FileTable } from '../../../bittorrent/files/file-table.ts';
 import { grown } from '../../../bittorrent/files/growing-columns.ts';
 import { hasPadName } from '../../../bittorrent/files/read-entries.ts';
 import { TableBuilder } from '../../../bittorrent/files/table-builder.ts';
-import { type Arrangement, arranged } from '../../../bittorrent/pad-files.ts';
+import { type Arrangement, arranged, runsOf } from '../../../bittorrent/pad-files.ts';
 import { freeBuffer } from '../../../runtime/free-buffer.ts';
 import { type Attributes, MODE_BITS } from '../../base/manifest/manifest.ts';
 import type { FileState } from '../file-layer.ts';
 import {
   bytesOf,
-  copyRow,
   copyStates,
   haveSameState,
   resized,
@@ -171,12 +170,11 @@ export function arrangedFiles(files: FoundFiles, arrangement: Arrangement): Foun
   const states = stateTable(order.length);
   const modes = new Uint16Array(order.length);
   const mtimesUs = new Float64Array(order.length);
-  for (let at = 0; at < order.length; at++) {
-    const index = order[at];
-    if (index < 0) continue;
-    copyRow(files.states, index, states, at);
-    modes[at] = files.modes[index];
-    mtimesUs[at] = files.mtimesUs[index];
+  for (const run of runsOf(arrangement)) {
+    const { from, to, count } = run;
+    copyStates(files.states, run, states);
+    modes.set(files.modes.subarray(from, from + count), to);
+    mtimesUs.set(files.mtimesUs.subarray(from, from + count), to);
   }
   return { table, states, modes, mtimesUs, unsettled: files.unsettled };
 }

@@ -5,7 +5,6 @@ import { inSlices } from '../../runtime/steps.ts';
 import { differencesOf, type TreeDifferences } from '../base/manifest/compare-manifests.ts';
 import { readManifest } from '../base/manifest/parse-manifest.ts';
 import type { PeerContent } from '../content/peer-content.ts';
-
 import { bytesOfScan } from '../disk/tree/found-files.ts';
 import { makeTorrent } from '../store/create-torrent/make-torrent.ts';
 import { findSource, type ScanOptions, type Source, SourceError } from '../store/create-torrent/source-files.ts';

@@ -56,8 +56,8 @@ interface PathRequest {
 type UploadRequest = { readonly upload: string; readonly to: readonly string[] };
 type ContentRequest = { readonly content: string; readonly to?: readonly string[] | undefined };
 type DropRequest = { readonly dropped: readonly Omit<Leaf, 'marks'>[]; readonly to?: readonly string[] | undefined };
-type Wishes = { readonly withTree?: boolean | undefined; readonly progressId?: string | undefined };
-export type PreviewRequest = ((SendRequest | UploadRequest) & Wishes) | ContentRequest | DropRequest;
+type PreviewOptions = { readonly withTree?: boolean | undefined; readonly progressId?: string | undefined };
+export type PreviewRequest = ((SendRequest | UploadRequest) & PreviewOptions) | ContentRequest | DropRequest;
 
 /** `PreviewSchema` describes the fields. */
 export interface SendPreview extends PreviewFiles {

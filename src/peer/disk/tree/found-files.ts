@@ -114,7 +114,7 @@ export function* filesIn(files: FoundFiles): Generator<FoundFile, undefined> {
   for (let index = 0; index < files.table.length; index++) yield foundAt(files, index);
 }
 
-/** Yields the path of each file inside the shared folder, at a fraction of the cost of `filesIn`. */
+/** Yields the path of each file inside the shared folder, without building its state as `filesIn` does. */
 export function* pathsOfFiles({ table }: FoundFiles): Generator<readonly string[], undefined> {
   for (let index = 0; index < table.length; index++) yield table.pathOf(index).slice(1);
 }

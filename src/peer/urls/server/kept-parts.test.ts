@@ -78,6 +78,38 @@ describe('the part survives', { concurrency: 4 }, () => {
   }
 });
 
+describe('a download that waits continues its part, whichever request is the first to work again', {
+  concurrency: 4,
+}, () => {
+  const outages = [
+    ['a login page', STAND_INS['a login page'], [false, true]],
+    ['a static page that honours ranges', STAND_INS['a static page that honours ranges'], [false, true]],
+    ['a few words', STAND_INS['a few words'], [true]],
+    ['status 500', (_request, response) => response.writeHead(500).end(), [true]],
+  ];
+  for (const [what, answer, digests] of outages) {
+    for (const hasDigest of digests) {
+      for (const replies of [1, 2, 3]) {
+        test(`${replies} times ${what}, ${hasDigest ? 'with' : 'without'} a digest`, async (t) => {
+          const site = await TestSite.start(t);
+          const user = await UrlUser.open(t, 'everything');
+          const download = await user.getHalf(site, {
+            sha256: hasDigest ? site.sha256 : undefined,
+            isUnattended: true,
+          });
+          const usual = site.answer;
+          const lastBad = site.requests.length + replies;
+          site.answer = (...both) => (site.requests.length <= lastBad ? answer : usual)(...both);
+          site.cutHeld();
+          await download.completed();
+          assert.equal(site.askedRanges.at(-1), `bytes=${site.half}-`);
+          user.assertHas(site);
+        });
+      }
+    }
+  }
+});
+
 describe('beside a larger part of another file', () => {
   for (const hasSameDigest of [false, true]) {
     test(`that ${hasSameDigest ? 'came from a wrong URL' : 'had another digest'}, a part survives a page and resumes`, async (t) => {

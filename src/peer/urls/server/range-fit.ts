@@ -40,6 +40,12 @@ export async function fitOf(reply: Reply, version: PartVersion, part: Part | und
   return range.start === 0 && hasEnd ? { kind: 'begins', version, ...range } : UNUSABLE;
 }
 
+/** Returns whether the reply begins with the same bytes as the part. @throws as `fitOf` */
+export async function hasSameStart(reply: Reply, part: Part): Promise<boolean> {
+  const begun = await part.start();
+  return begun.equals((await reply.peek(START_BYTES)).subarray(0, begun.length));
+}
+
 function fitOfRange(reply: Reply, version: PartVersion, part: Part): Fit {
   if (!mayContinue(part.version, withOmitted(reply, version, part))) return UNUSABLE;
   const { start, end } = reply.range!;
@@ -55,8 +61,7 @@ async function fitOfWhole(reply: Reply, version: PartVersion, part: Part): Promi
   const { size = known.size } = version;
   if (known.size !== undefined && size === known.size - part.bytes) return UNUSABLE;
   if (!mayContinue({ ...known, size: undefined }, version)) return beginning(version);
-  const begun = await part.start();
-  if (!begun.equals((await reply.peek(START_BYTES)).subarray(0, begun.length))) return UNUSABLE;
+  if (!(await hasSameStart(reply, part))) return UNUSABLE;
   // A digest notices a wrong length in the end.
   if (version.sha256 !== undefined) return beginning(version);
   return size === (known.size ?? size) ? beginning({ ...version, size }) : UNUSABLE;

@@ -19,15 +19,14 @@ import {
 } from './not-the-file.ts';
 import type { Part, PartVersion } from './part.ts';
 import { canResume, type Parts } from './parts.ts';
-import { fitOf, type Span, versionIn } from './range-fit.ts';
+import { fitOf, hasSameStart, type Span, versionIn } from './range-fit.ts';
+import { RangeTrust } from './range-trust.ts';
 import { type Reply, START_BYTES } from './reply.ts';
 import { isPermanent } from './retries.ts';
 import type { ServerSession } from './server-session.ts';
 
 /** The user may raise the rate limit meanwhile. */
 const LONGEST_PAUSE_MS = 250;
-/** After this many ranges that have brought nothing, it tries whether the server works without one. */
-const MOST_FAILED_RANGES = 2;
 
 export interface ServerFetchOptions {
   readonly session: ServerSession;
@@ -55,10 +54,8 @@ export class ServerFetch {
   /** What the server has, as far as it is known. */
   #version: PartVersion;
   #current: Part | undefined;
-  /** True after a range has gone wrong, until a reply has begun the file again. */
-  #asksForAll = false;
+  readonly #ranges = new RangeTrust();
   #takesGzip = false;
-  #failedRanges = 0;
   readonly #best = new BestSoFar();
   /** The parts that a request has tried to continue. */
   readonly #tried = new Set<Part>();
@@ -118,7 +115,7 @@ export class ServerFetch {
   /** Makes one request. @returns undefined if it needs another one immediately */
   async #attempt(scope: Scope): Promise<CheckedPart | undefined> {
     scope.signal.throwIfAborted();
-    const resumed = this.#asksForAll ? undefined : this.#parts.toResume(this.#version);
+    const resumed = this.#ranges.asksForAll ? undefined : this.#parts.toResume(this.#version);
     if (resumed) await this.#hash(resumed, scope);
     if (resumed?.isWhole) return await this.#check(resumed, scope);
     const reply = this.#first ?? (await this.#open(resumed, scope));
@@ -146,11 +143,6 @@ export class ServerFetch {
     const { session } = this.#options;
     const headers = this.#takesGzip || part?.version.encoding === 'gzip' ? { 'accept-encoding': 'gzip' } : {};
     if (!part) return await session.open({ headers }, scope);
-    if (this.#failedRanges >= MOST_FAILED_RANGES) {
-      (await session.open({ headers }, scope)).close();
-      // The server may just have recovered, so the range gets one more try.
-      this.#asksForAll = true;
-    }
     this.#tried.add(part);
     const { size, validator } = part.version;
     const condition = this.#version.sha256 === undefined ? validator : undefined;
@@ -171,9 +163,14 @@ export class ServerFetch {
       this.#version = version;
       return undefined;
     }
+    if (fitting && this.#ranges.deservesLastTry && (await hasSameStart(reply, fitting))) {
+      this.#version = version;
+      this.#ranges.startLastTry();
+      return undefined;
+    }
     const fit = await fitOf(reply, version, resumed);
     if (fit.kind === 'unusable') {
-      this.#asksForAll = true;
+      this.#ranges.misfitted();
       const message = 'it sends another part or version of the file than was requested';
       throw new WebError('FAILED', message, { status: reply.status });
     }
@@ -246,15 +243,14 @@ export class ServerFetch {
   }
 
   #advanced(part: Part): void {
-    this.#asksForAll = false;
-    this.#failedRanges = 0;
+    this.#ranges.advanced();
     if (this.#best.reach(part.version, part.bytes)) this.#options.session.retries.reset();
   }
 
   /** The head of the reply was wrong, so none of its bytes count. */
   async #refuseExcess(part: Part): Promise<never> {
     await this.#parts.undo(part);
-    this.#asksForAll = true;
+    this.#ranges.disproved();
     throw new WebError('FAILED', 'it sends more bytes than it has stated');
   }
 
@@ -298,7 +294,7 @@ export class ServerFetch {
     if (error instanceof NotTheFileError && isBegun && this.#options.session.retries.isPatient) {
       throw standInError(error.why);
     }
-    if (error instanceof WebError && isBegun && mayBeFaultOfRange(error)) this.#failedRanges++;
+    if (error instanceof WebError && isBegun && mayBeFaultOfRange(error)) this.#ranges.failed();
     throw error;
   }
 

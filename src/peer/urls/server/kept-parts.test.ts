@@ -78,9 +78,7 @@ describe('the part survives', { concurrency: 4 }, () => {
   }
 });
 
-describe('a download that waits continues its part, whichever request is the first to work again', {
-  concurrency: 4,
-}, () => {
+describe('a download resumes, whichever request is the first to work after an outage', { concurrency: 4 }, () => {
   const outages = [
     ['a login page', STAND_INS['a login page'], [false, true]],
     ['a static page that honours ranges', STAND_INS['a static page that honours ranges'], [false, true]],

@@ -1,4 +1,4 @@
-/** After this many ranges that have brought nothing, it tries whether the server works without one. */
+/** After this many ranges have brought nothing, the next request goes without one. */
 const MOST_FAILED_RANGES = 2;
 
 /**
@@ -32,12 +32,12 @@ export class RangeTrust {
   }
 
   /** Call this after a reply with other bytes than were requested. */
-  misfitted(): void {
+  gotOtherBytes(): void {
     this.#asksForAll = true;
   }
 
-  /** Call this after a range whose bytes were taken, and then proved wrong. */
-  disproved(): void {
+  /** Call this after a reply that was longer than it stated. An outage does not explain that, so there is no last try. */
+  gotTooManyBytes(): void {
     this.#hasHadLastTry = true;
     this.#asksForAll = true;
   }

@@ -170,7 +170,7 @@ export class ServerFetch {
     }
     const fit = await fitOf(reply, version, resumed);
     if (fit.kind === 'unusable') {
-      this.#ranges.misfitted();
+      this.#ranges.gotOtherBytes();
       const message = 'it sends another part or version of the file than was requested';
       throw new WebError('FAILED', message, { status: reply.status });
     }
@@ -250,7 +250,7 @@ export class ServerFetch {
   /** The head of the reply was wrong, so none of its bytes count. */
   async #refuseExcess(part: Part): Promise<never> {
     await this.#parts.undo(part);
-    this.#ranges.disproved();
+    this.#ranges.gotTooManyBytes();
     throw new WebError('FAILED', 'it sends more bytes than it has stated');
   }
 

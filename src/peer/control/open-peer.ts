@@ -113,7 +113,7 @@ async function assemble(options: OpenPeerOptions, state: StateFolder): Promise<L
     dataFolder,
     pathKeys: new PathKeys(join(data, PATH_KEYS_FILE), scope),
     hashes: new HashMemory(join(machineData, HASHES_FOLDER), scope),
-    own: { paths: [data, dataFolder, ...(options.secretPaths ?? [])], key },
+    own: { paths: [data, machineData, dataFolder, ...(options.secretPaths ?? [])], key },
     scope,
     storage,
     remembers,

@@ -2,7 +2,8 @@ import { hash } from 'node:crypto';
 import { realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
-import type { MachineLock } from '../disk/machine-lock.ts';
+import { hasLocalLocks } from '../disk/local-locks.ts';
+import { type MachineLock, thisMachine } from '../disk/machine-lock.ts';
 import type { Address } from './peer-control.ts';
 import { SharedHome } from './shared-home.ts';
 
@@ -24,16 +25,25 @@ export function peerFolder(data: string | undefined): string {
 }
 
 /**
- * Returns the folder with the databases of this machine. That is `peerFolder`, unless machines share a home folder.
+ * Returns the folder with the databases of this machine. That is `peerFolder`, unless machines share a home folder, or
+ * it refuses locks.
  * @throws {StorageError}
  */
 export function machineFolder(data: string | undefined): string {
   return sharedHome(data)?.find() ?? peerFolder(data);
 }
 
-/** See `SharedHome.reserve`. */
+/** See `SharedHome.reserve`. A folder that the user has named is never split, so it only gets a warning. */
 export function reserveMachineFolder(data: string | undefined): string | undefined {
-  return sharedHome(data)?.reserve();
+  if (data === undefined) return sharedHome(data)?.reserve();
+  const folder = peerFolder(data);
+  if (!hasLocalLocks(realFolder(folder))) return undefined;
+  return `the locks in ${folder} do not reach other machines; give each machine its own --data, or their databases get damaged`;
+}
+
+/** See `SharedHome.subfolder`. */
+export function machineSubfolder(data: string | undefined): string | undefined {
+  return sharedHome(data)?.subfolder;
 }
 
 /** See `SharedHome.lockDownload`. */
@@ -78,6 +88,8 @@ function sharedHome(data: string | undefined): SharedHome | undefined {
   // A Mac takes another name in each network, so it would pass for a second machine while its peer runs.
   if (data !== undefined || process.platform === 'darwin') return undefined;
   const folder = defaultPeerFolder();
-  if (!homes.has(folder)) homes.set(folder, new SharedHome(folder));
+  if (!homes.has(folder)) {
+    homes.set(folder, new SharedHome(folder, thisMachine(), { hasLocalLocks: hasLocalLocks(realFolder(folder)) }));
+  }
   return homes.get(folder);
 }

@@ -1,36 +1,64 @@
 // Machines that share a home folder must not share a database. A new host name alone proves nothing, because machines
 // get renamed and users move to new ones. So the data folder follows the user until two machines use it at the same
 // time. From then on it stays with the first, and each other machine has a folder in `by-machine/`.
+//
+// Only locks can show that two machines run at the same time. If the disk has none that work, the first machine keeps
+// the data folder from the start.
 
 import { hash } from 'node:crypto';
 import { existsSync, statfsSync, statSync } from 'node:fs';
-import { dirname, join, sep } from 'node:path';
+import { basename, dirname, join, sep } from 'node:path';
 import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
-import { type LockingMachine, lockForMachine, type MachineLock, thisMachine } from '../disk/machine-lock.ts';
+import { refusesLocks } from '../../runtime/files/refused-locks.ts';
+import {
+  claimForMachine,
+  type LockingMachine,
+  lockForMachine,
+  type MachineLock,
+  thisMachine,
+} from '../disk/machine-lock.ts';
+import { orNothing } from '../disk/system-errors.ts';
 import { NETWORK_DISKS } from '../paths/following/network-disks.ts';
+import { LocalData } from './local-data.ts';
 
 const LOCK_FILE = 'machine.db';
 const MACHINES_FOLDER = 'by-machine';
 const TURNS_FOLDER = 'get/turns';
+
+export interface HomeDisk {
+  /** See `hasLocalLocks`. */
+  readonly hasLocalLocks?: boolean;
+  /** See `LocalData`. */
+  readonly localParent?: string;
+}
 
 /** The default data folder of a user, as one machine sees it. */
 export class SharedHome {
   readonly data: string;
   readonly #machine: LockingMachine;
   readonly #ownFolder: string;
+  readonly #local: LocalData;
+  readonly #hasLocalLocks: boolean;
   #lock: MachineLock | undefined;
 
-  constructor(data: string, machine: LockingMachine = thisMachine()) {
+  constructor(data: string, machine: LockingMachine = thisMachine(), disk: HomeDisk = {}) {
     this.data = data;
     this.#machine = machine;
     this.#ownFolder = join(data, MACHINES_FOLDER, encodeURIComponent(machine.name));
+    this.#local = new LocalData(data, machine.name, disk.localParent);
+    this.#hasLocalLocks = disk.hasLocalLocks ?? false;
   }
 
   /** Returns the folder with the databases of this machine, and creates nothing. @throws {StorageError} */
   find(): string {
-    if (existsSync(this.#ownFolder)) return this.#ownFolder;
-    return !existsSync(join(this.data, LOCK_FILE)) || this.#takeData() ? this.data : this.#ownFolder;
+    if (this.#local.exists) return this.#local.path;
+    return this.#isFirst ? this.data : this.#ownFolder;
+  }
+
+  /** The name of this machine as that of a folder, unless it is the first one. Its downloads go into such a folder. */
+  get subfolder(): string | undefined {
+    return this.#isFirst ? undefined : basename(this.#ownFolder);
   }
 
   /**
@@ -39,10 +67,12 @@ export class SharedHome {
    * @throws {StorageError}; the system's error
    */
   reserve(): string | undefined {
-    if (existsSync(this.#ownFolder) || this.#takeData()) return undefined;
-    makeFolder(this.#ownFolder, PRIVATE_FOLDER);
-    const holder = this.#lock?.isHeld === false ? this.#lock.holder : 'another machine';
-    return `${holder} has the same home folder, so this machine keeps its own list of contents, in ${this.#ownFolder}`;
+    const isMoved = this.#moveIfRefused();
+    const holder = this.#divide();
+    const own = `this machine keeps its own list of contents, in ${this.find()}`;
+    if (isMoved) return `your home folder refuses file locks, so ${own}`;
+    if (holder === undefined) return undefined;
+    return `${holder} has the same home folder${this.#hasSharedLocks ? '' : ', whose locks do not reach other machines'}, so ${own}`;
   }
 
   /**
@@ -53,13 +83,40 @@ export class SharedHome {
    * @throws {StorageError}
    */
   lockDownload(folder: string, wanted: string, home: string): MachineLock | undefined {
-    if (!mayBeShared(folder, home)) return undefined;
+    if (!this.#hasSharedLocks || !mayBeShared(folder, home)) return undefined;
     return this.#tryLock(join(TURNS_FOLDER, hash('sha1', `${folder}\0${wanted}`)), true);
   }
 
   close(): void {
     if (this.#lock?.isHeld) this.#lock.release();
     this.#lock = undefined;
+  }
+
+  get #hasSharedLocks(): boolean {
+    return !this.#hasLocalLocks && !this.#local.exists;
+  }
+
+  get #isFirst(): boolean {
+    if (existsSync(this.#ownFolder)) return false;
+    const isNamed = orNothing(() => statSync(join(this.data, LOCK_FILE)).size);
+    return !isNamed || this.#takeData();
+  }
+
+  /** @returns true if the databases of this machine have just got a local folder */
+  #moveIfRefused(): boolean {
+    if (this.#hasLocalLocks || this.#local.exists) return false;
+    // `share` works even if the home folder is full or read-only.
+    orNothing(() => makeFolder(this.data, PRIVATE_FOLDER));
+    if (!refusesLocks(this.data)) return false;
+    this.#local.create();
+    return true;
+  }
+
+  /** @returns the machine that has the data folder, if this one has just got its own */
+  #divide(): string | undefined {
+    if (existsSync(this.#ownFolder) || this.#takeData()) return undefined;
+    makeFolder(this.#ownFolder, PRIVATE_FOLDER);
+    return this.#lock?.isHeld === false ? this.#lock.holder : 'another machine';
   }
 
   get #isDivided(): boolean {
@@ -74,7 +131,10 @@ export class SharedHome {
 
   #tryLock(file: string, mayTakeOver: boolean): MachineLock | undefined {
     try {
-      return lockForMachine(join(this.data, file), this.#machine, mayTakeOver);
+      const path = join(this.data, file);
+      return this.#hasSharedLocks
+        ? lockForMachine(path, this.#machine, mayTakeOver)
+        : claimForMachine(path, this.#machine);
     } catch (error) {
       if (this.#isDivided) throw error;
       // A machine that is alone needs no lock, and `share` works even if the home folder is full or read-only.

@@ -2,14 +2,18 @@
 // machine. Each holder keeps a read transaction open, so SQLite lets nobody change the name until the last has ended.
 // The file has no WAL, which would not work across machines.
 
-import { existsSync, readFileSync, readlinkSync } from 'node:fs';
+import { existsSync, readFileSync, readlinkSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { pathToFileURL } from 'node:url';
 import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { createPrivateFile, PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
+import { removeFile } from '../../runtime/files/remove-file.ts';
+import { ownPartOf } from '../../runtime/files/replace-file.ts';
 import { closeQuietly, requireLocks, StorageError } from '../../runtime/files/sqlite-file.ts';
 import { lockError } from './folder-lock.ts';
+import { renameIfFree } from './rename-file.ts';
 import { orNothing } from './system-errors.ts';
 
 /** A whole room may be trying to take the lock. */
@@ -18,6 +22,8 @@ const READ_MS = 30_000;
 const WRITE_MS = 100;
 /** How often to try to write the first name. Other processes hold an empty file only for a moment. */
 const FIRST_NAME_TRIES = 30;
+/** A journal on the disk would need free space. */
+const SETTINGS = 'PRAGMA page_size = 512; PRAGMA journal_mode = MEMORY';
 
 export interface LockingMachine {
   readonly name: string;
@@ -46,8 +52,7 @@ export function lockForMachine(path: string, machine: LockingMachine, mayTakeOve
     makeFolder(dirname(path), PRIVATE_FOLDER);
     if (!existsSync(path)) createPrivateFile(path);
     db = new DatabaseSync(path, { timeout: READ_MS });
-    // A journal on the disk would need free space.
-    db.exec('PRAGMA page_size = 512; PRAGMA journal_mode = MEMORY');
+    db.exec(SETTINGS);
     let holder = hold(db);
     if (holder && isSame(holder, machine)) {
       if (holder.name !== machine.name || holder.boot !== machine.boot) holder = rename(db, machine, 0);
@@ -59,6 +64,45 @@ export function lockForMachine(path: string, machine: LockingMachine, mayTakeOve
   } catch (error) {
     closeQuietly(db);
     throw lockError(path, error);
+  }
+}
+
+/**
+ * For a disk whose locks do not keep other machines out. The file names the first machine that came, and never another.
+ * @throws {StorageError}
+ */
+export function claimForMachine(path: string, machine: LockingMachine): MachineLock {
+  try {
+    if (!statSync(path, { throwIfNoEntry: false })?.size) createNaming(path, machine);
+    const holder = withoutLocks(path, hold)!;
+    return isSame(holder, machine) ? { isHeld: true, release: () => {} } : { isHeld: false, holder: holder.name };
+  } catch (error) {
+    throw lockError(path, error);
+  }
+}
+
+/** The server decides which of several new files gets the name. */
+function createNaming(path: string, machine: LockingMachine): void {
+  const part = ownPartOf(path);
+  makeFolder(dirname(path), PRIVATE_FOLDER);
+  try {
+    createPrivateFile(part);
+    withoutLocks(part, (db) => rename(db, machine, 0));
+    // An attempt to lock it has left an empty file.
+    if (statSync(path, { throwIfNoEntry: false })?.size === 0) removeFile(path);
+    renameIfFree(part, path, undefined);
+  } finally {
+    removeFile(part);
+  }
+}
+
+function withoutLocks<Result>(path: string, use: (db: DatabaseSync) => Result): Result {
+  const db = new DatabaseSync(`${pathToFileURL(path)}?nolock=1`);
+  try {
+    db.exec(SETTINGS);
+    return use(db);
+  } finally {
+    db.close();
   }
 }
 
@@ -85,8 +129,9 @@ function hold(db: DatabaseSync): LockingMachine | undefined {
 
 /** Names a machine in the file, unless somebody holds the lock. @returns as `hold` */
 function rename(db: DatabaseSync, { name, boot }: LockingMachine, patienceMs: number): LockingMachine | undefined {
+  if (db.isTransaction) db.exec('ROLLBACK');
   try {
-    db.exec(`ROLLBACK; PRAGMA busy_timeout = ${patienceMs}; BEGIN EXCLUSIVE`);
+    db.exec(`PRAGMA busy_timeout = ${patienceMs}; BEGIN EXCLUSIVE`);
   } catch (error) {
     if (lockError('', error).code !== 'IN_USE') throw error;
     return hold(db);

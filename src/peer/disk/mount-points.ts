@@ -8,12 +8,37 @@ import { orNothing } from './system-errors.ts';
 
 /** The position of the mount point in a line of `mountinfo`. */
 const MOUNT_POINT = 4;
+const MOUNT_INFO = '/proc/self/mountinfo';
+
+export interface Mount {
+  readonly path: string;
+  /** Such as `nfs4` or `fuse.sshfs`. */
+  readonly type: string;
+  /** Those of its file system. */
+  readonly options: readonly string[];
+}
+
+/** Returns all mounts, each after those that it hides; undefined on systems other than Linux. */
+export function readMounts(): Mount[] | undefined {
+  return existsSync(MOUNT_INFO) ? parseMounts(readFileSync(MOUNT_INFO, 'utf8')) : undefined;
+}
+
+/** @param table as in `/proc/self/mountinfo` */
+export function parseMounts(table: string): Mount[] {
+  return table
+    .trimEnd()
+    .split('\n')
+    .map((line) => {
+      const fields = line.split(' ');
+      const [type, , options = ''] = fields.slice(fields.indexOf('-', MOUNT_POINT) + 1);
+      return { path: unescaped(fields[MOUNT_POINT]), type, options: options.split(',') };
+    });
+}
 
 /** Returns the paths at which something is mounted; undefined on systems other than Linux. */
 export function mountTable(): ReadonlySet<string> | undefined {
-  if (!existsSync('/proc/self/mountinfo')) return undefined;
-  const lines = readFileSync('/proc/self/mountinfo', 'utf8').trimEnd().split('\n');
-  return new Set(lines.map((line) => unescaped(line.split(' ')[MOUNT_POINT])));
+  const mounts = readMounts();
+  return mounts && new Set(mounts.map(({ path }) => path));
 }
 
 /** @param path absolute, and without links @param table is asked only if the device is the same, as it may be for a bind mount */

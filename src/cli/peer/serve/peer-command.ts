@@ -1,5 +1,5 @@
 import { homedir, hostname } from 'node:os';
-import { basename, dirname, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { newToken, publishToken } from '../../../api/access/local-token.ts';
 import { leaveNote } from '../../../api/peer/client/peer-note.ts';
 import { type PeerApi, startPeerApi } from '../../../api/peer/peer-server.ts';
@@ -9,7 +9,7 @@ import { authority } from '../../../net/address.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import { openPeer } from '../../../peer/control/open-peer.ts';
 import { PeerError } from '../../../peer/control/peer-error.ts';
-import { lastingFolder, reserveMachineFolder, settingsFolder } from '../../../peer/control/peer-folder.ts';
+import { lastingFolder, machineSubfolder, reserveMachineFolder } from '../../../peer/control/peer-folder.ts';
 import type { Logger } from '../../../runtime/logger.ts';
 import { CommandError } from '../../command-error.ts';
 import type { PeerListening } from '../../instance/peer-process.ts';
@@ -103,7 +103,7 @@ export function peerCommand() {
     const sharing = reserveMachineFolder(options.data);
     if (sharing) logger.warn(sharing);
     const data = lastingFolder(options.data);
-    const machine = data === settingsFolder(options.data) ? undefined : basename(dirname(data));
+    const machine = machineSubfolder(options.data);
     const remotePages = await remotePagesOf(options, command, data);
     const [downloads, ...otherFolders] =
       options.downloads ?? defaultDownloadFolders(data, options.data !== undefined, machine);

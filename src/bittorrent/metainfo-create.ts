@@ -9,7 +9,7 @@ import { FileTable } from './files/file-table.ts';
 import { tableOf } from './files/table-builder.ts';
 import { checkTable } from './files/table-paths.ts';
 import { writeEntries } from './files/write-entries.ts';
-import { MetainfoError, PIECE_HASH_BYTES, SENT_KEY, type Sent } from './metainfo.ts';
+import { MetainfoError, PIECE_HASH_BYTES, SENT_KEY, type Sent, WITHHELD_KEY } from './metainfo.ts';
 import { arranged } from './pad-files.ts';
 import { type PathRules, PORTABLE_PATHS } from './torrent-paths.ts';
 
@@ -38,6 +38,8 @@ export interface PlanOptions {
 export interface InfoOptions {
   readonly isPrivate?: boolean;
   readonly sent?: Sent | undefined;
+  /** See `ContentInfo`. */
+  readonly withheld?: readonly string[] | undefined;
 }
 
 /** Chooses a piece length for a content of this size: long enough for few hashes, short enough to complete pieces early. */
@@ -92,7 +94,7 @@ export function infoParts(
   layout: ContentLayout,
   list: Uint8Array,
   pieceHashes: Uint8Array,
-  { isPrivate, sent }: InfoOptions = {},
+  { isPrivate, sent, withheld }: InfoOptions = {},
 ): Uint8Array[] {
   if (pieceHashes.length !== layout.pieceCount * PIECE_HASH_BYTES) {
     throw new MetainfoError(
@@ -105,6 +107,7 @@ export function infoParts(
     'piece length': layout.pieceLength,
     pieces: pieceHashes,
     private: isPrivate || sent ? 1 : undefined,
+    [WITHHELD_KEY]: withheld,
     [SENT_KEY]: sent && { ...sent },
   };
   // The key `files` sorts before all others.

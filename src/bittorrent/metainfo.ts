@@ -47,6 +47,11 @@ export interface ContentInfo extends ContentLayout {
   readonly isPrivate: boolean;
   /** Only in a content that was sent to chosen machines. It is private too. */
   readonly sent?: Sent;
+  /**
+   * Paths inside the folder, with slashes, of files that it lacks only because they changed while it was delivered. An
+   * update keeps its copies of them.
+   */
+  readonly withheld?: readonly string[];
 }
 
 export interface TorrentInfo extends ContentInfo {
@@ -73,6 +78,7 @@ export interface Sent {
   readonly secret: Uint8Array;
 }
 
+export const WITHHELD_KEY = 'swarmkeeper left out';
 export const SENT_KEY = 'swarmkeeper sent';
 export const SENT_SECRET_BYTES = 32;
 const MAX_SENDER_CHARACTERS = 200;
@@ -194,7 +200,16 @@ function readInfo(
   const sent = readSent(info.get(SENT_KEY));
   const isSent = sent && { isPrivate: true, sent };
   const valid = inFolder.areChecked ? files : withValidPaths(files, paths);
-  return { ...layout, name: valid.top, files: valid, infoHash, infoBytes, pieceHashes, isPrivate, ...isSent };
+  const withheld = readWithheld(info.get(WITHHELD_KEY));
+  const ours = { ...isSent, ...(withheld && { withheld }) };
+  return { ...layout, name: valid.top, files: valid, infoHash, infoBytes, pieceHashes, isPrivate, ...ours };
+}
+
+/** These paths are only compared with known ones, so any text is harmless. */
+function readWithheld(value: BencodeValue | undefined): string[] | undefined {
+  if (!Array.isArray(value)) return undefined;
+  const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+  return value.flatMap((path) => (path instanceof Uint8Array ? decoder.decode(path) : []));
 }
 
 function readSent(value: BencodeValue | undefined): Sent | undefined {

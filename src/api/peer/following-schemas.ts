@@ -48,6 +48,10 @@ const FollowerSchema = z
       description: '`away`: it has stopped following, or is not heard from',
     }),
     problem: z.string().nullable().meta({ description: 'The code of its problem, such as DISK_FULL' }),
+    reason: z
+      .string()
+      .exactOptional()
+      .meta({ description: 'For FILE_OPEN: the problem in words, which name the file' }),
     lastSeen: z.number().meta({ description: 'Unix time in milliseconds' }),
   })
   .meta({ id: 'Follower' });

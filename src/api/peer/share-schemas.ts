@@ -57,6 +57,9 @@ const torrentChoices = {
   willOffer: z.boolean().optional().meta({
     description: 'Whether it will be offered to machines. Two offered paths with equal files get different info hashes',
   }),
+  leaveOutChanging: z.boolean().optional().meta({
+    description: 'Leave out the files that vanish or keep changing during the hashing, instead of failing with CHANGED',
+  }),
   watch: z.boolean().optional().meta({ description: 'Publish a new version whenever the path has changed' }),
   exclude: z
     .array(text)

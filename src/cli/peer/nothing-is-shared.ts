@@ -1,17 +1,22 @@
 import { hasFailed } from '../../peer/control/completion.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
+import type { ContentStatus } from '../../peer/control/peer-control.ts';
 import { CommandError } from '../command-error.ts';
+import type { SendToMachines } from './send/send-to-machines.ts';
 
 /** Never resolves. @throws {CommandError} PAUSED once problems with the files have stopped all contents of the peer */
-export function nothingIsShared(peer: LocalPeer): Promise<never> {
+export function nothingIsShared(peer: LocalPeer, machines?: SendToMachines): Promise<never> {
   return new Promise((_, reject) => {
+    const isOver = (content: ContentStatus) =>
+      hasFailed(content) && !content.following && !machines?.isRetrying(content.sha1);
     const look = () => {
-      if (!peer.contents.every((content) => hasFailed(content) && !content.following)) return;
+      if (!peer.contents.every(isOver)) return;
       reject(new CommandError('PAUSED', 'nothing is left to share; see the messages above'));
     };
     peer.on((event) => {
       if (event.type === 'state' && hasFailed(event.content)) look();
     });
+    machines?.retried.on(look);
     look();
   });
 }

@@ -26,6 +26,8 @@ export type SourcePeer = EitherPeer & {
   readonly keepOthers?: boolean;
   /** See `ShareOptions` of the peer. */
   readonly willOffer: boolean | undefined;
+  /** See `ShareOptions` of the peer. A command with its own peer has `Retry` for that. */
+  readonly leaveOutChanging?: boolean;
   /** The targets of `--to` that a delivery can reach. */
   readonly to: readonly string[];
   readonly view: TransferView;
@@ -57,7 +59,18 @@ export async function withSourcePeer(
         const { keepOthers, ownTargets } = abilities;
         const willOffer = abilities.willOffer ? named.length > 0 : undefined;
         const own = ownTargets && named.length > 0 ? await peer.ownTargets(named) : [];
-        const source = { isOwn: false, peer, port, keepOthers, willOffer, view, signal, signalled } as const;
+        const leaveOutChanging = abilities.leaveOutChanging && named.length > 0;
+        const source = {
+          isOwn: false,
+          peer,
+          port,
+          keepOthers,
+          willOffer,
+          leaveOutChanging,
+          view,
+          signal,
+          signalled,
+        } as const;
         await withoutOwnMachine(named, own, (to) => warningOfReplaced(peer, view, to, () => work({ ...source, to })));
       },
     );

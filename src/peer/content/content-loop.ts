@@ -7,7 +7,6 @@ import { DesiredState } from './desired-state.ts';
 import { interruptionOf, needsHashing, stopOf, successorOf, type Transition } from './next-state.ts';
 
 export interface LoopedContent extends SteppedContent {
-  readonly scope: Scope;
   readonly sha1: string;
   readonly name: string | undefined;
   /** Makes announces, connections and listeners follow the state. It may give commands. */

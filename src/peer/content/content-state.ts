@@ -12,6 +12,14 @@ export type Obstacle =
   /** The user has moved or deleted all files of a finished download. */
   | { readonly name: 'gone' };
 
+/** A file that cannot be replaced until its program closes it. */
+export interface OpenFile {
+  /** Names it by its path in the download folder. */
+  readonly message: string;
+  /** How often it was found open. */
+  readonly tries: number;
+}
+
 /** What a content is doing. The peer's README has a diagram. */
 export type LoopState =
   | { readonly name: 'new' }
@@ -25,7 +33,7 @@ export type LoopState =
   | { readonly name: 'claiming' }
   | { readonly name: 'downloading' }
   /** It gives the files their names and attributes, and makes them durable. */
-  | { readonly name: 'finishing'; readonly shown: ShownAtTheEnd }
+  | { readonly name: 'finishing'; readonly shown: ShownAtTheEnd; readonly openFile?: OpenFile }
   /** It seeds next, unless more files or another manifest have become wanted. */
   | { readonly name: 'finished'; readonly shown: ShownAtTheEnd; readonly appliedManifest: string | undefined }
   | { readonly name: 'seeding' }
@@ -65,6 +73,10 @@ export function shownState(state: LoopState): ContentState {
 export function problemOf(state: LoopState): Problem | undefined {
   if (state.name === 'closed') return problemOf(state.last);
   return state.name === 'failed' ? state.problem : undefined;
+}
+
+export function openFileOf(state: LoopState): OpenFile | undefined {
+  return state.name === 'finishing' ? state.openFile : undefined;
 }
 
 export function isStopped(state: LoopState): boolean {

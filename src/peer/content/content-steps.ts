@@ -1,6 +1,8 @@
 // The work of a content's loop. Only one step runs at a time, so none needs to check its state after an `await`. A step
 // never sets the state: it returns a transition, which the loop drops if it has aborted the step.
 
+import { backoffMs } from '../../runtime/backoff.ts';
+import type { Scope } from '../../runtime/scope.ts';
 import type { StoreError } from '../store/storage-messages.ts';
 import type { Download } from '../swarm/download.ts';
 import { isStopped, type LoopState, shownState } from './content-state.ts';
@@ -14,7 +16,11 @@ export interface Step {
   run(signal: AbortSignal): Promise<Transition | undefined> | Promise<void>;
 }
 
+/** Each try may look at all files of a folder, over the network. */
+const OPEN_FILE_RETRY = { firstMs: 1_000, longestMs: 10_000 };
+
 export interface SteppedContent extends ContentFacts {
+  readonly scope: Scope;
   /** Afterwards, `hasTorrent` is true unless the signal has aborted. */
   findTorrent(signal: AbortSignal): Promise<void>;
   /** Afterwards, `download` is defined unless the content has closed. */
@@ -44,7 +50,7 @@ export function stepOf(state: LoopState, desired: DesiredState, content: Stepped
     case 'downloading':
       return desired.wantsClaim ? { name: 'claim', run: () => claimAgain(desired, download) } : undefined;
     case 'finishing':
-      return { name: 'finish', run: () => finish(state, desired, download) };
+      return { name: 'finish', run: (signal) => finish(state, desired, content, signal) };
     case 'verifying':
       return { name: 'verify', run: () => verify(desired, download) };
     default:
@@ -105,17 +111,29 @@ async function claimAgain(desired: DesiredState, download: Download): Promise<vo
 }
 
 async function finish(
-  { shown }: LoopState & { readonly name: 'finishing' },
+  { shown, openFile }: LoopState & { readonly name: 'finishing' },
   desired: DesiredState,
-  download: Download,
-): Promise<Transition> {
+  content: SteppedContent,
+  signal: AbortSignal,
+): Promise<Transition | undefined> {
+  const download = content.download!;
+  if (openFile) {
+    // It rejects only if the step is aborted.
+    await content.scope.sleep(backoffMs(OPEN_FILE_RETRY, openFile.tries - 1), signal).catch(() => {});
+    if (signal.aborted) return undefined;
+  }
   desired.wantsManifest = false;
   const appliedManifest = download.manifest.hash;
   try {
     desired.doubt(await download.files.finish());
   } catch (error) {
+    const { code, message } = error as StoreError;
+    if (code === 'FILE_OPEN') {
+      const again = { message, tries: (openFile?.tries ?? 0) + 1 };
+      return { to: { name: 'finishing', shown: 'downloading', openFile: again }, because: message };
+    }
     // An update refuses to switch without its manifest. That is a failure only once the search for it is over.
-    if ((error as StoreError).code !== 'NO_MANIFEST' || !desired.wantsManifest) throw error;
+    if (code !== 'NO_MANIFEST' || !desired.wantsManifest) throw error;
     return { to: { name: 'downloading' }, because: 'a later version has another manifest' };
   }
   return { to: { name: 'finished', shown, appliedManifest }, because: 'its files are durable' };

@@ -3,7 +3,13 @@ import type { StartMode } from './content-options.ts';
 import type { Obstacle } from './content-state.ts';
 
 /** After these failures, the pieces already on disk are still intact. */
-const HARMLESS_FAILURES: ReadonlySet<string> = new Set(['DISK_FULL', 'UNWRITABLE', 'NO_MANIFEST', 'DATABASE_OPEN']);
+const HARMLESS_FAILURES: ReadonlySet<string> = new Set([
+  'DISK_FULL',
+  'UNWRITABLE',
+  'NO_MANIFEST',
+  'DATABASE_OPEN',
+  'FILE_OPEN',
+]);
 
 /**
  * What is wanted of a content. Commands and reports of problems write it. The loop reads it, and clears each request

@@ -28,7 +28,7 @@ import { VersionKeeper } from '../swarm/versions/version-keeper.ts';
 import { ContentAnnounces, type PeerSources } from './content-announces.ts';
 import { ContentLoop, type LoopedContent } from './content-loop.ts';
 import type { AddOptions, PeerContentOptions, StartMode } from './content-options.ts';
-import { type ContentState, isStopped, problemOf, shownState } from './content-state.ts';
+import { type ContentState, isStopped, type OpenFile, openFileOf, problemOf, shownState } from './content-state.ts';
 import { isHeldByUpdate, stopOf } from './next-state.ts';
 import { type OfferedAs, requireAsOffered } from './offered-as.ts';
 import { fallbackPublicationOf, publicationOf } from './signing/publications.ts';
@@ -133,6 +133,10 @@ export class PeerContent implements AnnouncedContent, DownloadOwner, LoopedConte
   /** Why it makes no progress, although it is neither paused nor complete. */
   get stall(): ContentStall | undefined {
     return this.stalls.current;
+  }
+
+  get openFile(): OpenFile | undefined {
+    return openFileOf(this.#loop.state);
   }
 
   get isOpening(): boolean {

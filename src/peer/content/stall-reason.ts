@@ -9,6 +9,7 @@ import type { Download } from '../swarm/download.ts';
 import type { DownloadState } from '../swarm/download-status.ts';
 import type { MetadataFetch } from '../swarm/metadata-fetch.ts';
 import { CLOSED_BEFORE_HANDSHAKE } from '../swarm/session/session-ends.ts';
+import type { OpenFile } from './content-state.ts';
 
 /** docs/reference/stalls.md explains each. */
 export type StallCode =
@@ -22,6 +23,7 @@ export type StallCode =
   | 'NO_MANIFEST'
   | 'NO_PUBLISHER'
   | 'DISK'
+  | 'FILE_OPEN'
   | 'PREPARING'
   | 'FINISHING';
 
@@ -45,6 +47,7 @@ export interface StalledContent {
   readonly announcing: AnnouncingStatus | undefined;
   readonly candidates: Candidates;
   readonly unprovenKey: string | undefined;
+  readonly openFile: OpenFile | undefined;
   readonly search: MetadataFetch | undefined;
   readonly download: Download | undefined;
 }
@@ -55,7 +58,9 @@ export function stallReason(content: StalledContent): StallReason {
 }
 
 /** While this machine is the obstacle, the peers are not to blame. */
-function localReason({ state, isOpening, isStaged, download, unprovenKey }: StalledContent): StallReason | undefined {
+function localReason(content: StalledContent): StallReason | undefined {
+  const { state, isOpening, isStaged, download, unprovenKey, openFile } = content;
+  if (openFile) return { code: 'FILE_OPEN', message: openFile.message };
   if ((isOpening && isStaged) || download?.filler.isPreparing) {
     return { code: 'PREPARING', message: 'looking for data that is on the disk already' };
   }

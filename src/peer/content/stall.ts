@@ -51,10 +51,11 @@ export class StallWatch {
   /** Call this every second. */
   tick(): void {
     const before = this.#current;
-    const { isOpening, state, torrentBytes } = this.#content;
+    const { isOpening, state, torrentBytes, openFile } = this.#content;
     const openingMs =
       isOpening || state === 'checking' ? 1_000 * Math.floor(torrentBytes / OPENED_BYTES_PER_SECOND) : 0;
-    const stall = this.after(STALL_MS + openingMs);
+    // Only the user can end that wait, so the reason is not held back.
+    const stall = this.after(openFile ? 0 : STALL_MS + openingMs);
     this.#current = stall;
     if (stall?.message === before?.message) return;
     const { scope, sha1 } = this.#content;

@@ -17,6 +17,7 @@ export interface LeftOutGroup {
 
 /** Surprises come first. */
 const WHY: Readonly<Record<LeftOutReason, string>> = {
+  changed: 'these files changed or vanished meanwhile; try again when no program is writing to them',
   'own-data': 'these are keys, tokens or data folders of Swarmkeeper, which are never shared or sent',
   unreadable: 'you have no permission to read them; make them readable, or share them as another user',
   busy: 'programs keep writing to these files, so their changes are published once they are quiet',
@@ -26,7 +27,8 @@ const WHY: Readonly<Record<LeftOutReason, string>> = {
   'broken-link': 'these links lead to nothing',
   'link-loop': 'these links lead in a circle',
   'special-file': 'pipes, sockets and devices cannot be copied',
-  temporary: 'these are unfinished downloads or work folders of Swarmkeeper, or files of SQLite that hold no data',
+  temporary:
+    'these are unfinished downloads or work folders of Swarmkeeper, files of SQLite that hold no data, or deleted files that are still open',
   excluded: 'they match --exclude',
   ignored: 'they match .swarmkeeperignore',
 };

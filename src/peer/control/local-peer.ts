@@ -11,6 +11,7 @@ import { contentHandle, pathOf, sharedContent } from './completion.ts';
 import { ContentEvents } from './content-events.ts';
 import { Deliveries } from './deliveries/deliveries.ts';
 import { modeFrom } from './deliveries/delivery-request.ts';
+import type { TryOptions } from './deliveries/delivery-tries.ts';
 import { delivery } from './deliveries/delivery-wait.ts';
 import { rowsOf } from './entry-rows.ts';
 import { LocalContent } from './local-content.ts';
@@ -60,7 +61,7 @@ export interface LocalPeerOptions extends WebDownloadsOptions {
   readonly release?: () => Promise<void>;
 }
 
-export type LocalSendOptions = SendOptions & Pick<PrivateSenderOptions, 'confirm'>;
+export type LocalSendOptions = SendOptions & TryOptions & Pick<PrivateSenderOptions, 'confirm'>;
 
 export class LocalPeer implements PeerControl {
   readonly deliveries: Deliveries;
@@ -101,15 +102,16 @@ export class LocalPeer implements PeerControl {
     }
   }
 
-  async share(path: string, options: ShareOptions = {}): Promise<SharedContent> {
+  async share(path: string, options: ShareOptions & TryOptions = {}): Promise<SharedContent> {
     return await this.#share(path, options);
   }
 
   async send(path: string, to: readonly string[], options: LocalSendOptions = {}): Promise<SentContent> {
     const { exclude, followLinks, onFound, onProgress, signal } = options;
     const { confirm, update, mirror, keepEdits, keepOthers } = options;
-    const hashing = { exclude, followLinks, onFound, onProgress, signal };
-    const sent = { to, confirm, update, mirror, keepEdits, keepOthers };
+    const { leaveOutChanging, steady, lastTry } = options;
+    const hashing = { exclude, followLinks, onFound, onProgress, signal, leaveOutChanging, steady };
+    const sent = { to, confirm, update, mirror, keepEdits, keepOthers, lastTry };
     const { magnet: _, ...content } = await this.#share(path, { ...hashing, ...sent });
     return { ...content, ...this.#delivery(content.sha1) };
   }
@@ -212,13 +214,13 @@ export class LocalPeer implements PeerControl {
     return this.deliveries.machines();
   }
 
-  async offer(sha1: string, to: readonly string[], options: OfferOptions = {}): Promise<Delivery> {
+  async offer(sha1: string, to: readonly string[], options: OfferOptions & TryOptions = {}): Promise<Delivery> {
     const content = options.follow ? await this.#shown(sha1) : this.#existing(sha1);
     if (this.#peer.paths.entries.get(sha1)?.twinSha1s.includes(content.sha1)) {
       throw new PeerError('BAD_REQUEST', 'another path serves these files; share this one with `willOffer` first');
     }
     const mode = modeFrom(options, content.sent !== undefined);
-    await this.deliveries.deliver(content, to, mode, { keepOthers: options.keepOthers });
+    await this.deliveries.deliver(content, to, mode, { keepOthers: options.keepOthers, lastTry: options.lastTry });
     return this.#delivery(this.#sha1Of(sha1));
   }
 
@@ -317,13 +319,14 @@ export class LocalPeer implements PeerControl {
   /** @param key of a path that is shared here */
   followersOf(key: string | null): FollowerStatus[] {
     const machines = key === null ? [] : this.#peer.versions.machines(key);
-    return machines.map(({ id, name, host, number, state, problem, isPresent, lastSeenMs }) => ({
+    return machines.map(({ id, name, host, number, state, problem, reason, isPresent, lastSeenMs }) => ({
       id,
       name,
       host: host === '' ? null : host,
       version: number === 0 ? null : number,
       state: isPresent && state !== 'left' ? state : 'away',
       problem: problem ?? null,
+      ...(reason !== undefined && { reason }),
       lastSeen: lastSeenMs,
     }));
   }

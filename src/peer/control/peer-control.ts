@@ -333,6 +333,8 @@ export interface FollowerStatus {
   readonly state: 'current' | 'updating' | 'paused' | 'failed' | 'away';
   /** The code of its problem, such as DISK_FULL. */
   readonly problem: string | null;
+  /** For FILE_OPEN: the problem in words, which name the file. */
+  readonly reason?: string;
   /** Unix time in milliseconds. */
   readonly lastSeen: number;
 }
@@ -419,6 +421,8 @@ export type LeftOutReason =
   | 'own-data'
   /** A program keeps writing to this file of a watched folder. Versions have its last quiet state, if there was one. */
   | 'busy'
+  /** Only with `leaveOutChanging`: it changed or vanished while the folder was being read. */
+  | 'changed'
   /** By `exclude`. */
   | 'excluded'
   /** By an ignore file. */
@@ -435,6 +439,11 @@ export interface ShareOptions extends SourceChoices {
    * different ones. Unless this is false, the path never takes the info hash of one that is offered already.
    */
   readonly willOffer?: boolean | undefined;
+  /**
+   * Leaves out the files of a folder that vanish or keep changing while it is hashed, instead of failing with CHANGED.
+   * `leftOut` names them, and an update keeps its copies of them.
+   */
+  readonly leaveOutChanging?: boolean | undefined;
   /** URLs of trackers to put into the torrent, for other BitTorrent clients. */
   readonly trackers?: readonly string[] | undefined;
   /** Peers find each other only through `trackers`. */
@@ -466,7 +475,7 @@ export interface SharedContent {
 }
 
 export interface SendOptions
-  extends Pick<ShareOptions, 'exclude' | 'followLinks' | 'onFound' | 'onProgress' | 'signal'> {
+  extends Pick<ShareOptions, 'exclude' | 'followLinks' | 'leaveOutChanging' | 'onFound' | 'onProgress' | 'signal'> {
   /**
    * Makes the earlier delivery of this file or folder equal to it. The machines do not keep the files that it replaces
    * or deletes. They keep edits under another name. A machine is `done` only if that path has this version.

@@ -2,6 +2,8 @@
 
 import { resolve } from 'node:path';
 import { formatMagnet } from '../../bittorrent/magnet.ts';
+import { codeOf } from '../../runtime/coded-error.ts';
+import type { SteadyFiles } from '../store/create-torrent/steady-files.ts';
 import type { Deliveries } from './deliveries/deliveries.ts';
 import { modeFrom } from './deliveries/delivery-request.ts';
 import type { Peer } from './peer.ts';
@@ -48,7 +50,8 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   const continued = sentBefore.find(({ sha1 }) => deliveries.continuesBeside(sha1, to!));
   const { again, answeredItem } = options;
   const series = to && peer.keys?.handOuts.seriesFor(resolve(path), again);
-  const hash = () =>
+  const steady = isWatched ? undefined : await steadyFilesFor(options);
+  const hashOnce = () =>
     isWatched
       ? paths.watch(path, { ...common, trackers })
       : paths.share(path, {
@@ -61,15 +64,21 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
           sentBy: to && peer.discovery.network.name,
           formerlySentBy: continued?.sent,
           series,
+          steady,
         });
+  const hash = (): ReturnType<typeof hashOnce> =>
+    hashOnce().catch((error) => (codeOf(error) === 'CHANGED' && steady?.mayRetry ? hash() : Promise.reject(error)));
   const { content, skipped, leftOut } = await (known ? deliveries.searchWhile(known, hash) : hash());
   const { infoHash, sha1, name = '', size = 0, tiers } = content;
+  steady?.noteOffered();
+  if (options.steady?.mayRetry) peer.manager.storage.giveUpEarly(sha1);
   if (content.download?.info.isFolder !== false) {
     const { choiceNotesOf } = await import('./exclusions/choice-notes.ts');
     const notes = choiceNotesOf(peer, options.userFolder);
     await notes.add(resolve(path), { sha1: options.areChoicesUnknown ? undefined : sha1, exclude, ticks, followLinks });
   }
-  const choices = { others, confirm, circle, again, series, answeredItem, keepOthers: options.keepOthers };
+  const { keepOthers, lastTry } = options;
+  const choices = { others, confirm, circle, again, series, answeredItem, keepOthers, lastTry };
   if (order) await deliveries.deliver(content, order.to, order.mode, choices, known);
   return {
     sha1,
@@ -77,4 +86,10 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
     leftOut,
     magnet: formatMagnet({ infoHash, name, size, trackers: tiers.flat(), peers: [] }),
   };
+}
+
+async function steadyFilesFor({ steady, leaveOutChanging }: Request): Promise<SteadyFiles | undefined> {
+  if (steady || !leaveOutChanging) return steady;
+  const { SteadyFiles } = await import('../store/create-torrent/steady-files.ts');
+  return new SteadyFiles();
 }

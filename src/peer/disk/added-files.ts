@@ -4,6 +4,7 @@ import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { codeOf } from '../../runtime/coded-error.ts';
 import { compareNames } from '../../runtime/text/name-order.ts';
+import { isDeletedName } from './deleted-names.ts';
 import { isOwnName } from './tree/own-names.ts';
 import type { Place } from './work-folders/place.ts';
 
@@ -34,7 +35,8 @@ export async function findAddedFiles(
   for (const [index, inside] of folders.entries()) {
     if (index >= MAX_FOLDERS) return { files, isComplete: false };
     const children = (await readdir(join(folder, inside), { withFileTypes: true }).catch(failed)) ?? [];
-    const added = children.filter(({ name }) => !isOwnName(name) && !known.has(`${inside}/${name}`));
+    const visible = children.filter(({ name }) => !isOwnName(name) && !isDeletedName(name));
+    const added = visible.filter(({ name }) => !known.has(`${inside}/${name}`));
     for (const child of added.sort((a, b) => compareNames(a.name, b.name))) {
       const path = `${inside}/${child.name}`;
       if (child.isDirectory()) folders.push(path);

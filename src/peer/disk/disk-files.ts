@@ -17,6 +17,7 @@ import { sep } from 'node:path';
 import { renamePatientlySync } from '../../runtime/files/rename-patiently.ts';
 import { syncFile, syncFolder } from '../../runtime/files/sync-to-disk.ts';
 import { LazySet } from '../../runtime/lazy-collections.ts';
+import { isDeletedName } from './deleted-names.ts';
 import { applyAttributes, unlessRefused } from './disk-attributes.ts';
 import { fileError, missing, requireFile, requireFolder } from './disk-errors.ts';
 import { openFolder } from './download-folder.ts';
@@ -39,6 +40,7 @@ import { type PunchHole, writeParts } from './holes.ts';
 import { openNew, type Preallocate, SAFE_FLAGS, setLength, writeNew } from './new-file.ts';
 import { RealFolders } from './real-folders.ts';
 import { type RenameCall, renameIfFree } from './rename-file.ts';
+import { requireClosed } from './switch/open-files.ts';
 import { orNothing } from './system-errors.ts';
 
 /** Files kept open at the same time. The least recently used one is closed first. */
@@ -93,7 +95,7 @@ export const SYNC_ALL_FROM = 16;
  * anyone who can place a link there could make this peer read or overwrite other files.
  */
 export class DiskFiles implements FileLayer {
-  /** Throws if `rename` must not replace a file now. It gets full paths. */
+  /** Throws if a file must not be replaced now. It gets full paths. */
   beforeReplacing: ((path: string, successor: string) => void) | undefined;
   readonly #folder: string;
   /** The prefix of all paths in the folder. */
@@ -169,7 +171,9 @@ export class DiskFiles implements FileLayer {
 
   isUnused(path: FilePath): boolean {
     const { fullPath } = this.#locate(path);
-    return this.#guard(fullPath, () => readdirSync(fullPath).every((name) => name === 'lost+found'));
+    return this.#guard(fullPath, () =>
+      readdirSync(fullPath).every((name) => name === 'lost+found' || isDeletedName(name)),
+    );
   }
 
   hasOnly(path: FilePath, paths: Pick<ReadonlySet<string>, 'has'>): boolean {
@@ -239,9 +243,17 @@ export class DiskFiles implements FileLayer {
       this.#forget(to.fullPath);
       this.#changedFolders.add(to.folder);
       if (!replaces) return renameIfFree(from.fullPath, to.fullPath, this.#calls.renameNoReplace);
-      this.beforeReplacing?.(to.fullPath, from.fullPath);
+      this.requireReplaceable(toPath, fromPath);
       renamePatientlySync(from.fullPath, to.fullPath);
       return true;
+    });
+  }
+
+  requireReplaceable(path: FilePath, successor: FilePath): void {
+    const { fullPath } = this.#locate(path);
+    this.#guard(fullPath, () => {
+      requireClosed(this.#folder, [path.join('/')]);
+      this.beforeReplacing?.(fullPath, this.#locate(successor).fullPath);
     });
   }
 

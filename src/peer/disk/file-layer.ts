@@ -95,6 +95,8 @@ export type FileErrorCode =
   | 'UNMOUNTED'
   /** A database cannot be replaced: a program has it open, or has left its log behind. */
   | 'DATABASE_OPEN'
+  /** The disk cannot replace a file while a program has it open. */
+  | 'FILE_OPEN'
   | 'DISK_FULL'
   | 'FILE_FAILED';
 
@@ -155,6 +157,8 @@ export interface FileLayer {
    * @returns false if something else has the new name; both stay unchanged
    */
   rename(from: FilePath, to: FilePath, replaces: boolean): boolean;
+  /** Makes the checks of a `rename` that replaces, and changes nothing. @throws {FileError} DATABASE_OPEN, FILE_OPEN */
+  requireReplaceable?(path: FilePath, successor: FilePath): void;
   /**
    * Opens a file for `read` and returns its state, which costs less than calling `stat` and then `read`.
    * @returns undefined if there is no file, or if it may have been replaced since it was opened

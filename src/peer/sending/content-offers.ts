@@ -67,6 +67,8 @@ export interface OfferedContent {
    * they take it, and never to the group.
    */
   readonly hasLongList?: () => boolean;
+  /** True if older releases would mishandle it, because files were left out. The same rules apply then. */
+  readonly isPartial?: boolean;
   /** Is told how many machines are about to download it, whenever more have answered. */
   readonly expect?: (receivers: number) => void;
 }
@@ -178,7 +180,7 @@ export class ContentOffers {
     if (carrier) carrier.onReport = (report, host, code, reply) => this.#heard(offered, report, host, code, reply);
     this.search();
     this.#search.callAt(targets.filter(isAddress));
-    recipients.beginRun(this.#search, content.hasLongList);
+    recipients.beginRun(this.#search, content.hasLongList, content.isPartial);
     this.#search.callDoubted();
     this.#announce(offered, true);
   }
@@ -330,8 +332,8 @@ export class ContentOffers {
     for (const machine of this.table.present) this.#sendTo(machine, offered, isFirst);
     const early = () => (isFirst ? namesIn(offered.to) : this.#repeatedToGroup(offered));
     const names = isLate ? this.#lateToGroup(offered) : early();
-    for (const targets of content.hasLongList?.() ? [] : inDatagrams(names))
-      this.#search.send(this.#datagramOf(offered, targets));
+    const mayGoToGroup = !content.isPartial && !content.hasLongList?.();
+    for (const targets of mayGoToGroup ? inDatagrams(names) : []) this.#search.send(this.#datagramOf(offered, targets));
     // Complete recipients help those that are behind.
     if (carrier && isLate && !recipients.rows.some(({ state }) => state === 'downloading')) {
       carrier.dismiss((report) => !recipients.needsOffers(this.table.idOf(report) ?? ''));

@@ -16,7 +16,7 @@ import { type Offer, offeredAs, type Report, TOKEN_BYTES } from './offer-message
 import type { Arrival, OfferRoute, SuppliedContent } from './offer-route.ts';
 import { folderOfSender } from './sender-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
-import { provenUpdate } from './update-proof.ts';
+import { provenUpdate, requestOf } from './update-proof.ts';
 
 /** The same offer arrives once through each interface, and once directly. */
 const LEAST_REPORT_GAP_MS = 300;
@@ -125,7 +125,8 @@ export class DatagramRoute implements OfferRoute {
       from,
       wanted: { infoHash, name, size, offered: offeredAs(offer), ...fixedName, ...sources },
       options: { folder, version, publisher: version?.key },
-      sequence: version && mode !== 'follow' ? offer.sequence : undefined,
+      sequence: version && mode !== 'follow' && mode !== 'plain' ? offer.sequence : undefined,
+      continues: version && offer.continues?.map(formatInfoHash),
       maySee: (content) => this.maySee(content),
       isInReach: (content) => folders.includes(content.folder) || wasAcceptedThere(content),
       isOriginOf: (content) => !content.isPrivate,
@@ -173,7 +174,7 @@ function versionIn(offer: Offer): Version | undefined {
     if (!version || version.isPrivate) throw new OfferError('NOT_AS_OFFERED', 'the offer has no valid version');
     return version;
   }
-  if (!offer.update && !offer.correction) return undefined;
+  if (!requestOf(offer)) return undefined;
   const version = provenUpdate(offer);
   if (!version) throw new OfferError('NOT_AS_OFFERED', 'the publisher has not signed this update');
   return version;

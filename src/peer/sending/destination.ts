@@ -64,7 +64,8 @@ export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promis
 
   // A version that never began would compete for the name. That of another folder can still arrive beside an entry.
   const competes = (each: PeerContent) => isSenders(arrival, each) || (!entry && each.folder === options.folder);
-  const obsolete = mode === 'plain' ? [] : own.filter((each) => each !== same && !hasBegun(each) && competes(each));
+  const rivals = mode === 'plain' ? [] : own.filter((each) => each !== same && !hasBegun(each) && competes(each));
+  const obsolete = [...new Set([...rivals, ...unbegunTries(peer, arrival)])];
   if (same && !givesWay(same, own, entry?.place.folder ?? options.folder)) throw elsewhere(same);
   if (same) obsolete.push(same);
   if (entry) return await updateOf(entry, arrival, obsolete);
@@ -117,8 +118,18 @@ function nameTaken(by: string): OfferError {
   return new OfferError('NAME_TAKEN', `the name is taken there by ${by}; you can deliver it under another name`);
 }
 
+/** Their sender no longer has them, so they would wait forever. */
+function unbegunTries({ contents }: SendingPeer, { continues = [], wanted, maySee }: Arrival): PeerContent[] {
+  const tries = continues.flatMap((sha1) => contents.get(sha1) ?? []);
+  const isOffered = (each: PeerContent) => each.offered?.name === wanted.name && (each.sent || maySee(each));
+  return tries.filter((each) => !hasBegun(each) && isOffered(each));
+}
+
 /** A followed path is left out, because its follower updates it. */
 function isEarlierDelivery(peer: SendingPeer, arrival: Arrival, content: PeerContent): boolean {
+  // A plain public offer replaces nothing but the earlier tries of its own command.
+  const tries = [formatInfoHash(arrival.wanted.infoHash), ...(arrival.continues ?? [])];
+  if (arrival.mode === 'plain' && !arrival.isPrivate && !tries.includes(content.sha1)) return false;
   const isProven = arrival.proven?.some(({ key }) => key === publisherOf(content)) === true;
   const isOfOtherFolder = isProven && !content.sharedPath && arrival.isInReach(content);
   if (!isSenders(arrival, content) && !isOfOtherFolder) return false;
@@ -129,10 +140,12 @@ function isEarlierDelivery(peer: SendingPeer, arrival: Arrival, content: PeerCon
 function toContinue(
   own: readonly PeerContent[],
   same: PeerContent | undefined,
-  { mode, options }: Arrival,
+  { mode, options, continues }: Arrival,
 ): PeerContent | undefined {
   const isInFolder = ({ folder }: PeerContent): boolean => folder === options.folder;
   const placed = own.filter(({ place }) => place !== undefined);
+  const earlierTry = latestOf(placed.filter(({ sha1 }) => continues?.includes(sha1)));
+  if (earlierTry) return earlierTry;
   if (mode === 'plain') {
     // A changed single file arrives beside the earlier one.
     const usable = placed.filter((each) => each === same || each.download?.info.isFolder);

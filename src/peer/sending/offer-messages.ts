@@ -100,6 +100,10 @@ const MESSAGES = {
     answerTo: field.optional(field.bytes(HAND_OUT_ID_BYTES, 'at')),
     answerBy: field.optional(field.bytes(TOKEN_BYTES, 'ab')),
     isUnchanged: field.flag('au'),
+    /** The sha1s of the earlier tries of the same command. This one lacks the files that have changed since. */
+    continues: field.optional(field.list(field.bytes(INFO_HASH_BYTES, 'ct'))),
+    /** With `continues`, it takes the place of `update` in a plain public offer, which otherwise names no version. */
+    retry: field.optional(field.bytes(VERSION_BYTES, 'rv')),
   },
   /**
    * A machine tells the sender of an offer how far it is. Release 0.2.0 sends none of the optional fields but `reason`.
@@ -175,7 +179,7 @@ const MESSAGES = {
     cards: field.optional(field.list(field.bytes(undefined, 'c'), (cards) => cards.slice(0, MAX_CARDS))),
     /** When its process began, Unix time in seconds. It orders the logins of one machine. */
     startedAt: field.optional(field.integer('s')),
-    /** True if it takes torrents up to LIST_LIMITS. Otherwise only those within SHORT_LIST_LIMITS. */
+    /** True if it takes torrents up to LIST_LIMITS, and reads `continues` and `ContentInfo.withheld`. */
     takesLongLists: field.flag('ll'),
   },
 };

@@ -20,6 +20,8 @@ export interface Arrival {
   readonly options: Pick<ContentGetOptions, 'folder' | 'sent' | 'version' | 'publisher'>;
   /** See `Offer`. Only if the sender has proven the key of `version`. */
   readonly sequence?: number | undefined;
+  /** See `Offer`. It says nothing about a download unless `isOriginOf` does. */
+  readonly continues?: readonly string[] | undefined;
   /** Only for a private offer. */
   readonly receipt?: Receipt | undefined;
   /** Only if it names a hand-out of this user. `isPresent` is false once that path has a later one. */

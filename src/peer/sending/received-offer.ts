@@ -10,7 +10,7 @@ import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { type AskAboutKeys, receive, recognize, type StartedArrival } from './arrival.ts';
 import { type DeliveryMode, isExact, modeOf } from './delivery-mode.ts';
-import { conflictOf, destinationOf, isCorrection } from './destination.ts';
+import { conflictOf, destinationOf, isCorrection, isSenders } from './destination.ts';
 import { firstSha1, followedBy, followerProgress, isLater, keyOf, yieldToFollower } from './followed-offer.ts';
 import { KeyInquiry } from './key-inquiry.ts';
 import { HandingInError, OfferError } from './offer-error.ts';
@@ -102,6 +102,7 @@ export interface Reception extends ReceivingOptions {
   /** By the offered name, so that two offers never both find it free. */
   readonly arrivals: KeyedQueue<string>;
   readonly isOfferedPrivately: (sha1: string) => boolean;
+  readonly offersOf: (sha1: string) => ReceivedOffer[];
 }
 
 type State =
@@ -147,6 +148,8 @@ export class ReceivedOffer {
   #state: State = { name: 'new' };
   /** The route on which it was accepted. Without a key, another one may lead to another sender. */
   #acceptedRoute: OfferRoute | undefined;
+  /** The download folder, if the user has chosen one. */
+  #chosen: string | undefined;
   /** True if an update was under way in this run. What an earlier run has replaced is no news. */
   #hasUpdated = false;
   #lastLook = { isCorrection: false, atMs: Number.NEGATIVE_INFINITY };
@@ -216,6 +219,7 @@ export class ReceivedOffer {
   async accept(chosen?: string): Promise<PeerContent> {
     const starting = this.#enter({ name: 'starting' });
     this.#acceptedRoute = this.route;
+    this.#chosen = chosen;
     const started = await this.#start(chosen).catch((error: Error) => {
       const retry = error instanceof HandingInError ? { isDue: error.isOver, chosen } : undefined;
       this.#leave(starting, { ...failedWith(error), retry });
@@ -297,11 +301,16 @@ export class ReceivedOffer {
   }
 
   #findsEarlier(): boolean {
+    const arrival = this.#arrivalIfValid(undefined);
+    return arrival !== undefined && isCorrection(this.#reception.peer, arrival);
+  }
+
+  /** Returns undefined if accepting it would fail. */
+  #arrivalIfValid(chosen: string | undefined): Arrival | undefined {
     try {
-      return isCorrection(this.#reception.peer, this.route.arrivalOf(this.offer));
+      return this.route.arrivalOf(this.offer, chosen);
     } catch (error) {
-      // Accepting it fails with this error, and so replaces nothing.
-      if (codeOf(error) === 'NOT_AS_OFFERED') return false;
+      if (codeOf(error) === 'NOT_AS_OFFERED') return undefined;
       throw error;
     }
   }
@@ -345,11 +354,27 @@ export class ReceivedOffer {
     this.heardAtMs = this.#scope.clock.now();
     const state = this.#state;
     if (state.name === 'new') {
-      if (this.#reception.key === null) this.#considerStranger();
+      const earlier = this.#reception.key === null ? this.#acceptedTry() : undefined;
+      if (earlier) this.acceptUnattended(earlier.#chosen);
+      else if (this.#reception.key === null) this.#considerStranger();
       else if (this.route.isProven) this.acceptUnattended();
     } else if (state.name === 'comparing' && !this.route.awaitsConfirmation) {
       this.#enter({ name: 'accepted', entryId: state.entryId });
     } else if (isNews && this.waitsForUser) this.#reception.onOffer?.(this.shown);
+  }
+
+  /** Returns an earlier try of the same command if the user has accepted it, and it is still incomplete. */
+  #acceptedTry(): ReceivedOffer | undefined {
+    const { offer } = this;
+    const tries = offer.continues?.flatMap((infoHash) => this.#reception.offersOf(formatInfoHash(infoHash))) ?? [];
+    return tries.findLast((earlier) => {
+      const content = earlier.#listed;
+      if (earlier.decision !== 'accepted' || !content || content.state === 'seeding') return false;
+      if (earlier.mode !== this.mode || earlier.offer.name !== offer.name || earlier.offer.size < offer.size)
+        return false;
+      const arrival = this.#arrivalIfValid(earlier.#chosen);
+      return arrival !== undefined && isSenders(arrival, content);
+    });
   }
 
   #considerStranger(): void {

@@ -88,7 +88,9 @@ export class ReceivedOffers {
     });
     const isOfferedPrivately = (sha1: string) =>
       this.#offers.values().some((each) => each.sha1 === sha1 && each.route.isPrivate && !each.route.isOver);
-    this.#reception = { ...options, scope, listener: this.#listener, arrivals: new KeyedQueue(), isOfferedPrivately };
+    const offersOf = (sha1: string) => [...this.#offers.values()].filter((each) => each.sha1 === sha1);
+    const lookUps = { isOfferedPrivately, offersOf };
+    this.#reception = { ...options, scope, listener: this.#listener, arrivals: new KeyedQueue(), ...lookUps };
     const signingSenders = new SigningSenders(machine.folder);
     this.#invitations = new PrivateReceiver({
       ...options,
@@ -208,7 +210,7 @@ export class ReceivedOffers {
    * @throws {OfferError}
    */
   #meant(sha1: string, id: string | undefined): ReceivedOffer[] {
-    const all = [...this.#offers.values()].filter((each) => each.sha1 === sha1);
+    const all = this.#reception.offersOf(sha1);
     const waiting = all.filter((each) => each.waitsForUser);
     const seen = id === undefined ? (waiting[0] ?? all.at(-1)) : all.find((each) => each.id === id);
     if (seen === undefined) return [];

@@ -83,9 +83,13 @@ export function progressOf(last: LastReport, nowMs: number, epochMs: number): Om
   return stall ? { ...row, stall: { ...stall, since: Math.round(epochMs + last.progressedAtMs) } } : row;
 }
 
-/** Describes a machine that gets no offer, because its release would refuse the torrent. */
-export function tooOldForList(version: string): Omit<Recipient, 'id' | 'name' | 'host'> {
-  const reason = `its release ${version} cannot receive such a long list of files; update Swarmkeeper there`;
+/** Describes a machine that gets no offer, because its release would refuse the torrent or mishandle it. */
+export function tooOldFor(
+  version: string,
+  what: 'long list' | 'partial folder',
+): Omit<Recipient, 'id' | 'name' | 'host'> {
+  const item = what === 'long list' ? 'such a long list of files' : 'a folder without the files that have changed';
+  const reason = `its release ${version} cannot receive ${item}; update Swarmkeeper there`;
   return { state: 'paused', bytesDone: 0, bytesPerSecond: 0, reason, needsUpgrade: true };
 }
 

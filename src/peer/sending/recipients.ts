@@ -30,7 +30,7 @@ import {
   lastReport,
   progressOf,
   type Recipient,
-  tooOldForList,
+  tooOldFor,
   UNHEARD,
 } from './recipient-row.ts';
 import { silentStall } from './recipient-stall.ts';
@@ -64,6 +64,8 @@ export interface RecipientsOptions {
   readonly hasRestarted?: boolean;
   /** A stored delivery may wait for days, so it leaves served machines alone. */
   readonly isStored?: boolean;
+  /** True for a further try of a command. It too leaves alone the machines that have it, or have declined. */
+  readonly isRetry?: boolean;
   /** No machine gets an offer from this Unix time on, even if the sender has slept through it. */
   readonly until?: number | null;
   /** Followers keep reporting, and are done only while they follow. */
@@ -91,6 +93,7 @@ interface Line extends Likeness {
 interface Run {
   readonly search: Search;
   readonly hasLongList: () => boolean;
+  readonly isPartial: boolean;
   readonly begunAtMs: number;
   /** The Unix time at which the clock was 0. */
   readonly epochMs: number;
@@ -136,7 +139,10 @@ export class Recipients {
     const searchedMs = nowMs - this.#searchedSinceMs;
     const machines = Array.from(this.#lines.values(), (line) => {
       const release = this.#tooOldRelease(line.id);
-      if (release !== undefined) return { id: line.id, name: line.name, host: line.host, ...tooOldForList(release) };
+      if (release !== undefined) {
+        const refusal = tooOldFor(release, this.#run!.isPartial ? 'partial folder' : 'long list');
+        return { id: line.id, name: line.name, host: line.host, ...refusal };
+      }
       if (line.outcome || line.last) return this.#reportedRow(line, nowMs);
       const machine = isAbsentId(line.id) ? absent.get(absentIdOf(line)) : table?.get(line.id);
       const reason = this.#options.isFollowed ? whyNoFollower(machine) : undefined;
@@ -233,11 +239,12 @@ export class Recipients {
     const line = this.#lines.get(id);
     if (!line || this.hasExpired || this.#tooOldRelease(id) !== undefined) return false;
     if (!line.outcome) return true;
+    if (this.#options.isRetry) return false;
     return !(line.outcome.state === 'done' ? this.#isDoneFinal : this.isStored);
   }
 
-  /** Follows the table of machines until `endRun`. @param hasLongList see `OfferedContent` */
-  beginRun(search: Search, hasLongList = () => false): void {
+  /** Follows the table of machines until `endRun`. `OfferedContent` explains the other parameters. */
+  beginRun(search: Search, hasLongList = () => false, isPartial = false): void {
     const { table } = search;
     const { clock } = this.#environment;
     const stopListening = table.changes.on((machine) => {
@@ -247,7 +254,14 @@ export class Recipients {
       this.#needsReview = true;
       this.changes.emit(machine === undefined && search.isComplete);
     });
-    this.#run = { search, hasLongList, begunAtMs: clock.now(), epochMs: clock.unixMs() - clock.now(), stopListening };
+    this.#run = {
+      search,
+      hasLongList,
+      isPartial,
+      begunAtMs: clock.now(),
+      epochMs: clock.unixMs() - clock.now(),
+      stopListening,
+    };
     this.#pins.begin(table);
     // Whoever has the address now may have got it since the command.
     if (this.#options.hasRestarted) this.#pins.pinAbsent(table);
@@ -302,7 +316,9 @@ export class Recipients {
   /** Returns the release of a present machine if it would refuse the torrent. */
   #tooOldRelease(id: string): string | undefined {
     const hello = this.#run?.search.table.get(id)?.contact?.hello;
-    return hello && !hello.takesLongLists && this.#run!.hasLongList() ? hello.version : undefined;
+    if (!hello || hello.takesLongLists) return undefined;
+    const { isPartial, hasLongList } = this.#run!;
+    return (isPartial && !this.#lines.get(id)?.outcome) || hasLongList() ? hello.version : undefined;
   }
 
   #meet(table: MachineTable, machines: readonly KnownMachine[]): void {

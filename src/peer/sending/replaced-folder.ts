@@ -37,6 +37,8 @@ export async function replacementIn(peer: SendingPeer, entry: PlacedEntry, arriv
   const { mode, options, proven = [] } = arrival;
   const style = policyOf(mode);
   const present = await entry.record();
+  // Only parts would be replaced, and they are of no use to anybody.
+  if (present && arrival.continues?.includes(present.sha1)) return { style: { ...style, onReplaced: 'discard' } };
   const stored = present && (await peer.manager.storage.version(present.sha1));
   const key = stored && uncheckedVersion(stored.subarray(0, VERSION_BYTES))?.key;
   if (key === undefined || key === options.version?.key) return { style };

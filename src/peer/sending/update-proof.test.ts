@@ -17,7 +17,7 @@ test('only the publisher can ask for an update, and only of the machines that it
   const signed = asUpdate(plain, encodeVersion(version), publisher);
   assert.deepEqual(provenUpdate(signed), version);
   assert.equal(provenUpdate(asUpdate(plain, encodeVersion(version), other)), undefined);
-  const correction = asUpdate(plain, encodeVersion(version), publisher, true);
+  const correction = asUpdate(plain, encodeVersion(version), publisher, 'correction');
   assert.deepEqual([provenUpdate(correction), correction.update], [version, undefined]);
   // Nobody else can turn it into a request that resets edits.
   assert.equal(provenUpdate({ ...correction, update: correction.correction }), undefined);

@@ -6,27 +6,33 @@ import { isSignedBy, type SigningKey } from '../../runtime/ed25519.ts';
 import { parseVersion, type Version } from '../base/versions/version.ts';
 import type { Offer } from './offer-messages.ts';
 
-/** The same key signs versions and both kinds of request. No signature must pass for another kind. */
-const UPDATE_CONTEXT = Buffer.from('swarmkeeper update\0');
-const CORRECTION_CONTEXT = Buffer.from('swarmkeeper correction\0');
+/** The field of an offer that carries the version. */
+export type RequestKind = (typeof KINDS)[number];
+const KINDS = ['update', 'correction', 'retry'] as const;
 
 /** @param version from `encodeVersion` */
-export function asUpdate(offer: Offer, version: Uint8Array, signer: SigningKey, keepsEdits = false): Offer {
-  const request = keepsEdits ? { ...offer, correction: version } : { ...offer, update: version };
-  return { ...request, updateProof: signer.sign(signedText(request, version)) };
+export function asUpdate(offer: Offer, version: Uint8Array, signer: SigningKey, kind: RequestKind = 'update'): Offer {
+  const request = { ...offer, [kind]: version };
+  return { ...request, updateProof: signer.sign(signedText(request, kind)) };
 }
 
-/** Returns the offered version if its publisher has asked for this update or correction. */
+export function requestOf(offer: Offer): RequestKind | undefined {
+  return KINDS.find((kind) => offer[kind] !== undefined);
+}
+
+/** Returns the offered version if its publisher has signed this request. */
 export function provenUpdate(offer: Offer): Version | undefined {
   const { updateProof, infoHash } = offer;
-  const encoded = offer.update ?? offer.correction;
-  if (!encoded || !updateProof) return undefined;
-  const version = parseVersion(encoded);
+  const kind = requestOf(offer);
+  if (!kind || !updateProof) return undefined;
+  const version = parseVersion(offer[kind]!);
   if (!version || version.isPrivate || version.sha1 !== formatInfoHash(infoHash)) return undefined;
-  return isSignedBy(Buffer.from(version.key, 'hex'), signedText(offer, encoded), updateProof) ? version : undefined;
+  return isSignedBy(Buffer.from(version.key, 'hex'), signedText(offer, kind), updateProof) ? version : undefined;
 }
 
-function signedText({ run, to, update }: Offer, version: Uint8Array): Buffer {
-  const context = update ? UPDATE_CONTEXT : CORRECTION_CONTEXT;
-  return Buffer.concat([context, run, version, Buffer.from(JSON.stringify(to))]);
+/** The same key signs versions and all kinds of request. No signature must pass for another kind. */
+function signedText(offer: Offer, kind: RequestKind): Buffer {
+  const { run, to, continues = [] } = offer;
+  const context = Buffer.from(`swarmkeeper ${kind}\0`);
+  return Buffer.concat([context, run, offer[kind]!, Buffer.from(JSON.stringify(to)), ...continues]);
 }

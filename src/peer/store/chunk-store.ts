@@ -223,7 +223,7 @@ export class ChunkStore {
       edits.overrule(index, onEdit);
       this.#writer.makeReady(index);
       const isNamedNow = isSequential && isWanted(index) && this.names.isPart(index) && !finalNames.isGivenUp(index);
-      if (isNamedNow && !edits.lookAt(index)) finalNames.take(index);
+      if (isNamedNow && finalNames.databaseWith(index).length === 0 && !edits.lookAt(index)) finalNames.take(index);
     }
     if (this.isGroupFull) this.flush();
     this.#restored = restored;

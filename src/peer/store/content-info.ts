@@ -15,13 +15,14 @@ export interface PassedInfo extends Omit<ContentInfo, 'files'> {
 }
 
 export function passInfo(info: ContentInfo): PassedInfo {
-  const { name, isFolder, size, pieceLength, pieceCount, infoHash, isPrivate, sent } = info;
+  const { name, isFolder, size, pieceLength, pieceCount, infoHash, isPrivate, sent, withheld } = info;
   // A view would take the whole torrent along.
   const pieceHashes = new Uint8Array(info.pieceHashes);
   const passed = { name, isFolder, size, pieceLength, pieceCount, infoHash, isPrivate, pieceHashes };
   return {
     ...passed,
     files: info.files.columns,
+    ...(withheld && { withheld }),
     ...(sent && { sent: { ...sent, secret: new Uint8Array(sent.secret) } }),
   };
 }

@@ -43,12 +43,15 @@ export function applyAttributes(store: StoreParts): void {
 /** See `ChunkStore.finish`. */
 export function finishFiles(store: StoreParts): NotCopied[] {
   const { files, names, rows, edits, finalNames, attributes, isWanted } = store;
+  const isDue = (index: number) => names.isPart(index) && isComplete(store, index);
   applyAttributes(store);
   try {
     for (const index of names.parts) {
-      if (!isComplete(store, index)) continue;
-      edits.lookAt(index);
-      if (isWanted(index)) finalNames.take(index);
+      if (!isDue(index)) continue;
+      const database = finalNames.databaseWith(index).filter((each) => isDue(each) && isWanted(each));
+      for (const each of new Set([index, ...database])) edits.lookAt(each);
+      if (database.length > 0) finalNames.takeDatabase(database);
+      else if (isWanted(index)) finalNames.take(index);
       else finalNames.tryToTake(index);
     }
   } finally {

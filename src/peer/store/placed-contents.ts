@@ -339,6 +339,11 @@ export class PlacedContents implements ContentCalls {
     return this.#changed.get(sha1)?.isUnproven(offset, length) ?? false;
   }
 
+  /** See `ChangedFiles.isImpatient`. */
+  giveUpEarly(sha1: string): void {
+    if (this.#layouts.has(sha1)) this.#changedFiles(sha1).isImpatient = true;
+  }
+
   #changedFiles(sha1: string): ChangedFiles {
     let files = this.#changed.get(sha1);
     if (!files) {

@@ -144,6 +144,11 @@ export class Storage implements ContentCalls {
     return this.#placed.lookAt(sha1, indexes);
   }
 
+  /** Makes a content fail as soon as a file is wrong or keeps changing, instead of waiting for it to be restored. */
+  giveUpEarly(sha1: string): void {
+    this.#placed.giveUpEarly(sha1);
+  }
+
   /** See `findUserModified`. */
   async userModified(sha1: string): Promise<UserModified | undefined> {
     return this.staged(sha1) ? undefined : await this.#writing.call('userModified', sha1);

@@ -10,6 +10,7 @@ import { FileError } from '../disk/file-layer.ts';
 import { FolderInUseError, lockFolder } from '../disk/folder-lock.ts';
 import { renameIfFree } from '../disk/rename-file.ts';
 import { isSameStored, type StoredState, storedState } from '../disk/stored-state.ts';
+import { requireClosed } from '../disk/switch/open-files.ts';
 import { databaseGuard } from '../disk/switch/overwritten-databases.ts';
 import { partName } from '../store/part-names.ts';
 import { UrlError } from './url-error.ts';
@@ -48,12 +49,13 @@ export class UrlWorkFolder {
   /**
    * Gives a verified and synced file its name, and deletes the rest.
    * @param replaced the state in which the user has given up the file that has that name
-   * @throws {FileError} FILE_EXISTS or DATABASE_OPEN
+   * @throws {FileError} FILE_EXISTS, FILE_OPEN or DATABASE_OPEN
    */
   async finish(file: string, replaced: StoredState | undefined): Promise<StoredState> {
     const target = this.#target;
     const requireReplaceable = replaced && (await databaseGuard(() => false));
     if (requireReplaceable && isSameStored(replaced, fileStateAt(target))) {
+      requireClosed(dirname(target), [basename(target)]);
       requireReplaceable(target, file);
       renamePatientlySync(file, target);
     } else if (!renameIfFree(file, target, undefined)) {

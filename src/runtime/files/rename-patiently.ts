@@ -2,9 +2,11 @@ import { existsSync, renameSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import { codeOf } from '../coded-error.ts';
+import { isOnSmbShare } from './smb-share.ts';
 
 // Windows refuses to replace a file that any process has open, and may refuse to move one. Virus scanners and the search index open
 // every new file, some for up to a minute, so try again there. The errors and the minute are those of graceful-fs.
+// An SMB share also refuses to replace an open file, and then deletes it. Only another try keeps its name from staying empty.
 
 const REFUSALS: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EBUSY']);
 const PATIENCE_MS = 60_000;
@@ -19,7 +21,7 @@ export async function renamePatiently(from: string, to: string): Promise<void> {
     try {
       return await rename(from, to);
     } catch (error) {
-      if (!mayBeOpen(error)) throw error;
+      if (!mayBeOpen(error, from, to)) throw error;
       wait ??= new Wait(to);
       await pause(wait.nextPauseMs());
       if (wait.isOver()) throw error;
@@ -34,7 +36,7 @@ export function renamePatientlySync(from: string | Buffer, to: string | Buffer):
       renameSync(from, to);
       return;
     } catch (error) {
-      if (!mayBeOpen(error)) throw error;
+      if (!mayBeOpen(error, from, to)) throw error;
       wait ??= new Wait(to);
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, wait.nextPauseMs());
       if (wait.isOver()) throw error;
@@ -42,8 +44,9 @@ export function renamePatientlySync(from: string | Buffer, to: string | Buffer):
   }
 }
 
-function mayBeOpen(error: unknown): boolean {
-  return process.platform === 'win32' && REFUSALS.has(codeOf(error) ?? '');
+function mayBeOpen(error: unknown, from: string | Buffer, to: string | Buffer): boolean {
+  if (process.platform === 'win32') return REFUSALS.has(codeOf(error) ?? '');
+  return codeOf(error) === 'EACCES' && isOnSmbShare(from) && existsSync(to);
 }
 
 /** Begins with the first refusal. */

@@ -91,8 +91,8 @@ export class ConnectedPeer implements PeerControl {
   }
 
   async send(path: string, to: readonly string[], options: SendOptions = {}): Promise<SentContent> {
-    const { exclude, followLinks, onFound, onProgress, signal } = options;
-    const hashing = { exclude, followLinks, onFound, onProgress, signal };
+    const { exclude, followLinks, leaveOutChanging, onFound, onProgress, signal } = options;
+    const hashing = { exclude, followLinks, leaveOutChanging, onFound, onProgress, signal };
     const sent = {
       to,
       // Peers up to 0.5.0 know `update` only by this name.
@@ -118,6 +118,7 @@ export class ConnectedPeer implements PeerControl {
         ...sent,
         watch: options.watch || undefined,
         willOffer: options.willOffer,
+        leaveOutChanging: options.leaveOutChanging || undefined,
       },
     });
     return await this.#shared(id, path, options);

@@ -45,11 +45,12 @@ export function followerCount(name: string, followers: readonly FollowerStatus[]
   return `${count} of ${all} ${count === 1 ? 'has' : 'have'} version ${newest} of ${name}${notes}`;
 }
 
-function stateText({ state, version, problem }: FollowerStatus, newest: number | null): string {
+function stateText({ state, version, problem, reason }: FollowerStatus, newest: number | null): string {
   if (state !== 'current' && state !== 'failed') return state;
   // A follower of release 0.3.0 reports an edit as a failure.
   if (problem === 'EDITED') return version === newest ? 'edited' : 'behind, edited';
   if (problem === 'REPLACED') return 'behind by choice';
   if (state === 'current') return version === newest ? UP_TO_DATE : 'behind';
+  if (reason !== undefined) return `waits: ${reason}`;
   return `has a problem${problem === null ? '' : `: ${problem.toLowerCase().replaceAll('_', ' ')}`}`;
 }

@@ -86,10 +86,12 @@ export class FollowingView {
   #hearFollowers(shown: Shown): void {
     const { content } = shown;
     if (content.following?.role !== 'watch') return;
-    const before = new Map(shown.followers.map(({ id, version }) => [id, version]));
+    const before = new Map(shown.followers.map((each) => [each.id, each]));
     shown.followers = this.#peer.followersOf(content.following.key);
-    for (const { id, name, host, version } of shown.followers) {
-      if (version === null || version === before.get(id)) continue;
+    for (const { id, name, host, version, reason } of shown.followers) {
+      if (reason !== undefined && reason !== before.get(id)?.reason && !this.#hasTable)
+        this.#view.warn(`${name} waits: ${reason}`);
+      if (version === null || version === before.get(id)?.version) continue;
       const lines = this.#hasTable
         ? []
         : [`${name}${host === null ? '' : ` (${host})`} has version ${version} of ${content.name}`];

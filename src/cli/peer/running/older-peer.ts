@@ -65,11 +65,17 @@ export interface Abilities {
   /** `ShareOptions.willOffer`. */
   readonly willOffer: boolean;
   readonly ownTargets: boolean;
+  readonly leaveOutChanging: boolean;
 }
 
 export function abilitiesOf({ release }: RunningPeer['note']): Abilities {
   const since = (first: string) => release !== undefined && !isBefore(release, first);
-  return { keepOthers: since('0.6.0'), willOffer: since('0.7.0'), ownTargets: since('0.7.0') };
+  return {
+    keepOthers: since('0.6.0'),
+    willOffer: since('0.7.0'),
+    ownTargets: since('0.7.0'),
+    leaveOutChanging: since('0.7.0'),
+  };
 }
 
 function isBefore(release: string, other: string): boolean {

@@ -3,6 +3,7 @@
 import { basename, resolve } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { readMemberKey } from '../../../cluster/transport/member-key.ts';
+import { DeliveryTries, type TryOptions } from '../../../peer/control/deliveries/delivery-tries.ts';
 import type { LocalSendOptions } from '../../../peer/control/local-peer.ts';
 import type { SentContent } from '../../../peer/control/peer-control.ts';
 import { CommandError } from '../../command-error.ts';
@@ -13,7 +14,7 @@ import { keyHints, sendingKey } from '../sending-key.ts';
 import { lookFirst } from '../share/look-first.ts';
 import { forEachPath, type SourcePeer, withSourcePeer } from '../source-peer.ts';
 import { refuseTimeout } from '../timeout-option.ts';
-import { tellLeftOut } from '../view/left-out-lines.ts';
+import { ChangedFiles } from './changed-files.ts';
 import { CodeQuestions } from './code-questions.ts';
 import { refuseSameNames } from './same-names.ts';
 import type { SendOptions } from './send-options.ts';
@@ -36,7 +37,7 @@ export async function sendPaths(
   await withSourcePeer(options, command, key, (source) => sendAll(resolved, source, options));
 }
 
-/** @throws {CommandError} INTERRUPTED; as `allOrReport` and `SendToMachines.everywhere` */
+/** @throws {CommandError} INTERRUPTED, CHANGED; as `allOrReport` and `SendToMachines.everywhere` */
 async function sendAll(paths: readonly string[], source: SourcePeer, options: SendOptions): Promise<void> {
   const { isOwn, peer, view, signal, signalled } = source;
   const machines = isOwn ? new SendToMachines(peer, view, options.json === true) : undefined;
@@ -45,15 +46,19 @@ async function sendAll(paths: readonly string[], source: SourcePeer, options: Se
     machines.showsCodes = !questions;
     for (const line of keyHints()) view.hint(line);
   }
+  const changed = new ChangedFiles(view);
   let last: SentContent | undefined;
   try {
     const sendEach = (from: SourcePeer) =>
       forEachPath(paths, from, async (path) => {
-        last = await send(path, from, options, questions?.ask);
-        if (!isOwn) return;
-        view.show(peer.content(last.sha1));
-        view.watch(last.sha1);
-        machines!.follow(last);
+        const sendOnce = async (tried: TryOptions | undefined) => {
+          const content = await send(path, from, options, { ...tried, confirm: questions?.ask }, changed);
+          if (isOwn) view.show(peer.content(content.sha1));
+          return content;
+        };
+        const tries = isOwn ? new DeliveryTries(peer.deliveries) : undefined;
+        last = await sendOnce(tries?.next());
+        if (tries) machines!.follow(last, { tries, again: sendOnce });
       });
     const failure = await (machines ? machines.unlessMistyped(source, sendEach) : sendEach(source));
     if (signal.aborted && isOwn) throw new CommandError('INTERRUPTED', 'interrupted before everything was sent');
@@ -62,9 +67,10 @@ async function sendAll(paths: readonly string[], source: SourcePeer, options: Se
     }
     if (last && isOwn) {
       const arrived = machines!.everywhere(signalled, options.timeout);
-      await Promise.race([arrived, nothingIsShared(peer), ...(questions ? [questions.unanswerable] : [])]);
+      await Promise.race([arrived, nothingIsShared(peer, machines), ...(questions ? [questions.unanswerable] : [])]);
     } else if (last) await tellHandedOver(last, view);
     if (failure) throw failure;
+    changed.requireNone();
   } finally {
     questions?.close();
     machines?.close();
@@ -73,9 +79,10 @@ async function sendAll(paths: readonly string[], source: SourcePeer, options: Se
 
 async function send(
   path: string,
-  { peer, port, view, signal, keepOthers, to }: SourcePeer,
+  { peer, port, view, signal, keepOthers, leaveOutChanging, to }: SourcePeer,
   options: SendOptions,
-  confirm: LocalSendOptions['confirm'],
+  local: Pick<LocalSendOptions, 'confirm'> & TryOptions,
+  changed: ChangedFiles,
 ): Promise<SentContent> {
   const row = view.hashing(basename(path));
   const { exclude, followLinks, update, keepEdits } = options;
@@ -88,11 +95,12 @@ async function send(
     onFound: row.found,
     onProgress: row.progress,
     signal,
-    confirm,
+    leaveOutChanging,
+    ...local,
   };
   const content = await peer.send(path, to, choices).finally(row.end);
   const { id, sha1, name, size } = content;
-  tellLeftOut(path, content, view);
+  changed.tell(path, content);
   const line = `Sending ${shownPath(path)} (${formatBytes(size)}) to ${to.join(', ')}`;
   view.say([line], { event: 'sending', id, sha1, name, size, path, port });
   return content;

@@ -4,14 +4,17 @@
 import { everywhere, isRemembered, NotEverywhereError } from '../../../peer/control/deliveries/delivery-wait.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { MachineStatus } from '../../../peer/control/peer-control.ts';
+import { Emitter } from '../../../runtime/emitter.ts';
 import { Scope } from '../../../runtime/scope.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { firstAfter, NEWS_GAP_MS, Wakeup } from '../../../runtime/wakeup.ts';
 import { CommandError, EXIT_FAILED } from '../../command-error.ts';
 import { printJson, watchedTerminal } from '../../terminal/output.ts';
 import { formatBytes, formatSaving } from '../../terminal/table.ts';
+import { tellFailure } from '../all-or-report.ts';
 import type { SourcePeer } from '../source-peer.ts';
 import type { TransferView } from '../view/transfer-view.ts';
+import { DeliveredPath, type Retry } from './delivered-path.ts';
 import {
   finalLines,
   keptLines,
@@ -40,7 +43,7 @@ const STALLED_MS = 10_000;
 type Purpose = 'offer' | 'wait' | 'follow';
 
 interface Sent {
-  readonly content: SentContent;
+  readonly path: DeliveredPath;
   readonly sinceMs: number;
   /** The last reported state of each machine, as text. */
   readonly told: Map<string, string>;
@@ -50,11 +53,13 @@ interface Sent {
 export class SendToMachines {
   /** False if the user is asked about each code, and so sees it anyway. */
   showsCodes = true;
+  /** Emits when a further try of a path has begun, or has failed to. */
+  readonly retried = new Emitter();
   readonly #peer: LocalPeer;
   readonly #view: TransferView;
   readonly #json: boolean;
   readonly #purpose: Purpose;
-  /** By sha1. */
+  /** By the sha1 of the first try. */
   readonly #sent = new Map<string, Sent>();
   /** The machines that were named as missing, by `missOf`. */
   readonly #missed = new Set<string>();
@@ -62,6 +67,8 @@ export class SendToMachines {
   readonly #explained = new Set<string>();
   /** The ids of the machines that were named because their key differs. */
   readonly #leftOut = new Set<string>();
+  /** Emits when the machines of any path may have changed. */
+  readonly #changes = new Emitter();
   readonly #scope = Scope.root();
   readonly #wakeup = new Wakeup(this.#scope, () => this.#report());
   /** True if a mistake has ended the wait before anything was sent. Its error needs no further lines. */
@@ -73,7 +80,9 @@ export class SendToMachines {
     this.#json = json;
     this.#purpose = purpose;
     peer.deliveries.prepare();
-    this.#scope.defer(peer.deliveries.changes.on(() => this.#wakeup.news()));
+    this.#scope.defer(peer.deliveries.changes.on(() => this.#changes.emit()));
+    this.retried.on(() => this.#changes.emit());
+    this.#changes.on(() => this.#wakeup.news());
     if (purpose === 'wait') process.on('exit', failAtExit);
     if (purpose === 'follow') return;
     view.addLines((rows) =>
@@ -106,9 +115,16 @@ export class SendToMachines {
   }
 
   /** Shows the machines of a content that is offered already, and lets `everywhere` wait for them. */
-  follow(content: SentContent): void {
-    this.#sent.set(content.sha1, { content, sinceMs: this.#scope.clock.now(), told: new Map() });
+  follow(content: SentContent, retry?: Retry): void {
+    const path = new DeliveredPath(this.#peer, content, retry);
+    this.#sent.set(content.sha1, { path, sinceMs: this.#scope.clock.now(), told: new Map() });
+    this.#view.watch(content.sha1, () => !path.isRetrying);
     this.#wakeup.at(this.#scope.clock.now() + NEWS_GAP_MS);
+  }
+
+  /** Returns whether another try follows the failure of a content. */
+  isRetrying(sha1: string): boolean {
+    return this.#paths.some((path) => path.content.sha1 === sha1 && path.isRetrying);
   }
 
   /**
@@ -120,9 +136,9 @@ export class SendToMachines {
     const { deliveries } = this.#peer;
     const status = async () => ({
       machines: this.#downloads(),
-      isSearchComplete: this.#sent.keys().every((sha1) => deliveries.status(sha1).isSearchComplete),
+      isSearchComplete: this.#paths.every(({ content }) => deliveries.status(content.sha1).isSearchComplete),
     });
-    const waited = everywhere({ status, changes: deliveries.changes }, { timeoutMs }, this.#scope);
+    const waited = everywhere({ status, changes: this.#changes }, { timeoutMs }, this.#scope);
     try {
       await Promise.race([waited, signalled.then(() => Promise.reject(interrupted()))]);
       process.off('exit', failAtExit);
@@ -157,7 +173,8 @@ export class SendToMachines {
   #uploads(): { uploaded: number; saved: number } {
     let uploaded = 0;
     let saved = 0;
-    for (const content of this.#peer.contents.filter(({ sha1 }) => this.#sent.has(sha1))) {
+    const sha1s = new Set(this.#paths.map(({ content }) => content.sha1));
+    for (const content of this.#peer.contents.filter(({ sha1 }) => sha1s.has(sha1))) {
       uploaded += content.uploaded;
       saved += content.uploadSaved ?? 0;
     }
@@ -166,41 +183,54 @@ export class SendToMachines {
 
   /** Returns every machine with every content. */
   #downloads(): MachineDownload[] {
-    return [...this.#sent.values()].flatMap(({ content }) =>
-      this.#machines(content).map((each) => ({ ...each, content })),
-    );
+    return this.#paths.flatMap(({ content, machines }) => machines.map((each) => ({ ...each, content })));
   }
 
-  #machines({ sha1 }: SentContent): MachineStatus[] {
-    return this.#peer.deliveries.status(sha1).machines;
+  get #paths(): DeliveredPath[] {
+    return Array.from(this.#sent.values(), ({ path }) => path);
+  }
+
+  #retry(path: DeliveredPath): void {
+    // The peer's end stops the hashing.
+    void path
+      .retry()
+      .catch((error) => this.#scope.isClosed || tellFailure(error, this.#view))
+      .then(() => this.#retried(path));
+  }
+
+  #retried(path: DeliveredPath): void {
+    this.#view.watch(path.content.sha1, () => !path.isRetrying);
+    this.retried.emit();
   }
 
   /** Reports each change of state. Programs also get the progress. */
   #report(): void {
     for (const sent of this.#sent.values()) {
+      const { path } = sent;
+      if (path.needsRetry && !this.#scope.isClosed) this.#retry(path);
       const waitedMs = this.#scope.clock.now() - sent.sinceMs;
       this.#wakeup.at(sent.sinceMs + firstAfter(waitedMs, [EXPLAINED_MS, MISSED_MS, STALLED_MS]) + 1);
       const isLate = waitedMs >= MISSED_MS;
-      for (const machine of this.#machines(sent.content)) {
+      for (const machine of path.machines) {
         if (isRemembered(machine) && !isLate && !this.#scope.isClosed) continue;
         const news = this.#json ? JSON.stringify(machine) : `${machine.state} ${machine.reason} ${machine.code}`;
-        if (sent.told.get(machine.id) !== news) this.#tell(sent.content, machine);
+        if (sent.told.get(machine.id) !== news) this.#tell(path.content, machine);
         sent.told.set(machine.id, news);
         if (isLate || (waitedMs >= EXPLAINED_MS && machine.reason !== null)) this.#tellIfMissed(machine);
       }
-      if (waitedMs >= STALLED_MS && !this.#scope.isClosed) this.#explainWait(sent.content);
-      if (isLate || this.#scope.isClosed) this.#tellLeftOut(sent.content);
+      if (waitedMs >= STALLED_MS && !this.#scope.isClosed) this.#explainWait(path);
+      if (isLate || this.#scope.isClosed) this.#tellLeftOut(path.content);
     }
   }
 
   /** Says what the command is waiting for, unless a table or another line does. */
-  #explainWait(content: SentContent): void {
+  #explainWait({ content, machines }: DeliveredPath): void {
     if (this.#hasTable) return;
     const warnOnce = (key: string, line: string) => {
       if (!this.#explained.has(key)) this.#view.warn(line);
       this.#explained.add(key);
     };
-    const machines = this.#machines(content);
+
     if (machines.length === 0) warnOnce('nobody', NO_ANSWER_YET);
     for (const machine of machines) {
       const { id, name, state, stall } = machine;

@@ -9,6 +9,7 @@ import type { LinkView } from '../../../api/peer/links/link-schemas.ts';
 import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { formatMagnet, parseMagnet } from '../../../bittorrent/magnet.ts';
 import { pathOf } from '../../../peer/control/completion.ts';
+import { DeliveryTries, type TryOptions } from '../../../peer/control/deliveries/delivery-tries.ts';
 import { withCopies } from '../../../peer/control/listed-entries.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import type { ContentStatus, Delivery, SharedContent } from '../../../peer/control/peer-control.ts';
@@ -26,13 +27,13 @@ import { formatBytes } from '../../terminal/table.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { PIPE } from '../pipe.ts';
 import { withPrivateFolder } from '../private-folder.ts';
+import { ChangedFiles } from '../send/changed-files.ts';
 import { refuseSameNames } from '../send/same-names.ts';
 import { interrupted, SendToMachines } from '../send/send-to-machines.ts';
 import { tellHandedOver } from '../send/silent-machines.ts';
 import { sendingKey } from '../sending-key.ts';
 import { forEachPath, type SourcePeer, withSourcePeer } from '../source-peer.ts';
 import { saveStandardInput } from '../standard-input.ts';
-import { tellLeftOut } from '../view/left-out-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 import { lookFirst } from './look-first.ts';
 import { secretsWarning } from './secret-lines.ts';
@@ -98,15 +99,16 @@ async function run(
   });
 }
 
-/** @throws {CommandError} INTERRUPTED; as `allOrReport` and `SendToMachines.everywhere` */
+/** @throws {CommandError} INTERRUPTED, CHANGED; as `allOrReport` and `SendToMachines.everywhere` */
 async function shareAll(paths: readonly string[], sharing: Sharing): Promise<void> {
   const { isOwn, peer, view, options, machines, signal, signalled } = sharing;
   const versions = isOwn && options.watch ? await showVersions(peer, view, options) : undefined;
   const before = await peer.list();
   let first: SharedContent | undefined;
   let delivery: Delivery | undefined;
-  const shareOne = async (path: string, hashing: Sharing) => {
-    const content = await hash(path, hashing);
+  const changed = new ChangedFiles(view);
+  const shareOnce = async (path: string, hashing: Sharing, tried: TryOptions | undefined) => {
+    const content = await hash(path, hashing, tried, changed);
     const { sha1 } = content;
     try {
       await publishPresent(path, content, sharing);
@@ -116,13 +118,18 @@ async function shareAll(paths: readonly string[], sharing: Sharing): Promise<voi
         view.watch(sha1);
       }
       const { watch, update, keepEdits } = options;
-      const how = { follow: watch, update, keepEdits, keepOthers: sharing.keepOthers };
+      const how = { follow: watch, update, keepEdits, keepOthers: sharing.keepOthers, ...tried };
       if (options.to) delivery = await peer.offer(sha1, sharing.to, how);
     } catch (error) {
       await withdrawIfNew(path, content, before, sharing);
       throw error;
     }
-    machines?.follow(content);
+    return content;
+  };
+  const shareOne = async (path: string, hashing: Sharing) => {
+    const tries = isOwn && options.to && !options.watch ? new DeliveryTries(peer.deliveries) : undefined;
+    const content = await shareOnce(path, hashing, tries?.next());
+    machines?.follow(content, tries && { tries, again: (tried) => shareOnce(path, hashing, tried) });
     first ??= content;
   };
   const shareEach = (hashing: Sharing) => forEachPath(paths, hashing, (path) => shareOne(path, hashing));
@@ -138,9 +145,10 @@ async function shareAll(paths: readonly string[], sharing: Sharing): Promise<voi
   else if (!options.private) tellHowToGet(first, sharing);
   if (isOwn) {
     const ended = options.wait ? machines!.everywhere(signalled, options.timeout) : signalled;
-    await Promise.race([ended, nothingIsShared(peer)]);
+    await Promise.race([ended, nothingIsShared(peer, machines)]);
   }
   if (failure) throw failure;
+  changed.requireNone();
 }
 
 /** @param before the peer's contents before this command */
@@ -175,17 +183,23 @@ function tellHowToGet({ name }: SharedContent, { view, piped, options: { watch, 
   view.hint(`Next: run \`${get}\` on another machine`);
 }
 
-async function hash(path: string, sharing: Sharing): Promise<SharedContent> {
-  const { isOwn, peer, view, options, piped, signal, willOffer } = sharing;
+async function hash(
+  path: string,
+  sharing: Sharing,
+  tried: TryOptions | undefined,
+  changed: ChangedFiles,
+): Promise<SharedContent> {
+  const { isOwn, peer, view, options, piped, signal, willOffer, leaveOutChanging } = sharing;
   const row = view.hashing(basename(path));
   const { exclude, followLinks, watch } = options;
   const choices = { trackers: options.announce, isPrivate: options.private, exclude, followLinks, watch };
   const onSecrets = secretsWarning(path, exclude ?? [], view);
-  const request = { ...choices, willOffer, onSecrets, onFound: row.found, onProgress: row.progress, signal };
+  const listeners = { onSecrets, onFound: row.found, onProgress: row.progress };
+  const request = { ...choices, ...tried, willOffer, leaveOutChanging, ...listeners, signal };
   // The temporary file ends with this command, so the running peer needs a copy.
   const shared = path === piped && !isOwn ? peer.upload(path, request) : peer.share(path, request);
   const content = await shared.finally(row.end);
-  tellLeftOut(path, content, view);
+  changed.tell(path, content);
   const { trackers } = parseMagnet(content.magnet);
   if (!isOwn && options.announce?.some((url) => !trackers.includes(url))) {
     view.warn(

@@ -45,7 +45,7 @@ export class TransferView {
   /** The unfinished files from URLs, by their IDs. */
   readonly #files = new Map<string, ContentStatus>();
   /** The sha1s of the contents that must stay shared. */
-  readonly #watched = new Set<string>();
+  readonly #watched = new Map<string, () => boolean>();
   readonly #more: ((rows: number) => readonly string[])[] = [];
   /** The last `sharing` report of each content. */
   readonly #reported = new Map<string, string>();
@@ -167,12 +167,12 @@ export class TransferView {
   }
 
   /** Warns when the peer stops sharing a content because something is wrong with its files. */
-  watch(sha1: string): void {
-    this.#watched.add(sha1);
+  watch(sha1: string, isFinal = () => true): void {
+    this.#watched.set(sha1, isFinal);
   }
 
   #tellUnshared({ id, sha1, name, reason, following, sentBy }: ContentStatus): void {
-    if (!this.#watched.has(sha1) || following) return;
+    if (!this.#watched.get(sha1)?.() || following) return;
     if (this.#json) printJson({ event: 'paused', id, sha1, reason });
     this.warn(
       `${name ?? sha1} is no longer ${sentBy === undefined ? 'shared' : 'sent'}: ${reason}; then run this command again`,

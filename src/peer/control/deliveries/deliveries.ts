@@ -49,6 +49,8 @@ interface DeliverChoices extends Command, Pick<SendOptions, 'keepOthers'>, HandO
   readonly circle?: string;
   /** Further targets with modes of their own, as in `DeliveryRecord.earlier`. */
   readonly others?: readonly DeliveryOrder[];
+  /** The last try of the same command. Its machines keep their outcomes. */
+  readonly lastTry?: DeliveryRecord | undefined;
 }
 
 /** The deliveries of a peer, at most one for each content. The sockets open with the first, which most peers never have. */
@@ -162,7 +164,16 @@ export class Deliveries {
     content: PeerContent,
     to: readonly string[],
     mode: DeliveryMode,
-    { keepOthers, circle = this.circle, others = [], again, series, answeredItem, ...command }: DeliverChoices = {},
+    {
+      keepOthers,
+      circle = this.circle,
+      others = [],
+      again,
+      series,
+      answeredItem,
+      lastTry,
+      ...command
+    }: DeliverChoices = {},
     known = this.knownBefore(),
   ): Promise<void> {
     const isFollowed = mode === 'follow';
@@ -183,6 +194,7 @@ export class Deliveries {
       until: hasTerm ? Math.round(this.#scope.clock.unixMs()) + LIFETIME_MS : null,
       machines: [],
       latecomers: hasTerm ? latecomersOf(targets, known, content.isPrivate) : undefined,
+      ...(lastTry && continuing(lastTry, id)),
     };
     await this.#enqueue(id, async () => {
       await this.#opened();
@@ -256,6 +268,11 @@ export class Deliveries {
   continuesBeside(sha1: string, to: readonly string[]): boolean {
     const earlier = this.#loops.get(sha1)?.remainder?.to ?? [];
     return earlier.some((other) => !to.some((target) => coversTarget(target, other) || target === shownTarget(other)));
+  }
+
+  /** Returns whether the content of a delivery has stopped because its files have changed. */
+  hasChangedSource(sha1: string): boolean {
+    return this.#loops.get(sha1)?.hasChangedSource ?? false;
   }
 
   /** Also for a delivery that has ended. */
@@ -477,6 +494,10 @@ export class Deliveries {
     const content = this.#loops.get(id)?.source;
     if (content?.download?.connections.isConnectedTo(machine) === false) content.addPeers([machine]);
   }
+}
+
+function continuing({ id, continues = [], machines, pins }: DeliveryRecord, nextId: string): Partial<DeliveryRecord> {
+  return { continues: [...continues, id].filter((sha1) => sha1 !== nextId), machines, pins };
 }
 
 function asNearby({ id, name, host, labels, contact, refusal }: KnownMachine): NearbyMachine {

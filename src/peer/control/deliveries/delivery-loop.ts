@@ -111,6 +111,7 @@ export class DeliveryLoop {
       hasRestarted: this.#hasRestarted,
       hasSeveralOrders: Boolean(record.earlier?.length),
       isStored: parts.jobs !== undefined,
+      isRetry: record.continues !== undefined,
       isFollowed: record.mode === 'follow',
       isForOneClass: record.mode === 'keep-edits' && this.source?.isPrivate === true,
       until: record.until,
@@ -129,6 +130,10 @@ export class DeliveryLoop {
 
   get source(): PeerContent | undefined {
     return this.#hasLostEntry ? undefined : sourceOf(this.#parts.peer, this.#wanted);
+  }
+
+  get hasChangedSource(): boolean {
+    return this.source !== undefined && hasChanged(this.source);
   }
 
   /** A twin that takes over the sha1 inherits no recipients. */

@@ -24,6 +24,8 @@ export interface DeliveryRecord {
   readonly mode: DeliveryMode;
   /** Without it, the offers carry the content's own version. */
   readonly signed?: DeliveredVersion | undefined;
+  /** The sha1s of the earlier tries of its command. Such a delivery is never stored. */
+  readonly continues?: readonly string[] | undefined;
   /** True if the machines may have the copy of an earlier class under its name. */
   readonly isLaterClass?: boolean | undefined;
   /** Only for a private path inside a received item. */

@@ -6,7 +6,7 @@ import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import type { ContentOffers, OfferedContent } from '../../sending/content-offers.ts';
-import { isExact } from '../../sending/delivery-mode.ts';
+import { type DeliveryMode, isExact } from '../../sending/delivery-mode.ts';
 import { judged } from '../../sending/judged-report.ts';
 import type { KnownMachine } from '../../sending/machine-table.ts';
 import { answerFields, type Offer, type Report } from '../../sending/offer-messages.ts';
@@ -14,7 +14,7 @@ import { PrivateSender, type PrivateSenderOptions } from '../../sending/private/
 import type { Recipients } from '../../sending/recipients.ts';
 import type { SendingPeer } from '../../sending/sending-peer.ts';
 import { sentAs } from '../../sending/targets.ts';
-import { asUpdate } from '../../sending/update-proof.ts';
+import { asUpdate, type RequestKind } from '../../sending/update-proof.ts';
 import { offeredVersion, signerOf } from './delivered-version.ts';
 import { type DeliveryOrder, type DeliveryRecord, ordersOf } from './delivery-record.ts';
 import { OtherFolders } from './other-folders.ts';
@@ -27,6 +27,8 @@ export interface RunOptions extends Pick<OfferedContent, 'isResumed'>, Pick<Priv
   /** Its files must be open. */
   readonly content: PeerContent;
 }
+
+const REQUESTS: Partial<Record<DeliveryMode, RequestKind>> = { plain: 'retry', 'keep-edits': 'correction' };
 
 export function startRun(offers: ContentOffers, options: RunOptions): void {
   const { peer, key, record, content, confirm, recipients, isResumed } = options;
@@ -57,6 +59,7 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
     ...common,
     files: isFolder ? files.count((index) => files.isStored(index)) : undefined,
     hasLongList: () => isLong,
+    isPartial: record.continues !== undefined || mayLoseWithheld(content, orders),
     isIndividual: hasSeveralModes || orders.some(({ signed }) => signed?.heldKeys?.length),
     complete: (offer, machine) => ({ ...termsFor(offer.to[0], machine).complete(offer, machine), ...ofHandOut }),
     judge: (report, machine) => termsFor(report.calledAs, machine).judge(report, machine),
@@ -67,6 +70,12 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
   offers.offer(offered, recipients, carrier);
 }
 
+/** Releases up to 0.6.0 would delete their copies of the files that were left out. */
+function mayLoseWithheld({ download, isPrivate, version }: PeerContent, orders: readonly DeliveryOrder[]): boolean {
+  const mayUpdate = orders.some(({ mode }) => mode !== 'plain') || (isPrivate && version?.number !== 1);
+  return mayUpdate && download?.info.withheld !== undefined;
+}
+
 /** Anybody can read or forge a public offer, so it names no hand-out. */
 function handOutFields({ peer, record, content }: RunOptions): Partial<Offer> {
   if (!content.sent || content.sharedPath === undefined) return {};
@@ -75,7 +84,8 @@ function handOutFields({ peer, record, content }: RunOptions): Partial<Offer> {
 }
 
 /** Returns how the machines of one command are offered the content, and how their reports count. */
-function termsOf(order: DeliveryOrder, { peer, content }: RunOptions) {
+function termsOf(order: DeliveryOrder, { peer, content, record }: RunOptions) {
+  const continues = record.continues?.map(parseInfoHash);
   const { mode, signed } = order;
   const { isPrivate } = content;
   const { isFolder } = content.download!.info;
@@ -88,11 +98,11 @@ function termsOf(order: DeliveryOrder, { peer, content }: RunOptions) {
     targets: new Set(order.to),
     ofChannel: (machine: KnownMachine | undefined) => ({ mode, ...signatureFor(machine) }),
     complete(plain: Offer, machine: KnownMachine | undefined): Offer {
-      const offer = { ...plain, sequence: others?.sequence };
+      const offer = { ...plain, sequence: others?.sequence, continues };
       // A private delivery proves its sender in the channel.
-      if (isPrivate || mode === 'plain') return offer;
+      if (isPrivate || (mode === 'plain' && !continues)) return offer;
       const { signer, version } = signatureFor(machine);
-      return signer ? asUpdate(offer, version!, signer, mode === 'keep-edits') : offer;
+      return signer ? asUpdate(offer, version!, signer, REQUESTS[mode] ?? 'update') : offer;
     },
     answer: async (report: Report) => await others?.answer(report),
     judge(report: Report, machine: KnownMachine | undefined): Report {

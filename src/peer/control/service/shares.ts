@@ -6,6 +6,7 @@ import type { SharePathOptions } from '../../paths/share-path.ts';
 import type { PrivateSenderOptions } from '../../sending/private/private-sender.ts';
 import { shownTarget } from '../../sending/targets.ts';
 import type { DeliveryOrder } from '../deliveries/delivery-record.ts';
+import type { TryOptions } from '../deliveries/delivery-tries.ts';
 import { groupLeftOut, type LeftOutGroup } from '../left-out.ts';
 import type { LeftOut, SendOptions, SharedContent, ShareOptions } from '../peer-control.ts';
 import { PeerError } from '../peer-error.ts';
@@ -41,7 +42,11 @@ export interface ShareView {
 type Hashed = Pick<SharedContent, 'sha1' | 'magnet' | 'skipped' | 'leftOut'>;
 
 export interface TorrentChoices
-  extends Pick<ShareOptions, 'trackers' | 'isPrivate' | 'exclude' | 'followLinks' | 'watch' | 'willOffer'>,
+  extends Pick<
+      ShareOptions,
+      'trackers' | 'isPrivate' | 'exclude' | 'followLinks' | 'watch' | 'willOffer' | 'leaveOutChanging'
+    >,
+    TryOptions,
     Pick<PrivateSenderOptions, 'confirm'>,
     Pick<SendOptions, 'update' | 'mirror' | 'keepEdits' | 'keepOthers'>,
     Pick<SharePathOptions, 'checkSource' | 'ticks'> {

@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { type BigIntStats, rmdirSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { renamePatientlySync as rename } from '../../../runtime/files/rename-patiently.ts';
+import { isOnSmbShare } from '../../../runtime/files/smb-share.ts';
 import { codeOf } from '../system-errors.ts';
 import { databaseOf, presentCompanions } from '../work-folders/database-files.ts';
 import {
@@ -20,6 +21,7 @@ import { parentOf } from '../work-folders/paths.ts';
 import type { WorkDisks } from '../work-folders/work-disks.ts';
 import type { ArrivingFile, Change, Displaced, TouchedFile } from './change.ts';
 import { mayBeDatabase, requireMovable } from './open-databases.ts';
+import { fileOpen } from './open-files.ts';
 
 // Changes a tree entry by entry. Nothing in the tree is deleted or overwritten. The user's work is renamed where it is. An entry of the
 // old version moves to the work folder, and is judged there again, so that an edit in the last moment returns too.
@@ -34,6 +36,9 @@ export interface ChangeOptions {
 
 /** Errors of `rmdir` for a folder that the user still needs. */
 const STILL_USED: ReadonlySet<string> = new Set(['ENOTEMPTY', 'EEXIST', 'EBUSY', 'ENOENT']);
+
+/** Errors of disks that follow the rules of Windows, for a rename onto an open file. */
+const OPEN_FILE: ReadonlySet<string> = new Set(['EACCES', 'EBUSY']);
 
 export class TreeChange {
   readonly #change: Change;
@@ -87,8 +92,18 @@ export class TreeChange {
     this.#requireMovable(leaving.path, there);
     this.#keepIfInUse(leaving);
     if (there?.isDirectory() !== false || !this.#keepUnlessOld(leaving)) return;
-    rename(tree.at(leaving.path), this.#slot(leaving));
-    this.#judgeRetired(leaving);
+    this.#retire(leaving);
+  }
+
+  #retire(displaced: Displaced): void {
+    const slot = this.#slot(displaced);
+    try {
+      rename(this.#options.tree.at(displaced.path), slot);
+    } catch (error) {
+      // A program on Windows has it open.
+      throw codeOf(error) === 'EBUSY' ? fileOpen(displaced.path, error) : error;
+    }
+    this.#judgeRetired(displaced);
   }
 
   /** All files of a database with published companions leave before any new one arrives, so none meets a stranger. */
@@ -152,15 +167,14 @@ export class TreeChange {
     this.#judgeRetired(arrival);
   }
 
-  /** Unless there is a conflict, readers find the old file or the new one at every moment. */
+  /** Unless there is a conflict or the disk is an SMB share, readers find the old file or the new one at every moment. */
   #replace(staged: string, arrival: ArrivingFile): void {
     const { tree, calls } = this.#options;
     const target = tree.at(arrival.path);
     this.#keepIfInUse(arrival);
     const old = this.#keepUnlessOld(arrival);
     if (!old) {
-      // Unlike renaming, this fails if the user has created the file since.
-      if (!tryLink(staged, target)) rename(staged, target);
+      moveToFreePath(staged, target);
       return;
     }
     const slot = this.#slot(arrival);
@@ -170,11 +184,24 @@ export class TreeChange {
       if (calls.exchange(slot, target)) return;
       unlinkSync(slot);
     }
+    if (isOnSmbShare(staged)) {
+      // A program may have opened the file since `requireClosed`, and renaming onto it would delete it.
+      this.#retire(arrival);
+      moveToFreePath(staged, target);
+      return;
+    }
     if (!tryLink(target, slot)) {
       copyEntry(target, old, `${staged}.old`);
       rename(`${staged}.old`, slot);
     }
-    rename(staged, target);
+    try {
+      rename(staged, target);
+    } catch (error) {
+      if (!OPEN_FILE.has(codeOf(error))) throw error;
+      // Some disks delete the file that they refuse to replace.
+      if (!look(target)) rename(slot, target);
+      throw fileOpen(arrival.path, error);
+    }
   }
 
   /** Returns the entry at a path if it is the unchanged one of the old version. Anything else gets a new name. */
@@ -205,6 +232,11 @@ export class TreeChange {
   #retired({ path, becomes }: Displaced): RealTree {
     return new RealTree(join(this.#options.disks.folderFor(path), becomes ? 'staged' : 'retired/files'));
   }
+}
+
+function moveToFreePath(staged: string, target: string): void {
+  // Unlike renaming, this fails if the user has created the file since.
+  if (!tryLink(staged, target)) rename(staged, target);
 }
 
 function databasesIn({ leaving, arriving }: Change): Map<string, Displaced[]> {

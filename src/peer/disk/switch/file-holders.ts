@@ -22,6 +22,24 @@ export function holdersOf(path: string): Holder[] | undefined {
   return process.platform === 'linux' ? holdersInProc(path) : holdersByLsof(path);
 }
 
+/** Returns the real paths of the files that other processes have open. Linux only. */
+export function pathsOpenInOthers(): Set<string> {
+  const paths = new Set<string>();
+  for (const { pid, link } of descriptors()) {
+    const path = pid === String(process.pid) ? undefined : orNothing(() => readlinkSync(link));
+    if (path !== undefined) paths.add(path);
+  }
+  return paths;
+}
+
+function* descriptors(): Generator<{ readonly pid: string; readonly link: string }> {
+  const pids = orNothing(() => readdirSync('/proc'))?.filter((name) => /^\d+$/.test(name)) ?? [];
+  for (const pid of pids) {
+    for (const fd of orNothing(() => readdirSync(`/proc/${pid}/fd`)) ?? [])
+      yield { pid, link: `/proc/${pid}/fd/${fd}` };
+  }
+}
+
 function holdersInProc(path: string): Holder[] | undefined {
   if (!existsSync('/proc/self/fd')) return undefined;
   const file = look(path);
@@ -30,12 +48,9 @@ function holdersInProc(path: string): Holder[] | undefined {
   const leadsToFile = (link: string): boolean =>
     basename(readlinkSync(link)) === name && isSameEntry(file, statSync(link, { bigint: true }));
   const holders: Holder[] = [];
-  for (const pid of readdirSync('/proc').filter((each) => /^\d+$/.test(each))) {
-    for (const fd of orNothing(() => readdirSync(`/proc/${pid}/fd`)) ?? []) {
-      const link = `/proc/${pid}/fd/${fd}`;
-      const stats = orNothing(() => leadsToFile(link) && lstatSync(link));
-      if (stats) holders.push({ pid, mayWrite: (stats.mode & OWNER_WRITES) !== 0 });
-    }
+  for (const { pid, link } of descriptors()) {
+    const stats = orNothing(() => leadsToFile(link) && lstatSync(link));
+    if (stats) holders.push({ pid, mayWrite: (stats.mode & OWNER_WRITES) !== 0 });
   }
   return holders;
 }

@@ -4,15 +4,14 @@
 //
 // A connection that has opened its log follows both files when they are renamed.
 
-import type { BigIntStats } from 'node:fs';
 import { FileError } from '../file-layer.ts';
 import { orNothing } from '../system-errors.ts';
 import { isInWalMode } from '../work-folders/database-files.ts';
-import { look, type SwitchCalls, withOpen } from '../work-folders/entries.ts';
+import { type SwitchCalls, withOpen } from '../work-folders/entries.ts';
 import { type Holder, holdersOf } from './file-holders.ts';
+import { mayOthersWrite } from './other-writers.ts';
 
 const SMALLEST_PAGE_BYTES = 512;
-const OTHERS_WRITE = 0o022n;
 
 /** Rules out most files without a system call. A connection creates a missing database as an empty file. */
 export function mayBeDatabase(bytes: number): boolean {
@@ -45,7 +44,7 @@ function obstacleOf(path: string, calls: SwitchCalls): string | undefined {
   // Programs may have come and gone during the search.
   const hasWriters = askKernel();
   if (hasWriters === false) return undefined;
-  const seesAll = holders !== undefined && !mayOthersWrite(look(path));
+  const seesAll = holders !== undefined && !mayOthersWrite(path);
   if (hasWriters) return seesAll && writers.length > 0 ? undefined : openIn('another program', path);
   if (seesAll) return undefined;
   return `this system cannot tell whether the database ${path} is open; close its programs and move it away, so that it can be updated`;
@@ -57,11 +56,4 @@ export function openIn(program: string, path: string): string {
 
 function countOf(holders: readonly Holder[], pid: string): number {
   return holders.filter((holder) => holder.pid === pid).length;
-}
-
-/** Returns whether users whose programs we cannot see may write to a file, apart from root. */
-function mayOthersWrite(stats: BigIntStats | undefined): boolean {
-  const user = process.geteuid?.();
-  if (!stats || user === 0) return false;
-  return Number(stats.uid) !== user || (stats.mode & OTHERS_WRITE) !== 0n;
 }

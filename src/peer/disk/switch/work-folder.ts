@@ -14,11 +14,12 @@ import {
   hiddenRealFolder,
 } from '../work-folders/compat/unfinished-switch.ts';
 import { look, RealTree, type SwitchCalls, syncEntries } from '../work-folders/entries.ts';
-import { deleteTree, dissolveTree, knownEntries, type Marks } from '../work-folders/hidden-tree.ts';
+import { deleteTree, dissolveTree, knownEntries, type Marks, type Stranger } from '../work-folders/hidden-tree.ts';
 import { type KeptFile, KeptFiles } from '../work-folders/kept-files.ts';
 import { moveEntry } from '../work-folders/move-entry.ts';
 import { parentOf } from '../work-folders/paths.ts';
 import type { Place } from '../work-folders/place.ts';
+import { Trash } from '../work-folders/trash.ts';
 import { VersionFolders } from '../work-folders/version-folders.ts';
 import { WorkDisks } from '../work-folders/work-disks.ts';
 import { applyAttributes, TreeChange } from './apply-change.ts';
@@ -77,6 +78,11 @@ export class WorkFolder {
     this.path = this.disks.main;
     this.bases = new Bases(join(this.path, 'bases'));
     this.#kept = new KeptFiles(join(this.path, 'kept'));
+  }
+
+  /** The path of the list in ../../store/stage/withheld-copies.ts. */
+  get withheldList(): string {
+    return join(this.path, 'withheld.json');
   }
 
   get hasJournal(): boolean {
@@ -177,7 +183,10 @@ export class WorkFolder {
     this.disks.tidy();
     deleteStandIn(this.path);
     this.versions.dropUnfinished();
-    for (const work of this.disks.all) deleteTree(join(work, 'retired'));
+    for (const work of this.disks.all) {
+      deleteTree(join(work, 'retired'));
+      new Trash(work).empty();
+    }
   }
 
   dropStaged(): void {
@@ -190,6 +199,7 @@ export class WorkFolder {
     const marks = this.#previousMarks();
     for (const work of this.disks.all) this.#dissolve(join(work, 'previous'), marks);
     this.versions.remove(this.#kept);
+    removeFile(this.withheldList);
     this.close();
   }
 
@@ -227,7 +237,7 @@ export class WorkFolder {
     for (const work of this.disks.all.filter((each) => look(join(each, 'retired')))) {
       if (keptIn !== undefined) this.#reveal(join(work, 'retired', 'files', this.#place.savedAs), keptIn);
       this.#dissolve(join(work, isRepair ? 'retired' : 'previous'), marks);
-      if (!isRepair) renamePatientlySync(join(work, 'retired'), join(work, 'previous'));
+      if (!isRepair) moveEntry(join(work, 'retired'), join(work, 'previous'));
     }
     if (shown !== undefined) {
       // Losing a name changes the state of a file, so this must come before the store sees them.
@@ -264,12 +274,13 @@ export class WorkFolder {
   /** Deletes retired files. Those that the user has changed, through a program that had them open, return. */
   #dissolveFiles(folder: string, marks: Marks): void {
     const live = this.#live();
-    dissolveTree(join(folder, 'files'), knownEntries(marks), ({ from, path, why, stats }) => {
+    const rescue = ({ from, path, why, stats }: Stranger): void => {
       if (stats.isDirectory()) return;
       // Its folder may be gone, and may have been private.
       this.#kept.makeFolder(live, parentOf(path), PRIVATE_FOLDER);
       this.#kept.keep(live, { from, path, why });
-    });
+    };
+    dissolveTree(join(folder, 'files'), knownEntries(marks), rescue, new Trash(dirname(folder)));
   }
 
   #deleteJournal(): void {

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { isDeletedName } from '../deleted-names.ts';
 import { GitPatterns } from './git-patterns.ts';
 import { isOwnName } from './own-names.ts';
 import type { Source, Tick } from './source.ts';
@@ -92,7 +93,8 @@ export function ignoreRules(
       if (own.has(key)) return true;
       rules = known.get(key) ?? rules.inside(folder, listed.get(key));
       known.set(key, rules);
-      return isOwnName(name) || rules.test([...folder, name], isFolder || depth < path.length - 1) !== undefined;
+      if (isOwnName(name) || isDeletedName(name)) return true;
+      return rules.test([...folder, name], isFolder || depth < path.length - 1) !== undefined;
     });
   };
 }

@@ -21,6 +21,7 @@ import { LONGEST_CHOSEN_PIECE } from '../../../bittorrent/metainfo-create.ts';
 import { isStorable, MAX_PATH_BYTES, MAX_PATH_NAMES, utf8Bytes } from '../../../bittorrent/torrent-paths.ts';
 import { atOnce } from '../../../runtime/steps.ts';
 import { MAX_LINK_TARGET_BYTES, MAX_TREE_ENTRIES, type ManifestLink } from '../../base/manifest/manifest.ts';
+import { isDeletedName } from '../deleted-names.ts';
 import { LOCAL_PATHS } from '../local-paths.ts';
 import { isScratchFile } from '../work-folders/database-files.ts';
 import { foundFile, foundFolder, mtimeUsOf, stampOf } from './found-entries.ts';
@@ -227,7 +228,7 @@ class Scan {
     if (unwanted) return this.#leaveOut(path, unwanted);
     const isValid = isText(listed.name) && isStorable(name, LOCAL_PATHS) && utf8Bytes(name) <= folder.room;
     if (!isValid) return this.#leaveOut(path, 'invalid-name');
-    if (isOwnName(name)) return this.#leaveOut(path, 'temporary');
+    if (isOwnName(name) || isDeletedName(name)) return this.#leaveOut(path, 'temporary');
     if (folder.isDataFolder && isOwnEntry(name)) return this.#leaveOut(path, 'own-data');
     if (isFolder || listed.isFile()) return entryOf({ path, fullPath }, isFolder, false);
     if (!listed.isSymbolicLink()) return this.#leaveOut(path, 'special-file');

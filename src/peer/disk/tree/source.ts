@@ -30,6 +30,7 @@ export type LeftOutReason =
   | 'temporary'
   | 'own-data'
   | 'busy'
+  | 'changed'
   | 'excluded'
   | 'ignored';
 

@@ -1,10 +1,13 @@
-import { type BigIntStats, rmdirSync, unlinkSync } from 'node:fs';
+import type { BigIntStats } from 'node:fs';
+import { dirname, posix } from 'node:path';
+import { isDeletedName } from '../deleted-names.ts';
 import { codeOf } from '../system-errors.ts';
 import { hasCacheName, isCacheFolder } from './cache-names.ts';
 import { FOLDER_MARK, look, markOf, unlock, whileWritable } from './entries.ts';
 import type { Conflict } from './kept-files.ts';
 import { withParents } from './paths.ts';
 import { asBytes, namesIn, raw } from './raw-names.ts';
+import { Trash } from './trash.ts';
 
 // Deletes the trees that updates keep out of sight.
 
@@ -31,35 +34,37 @@ export function knownEntries(marks: Marks): KnownEntries {
   return new Map([['', FOLDER_MARK], ...all.map(([path, mark]) => [asBytes(`/${path}`), mark] as const)]);
 }
 
-/** Deletes a tree that no other program has ever seen. */
+/** Deletes a tree that no other program has ever seen. @param top inside a hidden folder of this peer */
 export function deleteTree(top: string): void {
+  const trash = new Trash(dirname(top));
   const remove = (path: string) => {
     const stats = look(raw(path));
-    if (!stats) return;
-    if (!stats.isDirectory()) return unlinkSync(raw(path));
+    if (!stats || isDeletedName(posix.basename(path))) return;
+    if (!stats.isDirectory()) return trash.removeFile(path);
     unlock(raw(path), stats);
     for (const name of namesIn(path)) remove(`${path}/${name}`);
-    rmdirSync(raw(path));
+    trash.removeFolder(path);
   };
   remove(asBytes(top));
 }
 
 /**
- * Deletes a tree in which the user may have worked, through a shell or an open file. Caches are no work.
+ * Deletes a tree in which the user may have worked, through a shell or an open file. Caches and deleted
+ * files are no work.
  * @param rescue must move a stranger away. If it leaves a folder, it is called for the entries in it
- * @param deletes false to rescue only
+ * @param trash undefined to rescue only
  */
 export function dissolveTree(
   top: string,
   known: KnownEntries,
   rescue: (stranger: Stranger) => void,
-  deletes = true,
+  trash: Trash | undefined,
 ): void {
   const base = asBytes(top);
   const dissolve = (inside: string) => {
     const from = raw(base + inside);
     const stats = look(from);
-    if (!stats) return;
+    if (!stats || isDeletedName(posix.basename(inside))) return;
     const isCache = stats.isDirectory() ? isCacheFolder(inside) : stats.isFile() && hasCacheName(inside);
     if (!isCache && markOf(from, stats) !== known.get(inside)) {
       const why = known.has(inside) ? 'edited' : 'added';
@@ -69,12 +74,12 @@ export function dissolveTree(
       whileWritable(raw(base + inside.slice(0, inside.lastIndexOf('/'))), () => rescue(stranger));
       if (!look(from)?.isDirectory()) return;
     }
-    if (!stats.isDirectory()) return deletes ? unlinkSync(from) : undefined;
-    if (deletes) unlock(from, stats);
+    if (!stats.isDirectory()) return trash?.removeFile(base + inside);
+    if (trash) unlock(from, stats);
     for (let round = 1; ; round++) {
       for (const name of namesIn(base + inside)) dissolve(`${inside}/${name}`);
       try {
-        return deletes ? rmdirSync(from) : undefined;
+        return trash?.removeFolder(base + inside);
       } catch (error) {
         if (codeOf(error) !== 'ENOTEMPTY' || round === MAX_ROUNDS) throw error;
       }

@@ -1,19 +1,20 @@
 import { type BigIntStats, constants, copyFileSync, mkdirSync, readlinkSync, rmdirSync, symlinkSync } from 'node:fs';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { renamePatientlySync } from '../../../runtime/files/rename-patiently.ts';
+import { isOnSmbShare } from '../../../runtime/files/smb-share.ts';
 import { codeOf } from '../system-errors.ts';
 import { attributesOf, look, setAttributes, syncEntries, unlock } from './entries.ts';
 import { asBytes, namesIn, raw } from './raw-names.ts';
 
 /**
  * Renames an entry. A folder that exists already gets the entries of the other one. So does a new folder if the system
- * refuses to rename it, as overlayfs does for those of a container's image. Only a file that goes to another disk is
+ * refuses to rename it, as overlayfs does for those of a container's image, and SMB for one with an open file. Only a file that goes to another disk is
  * copied. After an interruption, the same call finishes the move.
  */
 export function moveEntry(from: string | Buffer, to: string | Buffer): void {
   const stats = look(from)!;
   const merges = stats.isDirectory() && look(to)?.isDirectory();
-  if (!merges && tryRename(from, to)) return;
+  if (!merges && tryRename(from, to, stats)) return;
   if (!stats.isDirectory()) {
     copyEntry(from, stats, to);
     syncEntries([to, raw(asBytes(to).replace(/[^/]*$/, ''))], {});
@@ -38,12 +39,13 @@ export function copyEntry(from: string | Buffer, stats: BigIntStats, to: string 
   setAttributes(to, stats.isFile() ? { mode, mtimeUs } : { mtimeUs });
 }
 
-function tryRename(from: string | Buffer, to: string | Buffer): boolean {
+function tryRename(from: string | Buffer, to: string | Buffer, stats: BigIntStats): boolean {
   try {
     renamePatientlySync(from, to);
     return true;
   } catch (error) {
     if (codeOf(error) === 'EXDEV') return false;
+    if (codeOf(error) === 'EACCES' && stats.isDirectory() && isOnSmbShare(from)) return false;
     throw error;
   }
 }

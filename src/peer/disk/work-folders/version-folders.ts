@@ -1,4 +1,13 @@
-import { linkSync, mkdirSync, readdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  linkSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmdirSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { withEnding } from '../../../bittorrent/repaired-paths.ts';
 import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
@@ -22,6 +31,8 @@ import {
 import { deleteTree, dissolveTree, knownEntries, type Marks, type Stranger } from './hidden-tree.ts';
 import type { KeptFiles } from './kept-files.ts';
 import { hiddenName, type Place, pathOfPlace } from './place.ts';
+import { asBytes } from './raw-names.ts';
+import { deleteWhatIsPossible, Trash } from './trash.ts';
 import { openOwnFolder } from './work-disks.ts';
 
 const NUMBER = /^[1-9]\d*$/;
@@ -85,7 +96,8 @@ export class VersionFolders {
     const hasLinks = [linkSync, symlinkSync].every((link, at) =>
       unlessUnsupported(() => link(join(trial, 'file'), join(trial, String(at)))),
     );
-    deleteTree(readdirSync(this.#path).length === 1 ? this.#path : trial);
+    deleteTree(trial);
+    if (readdirSync(this.#path).length === 0) rmdirSync(this.#path);
     if (hasLinks) return;
     throw new FileError('UNWRITABLE', path, `the disk of ${path} lacks the links that --atomic needs; choose another`);
   }
@@ -153,6 +165,7 @@ export class VersionFolders {
     const beside = new RealTree(this.#place.folder);
     const live = new RealTree(this.folderOf(shown ?? 0));
     const yours = withEnding(this.#place.savedAs, ' (yours)', false);
+    const trash = new Trash(this.#path);
     for (const number of this.#numbers().filter((each) => each !== shown)) {
       const rescue = ({ from, path, why, stats }: Stranger) => {
         // The shown version shares only files with the published bytes.
@@ -161,16 +174,18 @@ export class VersionFolders {
         if (slash >= 0) kept.makeFolder(beside, yours, PRIVATE_FOLDER);
         kept.keep(beside, { from, path, why, near: slash < 0 ? path : yours + path.slice(slash) });
       };
-      dissolveTree(this.folderOf(number), knownEntries(this.marksOf(number) ?? []), rescue, !stays(number));
+      const known = knownEntries(this.marksOf(number) ?? []);
+      dissolveTree(this.folderOf(number), known, rescue, stays(number) ? undefined : trash);
       if (!stays(number)) removeFile(this.#marksFile(number));
     }
+    trash.empty();
   }
 
   /** Deletes the link and all versions. */
   remove(kept: KeptFiles): void {
     if (this.shown !== undefined) removeFile(pathOfPlace(this.#place));
     this.dropOthers(kept, () => false);
-    deleteTree(this.#path);
+    deleteWhatIsPossible(asBytes(this.#path));
   }
 
   /** A version without this file was never shown. */

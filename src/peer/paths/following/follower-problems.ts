@@ -12,6 +12,7 @@ export function problemOfContent(content: PeerContent, hasKey: boolean): SourceP
   const { name = content.sha1, reason, reasonCode: code = 'PAUSED', state, version, versionDispute } = content;
   if (reason !== undefined)
     return { code, message: code === 'OTHER_PUBLISHER' ? reason : `${name} is incomplete: ${reason}` };
+  if (content.stall?.code === 'FILE_OPEN') return { code: 'FILE_OPEN', message: content.stall.message };
   if (hasKey) return undefined;
   if (versionDispute !== undefined) return { code: 'DISPUTED', message: versionDispute };
   if (content.isPrivate) return { code: 'NO_VERSIONS', message: `${name} is private, so it cannot be followed` };

@@ -186,7 +186,9 @@ export class Follower implements VersionSource {
 
   report({ state, version, problem }: FollowingState): void {
     const told = state === 'waiting' ? 'failed' : state === 'changing' ? 'updating' : state;
-    this.#swarm?.following.report({ number: version ?? 0, state: told, problem: problem?.code });
+    // The messages of other problems have local paths.
+    const reason = problem?.code === 'FILE_OPEN' ? problem.message : undefined;
+    this.#swarm?.following.report({ number: version ?? 0, state: told, problem: problem?.code, reason });
   }
 
   /** Finds edits, deletions and a disk that has gone. Never rejects. */

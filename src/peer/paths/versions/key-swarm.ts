@@ -155,7 +155,8 @@ export class KeySwarm {
     this.#ownReport = undefined;
     if (!report) return;
     this.#waiting.delete(report.run);
-    this.#parent?.send({ reports: [{ ...report, serial: report.serial + 1, state: 'left', problem: undefined }] });
+    const last = { serial: report.serial + 1, state: 'left', problem: undefined, reason: undefined } as const;
+    this.#parent?.send({ reports: [{ ...report, ...last }] });
   }
 
   /** Must be called a few times a second. */

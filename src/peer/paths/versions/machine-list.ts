@@ -21,6 +21,7 @@ export interface MachineVersion {
   readonly number: number;
   readonly state: MachineState;
   readonly problem?: string;
+  readonly reason?: string;
   /** Unix time in milliseconds, by this machine's clock. */
   readonly lastSeenMs: number;
   /** False once it has left, or no member is in touch with it. */
@@ -54,14 +55,18 @@ export class MachineList {
   }
 
   hear(report: MachineReport): void {
-    const { run, serial, isTracked, name, host = '', number, state, problem } = report;
+    const { run, serial, isTracked, name, host = '', number, state, problem, reason } = report;
     const id = this.#idOf(report);
     const before = this.#byId.get(id);
     if (before?.run === run && before.serial > serial) return;
     const machine = { id, name: visibleText(name), host, number, state, lastSeenMs: this.#clock.unixMs() };
+    const trouble = {
+      ...(problem && { problem: visibleText(problem) }),
+      ...(reason && { reason: visibleText(reason) }),
+    };
     this.#byId.delete(id);
     this.#byId.set(id, {
-      machine: { ...machine, ...(problem && { problem: visibleText(problem) }), isPresent: state !== 'left' },
+      machine: { ...machine, ...trouble, isPresent: state !== 'left' },
       run,
       serial,
       isTracked,

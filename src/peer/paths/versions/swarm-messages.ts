@@ -69,6 +69,8 @@ export interface MachineReport {
   readonly number: number;
   readonly state: MachineState;
   readonly problem?: string | undefined;
+  /** The problem in words, if its code is not enough. Members up to release 0.6.0 drop it. */
+  readonly reason?: string | undefined;
   /** How many members have passed it on. */
   readonly hops: number;
   /**
@@ -104,7 +106,7 @@ export function encodeSwarmMessage({ state, reports, members }: SwarmMessage): U
       b: state.below && Buffer.from(state.below.join(''), 'hex'),
     },
     n: encodeMembers(members),
-    m: reports?.map(({ machine, run, serial, name, host, number, state, problem, hops, isTracked }) => ({
+    m: reports?.map(({ machine, run, serial, name, host, number, state, problem, reason, hops, isTracked }) => ({
       m: Buffer.from(machine, 'hex'),
       r: Buffer.from(run, 'hex'),
       i: serial,
@@ -113,6 +115,7 @@ export function encodeSwarmMessage({ state, reports, members }: SwarmMessage): U
       v: number,
       s: STATES.indexOf(state),
       p: problem && shortened(problem, MAX_PROBLEM_BYTES),
+      w: reason && shortened(reason, MAX_PROBLEM_BYTES),
       h: hops,
       t: isTracked ? 1 : undefined,
     })),
@@ -165,7 +168,9 @@ function reportOf(fields: BencodeValue): MachineReport | undefined {
   const address = fields.get('a');
   const host = address instanceof Uint8Array ? formatIp(address) : undefined;
   const problem = textOf(fields.get('p'), MAX_PROBLEM_BYTES) || undefined;
-  return { machine, run, serial, name, host, number, state, problem, hops, isTracked: fields.get('t') === 1 };
+  const reason = textOf(fields.get('w'), MAX_PROBLEM_BYTES);
+  const isTracked = fields.get('t') === 1;
+  return { machine, run, serial, name, host, number, state, problem, ...(reason && { reason }), hops, isTracked };
 }
 
 function idsOf(value: BencodeValue | undefined): string[] | undefined {

@@ -82,6 +82,7 @@ export interface FollowerReport {
   readonly number: number;
   readonly state: Exclude<MachineState, 'left'>;
   readonly problem?: string | undefined;
+  readonly reason?: string | undefined;
 }
 
 export interface Following {
@@ -153,14 +154,14 @@ export class VersionNetwork {
     let isClosed = false;
     return {
       swarm,
-      report: ({ number, state, problem }) => {
+      report: ({ number, state, problem, reason }) => {
         const name = chosenName?.() ?? hostName;
-        const text = JSON.stringify([name, number, state, problem]);
+        const text = JSON.stringify([name, number, state, problem, reason]);
         if (isClosed || text === reported) return;
         reported = text;
         // The report of a leave takes a number in between.
         this.#serial += 2;
-        swarm.report({ machine, run: this.#run, serial: this.#serial, name, number, state, problem, hops: 0 });
+        swarm.report({ machine, run: this.#run, serial: this.#serial, name, number, state, problem, reason, hops: 0 });
       },
       close: () => {
         if (!isClosed && reported) swarm.endReports();

@@ -4,7 +4,12 @@ import { countOf } from '../../../bittorrent/files/file-runs.ts';
 import { entriesBytes, writeEntries } from '../../../bittorrent/files/write-entries.ts';
 import { isWithin, LIST_LIMITS, type ListLimits, SHORT_LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
 import type { Sent } from '../../../bittorrent/metainfo.ts';
-import { encodeMetainfo, infoParts, type MetainfoFields } from '../../../bittorrent/metainfo-create.ts';
+import {
+  encodeMetainfo,
+  type InfoOptions,
+  infoParts,
+  type MetainfoFields,
+} from '../../../bittorrent/metainfo-create.ts';
 import { loadNative } from '../../../net/platform.ts';
 import { withBytes } from '../../../runtime/free-buffer.ts';
 import { Scope } from '../../../runtime/scope.ts';
@@ -18,6 +23,7 @@ import { poolOf } from '../pool/thread-pool.ts';
 import { type HashingOptions, hashContent } from './hash-content.ts';
 import { type HashMemory, isSmallFile, type Recalled } from './hash-memory.ts';
 import { findSource, isStillAsFound, listTooLong, type ScanOptions, type Source, SourceError } from './source-files.ts';
+import type { SteadyFiles } from './steady-files.ts';
 import { type Hashed, type PlanChoices, planTorrent, type TorrentPlan } from './torrent-plan.ts';
 
 /** Scanning and hashing this many files leaves tens of megabytes on each thread. */
@@ -28,6 +34,8 @@ const CHANGES: ReadonlySet<string | undefined> = new Set(['CHANGED', 'MISSING', 
 export interface MakeTorrentOptions extends ScanOptions, HashingOptions, MetainfoFields {
   /** What `findSource` has just returned for this path. By default, the path is scanned. */
   readonly source?: Source | undefined;
+  /** Does the scan instead, for one of several tries. */
+  readonly steady?: SteadyFiles | undefined;
   /** Called before the hashing. It throws to refuse these files. */
   readonly checkSource?: ((source: Source) => void) | undefined;
   /** Is told `Source.secrets` before the hashing, if there are any. */
@@ -47,6 +55,8 @@ export interface MakeTorrentOptions extends ScanOptions, HashingOptions, Metainf
   /** Saves hashing the files again that have not changed since the last torrent of this path. */
   readonly memory?: HashMemory | undefined;
 }
+
+type TorrentFields = MakeTorrentOptions & Pick<InfoOptions, 'withheld'>;
 
 export interface MadeTorrent extends Pick<Source, 'folder' | 'leftOut' | 'follows'> {
   /** The paths of `leftOut` whose names a torrent cannot contain. */
@@ -69,22 +79,25 @@ export interface MadeTorrent extends Pick<Source, 'folder' | 'leftOut' | 'follow
  *   or a file cannot be read; CHANGED if a file was resized, added or deleted meanwhile
  */
 export async function makeTorrent(path: string, options: MakeTorrentOptions = {}): Promise<MadeTorrent> {
-  const { isWatched = false, scope = Scope.root() } = options;
+  const { isWatched = false, steady, scope = Scope.root() } = options;
   const use = isWatched ? 'watched' : options.sent ? 'sent' : 'shared';
   let recalling: Promise<Recalled | undefined> | undefined;
   const onScan = (whole: string): void => {
     recalling = options.memory?.recallBest(whole, use);
   };
-  const source = options.source ?? (await findSource(path, { ...options, onScan }));
+  const scanning = { ...options, onScan };
+  const source = options.source ?? (await (steady ? steady.find(path, scanning) : findSource(path, scanning)));
   const { folder, folders, links, leftOut, follows } = source;
   options.checkSource?.(source);
-  if (source.secrets.length > 0) options.onSecrets?.(source.secrets);
+  if (source.secrets.length > 0 && !steady?.isOffered) options.onSecrets?.(source.secrets);
   const whole = join(folder, source.name);
   const memory = isWatched || !isSmallFile(source) ? options.memory : undefined;
   const recalled = await (recalling ?? memory?.recallBest(whole, use));
   const keepsSameLayout = use !== 'shared' && recalled?.isOwn === true;
-  const keepsPieces = keepsSameLayout && (isWatched || options.isUpdate);
-  const plan = planWithinLimits(source, recalled?.hashed, { keepsPieces, keepsSameLayout }, options);
+  const continuesOffer = steady?.isOffered === true && recalled?.isOwn === true;
+  const keepsPieces = continuesOffer || (keepsSameLayout && (isWatched || options.isUpdate));
+  const fields = { ...options, withheld: withheldFrom(source) };
+  const plan = planWithinLimits(source, recalled?.hashed, { keepsPieces, keepsSameLayout }, fields);
   if (!plan) throw listTooLong(path);
   const { files, layout, chunkScale, hashes, known, unchanged } = plan;
   const hashedFolder = {
@@ -98,8 +111,9 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
   const chunks = await hashContent(scope, plan, hashedFolder, options).catch((cause) => {
     throw CHANGES.has(cause.code) ? changedMeanwhile(path, cause) : cause;
   });
-  // A watcher hears of changes by itself.
-  if (!isWatched && known.includes(0) && !(await isStillAsFound(source, options))) throw changedMeanwhile(path);
+  // A watcher hears of changes by itself, and a further try takes no new files.
+  const mustBeSame = !isWatched && !steady?.isRetry && known.includes(0);
+  const hasChanged = mustBeSame && !(await isStillAsFound(source, options));
   if (layout.files.length - countOf(unchanged) >= MANY_FILES) await makeRoom(scope);
   const changedBytes = recalled?.isOwn ? plan.changedBytes : Number.POSITIVE_INFINITY;
   await memory?.remember(
@@ -108,7 +122,8 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
     { files, pieceLength: layout.pieceLength, chunkScale, hashes, chunks },
     changedBytes,
   );
-  const metainfo = withBytes(writeEntries(layout.files), (list) => metainfoOf(plan, list, options));
+  if (hasChanged) throw changedMeanwhile(path);
+  const metainfo = withBytes(writeEntries(layout.files), (list) => metainfoOf(plan, list, fields));
   const parts = { modes: files.modes, mtimesUs: files.mtimesUs, folders, links, chunkScale, chunks };
   const manifest = manifestOf(path, readMetainfo(metainfo).info, parts);
   const hashed = { states: files.states, unreadPieces: known };
@@ -116,12 +131,17 @@ export async function makeTorrent(path: string, options: MakeTorrentOptions = {}
   return { metainfo, manifest, manifestHash: manifestHash(manifest), folder, ...hashed, skipped, leftOut, follows };
 }
 
+function withheldFrom({ leftOut }: Source): string[] | undefined {
+  const paths = leftOut.filter(({ reason }) => reason === 'changed').map(({ path }) => path);
+  return paths.length > 0 ? paths : undefined;
+}
+
 /** The hashes do not change the length of a torrent, so that is known before the long work. */
 function planWithinLimits(
   source: Source,
   earlier: Hashed | undefined,
   choices: PlanChoices,
-  options: MakeTorrentOptions,
+  options: TorrentFields,
 ): TorrentPlan | undefined {
   const { pieceLength } = options;
   const plan = planTorrent(source, earlier, { ...choices, pieceLength });
@@ -135,18 +155,19 @@ function planWithinLimits(
   return limits && (isWithin(limits, size) ? plan : plain);
 }
 
-function listSizeOf({ layout, hashes }: TorrentPlan, options: MakeTorrentOptions): ListLimits {
+function listSizeOf({ layout, hashes }: TorrentPlan, options: TorrentFields): ListLimits {
   const none = new Uint8Array(0);
-  const rest = infoParts(layout, none, hashes, { isPrivate: options.isPrivate ?? false, sent: options.sent?.(none) });
+  const { isPrivate = false, withheld } = options;
+  const rest = infoParts(layout, none, hashes, { isPrivate, withheld, sent: options.sent?.(none) });
   const bytes = entriesBytes(layout.files) + byteCount(rest) + encodeMetainfo([], options).length;
   return { files: layout.files.length, bytes };
 }
 
 /** Returns the torrent file. Nobody need parse its list of files. @param list from `writeEntries` */
-function metainfoOf({ layout, hashes }: TorrentPlan, list: Uint8Array, options: MakeTorrentOptions): Uint8Array {
-  const { isPrivate = false } = options;
+function metainfoOf({ layout, hashes }: TorrentPlan, list: Uint8Array, options: TorrentFields): Uint8Array {
+  const { isPrivate = false, withheld } = options;
   const sent = options.sent && withBytes(joinBytes(infoParts(layout, list, hashes)), options.sent);
-  const metainfo = encodeMetainfo(infoParts(layout, list, hashes, { isPrivate, sent }), options);
+  const metainfo = encodeMetainfo(infoParts(layout, list, hashes, { isPrivate, sent, withheld }), options);
   readMetainfo(metainfo, { files: layout.files, bytes: list.length });
   return metainfo;
 }

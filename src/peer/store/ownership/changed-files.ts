@@ -46,6 +46,8 @@ export interface ChangedFilesOptions {
  * waiting for. If a piece stays wrong, the files are given up.
  */
 export class ChangedFiles {
+  /** True if the files should be given up as soon as they are wrong or keep changing, because another version can follow. */
+  isImpatient = false;
   readonly #options: ChangedFilesOptions;
   readonly #unproven: Bitfield;
   /** States at the last check for changes, by file index; undefined if there was no file. */
@@ -55,6 +57,8 @@ export class ChangedFiles {
   readonly #checkQueue = new Queue();
   /** Looks for changes. They run one at a time, so that several readers count one change only once. */
   readonly #lookQueue = new Queue();
+  /** How often each file was found changed, while `isImpatient`. */
+  readonly #changesOf = new Map<number, number>();
   #isProvingAll = false;
   /** Number of checks that found changes. */
   #looks = 0;
@@ -127,7 +131,7 @@ export class ChangedFiles {
       `${changed.size} files of ${layout.name} have changed, and are hashed before they are sent`,
     );
     this.#looks++;
-    this.#failure = undefined;
+    this.#failure = this.isImpatient ? this.#countChanges(changed) : undefined;
     // A file that is being restored changes constantly until it is complete. Do not count that.
     if (!this.#isAwaitingRest) {
       this.#changes = now() - this.#changedMs < QUIET_MS ? this.#changes + 1 : 1;
@@ -141,6 +145,14 @@ export class ChangedFiles {
   /** May be called more than once. */
   close(): void {
     void this.#scope.close();
+  }
+
+  /** @returns the error for a file that keeps changing */
+  #countChanges(changed: FileStates): StoreError | undefined {
+    for (const index of changed.keys()) this.#changesOf.set(index, (this.#changesOf.get(index) ?? 0) + 1);
+    const busy = changed.keys().find((index) => this.#changesOf.get(index)! > FREE_CHANGES);
+    if (busy === undefined) return this.#failure;
+    return new StoreError(changeError(this.#options.layout.files.pathOf(busy), changed.get(busy)));
   }
 
   async #proveAll(): Promise<void> {
@@ -192,7 +204,7 @@ export class ChangedFiles {
     if (looks !== this.#looks) return spentMs;
     for (const [i, piece] of pieces.entries()) if (areRight[i]) this.#unproven.remove(piece);
     const wrong = pieces.find((_, i) => !areRight[i]);
-    if (wrong === undefined || (await this.#comesToRest(wrong))) return spentMs;
+    if (wrong === undefined || (!this.isImpatient && (await this.#comesToRest(wrong)))) return spentMs;
     this.#failure = this.#errorOf(wrong);
     throw this.#failure;
   }

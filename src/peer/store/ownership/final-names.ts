@@ -1,5 +1,6 @@
 import { LazyMap } from '../../../runtime/lazy-collections.ts';
 import { FileError, type FileState, isSameState } from '../../disk/file-layer.ts';
+import { companionsOf, databaseOf } from '../../disk/work-folders/database-files.ts';
 import { unlessFileError } from '../unless-file-error.ts';
 import type { StoreFiles } from './file-edits.ts';
 import { NOT_OURS } from './own-files.ts';
@@ -59,6 +60,40 @@ export class FinalNames {
     return state !== undefined && isSameState(state, this.#stateAtName(index));
   }
 
+  /**
+   * Returns the files of the torrent that must take their names together with this one: a database that the user has
+   * given up, and then its logs. Empty for any other file.
+   */
+  databaseWith(index: number): number[] {
+    if (this.#givenUp.size === 0) return [];
+    const { files } = this.#store.info;
+    const path = files.textOf(index);
+    const database = databaseOf(path) ?? path;
+    const members = [database, ...companionsOf(database)].flatMap((each) => files.indexOf(each) ?? []);
+    const isDatabase = members.length > 1 && files.textOf(members[0]) === database;
+    return isDatabase && members.some((each) => this.#givenUp.has(each)) ? members : [];
+  }
+
+  /**
+   * Like `take`, for all of these or for none. No crash leaves a database with the log of another.
+   * @param parts those of `databaseWith` that are complete parts, in that order
+   * @throws {FileError} also DATABASE_OPEN and FILE_OPEN
+   */
+  takeDatabase(parts: readonly number[]): void {
+    const { info, files, names } = this.#store;
+    const [database] = this.databaseWith(parts[0]);
+    for (const index of parts) this.requireFree(index, false);
+    for (const index of new Set([database, ...parts])) {
+      files.requireReplaceable?.(info.files.pathOf(index), names.path(index));
+    }
+    const oldLogs = parts.filter((index) => index !== database && this.isGivenUp(index));
+    for (const index of oldLogs) files.remove(info.files.pathOf(index));
+    for (const index of parts) {
+      files.sync([]);
+      this.take(index);
+    }
+  }
+
   /** Renames a part. The caller must have looked for edits, and must save the new state. @throws {FileError} FILE_EXISTS */
   take(index: number): void {
     const { info, files, names, own, verified } = this.#store;
@@ -75,7 +110,7 @@ export class FinalNames {
 
   /** The other files can still arrive if this one stays a part. `finishFiles` tries again, and reports the reason. */
   tryToTake(index: number): void {
-    unlessFileError(() => this.take(index));
+    if (this.databaseWith(index).length === 0) unlessFileError(() => this.take(index));
   }
 
   /** A crash or a disk error in the middle of `renameIfFree` leaves a file with both names. */

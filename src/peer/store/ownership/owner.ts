@@ -81,3 +81,7 @@ export function recognized(record: MadeRecord, identity: string | undefined, isU
   if (identity === record.identity && isUnproven === record.isUnproven) return record;
   return { ...record, identity: isNumberNow ? identity! : record.identity, isUnproven };
 }
+
+export function isPublishers(owner: Owner): boolean {
+  return owner === 'peer' || owner === 'copy';
+}

@@ -155,6 +155,10 @@ export class LockedPlace {
     const finished = await this.#withRoom(async () => {
       const switched = attempts++ > 0 ? await this.#work.recover() : undefined;
       return switched ? handOverOf(this.#place, switched) : await update.finish(version);
+    }).catch((error) => {
+      // Other peers may still read the staged files while the update waits.
+      if (codeOf(error) === 'FILE_OPEN') this.#isSwitching = this.#work.hasJournal;
+      throw error;
     });
     this.#isSwitching = !('lost' in finished);
     return finished;

@@ -4,7 +4,7 @@ import type { ArrivingFile, Change, Displaced, Touched, TouchedFile } from '../.
 import { linkMark, type WantedAttributes } from '../../disk/work-folders/entries.ts';
 import { parentOf, withParents } from '../../disk/work-folders/paths.ts';
 import type { VersionTree } from '../../disk/work-folders/version-folders.ts';
-import type { Owner } from '../ownership/owner.ts';
+import { isPublishers } from '../ownership/owner.ts';
 import { modeOfCopy } from '../source-attributes.ts';
 import type { Delta } from './delta.ts';
 import type { LiveFiles } from './live-files.ts';
@@ -13,6 +13,7 @@ import type { LocalVersion } from './local-version.ts';
 import { isCachePath, isProgramCache } from './program-caches.ts';
 import type { StagedFiles } from './staged-files.ts';
 import type { StagedTree } from './staged-links.ts';
+import type { WithheldCopies } from './withheld-copies.ts';
 
 /**
  * Where a file of the next version is.
@@ -32,6 +33,7 @@ export interface PlanOptions {
   readonly old: LiveVersion;
   readonly next: LocalVersion;
   readonly files: StagedFiles;
+  readonly withheld: WithheldCopies;
   readonly isAtomic: boolean;
 }
 
@@ -153,7 +155,9 @@ export class ChangePlan {
   }
 
   #displaced(path: string): Displaced {
-    const { live, old } = this.#options;
+    const { live, old, withheld } = this.#options;
+    const copy = withheld.earlier.get(path);
+    if (copy) return { path, mark: live.lookAgain(path)?.mark === copy.mark ? copy.mark : undefined, why: 'edited' };
     const link = this.#oldLinks.get(path);
     if (link) return { path, mark: linkMark(link.target), why: 'edited' };
     const index = old.indexOf(path);
@@ -169,7 +173,7 @@ export class ChangePlan {
   }
 
   #leaving(occupied: ReadonlySet<string>, stays: (path: string) => boolean): Displaced[] {
-    const { live, old, next, delta } = this.#options;
+    const { live, old, next, delta, withheld } = this.#options;
     const leaving: Displaced[] = [];
     const consider = (path: string) => {
       if (occupied.has(path) || stays(path) || (live.seen(path)?.kind ?? 'folder') === 'folder') return;
@@ -187,6 +191,7 @@ export class ChangePlan {
         leaving.push({ path: old.partPath(index), mark, why: 'edited' });
       }
     }
+    for (const path of withheld.earlier.keys()) consider(path);
     if (next.manifest) for (const path of this.#oldLinks.keys()) consider(path);
     return leaving;
   }
@@ -234,10 +239,6 @@ export class ChangePlan {
     const mode = isAsApplied ? allowed(after.mode) : seen.mode & (after.mode | OWNER_ENTERS);
     return { path, mode: (seen.mode & ~MODE_BITS) | mode, mtimeUs: after.mtimeUs };
   }
-}
-
-export function isPublishers(owner: Owner): boolean {
-  return owner === 'peer' || owner === 'copy';
 }
 
 function newFolder(path: string, source: ManifestFolder | undefined): Touched {

@@ -11,12 +11,14 @@ import { bytesOf, textOf } from '../../disk/switch/bases.ts';
 import { type Change, changedPaths, NO_CHANGE, retiredBy } from '../../disk/switch/change.ts';
 import type { PreviousVersion } from '../../disk/switch/journal.ts';
 import { mayBeDatabase, requireMovable } from '../../disk/switch/open-databases.ts';
+import { requireClosed } from '../../disk/switch/open-files.ts';
 import { UpdateError } from '../../disk/switch/update-error.ts';
 import type { WorkFolder } from '../../disk/switch/work-folder.ts';
 import { condensed } from '../../disk/tree/not-copied.ts';
 import { look, markOf, type SwitchCalls, syncEntries, tryLink, withOpen } from '../../disk/work-folders/entries.ts';
 import { copyEntry } from '../../disk/work-folders/move-entry.ts';
 import { type Place, pathOfPlace } from '../../disk/work-folders/place.ts';
+import { isPublishers } from '../ownership/owner.ts';
 import { audienceOf } from '../reuse/earlier-messages.ts';
 import type { UserModified } from '../storage-messages.ts';
 import { bothVersions, type NextRecord } from './both-versions.ts';
@@ -27,12 +29,13 @@ import { LiveFiles } from './live-files.ts';
 import type { LiveVersion } from './live-version.ts';
 import type { LocalVersion } from './local-version.ts';
 import { spansOf } from './piece-check.ts';
-import { ChangePlan, type FileLocation, isPublishers, type Locations } from './plan-change.ts';
+import { ChangePlan, type FileLocation, type Locations } from './plan-change.ts';
 import { requireCopies, requireOnlyAdditions } from './prepared-files.ts';
 import { PublishedDatabases } from './published-databases.ts';
 import type { LiveRecord } from './records.ts';
 import { StagedFiles } from './staged-files.ts';
 import { stageTree } from './staged-links.ts';
+import { WithheldCopies } from './withheld-copies.ts';
 
 export interface UpdateCalls extends SwitchCalls {
   readonly punchHole?: PunchHole | undefined;
@@ -83,6 +86,7 @@ export class StagedUpdate {
   readonly #looksForEdits: boolean;
   readonly #delta: Delta;
   readonly #databases: PublishedDatabases;
+  readonly #withheld: WithheldCopies;
   /** Indexes of the files whose edits stay, as `userModified` has found them last. */
   #left: ReadonlySet<number> = new Set();
 
@@ -95,6 +99,7 @@ export class StagedUpdate {
     this.liveFolder = this.#isAtomic ? work.versions.folderOf(shown ?? 0) : place.folder;
     this.#live = new LiveFiles(this.liveFolder, calls.isHole);
     ({ old: this.old, next: this.next } = bothVersions(place, options.old, next, this.#live));
+    this.#withheld = new WithheldCopies(work.withheldList, this.old, this.next, this.#live);
     // Without the old modes and times, nothing would show which files keep theirs.
     const hasAttributes = this.old.record.isApplied && this.old.manifestBytes !== undefined;
     const mayKeep = hasAttributes && !this.#isAtomic && !options.isRevert && !next.keepsUnchanged;
@@ -284,6 +289,7 @@ export class StagedUpdate {
     const path = this.next.pathOf(index);
     const oldIndex = old.indexOf(origin);
     const isWanted = !this.next.unwanted.has(index);
+    if (this.#withheld.has(origin) || this.#withheld.has(path)) return false;
     if (origin === path) return isWanted || (oldIndex !== undefined && old.hasMade(oldIndex));
     if (!isWanted || oldIndex === undefined) return isWanted;
     // Only the publisher's file is renamed, within its disk, and not over one of the user, which may be just as good.
@@ -308,15 +314,18 @@ export class StagedUpdate {
     return this.#editsStay && (this.next.manifestBytes !== undefined || this.next.sha1 === this.old.sha1);
   }
 
-  /** Returns whether a file of the old version stays as the user has made it. */
+  /** Returns whether a file of the old version stays as it is. */
   #stays(path: string): boolean {
+    if (this.#withheld.stays(path)) return true;
     const index = this.next.indexOf(path);
     return index === undefined ? this.#mayLeaveEdits && this.#databases.isOnlyEdited(path) : this.#left.has(index);
   }
 
-  /** Refuses a switch that an open database would stop halfway. @throws {FileError} DATABASE_OPEN */
+  /** Refuses a switch that an open file would stop halfway. @throws {FileError} FILE_OPEN, DATABASE_OPEN */
   #requireMovable({ leaving, arriving }: Change): void {
-    const { work, calls } = this.#options;
+    const { place, work, calls } = this.#options;
+    const displaced = [...leaving, ...arriving].map(({ path }) => path);
+    requireClosed(place.folder, displaced);
     const check = (path: string, staged?: string): void => {
       const seen = this.#live.seen(path);
       if (seen?.kind !== 'file' || !mayBeDatabase(seen.bytes)) return;
@@ -334,6 +343,7 @@ export class StagedUpdate {
       old: this.old,
       next,
       files,
+      withheld: this.#withheld,
       isAtomic: this.#isAtomic,
     });
   }
@@ -411,6 +421,7 @@ export class StagedUpdate {
         .map((at) => [files.originOf(at), next.pathOf(at)] as const)
         .filter(([from, to]) => from !== to),
     );
+    if (!this.#isAtomic) this.#withheld.save();
     const switched = await work.switchTo(journal, {
       ...storedOf(old, old.record.version, folderOwner, work.bases),
       retired,

@@ -114,7 +114,7 @@ function Outcome({ machine: { recipient, follower }, look }: MachineProps) {
 }
 
 function Following({
-  follower: { version, problem, state, lastSeen },
+  follower: { version, problem, reason, state, lastSeen },
   look,
 }: {
   follower: FollowerView;
@@ -123,7 +123,7 @@ function Following({
   return (
     <p>
       {look.label}: it has {version === null ? 'no complete version' : `version ${version}`}
-      {problem !== null && ` (${problem.toLowerCase().replaceAll('_', ' ')})`}
+      {problem !== null && ` (${reason ?? problem.toLowerCase().replaceAll('_', ' ')})`}
       {state === 'away' && (
         <>
           , and was seen <RelativeTime at={lastSeen} />

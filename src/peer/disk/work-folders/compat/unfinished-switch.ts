@@ -2,11 +2,12 @@ import { unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { renamePatientlySync } from '../../../../runtime/files/rename-patiently.ts';
 import { attributesOf, isSameEntry, look, markOf, RealTree } from '../entries.ts';
-import { deleteTree, dissolveTree } from '../hidden-tree.ts';
+import { deleteTree, dissolveTree, type Stranger } from '../hidden-tree.ts';
 import type { KeptFiles } from '../kept-files.ts';
 import { moveEntry } from '../move-entry.ts';
 import { parentOf } from '../paths.ts';
 import { asBytes, raw } from '../raw-names.ts';
+import { Trash } from '../trash.ts';
 import type { WorkDisks } from '../work-disks.ts';
 
 // What only release 0.3.0 leaves in a work folder. It built a twin of the live folder from hard links, the stand-in, and showed that
@@ -30,7 +31,7 @@ export function hiddenRealFolder(work: string, { root, inode }: StandIn): RealTr
 /** Deletes the hidden one of the twins. What the user has saved in it moves to the other. */
 export function dissolveStandIn(work: string, standIn: StandIn, live: RealTree, kept: KeptFiles): void {
   const known = new Map(standIn.known);
-  dissolveTree(join(work, 'stand-in'), known, ({ from, inside, stats, why }) => {
+  const rescue = ({ from, inside, stats, why }: Stranger) => {
     const [path, to] = [standIn.root + raw(inside).toString(), raw(asBytes(live.at(standIn.root)) + inside)];
     if (stats.isDirectory()) return kept.makeFolder(live, path, attributesOf(stats).mode | 0o700);
     if (stats.nlink > 1 && isSameEntry(stats, look(to))) return unlinkSync(from);
@@ -38,7 +39,8 @@ export function dissolveStandIn(work: string, standIn: StandIn, live: RealTree, 
     const there = look(to);
     if (!there || (!there.isDirectory() && markOf(to, there) === known.get(inside))) renamePatientlySync(from, to);
     else kept.keep(live, { from, path, why });
-  });
+  };
+  dissolveTree(join(work, 'stand-in'), known, rescue, new Trash(work));
 }
 
 /** Deletes a stand-in that was never shown. */

@@ -1,12 +1,15 @@
-// A home folder on a disk that refuses locks must never make a command hang.
+// A home folder on a disk that refuses locks needs no option, and must never make a command hang.
 
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
+import { LocalData } from '../../src/peer/control/local-data.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { preloadedLibrary } from '../harness/preloaded-library.ts';
 import { missingPrograms } from '../harness/programs.ts';
-import { SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
+import { runSwarmkeeper, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
 import { doneOf, Stage } from './stage.ts';
 
 async function homeOnShare(t) {
@@ -15,8 +18,10 @@ async function homeOnShare(t) {
   mkdirSync(home);
   const LD_PRELOAD = preloadedLibrary(join(import.meta.dirname, 'refused-locks.c'), stage.folder);
   const env = { ...process.env, HOME: home, XDG_DATA_HOME: '', REFUSED_LOCKS: home, LD_PRELOAD };
+  const local = new LocalData(join(home, '.local/share/swarmkeeper-peer'), hostname());
+  t.after(() => rmSync(local.path, { recursive: true, force: true }));
   await stage.write('home/notes', 1_000);
-  return { stage, home, run: (...args) => new SwarmkeeperProcess([...args, ...stage.args], { env }) };
+  return { stage, home, env, run: (...args) => new SwarmkeeperProcess([...args, ...stage.args], { env }) };
 }
 
 describe('If the home folder refuses locks', { skip: missingPrograms('cc') }, () => {
@@ -33,14 +38,28 @@ describe('If the home folder refuses locks', { skip: missingPrograms('cc') }, ()
     assert.deepEqual(probes, []);
   });
 
-  test('a command that needs a database names the cause and the remedy', async (t) => {
+  test('the databases move to a local disk, where plain commands find them', async (t) => {
+    const { stage, home, run, env } = await homeOnShare(t);
+    await using peer = run('peer', '--api-port', '0');
+    const { data } = await peer.until('it listens', () => peer.jsonLines.find(({ event }) => event === 'listening'));
+    assert.match(data, /^\/var\/tmp\//);
+    await stage.write('film', 1_000);
+    const [{ sha1 }] = (await stage.share(stage.path('film'))).shared;
+    await using getting = run('get', sha1, '--background');
+    assert.equal((await getting.ended()).code, 0, getting.stderr);
+    await waitFor('the file', () => existsSync(join(home, 'Downloads/film')));
+    assert.match((await runSwarmkeeper(['list'], { env })).stdout, /film/);
+    assert.equal((await runSwarmkeeper(['stop'], { env })).code, 0);
+  });
+
+  test('with --data there, a command that needs a database names the cause and the remedy', async (t) => {
     const { home, run } = await homeOnShare(t);
     for (const args of [
       ['get', '7'.repeat(40), '-o', home],
       ['peer', '--api-port', '0'],
       ['share', join(home, 'notes'), '--background'],
     ]) {
-      await using command = run(...args);
+      await using command = run(...args, '--data', join(home, 'data'));
       const { code, stdout } = await command.ended();
       assert.equal(code, 1, stdout);
       assert.match(stdout, /its disk refuses file locks.* --data/);

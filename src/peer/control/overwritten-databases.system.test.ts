@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -80,6 +80,27 @@ for (const [from, offer] of Object.entries(SOURCES)) {
       assert.equal(count(path, 'tasks'), 3);
     });
   }
+}
+
+for (const [state, mode, use, statements, kept] of PROGRAMS.filter(([, , use]) => use === connect)) {
+  test(`a database whose program ${state} gets no log of the download either`, async (t) => {
+    const source = join(temporaryFolder(), 'lesson/shop.db');
+    create(source, 'tasks');
+    crash(source, rows('tasks', 1));
+    const { user, address, path } = await SOURCES['a peer'](t, source);
+    create(path, 'answers', mode);
+    const connection = use(path, statements);
+    const files = () =>
+      ['', '-wal', '-shm', '-journal'].map((end) => statSync(path + end, { throwIfNoEntry: false })?.ino);
+    const before = files();
+    assert.equal((await user.failure(address, { overwrite: true })).reasonCode, 'DATABASE_OPEN');
+    assert.deepEqual(files(), before);
+    connection.close();
+    assert.equal(count(path, 'answers'), kept);
+    await user.restart();
+    await user.get(address, { overwrite: true });
+    assert.equal(count(path, 'tasks'), 4);
+  });
 }
 
 test('a log that is overwritten too is no obstacle, and neither is a file that only has the name of one', async (t) => {

@@ -91,3 +91,29 @@ test('a program that keeps a new lock file open delays the start, but does not h
   other.exec('BEGIN; SELECT 1 FROM sqlite_schema');
   assert.equal(command('a').find(), data);
 });
+
+test('if locks stay on each machine, the first one keeps the data folder from the start', (t) => {
+  const { home, data, peer, folderOf } = newHome(t);
+  const unlocked = (name) => new SharedHome(data, { name, boot: `later boot of ${name}` }, { hasLocalLocks: true });
+  const first = unlocked('a');
+  assert.deepEqual([first.reserve(), first.find(), first.subfolder], [undefined, data, undefined]);
+  first.close();
+  const second = unlocked('b');
+  assert.match(second.reserve(), /^a has the same home folder, whose locks/);
+  assert.deepEqual([second.find(), second.subfolder], [folderOf('b'), 'b']);
+  assert.equal(second.lockDownload(home, 'film', home), undefined);
+  assert.equal(unlocked('a').find(), data);
+  // As after the disk is mounted with working locks.
+  assert.deepEqual([peer('c').find(), peer('a').find()], [folderOf('c'), data]);
+});
+
+test('if locks stay on each machine, existing data stays with the machine that had it last', (t) => {
+  const { data, peer, folderOf } = newHome(t);
+  peer('a').close();
+  const folders = ['b', 'a'].map((name) => {
+    const shared = new SharedHome(data, { name, boot: '' }, { hasLocalLocks: true });
+    shared.reserve();
+    return shared.find();
+  });
+  assert.deepEqual(folders, [folderOf('b'), data]);
+});

@@ -26,13 +26,6 @@ const LOCK_FILE = 'machine.db';
 const MACHINES_FOLDER = 'by-machine';
 const TURNS_FOLDER = 'get/turns';
 
-export interface HomeDisk {
-  /** See `hasLocalLocks`. */
-  readonly hasLocalLocks?: boolean;
-  /** See `LocalData`. */
-  readonly localParent?: string;
-}
-
 /** The default data folder of a user, as one machine sees it. */
 export class SharedHome {
   readonly data: string;
@@ -42,12 +35,13 @@ export class SharedHome {
   readonly #hasLocalLocks: boolean;
   #lock: MachineLock | undefined;
 
-  constructor(data: string, machine: LockingMachine = thisMachine(), disk: HomeDisk = {}) {
+  /** @param hasLocalLocks see ../disk/local-locks.ts */
+  constructor(data: string, machine: LockingMachine = thisMachine(), { hasLocalLocks = false } = {}) {
     this.data = data;
     this.#machine = machine;
     this.#ownFolder = join(data, MACHINES_FOLDER, encodeURIComponent(machine.name));
-    this.#local = new LocalData(data, machine.name, disk.localParent);
-    this.#hasLocalLocks = disk.hasLocalLocks ?? false;
+    this.#local = new LocalData(data, machine.name);
+    this.#hasLocalLocks = hasLocalLocks;
   }
 
   /** Returns the folder with the databases of this machine, and creates nothing. @throws {StorageError} */

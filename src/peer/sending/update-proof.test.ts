@@ -17,6 +17,10 @@ test('only the publisher can ask for an update, and only of the machines that it
   const signed = asUpdate(plain, encodeVersion(version), publisher);
   assert.deepEqual(provenUpdate(signed), version);
   assert.equal(provenUpdate(asUpdate(plain, encodeVersion(version), other)), undefined);
+  const retry = asUpdate({ ...plain, continues: [plain.infoHash] }, encodeVersion(version), publisher, 'retry');
+  assert.deepEqual(provenUpdate(retry), version);
+  assert.equal(provenUpdate({ ...retry, continues: [new Uint8Array(20).fill(9)] }), undefined);
+  assert.equal(provenUpdate({ ...retry, retry: undefined, update: retry.retry }), undefined);
   const correction = asUpdate(plain, encodeVersion(version), publisher, 'correction');
   assert.deepEqual([provenUpdate(correction), correction.update], [version, undefined]);
   // Nobody else can turn it into a request that resets edits.

@@ -23,6 +23,19 @@ const shared = async (path: string, options?: ScanOptions) =>
   namesOf(await findSource(path, options)).filter((each) => !each.endsWith(IGNORE_FILE));
 
 describe('The scan of a folder', () => {
+  it('leaves out the files that a network disk keeps only because they are open, and no similar names', async () => {
+    const deleted = [
+      '.__smb002A',
+      '.__smbfile_silly1f',
+      '.fuse_hidden0000000400000001',
+      '.nfs000000000000001700000001',
+      '.smbdeleteAAA3f0000',
+    ];
+    const similar = ['.fuse_hidden', '.nfs-notes', '.nfsrc', 'nfs000000000000001700000001'];
+    const source = await findSource(app(...deleted, ...similar));
+    assert.deepEqual([namesOf(source), leftOutOf(source)], [similar, deleted.map((name) => `${name}: temporary`)]);
+  });
+
   it('finds files in the order of their whole paths, and all folders, with modes and times', async () => {
     const files = ['a-b', 'a.b/c', 'a/b', 'a/b.c/d', 'a0', '\u{1f600}', '\uff5e'];
     const path = app(...files.toReversed(), 'empty/inside/');

@@ -37,7 +37,7 @@ export class SteadyFiles {
     this.#isOffered = true;
   }
 
-  /** Returns the files of the next try. @throws as `findSource`; {@link SourceError} EMPTY if none is left */
+  /** Returns the files of the next try. @throws as `findSource`; {@link SourceError} CHANGED if none is left */
   async find(path: string, options: ScanOptions): Promise<Source> {
     this.#tries++;
     if (this.#tries === 2 && !this.#isOffered) await this.#chooseAgain(path, options);
@@ -72,7 +72,8 @@ export class SteadyFiles {
     const files = withFiles(chosen.files, changes);
     if (files.table.length === 0) {
       const message = `all files of ${path} have changed or vanished; try again when no program is writing to them`;
-      throw new SourceError('EMPTY', message);
+      this.#tries = MAX_TRIES;
+      throw new SourceError('CHANGED', message);
     }
     const changed = [...this.#changed].map((each) => ({ path: each, reason: 'changed' as const }));
     const leftOut = [...chosen.leftOut, ...changed].sort((a, b) => (a.path < b.path ? -1 : 1));

@@ -36,7 +36,11 @@ export interface TestTree {
  */
 export function testManifest(
   entries: Readonly<Record<string, TestEntry>>,
-  { name = 'tree', ...plan }: { readonly name?: string; readonly pieceLength?: number } = {},
+  {
+    name = 'tree',
+    withheld,
+    ...plan
+  }: { readonly name?: string; readonly pieceLength?: number; readonly withheld?: readonly string[] } = {},
 ): TestTree {
   const files: (Attributes & { path: string[]; bytes: Buffer })[] = [];
   const folders = new Map<string, ManifestFolder>();
@@ -59,7 +63,7 @@ export function testManifest(
   const pieceHashes = Array.from({ length: layout.pieceCount }, (_, piece) =>
     hash('sha1', data.subarray(piece * layout.pieceLength, (piece + 1) * layout.pieceLength), 'buffer'),
   );
-  const metainfo = encodeMetainfo(encodeInfo(layout, Buffer.concat(pieceHashes)));
+  const metainfo = encodeMetainfo(encodeInfo(layout, Buffer.concat(pieceHashes), { withheld }));
   const { info } = readMetainfo(metainfo);
   const byFile = files.map(({ bytes }) => chunksOf(bytes));
   const first = new Uint32Array(files.length + 1);

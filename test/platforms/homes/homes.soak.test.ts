@@ -23,7 +23,8 @@ for (const kind of KINDS) {
     assert.equal(build.status, 0, build.stderr);
     await using folder = await temporaryFolder();
     const script = join(folder.path, 'script');
-    const command = `'${process.execPath}' --test-reporter=spec '${import.meta.dirname}/in-guest.ts'`;
+    // The machines run until the guest powers off.
+    const command = `'${process.execPath}' --test --test-force-exit --test-reporter=tap '${import.meta.dirname}/in-guest.ts'`;
     writeFileSync(script, `HOME_KIND=${kind} SWARMKEEPER_BUILT_CHECKOUT='${CHECKOUT}' ${command}\n`);
     const namespaces = ['--net', '--mount', '--pid', '--mount-proc', '--kill-child'];
     const boot = [join(import.meta.dirname, 'boot-guest.sh'), GUEST, script];

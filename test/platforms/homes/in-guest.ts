@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { globSync, readdirSync, readFileSync } from 'node:fs';
-import { after, test } from 'node:test';
+import { test } from 'node:test';
 import { PATIENCE_MS, School } from './school.ts';
 
 const kind = process.env.HOME_KIND!;
@@ -11,9 +11,6 @@ const school = await School.open(kind);
 const EXAMS = ['Downloads/from-pc-1/exam', 'Downloads/pc-3/from-pc-1/exam'];
 const CORRECT = 'swarmkeeper send exam --to room --keep-edits';
 
-// The machines run until the guest powers off.
-after(() => setTimeout(() => process.exit(), 1_000));
-
 /** Returns the texts in a folder of the pupil, as the server has them. */
 function texts(folder: string): Record<string, string> {
   const top = school.onServer('pupil', folder);
@@ -21,9 +18,16 @@ function texts(folder: string): Record<string, string> {
   return Object.fromEntries(globSync('**/*.txt', { cwd: top }).map((path) => [path, read(path)]));
 }
 
-/** Opens files as a program would. The result closes them, after it has added a line to the first. */
+/** It waits, because a peer may still be reading a file that NFS then keeps as `.nfs…`. */
+async function hasOnly(folder: string, expected: string) {
+  const names = () => readdirSync(school.onServer('pupil', folder)).sort().join(' ');
+  await school.until('a tidy folder', () => names() === expected).catch(() => {});
+  assert.equal(names(), expected);
+}
+
+/** Opens the first file for writing, and the others for reading. The result can add a line, and closes them. */
 async function openFiles(machine: string, ...paths: string[]) {
-  const opened = paths.map((path, index) => `${index + 5}>> ${path}`).join(' ');
+  const opened = paths.map((path, index) => (index === 0 ? `5>> ${path}` : `${index + 5}< ${path}`)).join(' ');
   const program = school.start(machine, `exec ${opened}; echo open; read line; [ -z "$line" ] || echo "$line" >&5`);
   await school.until('the open files', () => program.stdout.includes('open'));
   return async (line = '') => {
@@ -57,13 +61,13 @@ test('each machine gets a peer of its own, which plain commands find', async () 
 });
 
 test('a hand-out reaches Downloads, without the solutions that were deleted while they were open', async () => {
-  await school.run('pc-1', 'mkdir exam; for name in a m z solutions; do echo 1 > exam/$name.txt; done');
+  await school.run('pc-1', 'mkdir exam; for name in a m z solutions hints; do echo 1 > exam/$name.txt; done');
   await school.run('pc-1', 'head -c 2000000 /dev/urandom > exam/data.bin');
-  const close = await openFiles('pc-1', 'exam/solutions.txt');
-  await school.run('pc-1', `rm exam/solutions.txt; ${CORRECT}`);
+  const close = await openFiles('pc-1', 'exam/solutions.txt', 'exam/hints.txt');
+  await school.run('pc-1', `rm exam/solutions.txt exam/hints.txt; ${CORRECT}`);
   await close();
   for (const exam of EXAMS) {
-    assert.deepEqual(readdirSync(school.onServer('pupil', exam)).sort(), ['a.txt', 'data.bin', 'm.txt', 'z.txt']);
+    await hasOnly(exam, 'a.txt data.bin m.txt z.txt');
   }
 });
 
@@ -93,7 +97,9 @@ test('a follower gets each version while its user has files open', async () => {
   const has = (version: number) => school.until(`version ${version}`, () => textOf('site/a.txt') === String(version));
   await has(1);
   const close = await openFiles('pc-2', 'site/a.txt', 'site/old/b.txt');
-  await school.run('pc-1', 'rm -r site/old; echo 2 > site/a.txt');
+  // As an editor saves. On SMB, that would delete a file which the teacher's peer still had open.
+  await school.run('pc-1', 'echo 2 > saved; mv saved site/a.txt');
+  await school.run('pc-1', 'until rm -r site/old; do sleep 1; done');
   if (waitsForOpenFiles) {
     await school.until('the name of the open file', () => /pc-2 waits: site\/.*txt is open/.test(watcher.stderr));
     assert.deepEqual(texts('site'), { 'a.txt': '1', 'old/b.txt': '1' });
@@ -101,15 +107,14 @@ test('a follower gets each version while its user has files open', async () => {
   }
   await has(2);
   for (const version of [3, 4]) {
-    await school.run('pc-1', `echo ${version} > site/a.txt`);
+    await school.run('pc-1', `echo ${version} > saved; mv saved site/a.txt`);
     await has(version);
   }
   if (!waitsForOpenFiles) await close();
   if (school.server.stop) await restartServer();
   await school.run('pc-1', 'echo 5 > site/a.txt');
   await has(5);
-  const isTidy = () => readdirSync(school.onServer('pupil', 'site')).join() === 'a.txt';
-  await school.until('a folder with only the published file', isTidy);
+  await hasOnly('site', 'a.txt');
   watcher.kill('SIGTERM');
 });
 
@@ -122,7 +127,13 @@ test('later, a correction arrives, and the pupil hands in', async () => {
 
 test('both machines get one file into the same folder', async () => {
   await school.run('pc-1', 'head -c 5000000 /dev/urandom > film; swarmkeeper share film --background');
-  await Promise.all(['pc-2', 'pc-3'].map((machine) => school.run(machine, 'swarmkeeper get film --no-seed')));
+  const GET = 'swarmkeeper get film --no-seed';
+  const machines = ['pc-2', 'pc-3'];
+  const ends = await Promise.all(machines.map((machine) => school.start(machine, GET).ended(PATIENCE_MS)));
+  const stopped = machines.filter((_, index) => ends[index].code !== 0);
+  // Only working locks let one machine wait for the other.
+  assert.ok(stopped.length <= (kind === 'nfs' ? 0 : 1), JSON.stringify(ends));
+  for (const machine of stopped) await school.run(machine, GET);
   assert.ok(readFileSync(school.onServer('pupil', 'film')).equals(readFileSync(school.onServer('teacher', 'film'))));
 });
 

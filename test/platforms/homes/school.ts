@@ -95,7 +95,7 @@ export class School {
       `PATH=${join(SWARMKEEPER, '..')}:/usr/bin`,
       `NODE_COMPILE_CACHE=/var/tmp/${user}`,
     ];
-    const args = [...enter, ...become, 'env', ...variables, 'sh', '-c', `cd; ${command}`];
+    const args = [...enter, ...become, 'env', ...variables, 'sh', '-ec', `cd; ${command}`];
     const started = new RunningProcess('nsenter', args, { stdin: 'pipe' });
     this.#started.push(started);
     return started;

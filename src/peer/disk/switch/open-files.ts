@@ -27,3 +27,12 @@ export function fileOpen(path: string, cause?: unknown): FileError {
   const message = `${path} is open in another program; close it, so that it can be replaced`;
   return new FileError('FILE_OPEN', path, message, { cause });
 }
+
+/**
+ * Returns whether the files of a content must be closed after each read. On SMB, an editor that saves by renaming would
+ * otherwise fail, and delete the file.
+ * @param name of the content in its folder
+ */
+export function mustCloseAfterReading(folder: string, name: string): boolean {
+  return isOnSmbShare(folder) || isOnSmbShare(join(folder, name));
+}

@@ -19,6 +19,7 @@ import { hasPadName } from '../../../bittorrent/files/read-entries.ts';
 import { LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
 import { LONGEST_CHOSEN_PIECE } from '../../../bittorrent/metainfo-create.ts';
 import { isStorable, MAX_PATH_BYTES, MAX_PATH_NAMES, utf8Bytes } from '../../../bittorrent/torrent-paths.ts';
+import { isOnSmbShare } from '../../../runtime/files/smb-share.ts';
 import { atOnce } from '../../../runtime/steps.ts';
 import { MAX_LINK_TARGET_BYTES, MAX_TREE_ENTRIES, type ManifestLink } from '../../base/manifest/manifest.ts';
 import { isDeletedName } from '../deleted-names.ts';
@@ -150,6 +151,8 @@ class Scan {
   readonly #own: OwnDataCheck;
   /** Is asked about a link that leads outside through another one, which may be excluded. */
   readonly #worksInCopy: (link: readonly string[]) => boolean;
+  /** Whether each device is one. */
+  readonly #smbShares = new Map<bigint, boolean>();
   #files = 0;
   /** What the files take in a torrent, at least. */
   #bytes = 0;
@@ -272,11 +275,15 @@ class Scan {
       this.#leaveOut(path, 'special-file');
       return;
     }
-    if (isScratchFile(fullPath, Number(stats.size))) {
+    // SMB keeps a deleted file under its own name while it is open. It then has no links, or cannot be opened.
+    const isOnShare = this.#isOnSmbShare(fullPath, stats);
+    if (isScratchFile(fullPath, Number(stats.size)) || (isOnShare && stats.nlink === 0n)) {
       this.#leaveOut(path, 'temporary');
       return;
     }
-    if (!this.#isOwnAndReadable(stats)) closeSync(openSync(fullPath, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)));
+    if (isOnShare || !this.#isOwnAndReadable(stats)) {
+      closeSync(openSync(fullPath, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0)));
+    }
     if (this.#own.isSecretFile(fullPath, stats)) {
       this.#leaveOut(path, 'own-data');
       return;
@@ -302,6 +309,11 @@ class Scan {
     // A folder stands for everything in it.
     const text = path.join('/');
     if (secrets.length === 0 || !text.startsWith(`${secrets.at(-1)}/`)) secrets.push(text);
+  }
+
+  #isOnSmbShare(fullPath: string, { dev }: BigIntStats): boolean {
+    if (!this.#smbShares.has(dev)) this.#smbShares.set(dev, isOnSmbShare(fullPath));
+    return this.#smbShares.get(dev)!;
   }
 
   /** Saves opening most files just to see whether that is allowed. */

@@ -7,6 +7,7 @@ import { receivedBytes, type SentBytes } from '../../base/zeros.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
 import { FileError } from '../../disk/file-layer.ts';
 import type { IsHole } from '../../disk/holes.ts';
+import { mustCloseAfterReading } from '../../disk/switch/open-files.ts';
 import { takeInfo } from '../content-info.ts';
 import { readContent, readerOf } from '../content-reader.ts';
 import { PartNames } from '../part-names.ts';
@@ -21,6 +22,7 @@ export interface PieceToVerify {
 }
 
 interface OpenContent {
+  readonly mustClose: boolean;
   readonly info: ContentInfo;
   readonly files: DiskFiles;
   readonly names: PartNames;
@@ -69,7 +71,8 @@ export function pieceCalls(scope: Scope) {
       const info = takeInfo(content.info);
       const { folder, follows, copies } = content;
       const files = new DiskFiles({ folder, follows, copies, readOnly: true, now: scope.clock.now });
-      open.set(number, { info, files, names: new PartNames(info.files, content.sha1, content.parts) });
+      const names = new PartNames(info.files, content.sha1, content.parts);
+      open.set(number, { info, files, names, mustClose: mustCloseAfterReading(folder, info.files.top) });
     },
     /** Returns false if the piece is wrong or missing. @throws {FileError} if it cannot be read for any other reason */
     async check(number: number, sha1: string, piece: number): Promise<boolean> {
@@ -85,7 +88,7 @@ export function pieceCalls(scope: Scope) {
         throw error;
       } finally {
         // It may have been closed while the calls were loaded.
-        if (!open.has(number)) content.files.close();
+        if (!open.has(number) || content.mustClose) content.files.close();
       }
     },
     /** The next check opens them again. */

@@ -2,6 +2,7 @@ import { fileSpans } from '../../../bittorrent/content-layout.ts';
 import { SYSTEM_CLOCK } from '../../../runtime/clock.ts';
 import type { FileRange } from '../../base/transport/peer-transport.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
+import { mustCloseAfterReading } from '../../disk/switch/open-files.ts';
 import { readContent } from '../content-reader.ts';
 
 import { SealedFiles, type SealOf } from '../ownership/sealed-files.ts';
@@ -42,11 +43,11 @@ export class CachedFiles {
     return loading;
   }
 
-  /** @returns undefined if the content has too many files or its folder does not exist */
+  /** @returns undefined if the content has too many files, they may not stay open, or its folder does not exist */
   static open(content: PlacedContent, sealOf: SealOf, now = SYSTEM_CLOCK.now): CachedFiles | undefined {
     const { sha1, folder, info, follows, copies, parts } = content;
     const { files } = info;
-    if (files.length > MAX_CACHED_FILES) return undefined;
+    if (files.length > MAX_CACHED_FILES || mustCloseAfterReading(folder, files.top)) return undefined;
     const read = (fd: number, into: Uint8Array, offset: number) => calls!.readCached(fd, into, offset);
     const disk = unlessFileError(
       () => new DiskFiles({ folder, follows, copies, readOnly: true, calls: { read }, now }),

@@ -1,5 +1,6 @@
 import type { Scope } from '../../../runtime/scope.ts';
 import { DiskFiles } from '../../disk/disk-files.ts';
+import { mustCloseAfterReading } from '../../disk/switch/open-files.ts';
 import { takeInfo } from '../content-info.ts';
 import { readContent } from '../content-reader.ts';
 import { SealedFiles, type SealOf } from '../ownership/sealed-files.ts';
@@ -14,6 +15,8 @@ const SLOW_MS = 1_000;
 export function readingCalls(scope: Scope): ReadingCalls {
   const { clock, logger } = scope;
   const open = new Map<string, SealedFiles>();
+  /** Those whose files may not stay open. */
+  const closedAfterReading = new WeakSet<SealedFiles>();
   /** Those of the call under way. */
   let sealOf: SealOf = () => null;
   scope.defer(() => {
@@ -33,12 +36,18 @@ export function readingCalls(scope: Scope): ReadingCalls {
       const { files } = takeInfo(content.info);
       const disk = new DiskFiles({ folder, follows, copies, readOnly: true, now: clock.now });
       const names = new PartNames(files, sha1, parts);
-      open.set(sha1, new SealedFiles(files, disk, names, (index) => sealOf(index), clock.now));
+      const sealed = new SealedFiles(files, disk, names, (index) => sealOf(index), clock.now);
+      open.set(sha1, sealed);
+      if (mustCloseAfterReading(folder, files.top)) closedAfterReading.add(sealed);
     },
     read(sha1, seals, offset, into) {
       const files = filesOf(sha1, seals);
       const beganAt = clock.now();
-      readContent(files.all, files, offset, into);
+      try {
+        readContent(files.all, files, offset, into);
+      } finally {
+        if (closedAfterReading.has(files)) files.close();
+      }
       const ms = Math.round(clock.now() - beganAt);
       if (ms > SLOW_MS) logger.info({ sha1, ms }, `a read for an upload took ${ms} ms: the disk is busy or slow`);
     },

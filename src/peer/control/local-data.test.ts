@@ -24,7 +24,7 @@ test('a folder that others could change is never used', () => {
   for (const prepare of [open, (folder) => symlinkSync(elsewhere, folder)]) {
     const local = new LocalData('/home/a', 'pc-1', temporaryFolder());
     prepare(dirname(local.path));
-    assert.throws(() => local.create(), { code: 'UNWRITABLE', message: /--data/ });
+    assert.equal(local.create(), false);
     assert.deepEqual([local.exists, readdirSync(dirname(local.path))], [false, []]);
   }
 });

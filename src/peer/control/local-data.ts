@@ -6,7 +6,7 @@ import { lstatSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
-import { StorageError } from '../../runtime/files/sqlite-file.ts';
+
 import { orNothing } from '../disk/system-errors.ts';
 
 /** The one place where every user may write, and that outlasts a restart. */
@@ -29,14 +29,12 @@ export class LocalData {
     return isPrivate(dirname(this.path)) && isPrivate(this.path);
   }
 
-  /** @throws {StorageError} UNWRITABLE */
-  create(): void {
+  /** @returns false if this user cannot have a private folder there */
+  create(): boolean {
     const parent = dirname(this.path);
     orNothing(() => makeFolder(parent, PRIVATE_FOLDER));
     if (isPrivate(parent)) orNothing(() => makeFolder(this.path, PRIVATE_FOLDER));
-    if (this.exists) return;
-    const problem = `your home folder refuses file locks, and ${parent} cannot be a private folder of yours`;
-    throw new StorageError('UNWRITABLE', parent, `${problem}; name a folder on a local disk with --data`);
+    return this.exists;
   }
 }
 

@@ -101,9 +101,8 @@ export class SharedHome {
     if (this.#hasLocalLocks || this.#local.exists) return false;
     // `share` works even if the home folder is full or read-only.
     orNothing(() => makeFolder(this.data, PRIVATE_FOLDER));
-    if (!refusesLocks(this.data)) return false;
-    this.#local.create();
-    return true;
+    // Without a local folder, the first database fails, and names the remedy.
+    return refusesLocks(this.data) && this.#local.create();
   }
 
   /** @returns the machine that has the data folder, if this one has just got its own */

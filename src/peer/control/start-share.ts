@@ -71,7 +71,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   const { content, skipped, leftOut } = await (known ? deliveries.searchWhile(known, hash) : hash());
   const { infoHash, sha1, name = '', size = 0, tiers } = content;
   steady?.noteOffered();
-  if (options.steady?.mayRetry) peer.manager.storage.giveUpEarly(sha1);
+  if (options.steady?.mayRetry) peer.manager.storage.giveUpEarly(sha1, () => deliveries.isStillNeeded(sha1));
   if (content.download?.info.isFolder !== false) {
     const { choiceNotesOf } = await import('./exclusions/choice-notes.ts');
     const notes = choiceNotesOf(peer, options.userFolder);

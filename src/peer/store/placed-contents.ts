@@ -340,8 +340,8 @@ export class PlacedContents implements ContentCalls {
   }
 
   /** See `ChangedFiles.isImpatient`. */
-  giveUpEarly(sha1: string): void {
-    if (this.#layouts.has(sha1)) this.#changedFiles(sha1).isImpatient = true;
+  giveUpEarly(sha1: string, when: () => boolean): void {
+    if (this.#layouts.has(sha1)) this.#changedFiles(sha1).isImpatient = when;
   }
 
   #changedFiles(sha1: string): ChangedFiles {

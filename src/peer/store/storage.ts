@@ -145,8 +145,8 @@ export class Storage implements ContentCalls {
   }
 
   /** Makes a content fail as soon as a file is wrong or keeps changing, instead of waiting for it to be restored. */
-  giveUpEarly(sha1: string): void {
-    this.#placed.giveUpEarly(sha1);
+  giveUpEarly(sha1: string, when: () => boolean): void {
+    this.#placed.giveUpEarly(sha1, when);
   }
 
   /** See `findUserModified`. */

@@ -125,15 +125,14 @@ test('later, a correction arrives, and the pupil hands in', async () => {
   assert.equal(readFileSync(school.onServer('teacher', 'Downloads/from-pc-2/answer.txt'), 'utf8'), '42\n');
 });
 
-test('both machines get one file into the same folder', async () => {
+test('a file is whole if both machines get it into the same folder', async () => {
   await school.run('pc-1', 'head -c 5000000 /dev/urandom > film; swarmkeeper share film --background');
-  const GET = 'swarmkeeper get film --no-seed';
-  const machines = ['pc-2', 'pc-3'];
-  const ends = await Promise.all(machines.map((machine) => school.start(machine, GET).ended(PATIENCE_MS)));
-  const stopped = machines.filter((_, index) => ends[index].code !== 0);
+  const gets = ['pc-2', 'pc-3'].map((machine) => school.start(machine, 'swarmkeeper get film --no-seed'));
+  const ends = await Promise.all(gets.map((get) => get.ended(PATIENCE_MS)));
+  const stopped = ends.filter(({ code }) => code !== 0);
   // Only working locks let one machine wait for the other.
   assert.ok(stopped.length <= (kind === 'nfs' ? 0 : 1), JSON.stringify(ends));
-  for (const machine of stopped) await school.run(machine, GET);
+  for (const { stderr } of stopped) assert.match(stderr, /already exists/);
   assert.ok(readFileSync(school.onServer('pupil', 'film')).equals(readFileSync(school.onServer('teacher', 'film'))));
 });
 

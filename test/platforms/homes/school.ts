@@ -112,7 +112,7 @@ export class School {
     for (const endMs = performance.now() + PATIENCE_MS; !(await condition()); await sleep(LOOK_MS)) {
       if (performance.now() < endMs) continue;
       const outputs = this.#started.filter(({ running }) => running).map(({ stdout, stderr }) => stdout + stderr);
-      throw new Error(`waited in vain for ${what}\n${outputs.join('\n')}`);
+      throw new Error(`timed out waiting for ${what}\n${outputs.join('\n')}`);
     }
   }
 

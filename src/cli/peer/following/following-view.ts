@@ -89,8 +89,8 @@ export class FollowingView {
     const before = new Map(shown.followers.map((each) => [each.id, each]));
     shown.followers = this.#peer.followersOf(content.following.key);
     for (const { id, name, host, version, reason } of shown.followers) {
-      if (reason !== undefined && reason !== before.get(id)?.reason && !this.#hasTable)
-        this.#view.warn(`${name} waits: ${reason}`);
+      const hasNewReason = reason !== undefined && reason !== before.get(id)?.reason;
+      if (hasNewReason && !this.#hasTable) this.#view.warn(`${name} waits: ${reason}`);
       if (version === null || version === before.get(id)?.version) continue;
       const lines = this.#hasTable
         ? []

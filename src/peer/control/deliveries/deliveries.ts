@@ -275,6 +275,11 @@ export class Deliveries {
     return this.#loops.get(sha1)?.hasChangedSource ?? false;
   }
 
+  /** Returns whether a machine lacks the content of a delivery, and has not declined it. */
+  isStillNeeded(sha1: string): boolean {
+    return this.status(sha1).machines.some(({ state }) => state !== 'done' && state !== 'declined');
+  }
+
   /** Also for a delivery that has ended. */
   recordOf(sha1: string): DeliveryRecord | undefined {
     return this.#loops.get(sha1)?.record;

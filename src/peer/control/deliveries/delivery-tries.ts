@@ -22,8 +22,7 @@ export class DeliveryTries {
 
   /** Returns whether changed files have stopped this try, some machine still needs it, and another try is allowed. */
   isDue(sha1: string): boolean {
-    if (!this.#steady.mayRetry || !this.#deliveries.hasChangedSource(sha1)) return false;
-    return this.#deliveries.status(sha1).machines.some(({ state }) => state !== 'done' && state !== 'declined');
+    return this.#steady.mayRetry && this.#deliveries.hasChangedSource(sha1) && this.#deliveries.isStillNeeded(sha1);
   }
 
   /** Returns the options for `share`, `send` and `offer`. @param lastSha1 undefined for the first try */

@@ -1,7 +1,6 @@
 // A network disk keeps a deleted file while it is open, and so also its folder. The next version needs the name of that
 // folder. So whatever stays behind gets a name that nothing needs, and a later update deletes it.
 
-import { randomUUID } from 'node:crypto';
 import { rmdirSync, unlinkSync } from 'node:fs';
 import { renamePatientlySync } from '../../../runtime/files/rename-patiently.ts';
 import { isOnSmbShare } from '../../../runtime/files/smb-share.ts';
@@ -10,12 +9,14 @@ import { codeOf, orNothing } from '../system-errors.ts';
 import { look, unlock } from './entries.ts';
 import { asBytes, namesIn, raw } from './raw-names.ts';
 
-const PREFIX = 'trash-';
+const NAME = /^trash-(\d+)$/;
 
 /** Deletes the entries below one of this peer's hidden folders. Its methods take paths as bytes (raw-names.ts). */
 export class Trash {
   readonly #folder: string;
   #isOnSmbShare: boolean | undefined;
+  /** That of the last name. */
+  #number: number | undefined;
 
   constructor(folder: string) {
     this.#folder = asBytes(folder);
@@ -40,13 +41,17 @@ export class Trash {
 
   /** Deletes what has been closed since. It never fails. */
   empty(): void {
-    const names = orNothing(() => namesIn(this.#folder)) ?? [];
-    const left = names.filter((name) => name.startsWith(PREFIX));
-    for (const name of left) deleteWhatIsPossible(`${this.#folder}/${name}`);
+    for (const name of this.#names()) deleteWhatIsPossible(`${this.#folder}/${name}`);
+  }
+
+  #names(): string[] {
+    return orNothing(() => namesIn(this.#folder).filter((name) => NAME.test(name))) ?? [];
   }
 
   #take(path: string): string {
-    const taken = `${this.#folder}/${PREFIX}${randomUUID()}`;
+    // On SMB, only a listing shows the names that deleted files still hold.
+    this.#number ??= Math.max(0, ...this.#names().map((name) => Number(NAME.exec(name)![1])));
+    const taken = `${this.#folder}/trash-${++this.#number}`;
     renamePatientlySync(raw(path), raw(taken));
     return taken;
   }

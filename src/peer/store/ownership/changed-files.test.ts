@@ -5,7 +5,7 @@ import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
 import type { FileState } from '../../disk/file-layer.ts';
 import type { StoreError } from '../storage-messages.ts';
-import { ChangedFiles, LONGEST_PAUSE, LONGEST_RESTORE_MS, REST_MS } from './changed-files.ts';
+import { ChangedFiles, FREE_CHANGES, LONGEST_PAUSE, LONGEST_RESTORE_MS, REST_MS } from './changed-files.ts';
 
 const PIECE = 1024;
 const CHECK_MS = 10;
@@ -69,6 +69,20 @@ describe('Files that changed while they were shared', () => {
     await pass(10 * CHECK_MS);
     assert.deepEqual(checked.toSorted(), [0, 1, 2, 3]);
     assert.deepEqual([verified(), files.isUnproven(0, 8 * PIECE), failures], [1, false, []]);
+  });
+
+  it('are given up early if another version can follow, but not for a touch of each file', async (t) => {
+    const { files, touch, pass, failures } = setting(t);
+    files.isImpatient = () => true;
+    const change = async (index: number) => {
+      touch(index);
+      await files.look(4 * index * PIECE, PIECE);
+      await pass(LONGEST_PAUSE * 8 * CHECK_MS);
+    };
+    for (let round = 0; round < FREE_CHANGES; round++) for (const index of [0, 1]) await change(index);
+    assert.deepEqual(failures, []);
+    await change(1);
+    assert.match(failures[0].message, /b was changed/);
   });
 
   it('are given up if they are wrong and no program writes to them', async (t) => {

@@ -46,8 +46,8 @@ export interface ChangedFilesOptions {
  * waiting for. If a piece stays wrong, the files are given up.
  */
 export class ChangedFiles {
-  /** True if the files should be given up as soon as they are wrong or keep changing, because another version can follow. */
-  isImpatient = false;
+  /** Returns whether to give the files up as soon as they are wrong or keep changing, because another version follows. */
+  isImpatient = (): boolean => false;
   readonly #options: ChangedFilesOptions;
   readonly #unproven: Bitfield;
   /** States at the last check for changes, by file index; undefined if there was no file. */
@@ -131,7 +131,7 @@ export class ChangedFiles {
       `${changed.size} files of ${layout.name} have changed, and are hashed before they are sent`,
     );
     this.#looks++;
-    this.#failure = this.isImpatient ? this.#countChanges(changed) : undefined;
+    this.#failure = this.isImpatient() ? this.#countChanges(changed) : undefined;
     // A file that is being restored changes constantly until it is complete. Do not count that.
     if (!this.#isAwaitingRest) {
       this.#changes = now() - this.#changedMs < QUIET_MS ? this.#changes + 1 : 1;
@@ -204,7 +204,7 @@ export class ChangedFiles {
     if (looks !== this.#looks) return spentMs;
     for (const [i, piece] of pieces.entries()) if (areRight[i]) this.#unproven.remove(piece);
     const wrong = pieces.find((_, i) => !areRight[i]);
-    if (wrong === undefined || (!this.isImpatient && (await this.#comesToRest(wrong)))) return spentMs;
+    if (wrong === undefined || (!this.isImpatient() && (await this.#comesToRest(wrong)))) return spentMs;
     this.#failure = this.#errorOf(wrong);
     throw this.#failure;
   }

@@ -27,7 +27,7 @@ for (const onEdit of ['rename', 'keep']) {
       assert.deepEqual([filesOf(place), place.kept], [{ log: 'first', task: '3' }, []]);
     });
 
-    it('goes once a version lacks it for good', async () => {
+    it('goes once the publisher has deleted the file', async () => {
       const place = await begin();
       await place.update(lesson({ task: '3' }));
       assert.deepEqual([filesOf(place), place.kept], [{ task: '3' }, []]);

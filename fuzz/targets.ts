@@ -33,6 +33,7 @@ import { memberFrames } from './targets/member-frames.ts';
 import { memberMessages } from './targets/member-messages.ts';
 import { memberProfiles } from './targets/member-profiles.ts';
 import { metainfo } from './targets/metainfo.ts';
+import { mountTables } from './targets/mount-tables.ts';
 import { neighbourMessages } from './targets/neighbour-messages.ts';
 import { opentrackerFiles } from './targets/opentracker-files.ts';
 import { optionValues } from './targets/option-values.ts';
@@ -111,6 +112,7 @@ export const TARGETS: readonly Target[] = [
   typedUrls,
   udpReplies,
   udpRequests,
+  mountTables,
   updateRecords,
   otherAddresses,
   compressedBlocks,

@@ -13,10 +13,10 @@ import { Stage } from './stage.ts';
 
 const PHOTO_BYTES = 100_000;
 const PHOTOS = Array.from({ length: 20 }, (_, index) => `photo-${index + 10}.jpg`);
-/** In KiB/s. A folder takes two seconds. */
+/** In KiB/s. The photos take two seconds. */
 const SLOW_UPLOAD = ['--upload-rate', '1000'];
-/** It spans many pieces, so that no machine has all of it early. */
-const NOTES_BYTES = 600_000;
+/** No machine has all of it before the test has changed it. */
+const NOTES_BYTES = 8_000_000;
 
 async function openRoom(t, hasKey: boolean) {
   const stage = await Stage.open(t);
@@ -51,9 +51,12 @@ async function openRoom(t, hasKey: boolean) {
   return { stage, startPeer, deliver, writeFolder, copyOf };
 }
 
-function begun(peer, name: string) {
-  const isUnderWay = (each) => each.name === name && each.state === 'downloading' && each.downloaded > 3 * PHOTO_BYTES;
-  return waitFor('a part of the folder', async () => (await peer.list()).find(isUnderWay));
+/** Waits until a peer has some of the photos that are under way. */
+async function begun(peer, name: string) {
+  const isUnderWay = (each) => each.name === name && each.state === 'downloading' && each.downloaded > 0;
+  const { sha1 } = await waitFor('the download', async () => (await peer.list()).find(isUnderWay));
+  const isWholePhoto = ({ path, size, bytesDone }) => path.endsWith('.jpg') && bytesDone === size;
+  await waitFor('some photos', async () => (await peer.files(sha1)).filter(isWholePhoto).length >= 4);
 }
 
 async function assertLeftOut(command, path: string) {
@@ -99,7 +102,7 @@ test('the other files arrive if one changes on the way', async (t) => {
       const command = deliver(verb, name, '--update', '--wait', ...SLOW_UPLOAD);
       await begun(pupil, name);
       {
-        using _writer = keepWriting(() => writeFileSync(notes, randomBytes(NOTES_BYTES), { flag: 'r+' }));
+        using _writer = keepWriting(() => writeFileSync(notes, randomBytes(1_000), { flag: 'r+' }));
         await assertLeftOut(command, 'photo-27.notes');
       }
       assert.ok(readFileSync(join(copyOf(name), 'photo-27.notes')).equals(first));

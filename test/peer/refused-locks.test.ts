@@ -1,12 +1,12 @@
 // A home folder on a disk that refuses locks needs no option, and must never make a command hang.
 
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
+import { connectPeer } from '../../src/index.ts';
 import { LocalData } from '../../src/peer/control/local-data.ts';
-import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { preloadedLibrary } from '../harness/preloaded-library.ts';
 import { missingPrograms } from '../harness/programs.ts';
 import { runSwarmkeeper, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
@@ -39,15 +39,15 @@ describe('If the home folder refuses locks', { skip: missingPrograms('cc') }, ()
   });
 
   test('the databases move to a local disk, where plain commands find them', async (t) => {
-    const { stage, home, run, env } = await homeOnShare(t);
+    const { stage, run, env } = await homeOnShare(t);
     await using peer = run('peer', '--api-port', '0');
     const { data } = await peer.until('it listens', () => peer.jsonLines.find(({ event }) => event === 'listening'));
     assert.match(data, /^\/var\/tmp\//);
     await stage.write('film', 1_000);
     const [{ sha1 }] = (await stage.share(stage.path('film'))).shared;
-    await using getting = run('get', sha1, '--background');
-    assert.equal((await getting.ended()).code, 0, getting.stderr);
-    await waitFor('the file', () => existsSync(join(home, 'Downloads/film')));
+    await using connected = await connectPeer({ data: dirname(data) });
+    await (await connected.get(sha1)).completed();
+    await stage.assertSame('film', 'home/Downloads/film');
     assert.match((await runSwarmkeeper(['list'], { env })).stdout, /film/);
     assert.equal((await runSwarmkeeper(['stop'], { env })).code, 0);
   });

@@ -30,8 +30,8 @@ export function parseMounts(table: string): Mount[] {
     .split('\n')
     .map((line) => {
       const fields = line.split(' ');
-      const [type, , options = ''] = fields.slice(fields.indexOf('-', MOUNT_POINT) + 1);
-      return { path: unescaped(fields[MOUNT_POINT]), type, options: options.split(',') };
+      const [type = '', , options = ''] = fields.slice(fields.indexOf('-', MOUNT_POINT) + 1);
+      return { path: unescaped(fields[MOUNT_POINT] ?? ''), type, options: options.split(',') };
     });
 }
 

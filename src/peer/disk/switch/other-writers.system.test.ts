@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
-import os from 'node:os';
+
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { otherUserMissing } from '../../../../test/harness/other-user.ts';
@@ -13,8 +12,8 @@ import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { mayOthersWrite } from './other-writers.ts';
 
 /** Every Debian has these accounts. `daemon` has a group of its own; that of `nobody` has another name. */
-const DAEMON = { username: 'daemon', uid: 1, gid: 1 };
-const NOBODY = { username: 'nobody', uid: 65_534, gid: 65_534 };
+const DAEMON = { uid: 1, gid: 1 };
+const NOBODY = { uid: 65_534, gid: 65_534 };
 const USERS_GROUP = 100;
 
 const CASES = [
@@ -36,8 +35,7 @@ for (const [name, user, gid, mode, expected, access] of CASES) {
     fs.chmodSync(path, mode);
     if (access) execFileSync('setfacl', ['-m', access, path]);
     t.mock.method(process, 'geteuid', () => user.uid);
-    t.mock.method(os, 'userInfo', () => user);
-    syncBuiltinESMExports();
+
     assert.equal(mayOthersWrite(path), expected);
   });
 }

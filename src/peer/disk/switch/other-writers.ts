@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { userInfo } from 'node:os';
+
 import { orNothing } from '../system-errors.ts';
 import { look } from '../work-folders/entries.ts';
 
@@ -17,18 +17,18 @@ export function mayOthersWrite(path: string): boolean {
   if (!stats || user === 0) return false;
   if (Number(stats.uid) !== user || (stats.mode & ALL_WRITE) !== 0n) return true;
   if ((stats.mode & GROUP_WRITES) === 0n) return false;
-  return !isPrivateGroup(Number(stats.gid)) || mayHaveAccessList(path);
+  return !isPrivateGroup(String(stats.gid), String(user)) || mayHaveAccessList(path);
 }
 
 /** Many systems give each user a group with the same name, and then the umask 002. */
-function isPrivateGroup(gid: number): boolean {
-  const user = orNothing(() => userInfo());
-  if (user?.gid !== gid) return false;
-  const [name, , , members = ''] = outputOf('getent', ['group', String(gid)])?.split(':') ?? [];
-  if (name !== user.username || !['', name].includes(members)) return false;
+function isPrivateGroup(gid: string, uid: string): boolean {
+  const [user, , , primary] = outputOf('getent', ['passwd', uid])?.split(':') ?? [];
+  if (primary !== gid) return false;
+  const [name, , , members = ''] = outputOf('getent', ['group', gid])?.split(':') ?? [];
+  if (name !== user || !['', user].includes(members)) return false;
   // A group does not list the users whose primary group it is.
   const accounts = orNothing(() => readFileSync('/etc/passwd', 'utf8'))?.split('\n') ?? [];
-  return accounts.map((line) => line.split(':')).every(([other, , , group]) => other === name || group !== String(gid));
+  return accounts.map((line) => line.split(':')).every(([other, , , group]) => other === user || group !== gid);
 }
 
 /** With an access list, the bits of the group also stand for the users that it names. Node cannot read such a list. */

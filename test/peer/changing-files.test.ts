@@ -57,6 +57,7 @@ async function begun(peer, name: string) {
   const { sha1 } = await waitFor('the download', async () => (await peer.list()).find(isUnderWay));
   const isWholePhoto = ({ path, size, bytesDone }) => path.endsWith('.jpg') && bytesDone === size;
   await waitFor('some photos', async () => (await peer.files(sha1)).filter(isWholePhoto).length >= 4);
+  return sha1;
 }
 
 async function assertLeftOut(command, path: string) {
@@ -126,7 +127,7 @@ test('the other files arrive if one changes on the way', async (t) => {
   }
 });
 
-test('without a key, no user is asked a second time', async (t) => {
+test('without a key, no user is asked again, even for a third try', async (t) => {
   const { stage, startPeer, deliver, writeFolder, copyOf } = await openRoom(t, false);
   const [pupil] = await Promise.all(['pupil', 'unwilling'].map(startPeer));
   const decide = async (who: string, ...args: string[]) => {
@@ -139,14 +140,20 @@ test('without a key, no user is asked a second time', async (t) => {
   for (const verb of ['send', 'share']) {
     const name = `${verb}-trip`;
     const notes = writeFolder(name);
+    const draft = stage.path(name, 'z.draft');
+    writeFileSync(draft, randomBytes(NOTES_BYTES));
     const command = deliver(verb, name, '--wait', ...SLOW_UPLOAD);
     await decide('unwilling', '--decline');
     await decide('pupil', '-o', stage.path('pupil-in/chosen'));
-    await begun(pupil, name);
+    const first = await begun(pupil, name);
     rmSync(notes);
+    await waitFor('the second try', async () =>
+      (await pupil.list()).some((each) => each.name === name && each.sha1 !== first && each.downloaded > 0),
+    );
+    rmSync(draft);
     const { code, stderr } = await command.ended();
     assert.equal(code, 1);
-    assert.match(stderr, /photo-27\.notes/);
+    assert.match(stderr, /photo-27\.notes, z\.draft/);
     assert.deepEqual(readdirSync(copyOf(name)).sort(), PHOTOS);
     assert.match(copyOf(name), /chosen/);
   }

@@ -126,7 +126,7 @@ export class DatagramRoute implements OfferRoute {
       wanted: { infoHash, name, size, offered: offeredAs(offer), ...fixedName, ...sources },
       options: { folder, version, publisher: version?.key },
       sequence: version && mode !== 'follow' && mode !== 'plain' ? offer.sequence : undefined,
-      continues: version && offer.continues?.map(formatInfoHash),
+      continues: version && offer.continues?.map((each) => formatInfoHash(each)),
       maySee: (content) => this.maySee(content),
       isInReach: (content) => folders.includes(content.folder) || wasAcceptedThere(content),
       isOriginOf: (content) => !content.isPrivate,

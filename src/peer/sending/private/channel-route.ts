@@ -133,7 +133,7 @@ export class ChannelRoute implements OfferRoute {
       wanted: { infoHash, name, size, offered: offeredAs(offer), trackers: [], peers: [] },
       options: { folder, version },
       sequence: this.#terms.hasSigned({ version }) ? offer.sequence : undefined,
-      continues: offer.continues?.map(formatInfoHash),
+      continues: offer.continues?.map((each) => formatInfoHash(each)),
       receipt: { host: this.host, machine: this.#options.identity, handOut },
       answer: this.#answerIn(offer),
       maySee: (content) => this.maySee(content),

@@ -86,3 +86,15 @@ test('a writer that meets the lease does not end this process', { skip }, () => 
   });
   write();
 });
+
+test('a program that has reconnected holds a database up until it has closed all connections', { skip }, () => {
+  const path = created();
+  const connections = [new DatabaseSync(path), new DatabaseSync(path)];
+  for (const connection of connections) connection.exec('SELECT * FROM answers');
+  const verdicts = [verdict(path, native!)];
+  for (const connection of connections) {
+    connection.close();
+    verdicts.push(verdict(path, native!));
+  }
+  assert.equal(verdicts.join(' '), 'moves waits moves');
+});

@@ -37,7 +37,7 @@ export function ReceivedCard() {
 }
 
 function ReceivedItem({ content }: { content: PeerContentView }) {
-  const { name, savedAs, sentBy, added } = content;
+  const { name, savedAs, sentBy, added, stall } = content;
   const href = `/downloads/${idOf(content)}`;
   const isThere = isFinished(content) && !isGone(content);
   const { label, icon, tone } = stateOf(content);
@@ -59,6 +59,11 @@ function ReceivedItem({ content }: { content: PeerContentView }) {
           {isCorrected(content) && ' · corrected'}
           {edits && <bdi> · {edits}</bdi>}
         </p>
+        {stall?.code === 'FILE_OPEN' && (
+          <p class="wrap">
+            <bdi>{stall.message}</bdi>
+          </p>
+        )}
         <HandInStatus content={content} />
       </div>
       <div class="card-actions">

@@ -106,6 +106,7 @@ function recipientLook(
     case 'downloading': {
       const progress = size > 0 ? Math.min(1, bytesDone / size) : 0;
       const percent = `${Math.floor(progress * 100)}%`;
+      if (stall?.code === 'FILE_OPEN') return { label: 'Has a file open', icon: 'warning', tone: 'warning', progress };
       if (stall) return { label: `Stuck at ${percent}`, icon: 'warning', tone: 'warning', progress };
       return { label: percent, icon: 'download', tone: 'info', progress };
     }

@@ -119,10 +119,12 @@ function nameTaken(by: string): OfferError {
 }
 
 /** Their sender no longer has them, so they would wait forever. */
-function unbegunTries({ contents }: SendingPeer, { continues = [], wanted, maySee }: Arrival): PeerContent[] {
-  const tries = continues.flatMap((sha1) => contents.get(sha1) ?? []);
-  const isOffered = (each: PeerContent) => each.offered?.name === wanted.name && (each.sent || maySee(each));
-  return tries.filter((each) => !hasBegun(each) && isOffered(each));
+function unbegunTries({ contents }: SendingPeer, arrival: Arrival): PeerContent[] {
+  const tries = arrival.continues?.flatMap((sha1) => contents.get(sha1) ?? []) ?? [];
+  // A plain public offer names no publisher, so only its name is known.
+  const mayBeSenders = (each: PeerContent) =>
+    isSenders(arrival, each) || (!each.isPrivate && !publisherOf(each) && each.offered?.name === arrival.wanted.name);
+  return tries.filter((each) => !hasBegun(each) && mayBeSenders(each));
 }
 
 /** A followed path is left out, because its follower updates it. */

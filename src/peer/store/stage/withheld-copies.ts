@@ -38,7 +38,9 @@ export class WithheldCopies {
     this.#old = old;
     this.#live = live;
     const isLeft = ({ path }: WithheldCopy) => old.indexOf(path) === undefined && live.seen(path)?.kind === 'file';
-    const listed = read(list).filter((copy) => copy.path.startsWith(`${old.savedAs}/`) && isLeft(copy));
+    // For a first version, the list is from a download that the user has removed.
+    const saved = old.record.isAssumed ? [] : read(list);
+    const listed = saved.filter((copy) => copy.path.startsWith(`${old.savedAs}/`) && isLeft(copy));
     this.earlier = new Map(listed.map((copy) => [copy.path, copy]));
     const withheld = new Set(next.info.withheld);
     if (withheld.size === 0) return;

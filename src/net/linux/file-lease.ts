@@ -1,5 +1,6 @@
 import { statfsSync } from 'node:fs';
 import { constants } from 'node:os';
+import { SMB_DISKS } from '../../runtime/files/smb-share.ts';
 import { callError, nativeCall } from './native-calls.ts';
 
 export const fcntl: (fd: number, command: number, value: number) => number = nativeCall(
@@ -10,7 +11,7 @@ const F_SETSIG = 10;
 const F_SETLEASE = 1024;
 const F_RDLCK = 0;
 /** NFS, CIFS and SMB2 also refuse a lease if their server has not granted one. */
-const LEASED_BY_SERVER: ReadonlySet<number> = new Set([0x6969, 0xff534d42, 0xfe534d42]);
+const LEASED_BY_SERVER: ReadonlySet<number> = new Set([0x6969, ...SMB_DISKS]);
 
 /**
  * The kernel grants a read lease only for a file without writers. It ends when `fd` is closed.

@@ -63,10 +63,11 @@ export class SharedHome {
   reserve(): string | undefined {
     const isMoved = this.#moveIfRefused();
     const holder = this.#divide();
-    const own = `this machine keeps its own list of contents, in ${this.find()}`;
-    if (isMoved) return `your home folder refuses file locks, so ${own}`;
-    if (holder === undefined) return undefined;
-    return `${holder} has the same home folder${this.#hasSharedLocks ? '' : ', whose locks do not reach other machines'}, so ${own}`;
+    if (!isMoved && holder === undefined) return undefined;
+    const result = `this machine keeps its own list of contents, in ${this.find()}`;
+    if (isMoved) return `your home folder refuses file locks, so ${result}`;
+    const locks = this.#hasSharedLocks ? '' : ', whose locks do not reach other machines';
+    return `${holder} has the same home folder${locks}, so ${result}`;
   }
 
   /**

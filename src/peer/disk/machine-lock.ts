@@ -73,7 +73,7 @@ export function lockForMachine(path: string, machine: LockingMachine, mayTakeOve
  */
 export function claimForMachine(path: string, machine: LockingMachine): MachineLock {
   try {
-    if (!statSync(path, { throwIfNoEntry: false })?.size) createNaming(path, machine);
+    if (!statSync(path, { throwIfNoEntry: false })?.size) createLockFile(path, machine);
     const holder = withoutLocks(path, hold)!;
     return isSame(holder, machine) ? { isHeld: true, release: () => {} } : { isHeld: false, holder: holder.name };
   } catch (error) {
@@ -82,7 +82,7 @@ export function claimForMachine(path: string, machine: LockingMachine): MachineL
 }
 
 /** The server decides which of several new files gets the name. */
-function createNaming(path: string, machine: LockingMachine): void {
+function createLockFile(path: string, machine: LockingMachine): void {
   const part = ownPartOf(path);
   makeFolder(dirname(path), PRIVATE_FOLDER);
   try {

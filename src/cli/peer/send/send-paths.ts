@@ -14,8 +14,8 @@ import { keyHints, sendingKey } from '../sending-key.ts';
 import { lookFirst } from '../share/look-first.ts';
 import { forEachPath, type SourcePeer, withSourcePeer } from '../source-peer.ts';
 import { refuseTimeout } from '../timeout-option.ts';
-import { ChangedFiles } from './changed-files.ts';
 import { CodeQuestions } from './code-questions.ts';
+import { LeftOutFiles } from './left-out-files.ts';
 import { refuseSameNames } from './same-names.ts';
 import type { SendOptions } from './send-options.ts';
 import { SendToMachines } from './send-to-machines.ts';
@@ -46,13 +46,13 @@ async function sendAll(paths: readonly string[], source: SourcePeer, options: Se
     machines.showsCodes = !questions;
     for (const line of keyHints()) view.hint(line);
   }
-  const changed = new ChangedFiles(view);
+  const leftOut = new LeftOutFiles(view);
   let last: SentContent | undefined;
   try {
     const sendEach = (from: SourcePeer) =>
       forEachPath(paths, from, async (path) => {
         const sendOnce = async (tried: TryOptions | undefined) => {
-          const content = await send(path, from, options, { ...tried, confirm: questions?.ask }, changed);
+          const content = await send(path, from, options, { ...tried, confirm: questions?.ask }, leftOut);
           if (isOwn) view.show(peer.content(content.sha1));
           return content;
         };
@@ -70,7 +70,7 @@ async function sendAll(paths: readonly string[], source: SourcePeer, options: Se
       await Promise.race([arrived, nothingIsShared(peer, machines), ...(questions ? [questions.unanswerable] : [])]);
     } else if (last) await tellHandedOver(last, view);
     if (failure) throw failure;
-    changed.requireNone();
+    leftOut.requireNone();
   } finally {
     questions?.close();
     machines?.close();
@@ -82,7 +82,7 @@ async function send(
   { peer, port, view, signal, keepOthers, leaveOutChanging, to }: SourcePeer,
   options: SendOptions,
   local: Pick<LocalSendOptions, 'confirm'> & TryOptions,
-  changed: ChangedFiles,
+  leftOut: LeftOutFiles,
 ): Promise<SentContent> {
   const row = view.hashing(basename(path));
   const { exclude, followLinks, update, keepEdits } = options;
@@ -100,7 +100,7 @@ async function send(
   };
   const content = await peer.send(path, to, choices).finally(row.end);
   const { id, sha1, name, size } = content;
-  changed.tell(path, content);
+  leftOut.tell(path, content);
   const line = `Sending ${shownPath(path)} (${formatBytes(size)}) to ${to.join(', ')}`;
   view.say([line], { event: 'sending', id, sha1, name, size, path, port });
   return content;

@@ -27,7 +27,7 @@ import { formatBytes } from '../../terminal/table.ts';
 import { nothingIsShared } from '../nothing-is-shared.ts';
 import { PIPE } from '../pipe.ts';
 import { withPrivateFolder } from '../private-folder.ts';
-import { ChangedFiles } from '../send/changed-files.ts';
+import { LeftOutFiles } from '../send/left-out-files.ts';
 import { refuseSameNames } from '../send/same-names.ts';
 import { interrupted, SendToMachines } from '../send/send-to-machines.ts';
 import { tellHandedOver } from '../send/silent-machines.ts';
@@ -106,9 +106,9 @@ async function shareAll(paths: readonly string[], sharing: Sharing): Promise<voi
   const before = await peer.list();
   let first: SharedContent | undefined;
   let delivery: Delivery | undefined;
-  const changed = new ChangedFiles(view);
+  const leftOut = new LeftOutFiles(view);
   const shareOnce = async (path: string, hashing: Sharing, tried: TryOptions | undefined) => {
-    const content = await hash(path, hashing, tried, changed);
+    const content = await hash(path, hashing, tried, leftOut);
     const { sha1 } = content;
     try {
       await publishPresent(path, content, sharing);
@@ -148,7 +148,7 @@ async function shareAll(paths: readonly string[], sharing: Sharing): Promise<voi
     await Promise.race([ended, nothingIsShared(peer, machines)]);
   }
   if (failure) throw failure;
-  changed.requireNone();
+  leftOut.requireNone();
 }
 
 /** @param before the peer's contents before this command */
@@ -187,7 +187,7 @@ async function hash(
   path: string,
   sharing: Sharing,
   tried: TryOptions | undefined,
-  changed: ChangedFiles,
+  leftOut: LeftOutFiles,
 ): Promise<SharedContent> {
   const { isOwn, peer, view, options, piped, signal, willOffer, leaveOutChanging } = sharing;
   const row = view.hashing(basename(path));
@@ -199,7 +199,7 @@ async function hash(
   // The temporary file ends with this command, so the running peer needs a copy.
   const shared = path === piped && !isOwn ? peer.upload(path, request) : peer.share(path, request);
   const content = await shared.finally(row.end);
-  changed.tell(path, content);
+  leftOut.tell(path, content);
   const { trackers } = parseMagnet(content.magnet);
   if (!isOwn && options.announce?.some((url) => !trackers.includes(url))) {
     view.warn(

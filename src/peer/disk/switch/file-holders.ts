@@ -32,11 +32,12 @@ export function pathsOpenInOthers(): Set<string> {
   return paths;
 }
 
-function* descriptors(): Generator<{ readonly pid: string; readonly link: string }> {
+/** Yields the descriptors of all processes that this user may look at. Linux only. */
+export function* descriptors(): Generator<{ readonly pid: string; readonly fd: string; readonly link: string }> {
   const pids = orNothing(() => readdirSync('/proc'))?.filter((name) => /^\d+$/.test(name)) ?? [];
   for (const pid of pids) {
     for (const fd of orNothing(() => readdirSync(`/proc/${pid}/fd`)) ?? [])
-      yield { pid, link: `/proc/${pid}/fd/${fd}` };
+      yield { pid, fd, link: `/proc/${pid}/fd/${fd}` };
   }
 }
 

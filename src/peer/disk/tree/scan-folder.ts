@@ -151,7 +151,7 @@ class Scan {
   readonly #own: OwnDataCheck;
   /** Is asked about a link that leads outside through another one, which may be excluded. */
   readonly #worksInCopy: (link: readonly string[]) => boolean;
-  /** Whether each device is one. */
+  /** For each device, whether it is an SMB share. */
   readonly #smbShares = new Map<bigint, boolean>();
   #files = 0;
   /** What the files take in a torrent, at least. */

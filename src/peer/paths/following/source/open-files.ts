@@ -1,10 +1,11 @@
 // A program that writes slowly, such as a download, leaves pauses that look like the end of its work. Linux shows that
 // it still has the file open. Other systems do not, and nobody sees the programs of other users or machines.
 
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readFileSync, readlinkSync } from 'node:fs';
 import { realpath, stat } from 'node:fs/promises';
 import { basename, join, sep } from 'node:path';
 import type { Clock } from '../../../../runtime/clock.ts';
+import { descriptors } from '../../../disk/switch/file-holders.ts';
 import { orNothing } from '../../../disk/system-errors.ts';
 import { fileIn } from '../../../disk/tree/found-files.ts';
 import type { Source } from '../../../disk/tree/source.ts';
@@ -40,17 +41,15 @@ export async function filesBeingWritten(source: Source, withinMs: number, clock:
 /** Processes end and close files at any time, and those of other users cannot be read. @param top without links */
 async function* openForWriting(top: string, clock: Clock): AsyncGenerator<{ file: string; isOutput: boolean }> {
   let untilMs = clock.now() + SLICE_MS;
-  for (const pid of orNothing(() => readdirSync('/proc'))?.filter((name) => /^\d+$/.test(name)) ?? []) {
-    for (const fd of orNothing(() => readdirSync(`/proc/${pid}/fd`)) ?? []) {
-      if (clock.now() > untilMs) {
-        await new Promise<void>((resolve) => clock.soon(resolve));
-        untilMs = clock.now() + SLICE_MS;
-      }
-      const file = orNothing(() => readlinkSync(`/proc/${pid}/fd/${fd}`));
-      if (file !== top && !file?.startsWith(top + sep)) continue;
-      const flags = /^flags:\s*(\d+)$/m.exec(orNothing(() => readFileSync(`/proc/${pid}/fdinfo/${fd}`, 'utf8')) ?? '');
-      const isOutput = Number(pid) === process.pid && (fd === '1' || fd === '2');
-      if (flags && Number.parseInt(flags[1], 8) & ACCESS_MODE) yield { file, isOutput };
+  for (const { pid, fd, link } of descriptors()) {
+    if (clock.now() > untilMs) {
+      await new Promise<void>((resolve) => clock.soon(resolve));
+      untilMs = clock.now() + SLICE_MS;
     }
+    const file = orNothing(() => readlinkSync(link));
+    if (file !== top && !file?.startsWith(top + sep)) continue;
+    const flags = /^flags:\s*(\d+)$/m.exec(orNothing(() => readFileSync(`/proc/${pid}/fdinfo/${fd}`, 'utf8')) ?? '');
+    const isOutput = Number(pid) === process.pid && (fd === '1' || fd === '2');
+    if (flags && Number.parseInt(flags[1], 8) & ACCESS_MODE) yield { file, isOutput };
   }
 }

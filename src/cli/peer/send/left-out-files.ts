@@ -6,7 +6,7 @@ import { tellLeftOut } from '../view/left-out-lines.ts';
 import type { TransferView } from '../view/transfer-view.ts';
 
 /** The files that one command has left out because they changed. It delivers the others, and then fails. */
-export class ChangedFiles {
+export class LeftOutFiles {
   /** By the path of their folder. */
   readonly #byFolder = new Map<string, string[]>();
   readonly #view: TransferView;

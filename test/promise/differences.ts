@@ -26,5 +26,11 @@ export const DIFFERENCES: Readonly<Record<string, readonly Difference[] | undefi
       wrongResult:
         'An update looked up to four times at files that it never read. The test demands those exact numbers.',
     },
+    {
+      file: 'test/peer/refused-locks.test.ts',
+      name: 'a command that needs a database names the cause and the remedy',
+      wrongResult:
+        'Plain commands failed in a home folder that refuses locks, as on SMB. The test demands that failure.',
+    },
   ],
 };

@@ -46,6 +46,8 @@ export const updateRecords: Target = {
     for (const path of [...changedPaths(change), ...touched, standIn?.root ?? 'lesson', journal.keptIn ?? 'lesson']) {
       assert.doesNotMatch(path, /(?:^|\/)\.{0,2}(?:\/|$)/, 'it could lead outside the download folder');
     }
-    assert.deepEqual(parseRecord('journal', JSON.stringify({ format: 1, ...journal }), JOURNAL), journal);
+    const again = parseRecord('journal', JSON.stringify({ format: 1, ...journal }), JOURNAL);
+    // As text, because JSON writes the index -0 as 0.
+    assert.equal(JSON.stringify(again), JSON.stringify(journal));
   },
 };

@@ -25,7 +25,7 @@ export const THIS_PLATFORM = `${process.platform}-${process.arch}`;
 export const LIBRARIES = ['libstdc++6', 'libatomic1'];
 /** For the `skip` of a test that installs a package into a Debian system of its own. */
 export const cannotMakeSystems =
-  process.getuid?.() === 0 ? missingPrograms('dpkg-deb', 'ip', 'systemctl') : 'must run as root';
+  process.getuid?.() === 0 ? missingPrograms('curl', 'dbus-daemon', 'dpkg-deb', 'ip', 'systemctl') : 'must run as root';
 
 const TARBALLS = join(ROOT, 'node_modules/.cache/tarballs');
 /** The output of `npm pack`, beside the tarball. */

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { accessSync, constants, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { ClusterSchema } from '../../src/api/schemas.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { type CleanDebian, cleanDebian } from '../harness/clean-debian.ts';
@@ -28,6 +29,13 @@ RuntimeDirectory=ann
 Environment=XDG_RUNTIME_DIR=/run/ann
 ExecStart=/usr/lib/systemd/systemd --user
 `;
+/** What a desktop adds to that manager. Its file manager notes what it shows, and stays. */
+const DESKTOP = {
+  'usr/lib/systemd/user/dbus.socket': '[Socket]\nListenStream=%t/bus\n',
+  'usr/lib/systemd/user/dbus.service':
+    '[Service]\nType=notify\nExecStart=/usr/bin/dbus-daemon --session --address=systemd: --nofork --systemd-activation\n',
+  'usr/bin/xdg-open': '#!/bin/sh\nsleep 600 &\necho "$! $DISPLAY $1" >> /home/ann/windows\n',
+};
 
 // The tests share one system, and run in this order.
 let system: CleanDebian;
@@ -35,7 +43,7 @@ let booted: BootedSystem;
 
 before(async () => {
   if (skip) return;
-  system = await cleanDebian(['adduser', 'iproute2', 'systemd', ...LIBRARIES]);
+  system = await cleanDebian(['adduser', 'curl', 'dbus-daemon', 'iproute2', 'systemd', ...LIBRARIES]);
   system.run('dpkg', '--force-unsafe-io', '--install', await buildPackage('debian', join(system.path, 'built')));
   system.run('useradd', '--create-home', 'ann');
   writeFileSync(join(system.path, 'etc/systemd/system/login-of-ann.service'), USER_MANAGER);
@@ -133,6 +141,35 @@ test('`service` runs a peer at login, and never claims to if it does not', { ski
 
   writeFileSync(join(system.path, unit), '[Service]\nExecStart=/bin/true\n');
   for (const action of ['install', 'uninstall']) assert.throws(() => service(action), /not written by this command/);
+});
+
+test('the service shows a folder on a desktop that starts later, and the window outlasts it', { skip }, () => {
+  rmSync(join(system.path, 'home/ann/.config/systemd/user', PEER_SERVICE));
+  for (const [path, text] of Object.entries(DESKTOP)) writeFileSync(join(system.path, path), text, { mode: 0o755 });
+  const folder = '/home/ann/$$ 100%h';
+  asAnn('mkdir', folder);
+  asAnn('cp', '/etc/passwd', folder);
+  asAnn('swarmkeeper', 'service', 'install');
+  asAnn('swarmkeeper', 'share', folder, '--background');
+  const { sha1 } = JSON.parse(asAnn('swarmkeeper', 'list', '--json'));
+  const route = `http://127.0.0.1:7070/api/v1/contents/${sha1}/show-folder`;
+  const open = () => asAnn('curl', '--silent', '--request', 'POST', route);
+  assert.match(open(), /without a desktop/);
+
+  asAnn('systemctl', '--user', 'start', 'dbus.socket', 'dbus.service');
+  asAnn('systemctl', '--user', 'set-environment', 'DISPLAY=:7');
+  assert.equal(open(), '');
+  // Now the service has the desktop from its start.
+  asAnn('systemctl', '--user', 'restart', PEER_SERVICE);
+  assert.equal(open(), '');
+  asAnn('swarmkeeper', 'service', 'uninstall');
+
+  const windows = asAnn('cat', '/home/ann/windows').trim().split('\n');
+  assert.equal(windows.length, 2);
+  for (const [pid, display, url] of windows.map((line) => line.split(' '))) {
+    assert.deepEqual([display, fileURLToPath(url)], [':7', `${folder}/`]);
+    assert.match(asAnn('cat', `/proc/${pid}/status`), /^State:\tS/m);
+  }
 });
 
 test('`service` runs a peer at boot, with exactly the given options', { skip }, () => {

@@ -33,7 +33,7 @@ it('does so over slow links too, where everything on offer takes seconds', async
 it('does not let a slow machine hold up the others', async () => {
   const { times } = await simulator.runSwarm({ ...swarm, ...fewer, slow: 1 });
   const others = times.slice(0, -1);
-  assert.ok(Math.max(...others) < 1.35, `the last of the others took ${Math.max(...others)} times the bound`);
+  assert.ok(Math.max(...others) < 1.2, `the last of the others took ${Math.max(...others)} times the bound`);
 });
 
 it('fetches hardly any block twice while all wait for a slow seeder', async () => {

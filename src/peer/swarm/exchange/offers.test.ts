@@ -1,7 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { planContent } from '../../../bittorrent/metainfo-create.ts';
-import { FIRST_WINDOW_BYTES, HANDLING_MS, LATE_MS, LEAST_WINDOW_BYTES, Offers, PROMPT_MS, RUNS } from './offers.ts';
+import {
+  FIRST_WINDOW_BYTES,
+  HANDLING_MS,
+  LATE_MS,
+  LEAST_WINDOW_BYTES,
+  Offers,
+  OVERDUE,
+  PROMPT_MS,
+  RUNS,
+} from './offers.ts';
 
 const PIECE = 32 * 1024;
 const RUN = FIRST_WINDOW_BYTES / RUNS / PIECE;
@@ -108,6 +117,33 @@ describe('Offers', () => {
       offer(LATE_MS).map(({ peer }) => peer),
       [RUNS, RUNS],
     );
+  });
+
+  it('that are overdue go to one other peer too, whatever the slow peer does next', () => {
+    const { offers, offer, deliver } = seeding(2);
+    const first = offer(0);
+    const slow = first.filter(({ peer }) => peer === 0);
+    deliver(
+      1,
+      first.filter(({ peer }) => peer === 1),
+    );
+    offers.tick(OVERDUE * LATE_MS);
+    const again = offer(OVERDUE * LATE_MS);
+    assert.deepEqual(new Set(again.map(({ peer }) => peer)), new Set([1]));
+    assert.deepEqual(piecesOf(again).slice(0, 2 * RUN), piecesOf(slow));
+
+    offers.leave(0);
+    deliver(OVERDUE * LATE_MS + 1, again.slice(-1));
+    const later = piecesOf(offer(OVERDUE * LATE_MS + 1));
+    assert.ok(Math.min(...later) > Math.max(...piecesOf(again)), String(later));
+    assert.notDeepEqual(later, []);
+  });
+
+  it('are never overdue before a piece has arrived anywhere', () => {
+    const { offers, offer } = seeding(RUNS + 1);
+    const first = piecesOf(offer(0));
+    offers.tick(10 * OVERDUE * LATE_MS);
+    assert.equal(offer(10 * OVERDUE * LATE_MS)[0].pieces[0], first.length);
   });
 
   it('continue for a client that never confirms a piece', () => {

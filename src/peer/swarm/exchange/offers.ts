@@ -14,6 +14,8 @@ export const PROMPT_MS = 400;
 /** An offer is late after this time, or after PATIENCE times the usual time if that is longer. */
 export const LATE_MS = 2_000;
 const PATIENCE = 2;
+/** The piece of an offer that is this many times as old as a late one goes to another receiver too. */
+export const OVERDUE = 2;
 /** The weight of the latest piece in the usual time. */
 const LATEST_WEIGHT = 1 / 8;
 /** A receiver whose last run has reached nobody else waits this many times as long for the next. */
@@ -48,6 +50,8 @@ interface Offer {
   sentBytes: number;
   /** A late offer takes no part of the window. */
   isLate: boolean;
+  /** True while no other receiver may be offered its piece. */
+  holdsPiece: boolean;
 }
 
 interface Receiver extends ReceiverTraits {
@@ -69,7 +73,8 @@ interface Receiver extends ReceiverTraits {
  * delays a piece that nobody has yet, and with it the last peer.
  *
  * Like a TCP window, the bytes on offer grow while pieces arrive quickly, and the runs grow with them. A slow or
- * hostile peer keeps the pieces that it was offered, but delays the others only briefly. The caller passes the time.
+ * hostile peer keeps its offers, but delays the others only briefly: they get those pieces too. The caller passes the
+ * time.
  */
 export class Offers<Peer> {
   readonly #options: OffersOptions;
@@ -133,7 +138,7 @@ export class Offers<Peer> {
   leave(peer: Peer): void {
     for (const offer of this.#receivers.get(peer)?.offers.values() ?? []) {
       this.#stopCounting(offer);
-      this.#given.remove(offer.piece);
+      this.#free(offer);
     }
     this.#receivers.delete(peer);
     this.#next = 0;
@@ -158,6 +163,7 @@ export class Offers<Peer> {
         totalBefore: this.#totalSent,
         sentBytes: 0,
         isLate: false,
+        holdsPiece: true,
       });
       this.#given.add(piece);
       this.#offeredBytes += bytes;
@@ -175,6 +181,7 @@ export class Offers<Peer> {
     offer.sentBytes += bytes;
     this.#totalSent += bytes;
     if (receiver.confirms || offer.sentBytes < offer.bytes) return;
+    this.#given.add(piece);
     this.#settle(receiver, offer);
     // The system accepts the first bytes long before they arrive, so they prove nothing about the speed of the link.
     if (nowMs - receiver.enteredMs >= LATE_MS) this.#measure(nowMs, receiver, offer);
@@ -185,7 +192,7 @@ export class Offers<Peer> {
     const receiver = this.#receivers.get(peer);
     const offer = receiver?.offers.get(piece);
     if (!receiver || !offer) return;
-    this.#given.remove(piece);
+    this.#free(offer);
     this.#settle(receiver, offer);
     if (offer.sentBytes > 0) this.#measure(nowMs, receiver, offer);
     // An update takes most pieces from its earlier version. The first window might hold its whole change, and then no
@@ -199,12 +206,15 @@ export class Offers<Peer> {
    */
   tick(nowMs: number): { readonly peer: Peer; readonly ageMs: number }[] {
     const lateMs = Math.max(LATE_MS, PATIENCE * this.#usualMs);
+    // Until a piece has arrived somewhere, our own link may be the slow one.
+    const overdueMs = this.#usualMs === 0 ? Number.POSITIVE_INFINITY : OVERDUE * lateMs;
     const late = [];
     for (const [peer, { offers }] of this.#receivers) {
       let ageMs = 0;
       for (const offer of offers.values()) {
         ageMs = nowMs - offer.sinceMs;
         if (ageMs >= lateMs) this.#stopCounting(offer);
+        if (ageMs >= overdueMs && offer.holdsPiece) this.#offerAgain(offer);
       }
       if (ageMs >= lateMs) late.push({ peer, ageMs });
     }
@@ -257,6 +267,17 @@ export class Offers<Peer> {
   #setWindow(bytes: number): void {
     const least = Math.max(LEAST_WINDOW_BYTES, LEAST_WINDOW_PIECES * this.#options.layout.pieceLength);
     this.#window = Math.max(least, Math.min(MOST_WINDOW_BYTES, bytes));
+  }
+
+  /** A receiver that gets a piece so slowly would pass it on slowly too, and all others would wait for it at the end. */
+  #offerAgain(offer: Offer): void {
+    this.#free(offer);
+    this.#next = Math.min(this.#next, offer.piece);
+  }
+
+  #free(offer: Offer): void {
+    if (offer.holdsPiece) this.#given.remove(offer.piece);
+    offer.holdsPiece = false;
   }
 
   #stopCounting(offer: Offer): void {

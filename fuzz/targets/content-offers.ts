@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { MAX_TEXT_BYTES } from '../../src/peer/sending/message-fields.ts';
 import { decodeMessage, encodeMessage } from '../../src/peer/sending/offer-messages.ts';
 import { anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
+import { assertSameAgain } from '../round-trip.ts';
 import type { Target } from '../target.ts';
 
 /** Offers of contents to other machines, their reports, and what machines say about themselves. Without a key, anybody can send them. */
@@ -61,6 +62,6 @@ export const contentOffers: Target = {
     }
     // Long and invalid texts change when they are encoded, but only once.
     const written = message && decodeMessage(encodeMessage(message));
-    if (written) assert.deepEqual(decodeMessage(encodeMessage(written)), written);
+    if (written) assertSameAgain(decodeMessage(encodeMessage(written)), written);
   },
 };

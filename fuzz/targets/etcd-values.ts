@@ -4,6 +4,7 @@ import { decodeRecord, encodeRecord, formatHead, parseHead } from '../../src/clu
 import { usedShare } from '../../src/cluster/etcd/space.ts';
 import { LogFailedError } from '../../src/cluster/replicated-log.ts';
 import { anyBytes, anyList } from '../odd-values.ts';
+import { assertSameAgain } from '../round-trip.ts';
 import type { Target } from '../target.ts';
 
 /** What a cluster reads from etcd, where other programs may write too. */
@@ -33,7 +34,7 @@ export const etcdValues: Target = {
     assert.ok(Number.isFinite(usedShare(text) ?? 0));
     if (/^[\d ]/.test(text)) {
       const head = parseHead(text);
-      assert.deepEqual(parseHead(formatHead(head)), head);
+      assertSameAgain(parseHead(formatHead(head)), head);
       return;
     }
     const record = decodeRecord(input);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { MAX_NOTICE_BYTES, SENDER_BYTES } from '../../src/net/discovery/mdns-notice.ts';
 import { encodeMachineNotice, parseMachineNotice } from '../../src/peer/discovery/machines/machine-notice.ts';
 import { anyList, exactBytes } from '../odd-values.ts';
+import { assertSameAgain } from '../round-trip.ts';
 import type { Target } from '../target.ts';
 
 /** Questions for machines by multicast DNS, and their answers. Anybody in the network can send them. */
@@ -18,6 +19,6 @@ export const machineNotice: Target = {
     if (!notice) return;
     const written = encodeMachineNotice(notice);
     assert.ok(written.length <= MAX_NOTICE_BYTES);
-    assert.deepEqual(parseMachineNotice(written), notice);
+    assertSameAgain(parseMachineNotice(written), notice);
   },
 };

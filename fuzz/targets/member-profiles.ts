@@ -1,10 +1,10 @@
-import assert from 'node:assert/strict';
 import { LaunchSchema } from '../../src/api/launch-schemas.ts';
 import { parseLaunch } from '../../src/api/parse-launch.ts';
 import { launchOf, launchOfUp } from '../../src/api/testing/launches.ts';
 import { decodeProfiles, encodeProfiles } from '../../src/cluster/engine/profile-codec.ts';
 import { MalformedError } from '../../src/cluster/transport/wire.ts';
 import { anyList, anyUuid, spoil } from '../odd-values.ts';
+import { assertSameAgain } from '../round-trip.ts';
 import type { Target } from '../target.ts';
 
 /** What members tell each other about their names and how they were started. They also keep it in a file. */
@@ -24,7 +24,7 @@ export const memberProfiles: Target = {
   check(input) {
     const profiles = decodeProfiles(Buffer.from(input).toString());
     if (!profiles) return;
-    assert.deepEqual(decodeProfiles(encodeProfiles(profiles)), profiles);
+    assertSameAgain(decodeProfiles(encodeProfiles(profiles)), profiles);
     // The API fails if its reply does not fit the schema.
     for (const { launch } of profiles) LaunchSchema.nullable().parse(parseLaunch(launch));
   },

@@ -14,6 +14,7 @@ import {
   shortened,
 } from '../../src/peer/discovery/local/neighbour-messages.ts';
 import { anyList, anyText, exactBytes } from '../odd-values.ts';
+import { assertSameAgain } from '../round-trip.ts';
 import type { Target } from '../target.ts';
 
 const DOMAIN = '_x._udp.local';
@@ -60,6 +61,6 @@ export const neighbourMessages: Target = {
       new Date(sharedAt ?? 0).toISOString();
     }
     const again = encodeNeighbourMessage(message);
-    if (again.length <= MAX_NOTICE_BYTES) assert.deepEqual(parseNeighbourMessage(again), message);
+    if (again.length <= MAX_NOTICE_BYTES) assertSameAgain(parseNeighbourMessage(again), message);
   },
 };

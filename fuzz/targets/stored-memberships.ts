@@ -1,7 +1,7 @@
-import assert from 'node:assert/strict';
 import { membershipOf } from '../../src/cluster/consensus/membership.ts';
 import { formatMembership, parseMembership } from '../../src/cluster/raft/stored-entry.ts';
 import { anyList, anyUuid, spoil } from '../odd-values.ts';
+import { assertSameAgain } from '../round-trip.ts';
 import type { Target } from '../target.ts';
 
 /** Memberships as stored in the log file. */
@@ -17,6 +17,6 @@ export const storedMemberships: Target = {
   },
   check(input) {
     const read = parseMembership(Buffer.from(input).toString());
-    assert.deepEqual(parseMembership(formatMembership(read)), read);
+    assertSameAgain(parseMembership(formatMembership(read)), read);
   },
 };

@@ -4,6 +4,7 @@ import { type Journal, parseRecord } from '../../src/peer/disk/switch/journal.ts
 import { JOURNAL } from '../../src/peer/disk/switch/journal-schemas.ts';
 import { UpdateError } from '../../src/peer/disk/switch/update-error.ts';
 import { anyList, anyText } from '../odd-values.ts';
+import { assertSameAgain } from '../round-trip.ts';
 import type { Target } from '../target.ts';
 
 const SHA1 = '7'.repeat(40);
@@ -46,8 +47,6 @@ export const updateRecords: Target = {
     for (const path of [...changedPaths(change), ...touched, standIn?.root ?? 'lesson', journal.keptIn ?? 'lesson']) {
       assert.doesNotMatch(path, /(?:^|\/)\.{0,2}(?:\/|$)/, 'it could lead outside the download folder');
     }
-    const again = parseRecord('journal', JSON.stringify({ format: 1, ...journal }), JOURNAL);
-    // As text, because JSON writes the index -0 as 0.
-    assert.equal(JSON.stringify(again), JSON.stringify(journal));
+    assertSameAgain(parseRecord('journal', JSON.stringify({ format: 1, ...journal }), JOURNAL), journal);
   },
 };

@@ -3,6 +3,7 @@ import { MAX_INTRODUCED, MAX_NAME_BYTES } from '../../src/peer/discovery/members
 import { Election } from '../../src/peer/urls/election.ts';
 import { type FetchStatus, MAX_PASSED_ON, STATUS_FORMAT } from '../../src/peer/urls/fetch-status.ts';
 import { anyList, anyText, exactBytes } from '../odd-values.ts';
+import { assertSameAgain } from '../round-trip.ts';
 import type { Target } from '../target.ts';
 
 const SIZE = 1_000_000;
@@ -39,7 +40,7 @@ export const urlClaims: Target = {
   check(input) {
     const message = STATUS_FORMAT.parse(input);
     if (!message) return;
-    assert.deepEqual(STATUS_FORMAT.parse(STATUS_FORMAT.encode(message)), message);
+    assertSameAgain(STATUS_FORMAT.parse(STATUS_FORMAT.encode(message)), message);
     const { state, members = [] } = message;
     assert.ok(members.length <= MAX_INTRODUCED);
     if (!state) return;

@@ -10,6 +10,7 @@ import { ClientService } from '../../src/tracker/client-service.ts';
 import { newCounters } from '../../src/tracker/counters.ts';
 import { AppliedIndex } from '../../src/tracker/state/applied-index.ts';
 import { BatchError, BatchWriter } from '../../src/tracker/state/operations.ts';
+import { DEFAULT_LIMITS } from '../../src/tracker/swarms/swarm-table.ts';
 import { hashPasskey } from '../../src/tracker/users/passkeys.ts';
 import { encodeChange, KIND_CHANGE, KIND_LEVEL_3_CHANGE } from '../../src/tracker/users/private-operations.ts';
 import { NEW_SITE, NEW_USER, PASSKEY, USER_ID } from '../../src/tracker/users/records.ts';
@@ -24,7 +25,8 @@ const CLIENT = { host: '127.0.0.1', port: 40_000 };
 
 /** A private master without network and disk, with one user. */
 async function startMaster() {
-  const users = new MemoryUsers();
+  // The service counts on these limits. In a smaller table a batch would fail, and be repeated during a later input.
+  const users = new MemoryUsers(DEFAULT_LIMITS);
   const { log, state } = users.parts;
   state.setSecret(new Uint8Array(16));
   await users.change({
@@ -51,6 +53,7 @@ export const privateRequests: Target = {
   covers: ['tracker/users/passkeys.ts', 'tracker/users/private-gate.ts', 'tracker/users/private-datagrams.ts'],
   refusals: [],
   tokens: ['passkey=', '&key=', '&uploaded=', '&event=started', '/scrape'],
+  keepsState: true,
   quickInputs: 200,
   async sample(random) {
     master ??= startMaster();

@@ -4,7 +4,7 @@ import { LogGroups } from '../../answering/log-group.ts';
 import { ClusterClock } from '../../state/cluster-clock.ts';
 import { BATCH_HEADER_BYTES, BatchWriter, OP_PRIVATE, operationLength } from '../../state/operations.ts';
 import { TrackerState } from '../../state/tracker-state.ts';
-import { SwarmTable } from '../../swarms/swarm-table.ts';
+import { SwarmTable, type SwarmTableLimits } from '../../swarms/swarm-table.ts';
 import { clientDigest } from '../counting/peer-ids.ts';
 import type { PrivateApi } from '../private-api.ts';
 import { PrivateChanges } from '../private-changes.ts';
@@ -15,10 +15,15 @@ import { PrivateWriter } from '../tables/private-writer.ts';
 
 /** The real parts of a private tracker on one thread, with its tables in memory. They are created when they are first used. */
 export class MemoryUsers implements PrivateApi {
+  readonly #limits: SwarmTableLimits;
   #made: ReturnType<typeof makeParts> | undefined;
 
+  constructor(limits: SwarmTableLimits = { swarms: 64, peers4: 16, peers6: 16 }) {
+    this.#limits = limits;
+  }
+
   get parts(): ReturnType<typeof makeParts> {
-    this.#made ??= makeParts();
+    this.#made ??= makeParts(this.#limits);
     return this.#made;
   }
 
@@ -62,10 +67,10 @@ export function batchOfReports(reports: readonly Partial<Report>[]): Uint8Array 
   return writer.take(0);
 }
 
-function makeParts() {
+function makeParts(limits: SwarmTableLimits) {
   const db = new DatabaseSync(':memory:');
   const writer = new PrivateWriter(db);
-  const state = new TrackerState(new ClusterClock(), new SwarmTable({ swarms: 64, peers4: 16, peers6: 16 }));
+  const state = new TrackerState(new ClusterClock(), new SwarmTable(limits));
   const apply = (batch: Uint8Array) => {
     state.apply(0n, batch);
     for (let at = BATCH_HEADER_BYTES; at < batch.length; at += operationLength(batch, at)) {

@@ -16,7 +16,6 @@ import {
   unlock,
 } from '../work-folders/entries.ts';
 import type { KeptFiles } from '../work-folders/kept-files.ts';
-import { copyEntry } from '../work-folders/move-entry.ts';
 import { parentOf } from '../work-folders/paths.ts';
 import type { WorkDisks } from '../work-folders/work-disks.ts';
 import type { ArrivingFile, Change, Displaced, TouchedFile } from './change.ts';
@@ -167,13 +166,12 @@ export class TreeChange {
     this.#judgeRetired(arrival);
   }
 
-  /** Unless there is a conflict or the disk is an SMB share, readers find the old file or the new one at every moment. */
+  /** Readers find the old file or the new one at every moment, except in a conflict, on SMB, or without hard links. */
   #replace(staged: string, arrival: ArrivingFile): void {
     const { tree, calls } = this.#options;
     const target = tree.at(arrival.path);
     this.#keepIfInUse(arrival);
-    const old = this.#keepUnlessOld(arrival);
-    if (!old) {
+    if (!this.#keepUnlessOld(arrival)) {
       moveToFreePath(staged, target);
       return;
     }
@@ -184,15 +182,12 @@ export class TreeChange {
       if (calls.exchange(slot, target)) return;
       unlinkSync(slot);
     }
-    if (isOnSmbShare(staged)) {
-      // A program may have opened the file since `requireClosed`, and renaming onto it would delete it.
+    // On SMB, a program may have opened the file since `requireClosed`, and renaming onto it would delete it.
+    // A copy cannot stand in for the link, because it would miss the user's later writes.
+    if (isOnSmbShare(staged) || !tryLink(target, slot)) {
       this.#retire(arrival);
       moveToFreePath(staged, target);
       return;
-    }
-    if (!tryLink(target, slot)) {
-      copyEntry(target, old, `${staged}.old`);
-      rename(`${staged}.old`, slot);
     }
     try {
       rename(staged, target);
@@ -204,13 +199,14 @@ export class TreeChange {
     }
   }
 
-  /** Returns the entry at a path if it is the unchanged one of the old version. Anything else gets a new name. */
-  #keepUnlessOld({ path, mark, why }: Displaced): BigIntStats | undefined {
+  /** Returns whether the entry at a path is the unchanged one of the old version. Anything else gets a new name. */
+  #keepUnlessOld({ path, mark, why }: Displaced): boolean {
     const { tree, kept } = this.#options;
     const there = tree.look(path);
-    if (!there || markOf(tree.at(path), there) === mark) return there;
+    if (!there) return false;
+    if (markOf(tree.at(path), there) === mark) return true;
     kept.keep(tree, { path, why: there.isDirectory() ? 'added' : why, reserved: this.#reserved });
-    return undefined;
+    return false;
   }
 
   /** Gives a retired entry back to the user, unless it is the unchanged one of the old version. */
@@ -236,7 +232,9 @@ export class TreeChange {
 
 function moveToFreePath(staged: string, target: string): void {
   // Unlike renaming, this fails if the user has created the file since.
-  if (!tryLink(staged, target)) rename(staged, target);
+  if (tryLink(staged, target)) return;
+  if (look(target)) throw Object.assign(new Error(`${target} has just been created`), { code: 'EEXIST' });
+  rename(staged, target);
 }
 
 function databasesIn({ leaving, arriving }: Change): Map<string, Displaced[]> {

@@ -21,8 +21,14 @@ function untouched({ top }: TestPlace) {
   return [lstatSync(top).ino, lstatSync(join(top, 'sub')).ino, ...files.flatMap(({ ino, ctimeNs }) => [ino, ctimeNs])];
 }
 
+/** Without hard links, an old file moves here before the new one takes its place. */
+function retiredEntries({ place }: TestPlace) {
+  const retired = join(workFoldersOf(place).beside, 'retired/files', place.savedAs);
+  return existsSync(retired) ? readEntries(retired) : [];
+}
+
 for (const kind of DISK_KINDS) {
-  for (const mishap of kind === DISK_KINDS[0] ? (['kill', 'full', 'user'] as const) : (['kill'] as const)) {
+  for (const mishap of kind === DISK_KINDS[0] ? (['kill', 'full', 'user'] as const) : (['kill', 'user'] as const)) {
     test(`disk with ${kind}, ${mishap} at each step: each file stays whole, and the user's work stays in sight`, async (t) => {
       const disk = new DiskSteps(t);
       disk.kind = kind;
@@ -33,11 +39,12 @@ for (const kind of DISK_KINDS) {
         const user = userWithConflicts(place, step);
         const [before, states] = [readEntries(place.top), untouched(place)];
         const work = () => {
-          user.edit('sub/changed', step % 2 === 0 ? 'save' : 'append');
+          if (existsSync(join(place.top, 'sub/changed'))) user.edit('sub/changed', step % 2 === 0 ? 'save' : 'append');
+          else user.add('sub/changed');
           user.add('sub/late');
         };
         isHit = await disk.withMishap(step, mishap === 'user' ? work : mishap, () => place.update(VERSIONS[1]));
-        const interrupted = readEntries(place.top);
+        const interrupted = new Map([...(kind === 'plain' ? retiredEntries(place) : []), ...readEntries(place.top)]);
         for (const path of ['same', 'sub/changed', 'link'].filter((each) => !user.touched.has(each)))
           assert.ok([OLD.get(path), NEW.get(path)].includes(interrupted.get(path)), `${path} at step ${step}`);
         user.check(new Map());
@@ -108,7 +115,7 @@ test('after random changes of publisher and user, with kills in between, the fol
     rmSync(place.place.folder, { recursive: true });
   };
   await fc.assert(fc.asyncProperty(fc.noShrink(fc.noBias(fc.nat())), history), {
-    examples: [[352353400], [968947236]],
+    examples: [[352353400], [968947236], [1608593329], [128240638]],
     numRuns: Number(process.env.RUNS ?? 40),
   });
 });

@@ -58,11 +58,15 @@ export class DiskSteps {
     for (const name of [...NEED_SPACE, ...OTHERS]) {
       const needsSpace = (NEED_SPACE as readonly string[]).includes(name);
       calls[name] = (...values) =>
-        this.#step(needsSpace, () => {
-          if (name === 'linkSync' && this.kind === 'plain') throw new Injected('EPERM');
-          if (name === 'writeSync' && !this.hasRoomForBytes()) throw new Injected('ENOSPC');
-          return real[name](...values);
-        });
+        this.#step(
+          needsSpace,
+          () => {
+            if (name === 'linkSync' && this.kind === 'plain') throw new Injected('EPERM');
+            if (name === 'writeSync' && !this.hasRoomForBytes()) throw new Injected('ENOSPC');
+            return real[name](...values);
+          },
+          name === 'renameSync' && this.#isBlind(String(values[1])),
+        );
     }
     for (const name of ['fsyncSync', 'fdatasyncSync']) calls[name] = () => {};
     syncBuiltinESMExports();
@@ -91,16 +95,28 @@ export class DiskSteps {
     return armed.left < 0;
   }
 
-  #step<Result>(needsSpace: boolean, act: () => Result): Result {
+  /**
+   * Without an exchange, nothing can protect a save between the last look at a path and the renaming onto it. So there,
+   * the user works just after that step.
+   */
+  #isBlind(target: string): boolean {
+    return this.kind !== 'exchange' && !target.includes('.swarmkeeper-');
+  }
+
+  #step<Result>(needsSpace: boolean, act: () => Result, isBlind = false): Result {
     const armed = this.#armed;
     if (!armed || this.#isInside || (armed.mishap === 'full' && !needsSpace)) return act();
     this.#isInside = true;
     try {
       const left = armed.left--;
-      if (typeof armed.mishap === 'function') {
-        if (left === 0) armed.mishap();
-      } else if (left <= 0) throw new Injected(armed.mishap === 'kill' ? 'KILLED' : 'ENOSPC');
-      return act();
+      if (typeof armed.mishap !== 'function') {
+        if (left <= 0) throw new Injected(armed.mishap === 'kill' ? 'KILLED' : 'ENOSPC');
+        return act();
+      }
+      if (left === 0 && !isBlind) armed.mishap();
+      const result = act();
+      if (left === 0 && isBlind) armed.mishap();
+      return result;
     } finally {
       this.#isInside = false;
     }

@@ -11,6 +11,8 @@ export type TreeTexts = ReadonlyMap<string, string>;
 export const FOLDER = '/';
 
 const NAMES = ['a', 'b', 'c.txt', 'd.txt'];
+/** An update creates each file under this hidden name, and moves it away with its next call. No user works in it. */
+const TEMPORARY = '.swarmkeeper-new-';
 
 export function readEntries(top: string, way = ''): Map<string, string> {
   const entries = new Map<string, string>();
@@ -88,7 +90,8 @@ export class EditingUser {
   work(): void {
     const random = this.#random;
     const entries = readEntries(this.#top);
-    const files = [...entries.keys()].filter((path) => lstatSync(join(this.#top, path)).isFile());
+    const isFile = (path: string) => lstatSync(join(this.#top, path)).isFile();
+    const files = [...entries.keys()].filter((path) => isFile(path) && !path.includes(TEMPORARY));
     const [old, fresh] = [files.length > 0 ? random.pick(files) : undefined, randomPath(random)];
     const isFree = !entries.has(fresh) && parentsOf(fresh).every((path) => (entries.get(path) ?? FOLDER) === FOLDER);
     if (isFree && (old === undefined || random.chance(0.4))) this.add(fresh, random.chance(0.2));

@@ -1,5 +1,17 @@
 import assert from 'node:assert/strict';
-import { cpSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  cpSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { PATH_KEY_BYTES } from '../../../src/bittorrent/publication.ts';
@@ -146,4 +158,26 @@ test('an update after a remount keeps a file of the user, follows a name that on
   );
   await stage.get('folder', 'drive/out', '--previous');
   assert.deepEqual(readEntries(copy), entriesOf({ ...Object.fromEntries(first), ...kept }));
+});
+
+test('the next update saves what a program has written to a replaced file that it keeps open', async (t) => {
+  const stage = await Stage.open(t);
+  using _ = new ExfatDrive(stage.path('drive'));
+  const deliver = async (notes: string) => {
+    writeEntries(stage.path('folder'), entriesOf({ notes, same: 'same' }));
+    doneOf(await stage.run('get', ...(await share(stage)), '--update').ended());
+  };
+  await deliver('one');
+  const fd = openSync(stage.path('drive/out/folder/notes'), 'a');
+  try {
+    await deliver('second');
+    writeSync(fd, ' and mine');
+  } finally {
+    closeSync(fd);
+  }
+  await deliver('the third');
+  assert.deepEqual(
+    readEntries(stage.path('drive/out/folder')),
+    entriesOf({ notes: 'the third', 'notes (edited)': 'one and mine', same: 'same' }),
+  );
 });

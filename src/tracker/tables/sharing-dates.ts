@@ -27,6 +27,9 @@ const CREATE = `CREATE TABLE IF NOT EXISTS SHARED (
   ) WITHOUT ROWID;
   CREATE INDEX IF NOT EXISTS SHARED_PLACE ON SHARED (place, published_at) WHERE place IS NOT NULL;`;
 
+/** Has the rows of SHARED. See `standInForSharingDates`. */
+export const ONLY_SHARED = '(SELECT * FROM SHARED WHERE EXISTS (SELECT 1 FROM main.META))';
+
 /** Applies the operation SHARED to its table. */
 export class SharingDates {
   readonly #db: DatabaseSync;
@@ -81,7 +84,8 @@ export function hasSharingDates(db: DatabaseSync, schema = 'main'): boolean {
 
 /**
  * Lets a connection that only reads use the table before it exists. An empty one in memory takes its place: SQLite looks for a
- * table in the main file first, and looks again when the tables of that file change.
+ * table in the main file first, and looks again when the tables of that file change, but only for a statement that
+ * reads that file. One that needs no other table must select from ONLY_SHARED.
  */
 export function standInForSharingDates(db: DatabaseSync): void {
   db.exec(`ATTACH 'file:absent?mode=memory' AS absent;

@@ -95,14 +95,28 @@ test('answers about contents are current without a write, whatever the backlog h
   await fc.assert(property, { numRuns: 30 });
 });
 
+const version = (index: number, number: number) =>
+  entry(index, (writer) => {
+    const hash = fromHex(sha1Of(number));
+    writer.peer(OP_ANNOUNCE, 0, hash, 0, fromHex(PEERS[0]), 0, 0);
+    writer.content(hash, 0, 1, Buffer.from(`v${number}`));
+    writer.shared(hash, 0, true, unsignedPublication(new Uint8Array(PATH_KEY_BYTES), number));
+  });
+
+test('publishers and versions count although the first question came before their table', async () => {
+  using tables = behind([], [announces(1, 1)]);
+  await tables.compare([named('v2')]);
+  tables.deliver(version(2, 2));
+  await tables.compare([named('v2')]);
+  const publisher = '00'.repeat(PATH_KEY_BYTES);
+  assert.partialDeepStrictEqual(await tables.ask(named('v2')), { contents: [{ publisher }] });
+  tables.deliver(version(3, 1));
+  await tables.compare([named('v1')]);
+  tables.deliver(version(4, 3));
+  await tables.compare([named('v2')]);
+});
+
 test('a newer version with another name hides the older one, wherever each of them is', async () => {
-  const version = (index: number, number: number) =>
-    entry(index, (writer) => {
-      const hash = fromHex(sha1Of(number));
-      writer.peer(OP_ANNOUNCE, 0, hash, 0, fromHex(PEERS[0]), 0, 0);
-      writer.content(hash, 0, 1, Buffer.from(`v${number}`));
-      writer.shared(hash, 0, true, unsignedPublication(new Uint8Array(PATH_KEY_BYTES), number));
-    });
   for (const [stored, unwritten] of [
     [1, 2],
     [2, 1],

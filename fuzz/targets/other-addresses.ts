@@ -12,6 +12,7 @@ export const otherAddresses: Target = {
   covers: ['bittorrent/other-addresses.ts'],
   refusals: [],
   tokens: ['\x04', '\x10'],
+  known: [`\x01\x10${'\0'.repeat(10)}\xff\xff\x10\x20\x01\0`],
   sample(random) {
     const host = () => `${random.chance(0.5) ? '192.0.2.' : '2001:db8::'}${random.integer(0, 255)}`;
     const hosts = Array.from({ length: random.integer(0, MAX_OTHER_ADDRESSES) }, host);

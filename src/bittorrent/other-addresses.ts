@@ -1,4 +1,4 @@
-import { formatIp, parseIp } from '../net/address.ts';
+import { formatIp, parseIp, unmapped } from '../net/address.ts';
 
 /**
  * Our own extension (BEP 10). Its one message lists the sender's addresses in other networks than that of the
@@ -26,7 +26,7 @@ export function parseOtherAddresses(payload: Uint8Array): OtherAddresses {
     const end = at + 1 + payload[at];
     const host = end <= payload.length && formatIp(payload.subarray(at + 1, end));
     if (!host) break;
-    hosts.push(host);
+    hosts.push(unmapped(host));
     at = end;
   }
   return { isAnswer: payload[0] === 1, hosts };

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { type BigIntStats, rmdirSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { renamePatientlySync as rename } from '../../../runtime/files/rename-patiently.ts';
-import { isOnSmbShare } from '../../../runtime/files/smb-share.ts';
+import { renameIfFree } from '../rename-file.ts';
 import { codeOf } from '../system-errors.ts';
 import { databaseOf, presentCompanions } from '../work-folders/database-files.ts';
 import {
@@ -35,9 +35,6 @@ export interface ChangeOptions {
 
 /** Errors of `rmdir` for a folder that the user still needs. */
 const STILL_USED: ReadonlySet<string> = new Set(['ENOTEMPTY', 'EEXIST', 'EBUSY', 'ENOENT']);
-
-/** Errors of disks that follow the rules of Windows, for a rename onto an open file. */
-const OPEN_FILE: ReadonlySet<string> = new Set(['EACCES', 'EBUSY']);
 
 export class TreeChange {
   readonly #change: Change;
@@ -91,18 +88,17 @@ export class TreeChange {
     this.#requireMovable(leaving.path, there);
     this.#keepIfInUse(leaving);
     if (there?.isDirectory() !== false || !this.#keepUnlessOld(leaving)) return;
-    this.#retire(leaving);
+    this.#moveAway(leaving.path, this.#slot(leaving));
+    this.#judgeRetired(leaving);
   }
 
-  #retire(displaced: Displaced): void {
-    const slot = this.#slot(displaced);
+  #moveAway(path: string, slot: string): void {
     try {
-      rename(this.#options.tree.at(displaced.path), slot);
+      rename(this.#options.tree.at(path), slot);
     } catch (error) {
       // A program on Windows has it open.
-      throw codeOf(error) === 'EBUSY' ? fileOpen(displaced.path, error) : error;
+      throw codeOf(error) === 'EBUSY' ? fileOpen(path, error) : error;
     }
-    this.#judgeRetired(displaced);
   }
 
   /** All files of a database with published companions leave before any new one arrives, so none meets a stranger. */
@@ -166,37 +162,36 @@ export class TreeChange {
     this.#judgeRetired(arrival);
   }
 
-  /** Readers find the old file or the new one at every moment, except in a conflict, on SMB, or without hard links. */
+  /**
+   * Never renames onto the old file. That would lose what the user has saved since the last look, and on SMB it deletes
+   * an open file. So without an exchange, the path is empty for a moment.
+   */
   #replace(staged: string, arrival: ArrivingFile): void {
-    const { tree, calls } = this.#options;
-    const target = tree.at(arrival.path);
     this.#keepIfInUse(arrival);
-    if (!this.#keepUnlessOld(arrival)) {
-      moveToFreePath(staged, target);
-      return;
+    if (this.#keepUnlessOld(arrival)) {
+      const slot = this.#slot(arrival);
+      if (look(slot)) unlinkSync(slot);
+      if (this.#exchange(staged, arrival.path, slot)) return;
+      this.#moveAway(arrival.path, slot);
     }
-    const slot = this.#slot(arrival);
-    if (look(slot)) unlinkSync(slot);
-    // An exchange also catches a file that the user saves in this very moment.
-    if (calls.exchange && tryLink(staged, slot)) {
-      if (calls.exchange(slot, target)) return;
-      unlinkSync(slot);
-    }
-    // On SMB, a program may have opened the file since `requireClosed`, and renaming onto it would delete it.
-    // A copy cannot stand in for the link, because it would miss the user's later writes.
-    if (isOnSmbShare(staged) || !tryLink(target, slot)) {
-      this.#retire(arrival);
-      moveToFreePath(staged, target);
-      return;
-    }
-    try {
-      rename(staged, target);
-    } catch (error) {
-      if (!OPEN_FILE.has(codeOf(error))) throw error;
-      // Some disks delete the file that they refuse to replace.
-      if (!look(target)) rename(slot, target);
-      throw fileOpen(arrival.path, error);
-    }
+    this.#moveToFreePath(staged, arrival.path);
+  }
+
+  /** Puts the staged file at a path, and the old one into the slot, in one step. @returns false if the disk cannot */
+  #exchange(staged: string, path: string, slot: string): boolean {
+    const { tree, calls } = this.#options;
+    if (!calls.exchange || !tryLink(staged, slot)) return false;
+    if (calls.exchange(slot, tree.at(path))) return true;
+    unlinkSync(slot);
+    return false;
+  }
+
+  /** @throws an error with the code EEXIST if the user has just created a file there */
+  #moveToFreePath(staged: string, path: string): void {
+    const { tree, calls } = this.#options;
+    const target = tree.at(path);
+    if (tryLink(staged, target) || renameIfFree(staged, target, calls.renameNoReplace)) return;
+    throw Object.assign(new Error(`${target} has just been created`), { code: 'EEXIST' });
   }
 
   /** Returns whether the entry at a path is the unchanged one of the old version. Anything else gets a new name. */
@@ -228,13 +223,6 @@ export class TreeChange {
   #retired({ path, becomes }: Displaced): RealTree {
     return new RealTree(join(this.#options.disks.folderFor(path), becomes ? 'staged' : 'retired/files'));
   }
-}
-
-function moveToFreePath(staged: string, target: string): void {
-  // Unlike renaming, this fails if the user has created the file since.
-  if (tryLink(staged, target)) return;
-  if (look(target)) throw Object.assign(new Error(`${target} has just been created`), { code: 'EEXIST' });
-  rename(staged, target);
 }
 
 function databasesIn({ leaving, arriving }: Change): Map<string, Displaced[]> {

@@ -15,6 +15,7 @@ import { fileTime } from '../../../runtime/files/file-time.ts';
 import { syncFile, syncFolder } from '../../../runtime/files/sync-to-disk.ts';
 import { HAS_MODES } from '../disk-attributes.ts';
 import { SAFE_FLAGS } from '../new-file.ts';
+import type { RenameCall } from '../rename-file.ts';
 import { codeOf } from '../system-errors.ts';
 import { parentOf } from './paths.ts';
 
@@ -24,6 +25,7 @@ import { parentOf } from './paths.ts';
 export interface SwitchCalls {
   /** Swaps two entries in one step. Returns false if the file system cannot. */
   readonly exchange?: ((one: string, other: string) => boolean) | undefined;
+  readonly renameNoReplace?: RenameCall | undefined;
   readonly syncFileSystem?: ((fd: number, folder: string) => boolean) | undefined;
   /**
    * Returns whether any program of any user has a file open for writing; undefined if the system cannot tell.

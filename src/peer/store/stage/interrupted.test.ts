@@ -21,7 +21,7 @@ function untouched({ top }: TestPlace) {
   return [lstatSync(top).ino, lstatSync(join(top, 'sub')).ino, ...files.flatMap(({ ino, ctimeNs }) => [ino, ctimeNs])];
 }
 
-/** Without hard links, an old file moves here before the new one takes its place. */
+/** Without an exchange, an old file moves here before the new one takes its place. */
 function retiredEntries({ place }: TestPlace) {
   const retired = join(workFoldersOf(place).beside, 'retired/files', place.savedAs);
   return existsSync(retired) ? readEntries(retired) : [];
@@ -44,7 +44,7 @@ for (const kind of DISK_KINDS) {
           user.add('sub/late');
         };
         isHit = await disk.withMishap(step, mishap === 'user' ? work : mishap, () => place.update(VERSIONS[1]));
-        const interrupted = new Map([...(kind === 'plain' ? retiredEntries(place) : []), ...readEntries(place.top)]);
+        const interrupted = new Map([...(kind === 'exchange' ? [] : retiredEntries(place)), ...readEntries(place.top)]);
         for (const path of ['same', 'sub/changed', 'link'].filter((each) => !user.touched.has(each)))
           assert.ok([OLD.get(path), NEW.get(path)].includes(interrupted.get(path)), `${path} at step ${step}`);
         user.check(new Map());

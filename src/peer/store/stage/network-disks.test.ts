@@ -68,7 +68,7 @@ test('on SMB, an update changes nothing while a program has one of its files ope
   assert.deepEqual([readEntries(place.top), place.kept], [version(2), []]);
 });
 
-test('a file returns if the disk deletes it while it refuses to replace it', async (t) => {
+test('an open file stays if the disk refuses to move it, and the update finishes once it is closed', async (t) => {
   const place = await begin();
   const disk = new NetworkDisk(t, 'windows');
   disk.open(join(place.top, 'sheet'));

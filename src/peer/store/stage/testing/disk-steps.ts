@@ -27,9 +27,9 @@ const OTHERS = [
   'ftruncateSync',
 ] as const;
 
-/** `exchange`: Linux. `links`: other systems. `plain`: a disk without hard links. */
+/** `exchange`: Linux. `links`: NFS, and other systems. `plain`: a disk without hard links, on Linux. */
 export type DiskKind = 'exchange' | 'links' | 'plain';
-export const DISK_KINDS: readonly DiskKind[] = native ? ['exchange', 'links', 'plain'] : ['links', 'plain'];
+export const DISK_KINDS: readonly DiskKind[] = native ? ['exchange', 'links', 'plain'] : ['links'];
 
 /** What happens before one step: the process dies, the disk is full from then on, or the user does something. */
 export type Mishap = 'kill' | 'full' | (() => void);
@@ -58,15 +58,11 @@ export class DiskSteps {
     for (const name of [...NEED_SPACE, ...OTHERS]) {
       const needsSpace = (NEED_SPACE as readonly string[]).includes(name);
       calls[name] = (...values) =>
-        this.#step(
-          needsSpace,
-          () => {
-            if (name === 'linkSync' && this.kind === 'plain') throw new Injected('EPERM');
-            if (name === 'writeSync' && !this.hasRoomForBytes()) throw new Injected('ENOSPC');
-            return real[name](...values);
-          },
-          name === 'renameSync' && this.#isBlind(String(values[1])),
-        );
+        this.#step(needsSpace, () => {
+          if (name === 'linkSync' && this.kind === 'plain') throw new Injected('EPERM');
+          if (name === 'writeSync' && !this.hasRoomForBytes()) throw new Injected('ENOSPC');
+          return real[name](...values);
+        });
     }
     for (const name of ['fsyncSync', 'fdatasyncSync']) calls[name] = () => {};
     syncBuiltinESMExports();
@@ -77,7 +73,10 @@ export class DiskSteps {
   }
 
   get calls(): UpdateCalls {
-    if (this.kind !== 'exchange') return {};
+    if (this.kind === 'links') return {};
+    if (this.kind === 'plain') {
+      return { renameNoReplace: (from, to) => this.#step(true, () => native!.renameNoReplace(from, to)) };
+    }
     return { exchange: (one, other) => this.#step(false, () => native!.exchange(one, other)) };
   }
 
@@ -95,15 +94,7 @@ export class DiskSteps {
     return armed.left < 0;
   }
 
-  /**
-   * Without an exchange, nothing can protect a save between the last look at a path and the renaming onto it. So there,
-   * the user works just after that step.
-   */
-  #isBlind(target: string): boolean {
-    return this.kind !== 'exchange' && !target.includes('.swarmkeeper-');
-  }
-
-  #step<Result>(needsSpace: boolean, act: () => Result, isBlind = false): Result {
+  #step<Result>(needsSpace: boolean, act: () => Result): Result {
     const armed = this.#armed;
     if (!armed || this.#isInside || (armed.mishap === 'full' && !needsSpace)) return act();
     this.#isInside = true;
@@ -113,10 +104,8 @@ export class DiskSteps {
         if (left <= 0) throw new Injected(armed.mishap === 'kill' ? 'KILLED' : 'ENOSPC');
         return act();
       }
-      if (left === 0 && !isBlind) armed.mishap();
-      const result = act();
-      if (left === 0 && isBlind) armed.mishap();
-      return result;
+      if (left === 0) armed.mishap();
+      return act();
     } finally {
       this.#isInside = false;
     }

@@ -7,7 +7,7 @@ import type { TestContext } from 'node:test';
 import { SMB_DISKS } from '../../../../runtime/files/smb-share.ts';
 import { Injected } from './disk-steps.ts';
 
-/** `windows`: it treats open files as SMB does, but nothing shows that beforehand. */
+/** `windows`: it refuses to move an open file, and nothing shows that beforehand. */
 export type NetworkKind = 'nfs' | 'smb' | 'windows';
 
 type Path = string | Buffer;
@@ -61,13 +61,14 @@ export class NetworkDisk {
 
   #unlinked(path: string): void {
     if (this.#isKept(path)) throw new Injected('EBUSY');
-    if (!this.#isOpen(path) || this.#kind === 'windows') this.#unlink(path);
+    if (!this.#isOpen(path)) this.#unlink(path);
     else if (this.#kind === 'smb') this.#doomed.add(path);
     else this.#rename(path, join(dirname(path), `.nfs${(this.#deleted++).toString(16).padStart(24, '0')}`));
   }
 
   #renamed(from: string, to: string): void {
     if (this.#isKept(from)) throw new Injected('EBUSY');
+    if (this.#kind === 'windows' && this.#isOpen(from)) throw new Injected('EBUSY');
     const hasOpenFile = fs.lstatSync(from).isDirectory() && this.#filesIn(from).some((path) => this.#isOpen(path));
     if (hasOpenFile && this.#kind === 'smb') throw new Injected('EACCES');
     if (this.#isOpen(to)) {

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { LAST_RELEASE, RELEASES, releaseOf } from '../test/upgrades/releases.ts';
 import { median } from './median.ts';
 import { alternate, type Compared, type Side } from './release/alternate.ts';
@@ -53,6 +54,8 @@ await runBenchmark({
     const folder = scratchFolder(data);
     enterPrivateNetwork();
     for (const name of Object.keys(process.env)) if (/^(XDG|SWARMKEEPER)_/.test(name)) delete process.env[name];
+    // A cache grows with the code that has run, and takes memory. Other benchmarks have filled only that of the checkout.
+    process.env.NODE_COMPILE_CACHE = join(folder, 'compiled');
 
     const figures: Compared[] = [];
     for (const job of jobs) {

@@ -1,4 +1,13 @@
-import { type BigIntStats, constants, copyFileSync, mkdirSync, readlinkSync, rmdirSync, symlinkSync } from 'node:fs';
+import {
+  type BigIntStats,
+  constants,
+  copyFileSync,
+  lstatSync,
+  mkdirSync,
+  readlinkSync,
+  rmdirSync,
+  symlinkSync,
+} from 'node:fs';
 import { removeFile } from '../../../runtime/files/remove-file.ts';
 import { renamePatientlySync } from '../../../runtime/files/rename-patiently.ts';
 import { isOnSmbShare } from '../../../runtime/files/smb-share.ts';
@@ -12,7 +21,7 @@ import { asBytes, namesIn, raw } from './raw-names.ts';
  * copied. After an interruption, the same call finishes the move.
  */
 export function moveEntry(from: string | Buffer, to: string | Buffer): void {
-  const stats = look(from)!;
+  const stats = lstatSync(from, { bigint: true });
   const merges = stats.isDirectory() && look(to)?.isDirectory();
   if (!merges && tryRename(from, to, stats)) return;
   if (!stats.isDirectory()) {

@@ -64,6 +64,28 @@ for (const kind of DISK_KINDS) {
   }
 }
 
+for (const kind of DISK_KINDS) {
+  test(`disk with ${kind}: an update finishes if the user deletes their files at any step`, async (t) => {
+    const disk = new DiskSteps(t);
+    disk.kind = kind;
+    for (let [step, isHit] = [0, true]; isHit; step++) {
+      const place = new TestPlace(() => disk.calls);
+      await place.update(VERSIONS[0]);
+      userWithConflicts(place, step);
+      const deleteWork = () => {
+        for (const [path, text] of readEntries(place.top)) {
+          const isPublished = [...OLD.values(), ...NEW.values()].includes(text);
+          if (!isPublished && !path.includes('.swarmkeeper-')) rmSync(join(place.top, path));
+        }
+      };
+      isHit = await disk.withMishap(step, deleteWork, () => place.update(VERSIONS[1]));
+      const entries = readEntries(place.top);
+      for (const [path, text] of NEW) assert.equal(entries.get(path), text, `${path} at step ${step}`);
+      rmSync(place.place.folder, { recursive: true });
+    }
+  });
+}
+
 for (const style of [{ isAtomic: true }, { onReplaced: 'keep' }]) {
   test(`${Object.keys(style)}, kill at each step: the old version stays whole, and can come back`, async (t) => {
     const disk = new DiskSteps(t);

@@ -25,7 +25,7 @@ export function moveEntry(from: string | Buffer, to: string | Buffer): void {
   const merges = stats.isDirectory() && look(to)?.isDirectory();
   if (!merges && tryRename(from, to, stats)) return;
   if (!stats.isDirectory()) {
-    copyEntry(from, stats, to);
+    copyEntry(from, to);
     syncEntries([to, raw(asBytes(to).replace(/[^/]*$/, ''))], {});
     removeFile(from);
     return;
@@ -40,7 +40,8 @@ export function moveEntry(from: string | Buffer, to: string | Buffer): void {
 }
 
 /** Copies a file or link with its mode and time, in place of an interrupted copy. */
-export function copyEntry(from: string | Buffer, stats: BigIntStats, to: string | Buffer): void {
+export function copyEntry(from: string | Buffer, to: string | Buffer): void {
+  const stats = lstatSync(from, { bigint: true });
   removeFile(to);
   if (stats.isSymbolicLink()) symlinkSync(readlinkSync(from, 'buffer'), to);
   else copyFileSync(from, to, constants.COPYFILE_FICLONE);

@@ -1,5 +1,6 @@
 import {
   linkSync,
+  lstatSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -110,7 +111,7 @@ export class VersionFolders {
     mkdirSync(tree.at(''));
     for (const { path, mode = 0o777 } of folders) mkdirSync(tree.at(path), mode | 0o700);
     const marks: Marks = entries.map(([path, from]) => {
-      const stats = look(from)!;
+      const stats = lstatSync(from, { bigint: true });
       if (stats.isFile()) linkSync(from, tree.at(path));
       else {
         symlinkSync(readlinkSync(from), tree.at(path));

@@ -1,6 +1,7 @@
 import {
   accessSync,
   constants,
+  lstatSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -124,7 +125,7 @@ export class WorkDisks {
     const staged = this.stagedPath(path, name);
     let folder = parentOf(path);
     while (!live.isFolder(folder)) folder = parentOf(folder);
-    const note = `${attributesOf(look(live.at(folder))!).mode} ${folder}`;
+    const note = `${attributesOf(lstatSync(live.at(folder), { bigint: true })).mode} ${folder}`;
     if (note !== this.#creating) writeFileSync(join(this.main, CREATING), note);
     this.#creating = note;
     const born = join(live.at(folder), hiddenName(this.#place, 'new'));

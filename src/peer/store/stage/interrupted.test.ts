@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { existsSync, lstatSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, linkSync, lstatSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { Random } from '../../../runtime/testing/random.ts';
+import { TEST_MTIME_US, testManifest } from '../../base/manifest/testing/test-manifest.ts';
 import { deleteTree } from '../../disk/work-folders/hidden-tree.ts';
 import { workFoldersOf } from '../../disk/work-folders/place.ts';
 import { DISK_KINDS, DiskSteps } from './testing/disk-steps.ts';
@@ -85,6 +86,33 @@ for (const kind of DISK_KINDS) {
     }
   });
 }
+
+test('if the user deletes a file that a revert must copy, the revert finishes, or names it and changes nothing', async (t) => {
+  const disk = new DiskSteps(t);
+  const [first, second] = ['old', 'new'].map((changed, at) =>
+    testManifest({ changed, linked: { bytes: 'same', mtimeUs: TEST_MTIME_US + at * 1e6 } }, { name: 'lesson' }),
+  );
+  let refusals = 0;
+  for (let [step, isHit] = [0, true]; isHit; step++) {
+    const place = new TestPlace(() => disk.calls);
+    await place.update(first);
+    await place.update(second);
+    const linked = join(place.top, 'linked');
+    // The old time must not reach this other name, so the revert copies the file.
+    linkSync(linked, join(place.place.folder, 'backup'));
+    const revertOrRefuse = () =>
+      place.revert().catch((error) => {
+        assert.deepEqual([error.code, error.path], ['ENOENT', linked], `${error.stack} at step ${step}`);
+        assert.equal(readEntries(place.top).get('changed'), 'new');
+        refusals++;
+        return place.revert();
+      });
+    isHit = await disk.withMishap(step, () => rmSync(linked, { force: true }), revertOrRefuse);
+    assert.equal(readEntries(place.top).get('changed'), 'old', `at step ${step}`);
+    rmSync(place.place.folder, { recursive: true });
+  }
+  assert.ok(refusals > 0);
+});
 
 for (const style of [{ isAtomic: true }, { onReplaced: 'keep' }]) {
   test(`${Object.keys(style)}, kill at each step: the old version stays whole, and can come back`, async (t) => {

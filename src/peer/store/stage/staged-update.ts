@@ -236,13 +236,13 @@ export class StagedUpdate {
       if (seen?.kind !== 'file' || seen.bytes !== length) return undefined;
       if (oldIndex !== undefined && this.old.ownerOf(oldIndex, seen) === 'edited') return undefined;
       if (!plan.needsCopy(index)) return 'live';
-      this.files.adopt(index, (to) => copyEntry(this.#live.at(origin), look(this.#live.at(origin))!, to));
+      this.files.adopt(index, (to) => copyEntry(this.#live.at(origin), to));
       return 'staged';
     };
     const locations = new Map(this.#delta.indexes.map((index) => [index, locationOf(index)]));
     for (const index of this.#databases.replacedWithOthers(locations, false)) {
       const from = this.#live.at(this.files.originOf(index));
-      this.files.adopt(index, (to) => copyEntry(from, look(from)!, to));
+      this.files.adopt(index, (to) => copyEntry(from, to));
       locations.set(index, 'staged');
     }
     const missing = [...locations.keys()].filter((index) => locations.get(index) === undefined);
@@ -459,7 +459,7 @@ export class StagedUpdate {
     if (!there?.isFile() || markOf(from, there) !== mark) return false;
     // A file in a visible folder belongs to the user.
     const mayLink = this.#isAtomic || previous.at === undefined;
-    this.files.adopt(index, (to) => (mayLink && tryLink(from, to)) || copyEntry(from, there, to));
+    this.files.adopt(index, (to) => (mayLink && tryLink(from, to)) || copyEntry(from, to));
     return true;
   }
 

@@ -89,9 +89,10 @@ for (const kind of DISK_KINDS) {
 
 test('if the user deletes a file that a revert must copy, the revert finishes, or names it and changes nothing', async (t) => {
   const disk = new DiskSteps(t);
-  const [first, second] = ['old', 'new'].map((changed, at) =>
-    testManifest({ changed, linked: { bytes: 'same', mtimeUs: TEST_MTIME_US + at * 1e6 } }, { name: 'lesson' }),
-  );
+  const lesson = (changed: string, mtimeUs: number) =>
+    testManifest({ changed, linked: { bytes: 'same', mtimeUs } }, { name: 'lesson' });
+  const first = lesson('old', TEST_MTIME_US);
+  const second = lesson('new', TEST_MTIME_US + 1e6);
   let refusals = 0;
   for (let [step, isHit] = [0, true]; isHit; step++) {
     const place = new TestPlace(() => disk.calls);

@@ -33,4 +33,5 @@ export const DIFFERENCES: Readonly<Record<string, readonly Difference[] | undefi
         'Plain commands failed in a home folder that refuses locks, as on SMB. The test demands that failure.',
     },
   ],
+  '0.7.0': [],
 };

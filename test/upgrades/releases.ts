@@ -23,6 +23,7 @@ export const RELEASES: readonly Release[] = [
   { version: '0.4.0', commit: '7e812829', level: 4 },
   { version: '0.5.0', commit: '348eabf0', level: 4 },
   { version: '0.6.0', commit: 'e08745cc', level: 4 },
+  { version: '0.7.0', commit: '08551a80', level: 4 },
 ];
 
 export const LAST_RELEASE: Release = RELEASES.at(-1)!;

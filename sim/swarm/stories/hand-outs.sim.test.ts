@@ -160,38 +160,50 @@ simulate('a new class that cannot be sent leaves the present one as it is', asyn
 });
 
 for (const [mode, choices] of Object.entries({ 'keep-edits': {}, plain: { keepEdits: false } })) {
-  for (const [what, folder] of Object.entries({
-    'the received folder': COPY,
-    'a folder elsewhere': '/home/own/test',
-  })) {
-    simulate(`${mode}: ${what} replaces its own draft, but no answer of an earlier class`, async (lab) => {
-      const { teacher, anna, handOut, sendBack, text } = await lesson(lab);
-      const answer = async (words) => {
-        lab.write(anna, `${folder}/sheet`, words);
-        await sendBack(folder, choices);
-      };
-      await handOut();
-      await answer('draft');
-      await answer('first pupil');
+  simulate(`${mode}: an answer replaces its own draft, but no answer of an earlier class`, async (lab) => {
+    const { teacher, anna, handOut, sendBack, text } = await lesson(lab);
+    const answer = async (words) => {
+      lab.write(anna, `${COPY}/sheet`, words);
+      await sendBack(COPY, choices);
+    };
+    await handOut();
+    await answer('draft');
+    await answer('first pupil');
+    await handOut('new-class');
+    await answer('second pupil');
+    assert.deepEqual(
+      [text(teacher, `${ANSWER}/sheet`), text(teacher, `${ANSWER} (2)/sheet`)],
+      ['first pupil', 'second pupil'],
+    );
+  });
+
+  simulate(`${mode}: a folder elsewhere is replaced after a new class too, and its old files stay`, async (lab) => {
+    const { teacher, anna, handOut, sendBack, text } = await lesson(lab);
+    for (const words of ['first', 'second']) {
       await handOut('new-class');
-      await answer('second pupil');
-      assert.deepEqual(
-        [text(teacher, `${ANSWER}/sheet`), text(teacher, `${ANSWER} (2)/sheet`)],
-        ['first pupil', 'second pupil'],
-      );
-    });
-  }
+      lab.write(anna, '/home/own/test/sheet', words);
+      await sendBack('/home/own/test', choices);
+    }
+    assert.equal(text(teacher, `${ANSWER}/sheet`), 'second');
+    assert.equal(text(teacher, `${replacedAnswer(teacher)}/sheet`), 'first');
+  });
 }
 
-simulate('--update is refused rather than replace the answer of an earlier class', async (lab) => {
+function replacedAnswer({ machine }) {
+  const names = machine.disk.find('/downloads/from-anna').entries.keys();
+  return `/downloads/from-anna/${names.find((name) => name.startsWith('test (replaced'))}`;
+}
+
+simulate('--update replaces the answer of an earlier class, which stays whole in a visible folder', async (lab) => {
   const { teacher, anna, handOut, sendBack, text } = await lesson(lab);
-  await handOut();
-  await sendBack(COPY, { keepEdits: false, update: true });
-  await handOut('new-class');
-  lab.write(anna, `${COPY}/sheet`, 'second pupil');
-  await sendBack(COPY, { keepEdits: false, update: true });
-  assert.equal(text(teacher, `${ANSWER}/sheet`), 'Answer:');
-  assert.match(anna.contents.find(({ delivery }) => delivery).delivery.missing[0].reason, /an earlier hand-in/);
+  for (const words of ['first pupil', 'second pupil']) {
+    await handOut('new-class');
+    lab.write(anna, `${COPY}/sheet`, words);
+    await sendBack(COPY, { keepEdits: false, update: true });
+  }
+  assert.equal(text(teacher, `${ANSWER}/sheet`), 'second pupil');
+  assert.equal(text(teacher, `${replacedAnswer(teacher)}/sheet`), 'first pupil');
+  assert.equal(text(teacher, `${replacedAnswer(teacher)}/questions`), '6 x 7?');
 });
 
 simulate(

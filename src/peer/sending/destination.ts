@@ -17,7 +17,7 @@ import { isExact } from './delivery-mode.ts';
 import { followedBy } from './followed-offer.ts';
 import { HandingInError, OfferError } from './offer-error.ts';
 import type { Arrival } from './offer-route.ts';
-import { isDraftOf } from './receipts.ts';
+import { isAnswerOfEarlierClass } from './receipts.ts';
 import { type Changes, changesOf, hasBegun, hasOwnName, nameOnDisk, publisherOf } from './received-content.ts';
 import { otherKeysOf, replacementIn, requireNoRival } from './replaced-folder.ts';
 import type { SendingPeer } from './sending-peer.ts';
@@ -135,7 +135,8 @@ function isEarlierDelivery(peer: SendingPeer, arrival: Arrival, content: PeerCon
   const isProven = arrival.proven?.some(({ key }) => key === publisherOf(content)) === true;
   const isOfOtherFolder = isProven && !content.sharedPath && arrival.isInReach(content);
   if (!isSenders(arrival, content) && !isOfOtherFolder) return false;
-  return !content.versionDispute && !peer.paths.statusOf(content.sha1) && isDraftOf(arrival, content, peer);
+  if (content.versionDispute || peer.paths.statusOf(content.sha1)) return false;
+  return isExact(arrival.mode) || !isAnswerOfEarlierClass(peer, peer.paths.entries.of(content), content.sha1);
 }
 
 /** Chooses among the sender's earlier deliveries: by the name, the source path, the download folder, and then the latest. */
@@ -152,7 +153,7 @@ function toContinue(
     // A changed single file arrives beside the earlier one.
     const usable = placed.filter((each) => each === same || each.download?.info.isFolder);
     const nearest = preferring(usable, isInFolder);
-    return same && nearest.includes(same) ? same : latestOf(nearest);
+    return same && nearest.includes(same) ? same : latestOf(preferring(nearest, hasOwnName));
   }
   const named = isExact(mode) ? placed.filter(hasOwnName) : preferring(placed, hasOwnName);
   const ofThisPath = preferring(named, (each) => publisherOf(each) === options.version?.key);
@@ -302,7 +303,6 @@ function describeHolder(peer: SendingPeer, holder: PeerContent, arrival: Arrival
   if (holder.versionDispute) return 'a download that two publishers claim';
   const publisher = publisherOf(holder);
   if (publisher === undefined) return 'a download that nobody has signed';
-  if (publisher === options.version?.key && !isDraftOf(arrival, holder, peer)) return 'an earlier hand-in';
   if (publisher === options.version?.key) return 'a delivery that only its original sender can update';
   return 'a delivery from another sender';
 }

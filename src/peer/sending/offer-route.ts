@@ -24,10 +24,8 @@ export interface Arrival {
   readonly continues?: readonly string[] | undefined;
   /** Only for a private offer. */
   readonly receipt?: Receipt | undefined;
-  /** Only if it names a hand-out of this user. `isPresent` is false once that path has a later one. */
-  readonly answer?: { readonly said: Answer; readonly isPresent: boolean } | undefined;
-  /** Only if it names none, but counts as an answer to a hand-out: when that began, Unix time in milliseconds. */
-  readonly handedOutAt?: number | undefined;
+  /** Only if it names a hand-out of this user. */
+  readonly answer?: Answer | undefined;
   /** The keys of other folders that the sender has proven too. */
   readonly proven?: readonly ProvenKey[] | undefined;
   /** Returns whether the sender may learn that the peer has this content. */

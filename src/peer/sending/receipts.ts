@@ -1,7 +1,8 @@
 // What the offers of a private content have said about hand-outs. Its entry stores that, so that a later hand-in can
-// name its hand-out, and so that an answer replaces only an earlier draft of itself.
+// name its hand-out, and so that the answers of an earlier class stay.
 
 import type { PeerContent } from '../content/peer-content.ts';
+import type { Entry } from '../paths/entry.ts';
 import type { Receipt } from '../paths/entry-record.ts';
 import type { Arrival } from './offer-route.ts';
 import type { SendingPeer } from './sending-peer.ts';
@@ -15,7 +16,7 @@ export async function noteReceipt(peer: SendingPeer, content: PeerContent, arriv
   if (!entry || !arrival.receipt) return;
   const { sha1 } = content;
   const { [sha1]: before, ...others } = entry.saved?.receipts ?? {};
-  const answer = arrival.answer?.said;
+  const { answer } = arrival;
   const earlier = before?.answerTo?.filter(({ handOut }) => handOut !== answer?.handOut) ?? [];
   const answerTo = [...earlier, ...(answer ? [answer] : [])].slice(-MAX_ANSWERED);
   const receipt: Receipt = { ...arrival.receipt, ...(answerTo.length > 0 && { answerTo }) };
@@ -25,12 +26,8 @@ export async function noteReceipt(peer: SendingPeer, content: PeerContent, arriv
   await saved;
 }
 
-/**
- * Returns whether an offer may replace a content, as far as hand-outs are concerned. The answers of an earlier class are
- * final: on a shared account, whoever sends them now is another pupil.
- */
-export function isDraftOf({ answer, handedOutAt = 0 }: Arrival, content: PeerContent, { paths }: SendingPeer): boolean {
-  const answered = paths.entries.of(content)?.saved?.receipts?.[content.sha1]?.answerTo ?? [];
-  if (!answer) return answered.length === 0 && (content.addedMs ?? handedOutAt) >= handedOutAt;
-  return answer.isPresent && answered.length === 1 && answered[0].handOut === answer.said.handOut;
+/** Such an answer is final: on a shared account, whoever sends that path now is another pupil. */
+export function isAnswerOfEarlierClass({ keys }: SendingPeer, entry: Entry | undefined, sha1: string): boolean {
+  const answered = entry?.saved?.receipts?.[sha1]?.answerTo ?? [];
+  return answered.some(({ handOut }) => keys?.handOuts.hasLaterClass(handOut));
 }

@@ -9,13 +9,13 @@ import type { Scope } from '../../runtime/scope.ts';
 import { untilAborted } from '../../runtime/until-aborted.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { type AskAboutKeys, receive, recognize, type StartedArrival } from './arrival.ts';
-import { type DeliveryMode, isExact, modeOf } from './delivery-mode.ts';
+import { type DeliveryMode, modeOf } from './delivery-mode.ts';
 import { conflictOf, destinationOf, isCorrection, isSenders } from './destination.ts';
 import { firstSha1, followedBy, followerProgress, isLater, keyOf, yieldToFollower } from './followed-offer.ts';
 import { KeyInquiry } from './key-inquiry.ts';
 import { HandingInError, OfferError } from './offer-error.ts';
 import type { OfferListener } from './offer-listener.ts';
-import { ALL_MACHINES, answerOf, type Offer, type Report } from './offer-messages.ts';
+import { answerOf, type Offer, type Report } from './offer-messages.ts';
 import type { Arrival, OfferRoute } from './offer-route.ts';
 import {
   checkAgain,
@@ -28,7 +28,6 @@ import {
   type ReportedProgress,
 } from './received-content.ts';
 import type { SendingPeer } from './sending-peer.ts';
-import { answersTo } from './targets.ts';
 
 const ID_BYTES = 8;
 /** Targets of one offer that include this machine. */
@@ -44,8 +43,6 @@ const TEMPORARY_FAILURES: ReadonlySet<unknown> = new Set(['SENDER_GONE', 'BUSY']
 export interface ReceivingOptions {
   readonly key: MemberKey | null;
   readonly peer: SendingPeer;
-  /** See `Arrival`. @param from the name of a machine */
-  readonly handedOutAt?: ((from: string) => Promise<number | undefined>) | undefined;
   /** Called when an offer begins to wait for the user. */
   readonly onOffer?: ((offer: UndecidedOffer) => void) | undefined;
 }
@@ -419,18 +416,7 @@ export class ReceivedOffer {
       return 'hidden';
     }
     const ask: AskAboutKeys = (...question) => this.#inquiry.ask(...question);
-    const begin = async (admitted: Arrival) => {
-      const handedOutAt = this.#mayBeAnswer(admitted) ? await this.#reception.handedOutAt?.(offer.from) : undefined;
-      return await receive(peer, { ...admitted, handedOutAt }, ask);
-    };
-    return await route.withAccess(arrival, (admitted) => arrivals.run(offer.name, () => begin(admitted)));
-  }
-
-  /** Nobody hands in to a group, and `--update` means that the sender wants the earlier files replaced. */
-  #mayBeAnswer({ isPrivate, answer, mode }: Arrival): boolean {
-    const asGroup = { name: ALL_MACHINES, labels: this.#reception.listener.named.labels };
-    const isForGroup = this.#names.values().some((target) => answersTo(asGroup, target));
-    return isPrivate && !answer && !isExact(mode) && !isForGroup;
+    return await route.withAccess(arrival, (admitted) => arrivals.run(offer.name, () => receive(peer, admitted, ask)));
   }
 
   /** A refused version leaves the list before the sender hears of it. It has written nothing to the user's path. */

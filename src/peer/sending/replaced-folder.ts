@@ -11,6 +11,7 @@ import type { UpdateStyle } from '../store/stage/staged-update.ts';
 import { isExact, policyOf } from './delivery-mode.ts';
 import { OfferError } from './offer-error.ts';
 import type { Arrival } from './offer-route.ts';
+import { isAnswerOfEarlierClass } from './receipts.ts';
 import { hasBegun, nameOnDisk, publisherOf } from './received-content.ts';
 import type { SendingPeer } from './sending-peer.ts';
 
@@ -39,6 +40,9 @@ export async function replacementIn(peer: SendingPeer, entry: PlacedEntry, arriv
   const present = await entry.record();
   // Only parts would be replaced, and they are of no use to anybody.
   if (present && arrival.continues?.includes(present.sha1)) return { style: { ...style, onReplaced: 'discard' } };
+  if (present && isAnswerOfEarlierClass(peer, entry, present.sha1)) {
+    return { style: { ...style, onReplaced: 'keep', keepsUnchanged: true } };
+  }
   const stored = present && (await peer.manager.storage.version(present.sha1));
   const key = stored && uncheckedVersion(stored.subarray(0, VERSION_BYTES))?.key;
   if (key === undefined || key === options.version?.key) return { style };

@@ -79,6 +79,15 @@ export class HandOuts {
     return all.some((each) => each.id === id) ? all : [];
   }
 
+  /** Returns whether people were meant to write in a hand-out, and its path has been given to a new class since. */
+  hasLaterClass(id: string): boolean {
+    const all = this.beside(id);
+    const own = all.find((each) => each.id === id);
+    const present = all.at(-1);
+    if (!own || own === present) return false;
+    return own.keepsEdits === true || own.series !== present!.series;
+  }
+
   /** Returns the series of the next version. It changes nothing, so a command that fails begins no class. */
   seriesFor(path: string, again: SentAgain | undefined): string {
     return again === 'new-class' ? this.#randomHalf() : (this.of(path).at(-1)?.series ?? '');

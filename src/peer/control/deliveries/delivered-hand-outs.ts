@@ -3,7 +3,6 @@
 import type { PeerContent } from '../../content/peer-content.ts';
 import type { HandOutCommand } from '../../content/signing/hand-outs.ts';
 import { absentOf } from '../../discovery/machine-ids.ts';
-import type { SeenMachine } from '../../sending/seen-machines.ts';
 import type { Peer } from '../peer.ts';
 import type { DeliveryLoop } from './delivery-loop.ts';
 import type { DeliveryRecord } from './delivery-record.ts';
@@ -82,14 +81,6 @@ export class DeliveredHandOuts {
       for (const each of ofPath) given.set(each.id, each);
     }
     return [...given.values()];
-  }
-
-  /** Returns when a machine last got something to write in, with a group. Unix time in milliseconds. */
-  async lastTo(name: string, machines: () => readonly SeenMachine[]): Promise<number | undefined> {
-    const written = this.all().filter(({ keepsEdits }) => keepsEdits);
-    if (written.length === 0) return undefined;
-    const { lastForGroup } = await import('./hand-ins.ts');
-    return lastForGroup(name, written, machines())?.since;
   }
 
   get #answeredIds(): string[] {

@@ -83,15 +83,6 @@ export function hasAnswers({ answerers }: Collection): boolean {
   return answerers.some(({ handIns }) => handIns.length > 0);
 }
 
-/** Returns the hand-out for which a file of this machine counts now, unless it names another. */
-export function lastForGroup(
-  name: string,
-  handOuts: readonly GivenHandOut[],
-  machines: readonly Member[],
-): HandOut | undefined {
-  return tasksOf(handOuts, machines).find((task) => isGroupWith(name, task))?.handOut;
-}
-
 /** @param login leaves out what other logins of the machine have handed in */
 export function stateOf(answerer: Answerer, login?: string): { state: HandInState; isUnchanged?: true } {
   const handIns = answerer.handIns.filter(({ machine }) => !login || !machine || machine === login);

@@ -253,7 +253,6 @@ export class PeerService {
       ...parts,
       machine: { ...machine, folder: parts.dataFolder },
       named: () => this.settings.named,
-      handedOutAt: (from) => this.#deliveries.handOuts.lastTo(from, () => this.#deliveries.remembered()),
       onOffer,
     });
     if (this.#scope.isClosed) await this.#received.close();

@@ -173,8 +173,7 @@ export class ChannelRoute implements OfferRoute {
 
   #answerIn(offer: Offer): Arrival['answer'] {
     const said = answerOf(offer);
-    const ofPath = said && this.#options.peer.keys?.handOuts.beside(said.handOut);
-    return ofPath?.length ? { said: said!, isPresent: ofPath.at(-1)!.id === said!.handOut } : undefined;
+    return said && this.#options.peer.keys?.handOuts.beside(said.handOut).length ? said : undefined;
   }
 
   #requireProof(): void {

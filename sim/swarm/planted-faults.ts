@@ -116,9 +116,7 @@ export const FAULTS = {
     edits: {
       'paths/same-bytes.ts': [{ right: 'if (listed.sent || hasAudience(listed))', wrong: 'if (false)' }],
       'paths/path-hash.ts': [{ right: 'return await isDeliveredElsewhere(plain, peer);', wrong: 'return false;' }],
-      'control/deliveries/delivery-loop.ts': [
-        { right: 'return this.#entryId !== undefined &&', wrong: 'return false &&' },
-      ],
+      'control/previews/send-plan.ts': [{ right: 'entryId === entry.id', wrong: 'true' }],
     },
   },
   'twin-ends-share': {

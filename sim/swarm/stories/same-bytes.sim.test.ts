@@ -30,9 +30,9 @@ for (const verb of ['share', 'send']) {
       }
       await deliver('/b/app');
       if (change === 'deleted afterwards') anna.machine.disk.remove('/a');
-      assert.deepEqual(foldersOf(anna), ['/a', '/b']);
+      assert.deepEqual(foldersOf(anna), verb === 'send' ? ['/a', '/b'] : ['/b']);
       await lab.add('ben');
-      await lab.until('the delivery', () => anna.contents[1].delivery?.done === 1);
+      await lab.until('the delivery', () => anna.contents.at(-1).delivery?.done === 1);
     });
   }
 }

@@ -55,7 +55,7 @@ const torrentChoices = {
     .meta({ description: 'URLs of trackers to put into the torrent' }),
   isPrivate: z.boolean().optional().meta({ description: 'Peers find each other only through `trackers`' }),
   willOffer: z.boolean().optional().meta({
-    description: 'Whether it will be offered to machines. Two offered paths with equal files get different info hashes',
+    description: 'Whether it will be offered to machines. Until then, no other path with equal files takes over its info hash',
   }),
   leaveOutChanging: z.boolean().optional().meta({
     description: 'Leave out the files that vanish or keep changing during the hashing, instead of failing with CHANGED',

@@ -435,8 +435,8 @@ export interface ShareOptions extends SourceChoices {
    */
   readonly watch?: boolean | undefined;
   /**
-   * Whether you will `offer` the path. Recipients belong to an info hash, so two offered paths with equal files get
-   * different ones. Unless this is false, the path never takes the info hash of one that is offered already.
+   * Whether you will `offer` the path. Until you do, no other path with equal files takes over its info hash, so the
+   * offer means this path. If this is false, a path that is offered already keeps serving those files.
    */
   readonly willOffer?: boolean | undefined;
   /**

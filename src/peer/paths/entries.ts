@@ -128,7 +128,8 @@ export class Entries implements ContentOwner {
     const isSameItem = sharedMs === undefined && place === undefined;
     if (from && isSameItem && from.contents.length === 0 && !from.saved?.url) this.#passId(from, entry);
     entry.sha1s = entry.sha1s.concat(sha1);
-    if (taken && sharedMs === undefined) records.set(entry, merged(entry.saved, taken));
+    if (taken)
+      records.set(entry, merged(entry.saved, sharedMs === undefined ? taken : { deliveries: taken.deliveries }));
     if (receipt) records.set(entry, { ...entry.saved, receipts: withValue(entry.saved?.receipts, sha1, receipt) });
     if (!entry.place && entry.saved?.sha1 !== sha1) records.set(entry, { ...entry.saved, sha1 });
     if (!entry.saved) records.set(entry, NO_FIELDS);

@@ -34,11 +34,11 @@ export async function needsOwnHash(
   return await isDeliveredElsewhere(plain, peer);
 }
 
-/** A machine would take equal bytes from two paths for one item. A path that the user has moved is one item. */
+/** A machine would take equal private files from two paths for one item. A path that the user has moved is one item. */
 async function isDeliveredElsewhere(plain: MadeTorrent, peer: HashingPeer): Promise<boolean> {
   const { keys } = peer;
   const { path, audience } = hashedPathOf(plain);
-  if (!keys || audience === 'private') return false;
+  if (!keys || audience !== 'sent') return false;
   const name = { name: basename(path), audience };
   const last = await keys.deliveredPaths.lastSha1s(name);
   const own = last.get(keys.publicKeyOf(path, audience));

@@ -17,7 +17,7 @@ export type Verdict =
   | 'serve'
   /** The reverse. */
   | 'wait'
-  /** Both must serve, because recipients and followers belong to a sha1. So this path gets one of its own. */
+  /** Both must serve, so this path gets a sha1 of its own. */
   | 'own hash';
 
 export interface SameBytes {
@@ -29,12 +29,13 @@ export interface SameBytes {
   /** When its hashing began, Unix time in milliseconds. */
   readonly begunMs: number;
   readonly hasAudience: (content: PeerContent) => boolean;
+  readonly isDelivered: (sha1: string) => boolean;
   readonly storage: Pick<Storage, 'recordAt'>;
 }
 
 /** @throws CANNOT_SHARE if an incomplete download has the sha1 */
 export async function verdictOn(listed: PeerContent, share: SameBytes): Promise<Verdict> {
-  const { path, isForWatcher, willOffer, begunMs, hasAudience, storage } = share;
+  const { path, isForWatcher, willOffer, begunMs, hasAudience, isDelivered, storage } = share;
   const { folder, place, download, sha1 } = listed;
   const other = place && pathOfPlace(place);
   if (other === path) {
@@ -45,7 +46,11 @@ export async function verdictOn(listed: PeerContent, share: SameBytes): Promise<
   const isShared = download?.isShared ?? (place && (await storage.recordAt(place))?.isShared);
   if (other !== undefined && !isShared && (await isSameFile(other, path))) return 'join';
   if (isForWatcher) return 'own hash';
-  if (listed.sent || hasAudience(listed)) return willOffer === false && isServing(listed) ? 'wait' : 'own hash';
+  const isInUse = listed.sent !== undefined || hasAudience(listed) || isDelivered(sha1);
+  if (isInUse && willOffer === false && isServing(listed)) return 'wait';
+  if (listed.sent || hasAudience(listed)) return 'own hash';
+  // The delivery of an earlier share continues from whichever path serves it.
+  if (isDelivered(sha1) && (!isShared || isSharedSince(listed, begunMs))) return 'own hash';
   if (isShared) {
     if (!download || !(await mayExist(other!))) return 'replace';
     return isSharedSince(listed, begunMs) && !willOffer ? 'wait' : 'serve';

@@ -81,6 +81,7 @@ export async function sharePath(path: string, options: SharePathOptions, peer: S
     willOffer: options.willOffer,
     begunMs,
     hasAudience: peer.twins.hasAudience,
+    isDelivered: peer.twins.isDelivered,
     storage: peer.manager.storage,
   };
   const tryToAdd = (torrent: MadeTorrent) =>

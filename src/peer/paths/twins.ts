@@ -54,15 +54,27 @@ export class Twins {
     return this.#bySha1.get(sha1) ?? [];
   }
 
-  /** Returns whether recipients or followers depend on which path serves a content. */
+  /** Returns whether followers or a coming offer depend on which path serves a content. */
   readonly hasAudience = (content: PeerContent): boolean => {
     const isWatched = this.#entries.of(content)?.source?.saved.role === 'watch' && !content.isPrivate;
-    return isWatched || this.#reserved.has(content) || this.isDelivered(content.sha1);
+    return isWatched || this.#reserved.has(content);
   };
 
   /** Takes note that a content is about to be delivered. */
   reserve(content: PeerContent): void {
     this.#reserved.add(content);
+  }
+
+  /** Call this once the delivery has recorded which path it is for. */
+  endReservation(content: PeerContent): void {
+    this.#reserved.delete(content);
+  }
+
+  /** Returns the entry that serves a sha1, and its twins unless their files are known to have changed. */
+  holdersOf(sha1: string): Entry[] {
+    const serving = this.#entries.withSha1(sha1);
+    const intact = this.of(sha1).filter((each) => !hasChanged(each, sha1));
+    return serving ? [serving, ...intact] : intact;
   }
 
   /** Runs a task that decides which path serves a sha1. It must wait neither for a loop nor for another such task. */

@@ -63,7 +63,20 @@ export class Ledger {
   confirm(order: Order): void {
     for (const earlier of this.standing(order.source)) if (earlier.build !== order.build) earlier.standing = 'no';
     order.standing = 'yes';
-    for (const user of order.target.must) order.owed.add(user);
+    for (const user of order.target.must) this.owe(order, user);
+  }
+
+  /**
+   * A machine lists each sha1 once. So it refuses to correct its copy of a path if it has these public files from
+   * another path already.
+   */
+  owe(order: Order, user: User): void {
+    const { source, build, mode } = order;
+    const earlier = this.#orders.filter((each) => each !== order && each.target.may.has(user));
+    const hasOwnCopy = earlier.some((each) => each.source === source && each.build !== build);
+    const hasEqualCopy = earlier.some((each) => each.source !== source && each.build === build);
+    const mayRefuse = source.verb === 'share' && mode === 'keep-edits' && hasOwnCopy && hasEqualCopy;
+    if (!mayRefuse) order.owed.add(user);
   }
 
   /** The user has removed a path from the list, or has tried to. */
@@ -133,15 +146,16 @@ export function undelivered(order: Order, { machine, program }: User, detail = '
 
 /** Drops the promises of an order that a later command may end. */
 function giveWay(earlier: Order, { source, build, mode, target }: Request): void {
-  const isSamePath = earlier.source === source;
+  // Equal public files are one item.
+  const isSameItem = earlier.source === source || (source.verb === 'share' && earlier.build === build);
   const areRivals = earlier.source.verb === source.verb && earlier.mode === 'update' && mode === 'update';
   const isNamedAgain = !earlier.target.may.isDisjointFrom(target.may);
-  const isOutdated = isSamePath && earlier.build !== build;
+  const isOutdated = isSameItem && earlier.build !== build;
   if (isOutdated) earlier.owed.clear();
-  if (areRivals || isSamePath) for (const user of target.may) earlier.owed.delete(user);
+  if (areRivals || isSameItem) for (const user of target.may) earlier.owed.delete(user);
   // A complete delivery keeps its machines only while its commands use `--keep-edits`.
   const keepsMachines = earlier.mode === 'keep-edits' && mode === 'keep-edits';
-  const mayEnd = isSamePath ? isOutdated || isNamedAgain || !keepsMachines : areRivals && isNamedAgain;
+  const mayEnd = isSameItem ? isOutdated || isNamedAgain || !keepsMachines : areRivals && isNamedAgain;
   if (mayEnd && earlier.standing === 'yes') earlier.standing = 'maybe';
 }
 
@@ -155,7 +169,8 @@ function lastingCopies(build: Build, user: User, orders: readonly Order[]): numb
       return isSameItem && update.number > number;
     });
   if (!carriers.some(isUpdated)) return Number.POSITIVE_INFINITY;
-  // Equal bytes from two paths are two items. For each, the last delivery that arrived decides.
+  if (carriers[0].source.verb === 'share') return 0;
+  // Equal private bytes from two paths are two items. For each, the last delivery that arrived decides.
   const items = [...Map.groupBy(carriers, ({ source }) => source).values()];
   const lasting = items.filter((ofPath) => {
     const last = ofPath.findLastIndex(({ served }) => served.has(user));

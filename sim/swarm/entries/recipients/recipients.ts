@@ -158,7 +158,7 @@ export class Recipients implements EntryStory {
     const receipt = await this.#deliver({ target: this.#seats.byAddress(host) });
     await this.#seats.move(user, host);
     if (!receipt) return;
-    receipt.orders[0].owed.add(user);
+    this.#ledger.owe(receipt.orders[0], user);
     await this.#desk.requireArrival(receipt, [user]);
     await this.#seats.survey();
   }

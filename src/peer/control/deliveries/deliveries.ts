@@ -27,6 +27,7 @@ import type { Command, DeliveryLoop } from './delivery-loop.ts';
 import { type DeliveryOrder, type DeliveryRecord, ordersOf, RECORD_FORMAT } from './delivery-record.ts';
 import { requireDeliverable } from './delivery-request.ts';
 import type { DeliveryStatus } from './delivery-wait.ts';
+import { ofOtherEntries, withEntryIds, withOrders } from './equal-paths.ts';
 import { latecomersOf } from './latecomers.ts';
 import { pinnedRecord } from './pinned-record.ts';
 import { seenFileIn } from './remembered-machines.ts';
@@ -183,12 +184,14 @@ export class Deliveries {
       throw new PeerError('BAD_REQUEST', 'machines can only be asked to follow what is watched here');
     const hasTerm = this.#jobs !== undefined && !isFollowed;
     const targets = [...to, ...others.flatMap((order) => order.to)];
+    const entryId = isFollowed ? undefined : this.#peer.paths.entries.of(content)?.id;
     const record: DeliveryRecord = {
       format: RECORD_FORMAT,
       id,
       path: isFollowed ? content.sharedPath : undefined,
       to: targets,
       mode,
+      entryId,
       circle,
       confirms: command.confirm !== undefined,
       until: hasTerm ? Math.round(this.#scope.clock.unixMs()) + LIFETIME_MS : null,
@@ -204,20 +207,22 @@ export class Deliveries {
       const seen = this.#seen?.readAll() ?? [];
       const sign = (order: DeliveryOrder) => signDelivery(this.#peer, content, order);
       const signedOthers: DeliveryOrder[] = [];
-      for (const order of others.toReversed()) signedOthers.unshift({ ...order, signed: await sign(order) });
+      for (const order of others.toReversed()) signedOthers.unshift({ ...order, entryId, signed: await sign(order) });
       const signed = {
         ...record,
         ...ofHandOut,
         signed: await sign({ to, mode }),
         ...(others.length > 0 && { earlier: signedOthers }),
       };
-      const earlier = keepOthers && this.#loops.get(id)?.remainder;
+      const open = this.#loops.get(id)?.remainder;
+      const earlier = open && (keepOthers ? open : ofOtherEntries(open, entryId));
       await this.#replace(earlier ? withEarlierTargets(signed, earlier, seen) : signed, command);
       if (this.#loops.get(id)!.isOrphan) {
         await this.#drop(id);
         throw unknownContent(content.sha1);
       }
     });
+    this.#peer.paths.twins.endReservation(content);
     await this.#withdrawSuperseded(id);
     // The user may switch this machine off as soon as the command has ended.
     if (this.#jobs) await this.#loops.get(id)?.pinned();
@@ -242,7 +247,7 @@ export class Deliveries {
   changed(sha1: string): void {
     for (const id of [sha1, ...this.#followed]) {
       this.#loops.get(id)?.wake();
-      this.#dropIfOrphan(id);
+      this.#followPaths(id);
     }
   }
 
@@ -366,9 +371,14 @@ export class Deliveries {
     }
   }
 
-  async #resume(record: DeliveryRecord): Promise<void> {
-    if (record.until !== null) await this.handOuts.adopt(record, record.until - LIFETIME_MS);
-    await this.#start(record);
+  async #resume(stored: DeliveryRecord): Promise<void> {
+    const { id, until } = stored;
+    if (until !== null) await this.handOuts.adopt(stored, until - LIFETIME_MS);
+    const record = withEntryIds(stored, this.#peer.paths.entries.withSha1(id)?.id);
+    // Its entry must be on the disk before the record can move to a twin.
+    if (record !== stored) await this.#jobs!.save(id, record).catch(this.#warn);
+    const held = withOrders(record, (order) => this.#isHeld(id, order));
+    await (held ? this.#start(held) : this.#jobs!.save(id, undefined).catch(this.#warn));
   }
 
   /** A machine that returns must not get last night's build from another folder first. */
@@ -430,14 +440,37 @@ export class Deliveries {
     loop.wake();
     this.#wakeup.news();
     if (record.mode === 'follow') this.#followed.add(record.id);
-    this.#dropIfOrphan(record.id);
+    this.#followPaths(record.id);
   }
 
-  #dropIfOrphan(id: string): void {
+  /** Ends the commands whose paths no longer have the content. The others continue from the path that serves it now. */
+  #followPaths(id: string): void {
     const loop = this.#loops.get(id);
-    if (!loop?.isOrphan) return;
-    this.#scope.spawn(() => this.#enqueue(id, async () => this.#loops.get(id) === loop && (await this.#drop(id))));
+    const isHeld = (order: DeliveryOrder) => this.#isHeld(id, order);
+    if (!loop || (!loop.isOrphan && loop.orders.every(isHeld))) return;
+    const follow = async () => {
+      const content = await this.#peer.contents.settled(id);
+      if (this.#loops.get(id) !== loop) return;
+      const record = content && withOrders(loop.record, isHeld);
+      if (!record) return await this.#drop(id);
+      await loop.close();
+      await this.#jobs?.save(id, record).catch(this.#warn);
+      await this.#start(record);
+    };
+    this.#scope.spawn(() => this.#enqueue(id, follow));
   }
+
+  #isHeld(sha1: string, { entryId }: DeliveryOrder): boolean {
+    if (entryId === undefined) return true;
+    const { entries, twins } = this.#peer.paths;
+    const entry = entries.get(entryId);
+    return entry !== undefined && twins.holdersOf(sha1).includes(entry);
+  }
+
+  /** The next start tries again. */
+  readonly #warn = ({ message }: Error): void => {
+    this.#scope.logger.warn(`cannot save the change of a delivery: ${message}`);
+  };
 
   async #drop(id: string): Promise<void> {
     const { logger } = this.#scope;
@@ -449,8 +482,7 @@ export class Deliveries {
     if (!this.#jobs) return;
     const lacking = loop.summary.missing.map(({ name }) => shownName(name));
     if (lacking.length > 0) logger.info(`${id} was removed or replaced before it reached ${lacking.join(', ')}`);
-    // The next start tries again.
-    await this.#jobs.save(id, undefined).catch((error) => logger.warn(`cannot delete a delivery: ${error.message}`));
+    await this.#jobs.save(id, undefined).catch(this.#warn);
   }
 
   #loopOf(sha1: string): DeliveryLoop | undefined {

@@ -18,7 +18,7 @@ import type { Jobs } from '../../store/jobs.ts';
 import { CHANGES } from '../../store/storage.ts';
 import type { DeliverySummary, MachineStatus } from '../peer-control.ts';
 import { withOwnKey } from './delivered-version.ts';
-import type { DeliveryEnd, DeliveryRecord } from './delivery-record.ts';
+import { type DeliveryEnd, type DeliveryOrder, type DeliveryRecord, ordersOf } from './delivery-record.ts';
 import { type RunOptions, sourceOf, startRun } from './delivery-run.ts';
 import { shownTargets, statusOfRow, tally, tallyOfLaterClass, withoutRun, withoutSource } from './delivery-summary.ts';
 import { type DeliveryStatus, DeliveryWait } from './delivery-wait.ts';
@@ -77,7 +77,7 @@ export class DeliveryLoop {
   #wanted: DeliveryRecord;
   readonly #parts: LoopParts;
   readonly #command: Command | undefined;
-  /** The entry that it belongs to. Undefined for a watched path. */
+  /** The entry that serves its content. Undefined for a watched path. */
   readonly #entryId: string | undefined;
   readonly #scope: Scope;
   readonly #recipients: Recipients;
@@ -128,6 +128,10 @@ export class DeliveryLoop {
     return { ...this.#wanted, machines: this.#recipients.owed, pins: this.#recipients.pins, end };
   }
 
+  get orders(): DeliveryOrder[] {
+    return ordersOf(this.#wanted);
+  }
+
   get source(): PeerContent | undefined {
     return this.#hasLostEntry ? undefined : sourceOf(this.#parts.peer, this.#wanted);
   }
@@ -136,13 +140,13 @@ export class DeliveryLoop {
     return this.source !== undefined && hasChanged(this.source);
   }
 
-  /** A twin that takes over the sha1 inherits no recipients. */
+  /** True once a twin serves the sha1. */
   get #hasLostEntry(): boolean {
     const { entries } = this.#parts.peer.paths;
     return this.#entryId !== undefined && entries.get(this.#entryId) !== entries.withSha1(this.#wanted.id);
   }
 
-  /** True once its content is removed, or its path is no longer watched. */
+  /** True once its content is removed or served from another path, or its path is no longer watched. */
   get isOrphan(): boolean {
     const { path } = this.#wanted;
     return path === undefined ? !this.source : !this.#parts.peer.paths.isWatched(path);

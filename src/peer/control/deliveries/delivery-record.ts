@@ -22,6 +22,8 @@ export interface DeliveryRecord {
   readonly path?: string | undefined;
   readonly to: readonly string[];
   readonly mode: DeliveryMode;
+  /** The ID of the entry that the user has named. Missing for `follow`, and in releases up to 0.7.0. */
+  readonly entryId?: string | undefined;
   /** Without it, the offers carry the content's own version. */
   readonly signed?: DeliveredVersion | undefined;
   /** The sha1s of the earlier tries of its command. Such a delivery is never stored. */
@@ -52,10 +54,10 @@ export interface DeliveryRecord {
 }
 
 /** What one command has asked for. */
-export type DeliveryOrder = Pick<DeliveryRecord, 'to' | 'mode' | 'signed'>;
+export type DeliveryOrder = Pick<DeliveryRecord, 'to' | 'mode' | 'signed' | 'entryId'>;
 
 /** Returns the commands of a delivery, the latest first. Each target belongs to one of them. */
-export function ordersOf({ to, mode, signed, earlier = [] }: DeliveryRecord): DeliveryOrder[] {
+export function ordersOf({ to, mode, signed, entryId, earlier = [] }: DeliveryRecord): DeliveryOrder[] {
   const inherited = new Set(earlier.flatMap((order) => order.to));
-  return [{ to: to.filter((target) => !inherited.has(target)), mode, signed }, ...earlier];
+  return [{ to: to.filter((target) => !inherited.has(target)), mode, signed, entryId }, ...earlier];
 }

@@ -6,6 +6,7 @@ import type { SourceChoices } from '../../disk/tree/source.ts';
 import type { Entry } from '../../paths/entry.ts';
 import type { Deliveries } from '../deliveries/deliveries.ts';
 import { type DeliveryOrder, ordersOf } from '../deliveries/delivery-record.ts';
+import { withOrders } from '../deliveries/equal-paths.ts';
 import { pinnedRecord } from '../deliveries/pinned-record.ts';
 import type { ChoiceNotes } from '../exclusions/choice-notes.ts';
 import { startingChoices } from '../exclusions/starting-choices.ts';
@@ -50,16 +51,23 @@ export async function planToShare({ peer, notes }: PlanParts, path: string, watc
 
 /** @param id a sha1, or the ID of an entry @throws {PeerError} NOT_FOUND, NOT_CORRECTABLE */
 export async function planToCorrect(
-  { peer: { paths }, notes }: PlanParts,
+  { peer: { paths, contents }, notes }: PlanParts,
   deliveries: Deliveries,
   id: string,
 ): Promise<SendPlan> {
   const named = paths.entries.get(id);
   const entry = named ?? paths.entries.withSha1(id);
   if (!entry) throw unknownContent(id);
-  const earlier = entry.contents.findLast(({ sha1 }) => (named || sha1 === id) && deliveries.recordOf(sha1));
-  const record = earlier && deliveries.recordOf(earlier.sha1);
-  const path = earlier?.sharedPath;
+  const ownPart = (sha1: string) => {
+    const whole = deliveries.recordOf(sha1);
+    return whole && withOrders(whole, ({ entryId }) => entryId === entry.id);
+  };
+  const servedElsewhere = entry.twinSha1s.flatMap((sha1) => contents.get(sha1) ?? []);
+  const earlier = [...servedElsewhere, ...entry.contents].findLast(
+    ({ sha1 }) => (named || sha1 === id) && ownPart(sha1),
+  );
+  const record = earlier && ownPart(earlier.sha1);
+  const path = earlier?.sharedPath && entry.path;
   if (!earlier || !record || path === undefined) throw notCorrectable('you have not sent it from your own files');
   if (record.end === 'withdrawn') throw notCorrectable('its delivery was ended; send it anew');
   if (record.confirms) throw notCorrectable('you confirmed each code, which the pages cannot do; repeat the command');

@@ -19,29 +19,36 @@ async function room(lab, isClone) {
 }
 
 for (const stranger of ['another machine', 'a clone']) {
-  for (const target of ['address', 'tile']) {
-    for (const restarts of [false, true]) {
-      simulate(
-        `${stranger} gets nothing of what waits for the ${target}${restarts ? ' after a restart' : ''}`,
-        async (lab) => {
-          const { teacher, anna, other, send, ...targets } = await room(lab, stranger === 'a clone');
-          await anna.stop();
-          await send(targets[target]);
-          if (restarts) await teacher.stop().then(() => teacher.start());
-          other.machine.moveTo(targets.address);
-          await other.start();
-          await lab.sleep(NOTICED_MS);
-          await anna.start();
-          await lab.until('the delivery', () => teacher.contents[0].delivery.state === 'complete');
-          assert.deepEqual([String(lab.read(anna, COPY)), other.contents], ['confidential', []]);
-          assert.partialDeepStrictEqual(teacher.contents[0].delivery, {
-            to: [targets.address],
-            toNames: ['anna'],
-            total: 1,
-          });
-        },
+  for (const restarts of [false, true]) {
+    const when = restarts ? ' after a restart' : '';
+    const sendBeforeMove = async (lab, target) => {
+      const { teacher, anna, other, send, ...targets } = await room(lab, stranger === 'a clone');
+      await anna.stop();
+      await lab.sleep(1_000);
+      await send(targets[target]);
+      if (restarts) await teacher.stop().then(() => teacher.start());
+      other.machine.moveTo(targets.address);
+      await other.start();
+      await lab.sleep(NOTICED_MS);
+      await anna.start();
+      await lab.sleep(NOTICED_MS);
+      const { delivery } = teacher.contents[0];
+      assert.partialDeepStrictEqual(delivery, { state: 'complete', to: [targets.address], total: 1 });
+      return { anna, other, delivery };
+    };
+
+    simulate(`${stranger} gets nothing of what waits for a tile${when}`, async (lab) => {
+      const { anna, other, delivery } = await sendBeforeMove(lab, 'tile');
+      assert.deepEqual(
+        [String(lab.read(anna, COPY)), other.contents, delivery.toNames],
+        ['confidential', [], ['anna']],
       );
-    }
+    });
+
+    simulate(`an address means ${stranger} that answers there${when}, and not its former holder`, async (lab) => {
+      const { anna, other } = await sendBeforeMove(lab, 'address');
+      assert.deepEqual([String(lab.read(other, COPY)), anna.contents], ['confidential', []]);
+    });
   }
 
   simulate(`a typed address means ${stranger} that has had it for only a second`, async (lab) => {
@@ -67,5 +74,23 @@ for (const when of ['has', 'gets']) {
     anna.machine.moveTo(next);
     await lab.until('the delivery', () => teacher.contents[0].delivery.state === 'complete');
     assert.equal(String(lab.read(anna, COPY)), 'confidential');
+  });
+}
+
+for (const cable of ['is still installed', 'was used by the running peer', 'has gone without a trace']) {
+  simulate(`a laptop moves to Wi-Fi, and the card of its cable ${cable}`, async (lab) => {
+    const { teacher, anna, send, tile } = await room(lab, false);
+    if (cable !== 'was used by the running peer') await anna.stop();
+    if (cable === 'is still installed') lab.write(anna, '/sys/class/net/eth0/address', `${anna.machine.mac}\n`);
+    anna.machine.mac = '02:ff:ff:ff:ff:01';
+    anna.machine.moveTo();
+    await anna.start();
+    await send(tile);
+    await lab.sleep(2 * NOTICED_MS);
+    const { state, missing } = teacher.contents[0].delivery;
+    if (cable === 'has gone without a trace') {
+      assert.match(missing[0].reason, /cannot be told from a clone/);
+      assert.deepEqual(anna.contents, []);
+    } else assert.deepEqual([state, String(lab.read(anna, COPY))], ['complete', 'confidential']);
   });
 }

@@ -1,4 +1,4 @@
-import type { PeerSettings } from '../peer-process.ts';
+import { type PeerSettings, PORT } from '../peer-process.ts';
 import { Program } from '../scenario/program.ts';
 import { noise } from '../scenario/source.ts';
 import { Machine } from '../world/machine.ts';
@@ -37,6 +37,14 @@ export class Lab {
   install(name: string, { labels, bytesPerSecond = GIGABIT, ...settings }: MachineOptions = {}): Program {
     const machine = new Machine(this.network, name, bytesPerSecond);
     const program = new Program(machine, { logging: { level: 'debug', format: 'json' }, ...settings }, labels);
+    this.#programs.push(program);
+    return program;
+  }
+
+  /** Adds a second user to a machine. Her peer does not run yet. */
+  addLogin({ machine, settings, labels }: Program, user: string): Program {
+    const own = { data: `/${user}/data`, downloads: `/${user}/downloads`, port: PORT + 1 };
+    const program = new Program(machine, { ...settings, ...own }, labels);
     this.#programs.push(program);
     return program;
   }

@@ -17,8 +17,8 @@ export class Machine {
   hostName: string;
   /** Change it with `moveTo`. */
   host: string;
-  /** No other machine has it, and it never changes. */
-  readonly mac: string;
+  /** No other machine has it. It stays when the address changes. */
+  mac: string;
   readonly disk: Disk;
   readonly card: NetworkCard;
   readonly udp = new Set<DatagramPort>();

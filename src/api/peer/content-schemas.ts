@@ -122,6 +122,9 @@ export const PeerContentSchema = z
       description:
         "Only for a received content: the ID of the sender's hand-out. Its first half is the same for all classes that get one path",
     }),
+    replyTo: z.string().optional().meta({
+      description: 'Only for a received content: a target for sending that means the login that has sent it',
+    }),
     answerTo: z
       .array(z.object({ handOut: z.string(), machine: z.string(), isUnchanged: z.boolean() }))
       .optional()

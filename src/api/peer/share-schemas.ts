@@ -55,7 +55,8 @@ const torrentChoices = {
     .meta({ description: 'URLs of trackers to put into the torrent' }),
   isPrivate: z.boolean().optional().meta({ description: 'Peers find each other only through `trackers`' }),
   willOffer: z.boolean().optional().meta({
-    description: 'Whether it will be offered to machines. Until then, no other path with equal files takes over its info hash',
+    description:
+      'Whether it will be offered to machines. Until then, no other path with equal files takes over its info hash',
   }),
   leaveOutChanging: z.boolean().optional().meta({
     description: 'Leave out the files that vanish or keep changing during the hashing, instead of failing with CHANGED',
@@ -257,6 +258,9 @@ export const MachinesSchema = z
         stall: StallSchema.optional(),
         mistake: z.enum(['key', 'name']).optional().meta({
           description: 'Only if it is `silent`, and waiting will not help: the keys differ, or the name is mistyped',
+        }),
+        isAmbiguous: z.boolean().optional().meta({
+          description: 'Only with the mistake `name`: the target means several logins, so none gets a private content',
         }),
         needsUpgrade: z.boolean().optional().meta({
           description:

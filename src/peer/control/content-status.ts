@@ -67,6 +67,7 @@ export function contentStatus(
     ...(sharedPath !== undefined && { isShared: true }),
     ...(content.sent && { sentBy: content.sent.from }),
     ...(receipt?.handOut && { handOut: receipt.handOut }),
+    ...(receipt?.replyTo && { replyTo: receipt.replyTo }),
     ...(receipt?.answerTo && { answerTo: [...receipt.answerTo] }),
     added: content.addedMs ?? null,
     bytesDone: download?.bytesDone ?? 0,

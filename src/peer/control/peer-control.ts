@@ -112,6 +112,8 @@ export interface ContentStatus {
    * corrections. Its first half is the same for all classes that get one path.
    */
   readonly handOut?: string | undefined;
+  /** Only for a received content of `send`: a target that means the login that has sent it, as it claims. */
+  readonly replyTo?: string | undefined;
   /** Only for a hand-in: the hand-outs of this peer's user that it names. */
   readonly answerTo?: AnsweredHandOut[] | undefined;
   /** Unix time in milliseconds; null if an earlier release added it. */
@@ -633,6 +635,8 @@ export interface MachineStatus {
    * Only if it is `silent`, and waiting will not help: the keys differ, or the name is mistyped. `reason` says more.
    */
   readonly mistake?: 'key' | 'name' | undefined;
+  /** Only with the mistake `name`: the target means several logins, so none gets a private content. */
+  readonly isAmbiguous?: boolean | undefined;
   /** Only if it is `paused`: it gets no offer, because its release cannot receive such a long list of files. */
   readonly needsUpgrade?: boolean | undefined;
   /** For both users to compare, if the content is sent privately and there is no key. */

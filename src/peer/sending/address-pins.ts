@@ -1,8 +1,9 @@
-// A typed address means the machine that has it when the user sends. Within days, DHCP may give that machine another
+// A typed address means the machine that answers there. Within days, DHCP may give that machine another
 // address, and its old one to a stranger. So a delivery pins each address to the first machine that it finds there.
 
 import type { KnownMachine, MachineTable } from './machine-table.ts';
-import { isAddress, isSameAddress, pinnedTarget, pinOf } from './targets.ts';
+import { isOtherLogin, isSameComputer } from './one-login.ts';
+import { isAddress, pinnedTarget, pinOf } from './targets.ts';
 
 /** The pinned targets of each typed address. One machine may run several peers. */
 export type StoredPins = Readonly<Record<string, readonly string[]>>;
@@ -23,9 +24,14 @@ export class AddressPins {
     return this.#pins.values().every(({ length }) => length > 0);
   }
 
+  /** Returns the pinned targets of a typed address. Any other target stands for itself. */
+  of(target: string): readonly string[] {
+    return this.#pins.get(target) ?? [target];
+  }
+
   /** Like `MachineTable.includes`, but a typed address includes only the machine that it is pinned to. */
   includes(table: MachineTable, machine: KnownMachine, target: string): boolean {
-    return (this.#pins.get(target) ?? [target]).some((each) => table.includes(machine, each));
+    return this.of(target).some((each) => table.includes(machine, each));
   }
 
   /** Call this when a run begins. Only an answer from then on shows who has an address. */
@@ -39,30 +45,12 @@ export class AddressPins {
       if (!table.includes(machine, address) || this.includes(table, machine, address)) continue;
       if (table.doubted.includes(machine)) continue;
       const runsBeside = (other: KnownMachine) =>
-        isSameComputer(other, machine) && this.includes(table, other, address);
+        (isSameComputer(other, machine) || isOtherLogin(machine, other)) && this.includes(table, other, address);
       if (pins.length === 0 || table.present.some(runsBeside)) this.#pin(address, machine);
     }
-  }
-
-  /** Pins each address where nobody has answered to the machine that had it last. @returns whether there was one */
-  pinAbsent(table: MachineTable): boolean {
-    let hasPinned = false;
-    for (const [address, pins] of this.#pins) {
-      if (pins.length > 0) continue;
-      const former = [...table.doubted, ...table.absent].filter(({ host }) => isSameAddress(host, address));
-      const [last] = former.sort((a, b) => b.seenAt - a.seenAt);
-      if (!last) continue;
-      this.#pin(address, last);
-      hasPinned = true;
-    }
-    return hasPinned;
   }
 
   #pin(address: string, machine: KnownMachine): void {
     this.#pins.set(address, [...this.#pins.get(address)!, pinnedTarget({ ...machine, host: address })]);
   }
-}
-
-function isSameComputer(one: KnownMachine, other: KnownMachine): boolean {
-  return one.card && other.card ? one.card === other.card : one.host === other.host && one.name === other.name;
 }

@@ -15,7 +15,7 @@ import { MAX_TARGETS_BYTES, type Offer, type Report, TOKEN_BYTES } from './offer
 import type { PrivateSender } from './private/private-sender.ts';
 import type { Recipient } from './recipient-row.ts';
 import { Recipients } from './recipients.ts';
-import { GROUP_ANSWERED_MS } from './silent-targets.ts';
+import { ANSWERED_MS, GROUP_ANSWERED_MS } from './silent-targets.ts';
 import { isAddress, sentAs } from './targets.ts';
 
 /**
@@ -42,6 +42,8 @@ const ADMIT_MS = 10_000;
 const OPENING_REPEATS = 10;
 /** From then on, only one repeat in this many goes to the group. That keeps release 0.2.0 from counting as silent. */
 const GROUP_EVERY = 3;
+/** The wait for the other logins of a machine has steps of this length, and at least one. */
+const LOGINS_STEP_MS = 50;
 
 export interface OfferedContent {
   /** 20 bytes. */
@@ -88,6 +90,8 @@ interface Offered {
   readonly carrier: PrivateSender | undefined;
   /** Since when each machine has received nothing, by id. */
   readonly stalledAtMs: Map<string, number>;
+  /** Whether the other logins of each machine have had time to answer, by id. */
+  readonly logins: Map<string, 'awaited' | 'known'>;
   repeats: number;
 }
 
@@ -173,6 +177,7 @@ export class ContentOffers {
       recipients,
       carrier,
       stalledAtMs: new Map(),
+      logins: new Map(),
       repeats: 0,
     };
     this.#offered.set(sha1, offered);
@@ -331,7 +336,7 @@ export class ContentOffers {
     // These come first, because a machine that has heard the group would report again on the direct path.
     for (const machine of this.table.present) this.#sendTo(machine, offered, isFirst);
     const early = () => (isFirst ? namesIn(offered.to) : this.#repeatedToGroup(offered));
-    const names = isLate ? this.#lateToGroup(offered) : early();
+    const names = isLate ? this.#lateToGroup(offered) : early().filter((name) => recipients.mayGoToGroup(name));
     const mayGoToGroup = !content.isPartial && !content.hasLongList?.();
     for (const targets of mayGoToGroup ? inDatagrams(names) : []) this.#search.send(this.#datagramOf(offered, targets));
     // Complete recipients help those that are behind.
@@ -343,8 +348,15 @@ export class ContentOffers {
 
   #sendTo(machine: KnownMachine, offered: Offered, isFirst: boolean): void {
     if (!machine.contact || !offered.recipients.needsOffers(machine.id)) return;
-    // Its next hello decides which command it belongs to.
-    if (offered.recipients.isPinning && this.table.doubted.includes(machine)) return;
+    const mayBeAmbiguous = offered.recipients.mayBeAmbiguous(machine);
+    // Its next hello decides whether a target means it.
+    if ((mayBeAmbiguous || offered.recipients.isPinning) && this.table.doubted.includes(machine)) return;
+    const logins = offered.logins.get(machine.id);
+    if (logins !== 'known' && mayBeAmbiguous) {
+      offered.logins.set(machine.id, 'awaited');
+      if (logins === undefined) this.#scope.spawn(() => this.#sendAfterSearch(machine, offered));
+      return;
+    }
     const own = [...new Set(offered.recipients.targetsOf(machine).map(sentAs))];
     const { hello, mailbox } = machine.contact;
     const { port } = hello;
@@ -354,6 +366,18 @@ export class ContentOffers {
     for (const targets of inDatagrams(own)) {
       this.#search.send({ ...this.#datagramOf(offered, targets, machine), ...addressee }, mailbox);
     }
+  }
+
+  /** In steps, so that the answers are read even if this process stands still for a while. */
+  async #sendAfterSearch({ id, host }: KnownMachine, offered: Offered): Promise<void> {
+    for (let ms = 0; ms < ANSWERED_MS + this.#search.slownessMsAt(host); ms += LOGINS_STEP_MS) {
+      await this.#scope.sleep(LOGINS_STEP_MS);
+      if (this.#search.isComplete) break;
+    }
+    offered.logins.set(id, 'known');
+    const machine = this.table.get(id);
+    const isOffered = this.#offered.get(formatInfoHash(offered.content.infoHash)) === offered;
+    if (machine && isOffered) this.#sendTo(machine, offered, true);
   }
 
   /** Returns the target by which a machine answered an invitation, and the others that include the same machine. */

@@ -70,6 +70,8 @@ export class MachineSearch {
   readonly #greeters = new RecentMap<string, true>(MAX_MACHINES);
   /** The other mailboxes that have made themselves known in this search. */
   readonly #awaited = new RecentMap<string, PeerEndpoint>(MAX_MET);
+  /** The hosts that have answered a call to the group. */
+  readonly #inGroup = new RecentMap<string, true>(MAX_MACHINES);
   /** Since the last tick. */
   #calls = 0;
   #mailbox: RequestSocket | undefined;
@@ -112,6 +114,11 @@ export class MachineSearch {
   /** Milliseconds that the slowest way needs to reach all machines. */
   get slownessMs(): number {
     return Math.max(0, ...this.#seekings.map(({ slownessMs }) => slownessMs));
+  }
+
+  /** Like `slownessMs`, for the peers of one host. */
+  slownessMsAt(host: string): number {
+    return this.#inGroup.has(host) ? 0 : this.slownessMs;
   }
 
   /** True if every machine that is there has answered since `begin`. In many networks, nobody can tell. */
@@ -241,6 +248,7 @@ export class MachineSearch {
   #receive(socket: RequestSocket, datagram: Uint8Array, from: PeerEndpoint): void {
     const opened = this.#seal.open(datagram);
     const message = opened ?? (this.#options.key === null ? undefined : this.#plain.open(datagram));
+    if (message?.kind === 'knock' && socket !== this.#mailbox) this.#inGroup.set(from.host, true);
     if (message?.kind === 'knock') this.#heardOf(from, true);
     else if (message?.kind === 'hello') {
       this.#greeted(message, from, opened !== undefined && message.hasKey === (this.#options.key !== null));

@@ -9,7 +9,8 @@ import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { Emitter } from '../../runtime/emitter.ts';
 import { absentIdOf, absentOf, isAt, MachineIds, pairUp } from '../discovery/machine-ids.ts';
-import { CARD_BYTES, type Hello, type Report } from './offer-messages.ts';
+import { cardAt, cardsOf } from './network-cards.ts';
+import type { Hello, Report } from './offer-messages.ts';
 import type { SeenMachine, SeenMachines } from './seen-machines.ts';
 import { answersTo, isAddress, isSameAddress, type Pin, pinOf, sentAs } from './targets.ts';
 
@@ -96,10 +97,10 @@ export class MachineTable {
   }
 
   /** A row lasts for seconds after its machine has left an address. Its next hello then counts as a change. */
-  doubt(address: string): void {
+  doubt(target: string): void {
     for (const row of this.#accepting.rows.values()) {
       const isFresh = this.#options.clock.now() - row.greetedAtMs < FRESH_MS;
-      if (!isFresh && this.includes(row.machine, address)) row.isDoubted = true;
+      if (!isFresh && row.machine.contact && this.includes(row.machine, target)) row.isDoubted = true;
     }
   }
 
@@ -320,17 +321,6 @@ export class MachineTable {
 
 function asSeen({ machine, name, host, card, labels, tracker, seenAt }: KnownMachine): SeenMachine {
   return { machine, name, host, card, labels, tracker, seenAt };
-}
-
-function cardsOf(hello: Hello | undefined): (string | undefined)[] {
-  const hexOf = (card: Uint8Array) => (card.length === CARD_BYTES ? Buffer.from(card).toString('hex') : undefined);
-  return hello?.cards?.map(hexOf) ?? [];
-}
-
-/** The address of a NAT or a tunnel has no card, so the machine's first card stands in. */
-function cardAt(hello: Hello, host: string): string | undefined {
-  const cards = cardsOf(hello);
-  return cards[hello.addresses.findIndex((each) => isSameAddress(each, host))] ?? cards.find(Boolean);
 }
 
 function refusalOf(hello: Hello, hasKey: boolean): string {

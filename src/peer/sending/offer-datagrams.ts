@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import type { PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { DatagramSeal } from '../../cluster/transport/datagram-seal.ts';
 import { deriveKey, type MemberKey } from '../../cluster/transport/member-key.ts';
@@ -38,4 +39,9 @@ export class OfferSeal {
     const opened = this.#seal.open(datagram);
     return typeof opened === 'string' ? undefined : decodeMessage(opened.content);
   }
+}
+
+/** Returns what a peer calls itself in hellos and reports. Each login has its own data folder. */
+export function identityOf(hostName: string, dataFolder: string): Uint8Array {
+  return hash('sha256', `${hostName}\n${dataFolder}`, 'buffer').subarray(0, TOKEN_BYTES);
 }

@@ -1,11 +1,10 @@
 // The side of a machine that waits for offers. It lets seekers find it, answers their calls, and passes their offers
 // on.
 
-import { createHash } from 'node:crypto';
 import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../cluster/transport/member-key.ts';
-import { withoutZone } from '../../net/address.ts';
 import { addressKind } from '../../net/address-kind.ts';
+import { installedMacs } from '../../net/installed-macs.ts';
 import { programVersion } from '../../runtime/program-version.ts';
 import { Quota } from '../../runtime/quota.ts';
 import { RecentMap } from '../../runtime/recent-map.ts';
@@ -14,8 +13,9 @@ import type { Discovery } from '../discovery/discovery.ts';
 import type { Knock } from '../discovery/machines/meeting.ts';
 import type { Network } from '../discovery/network/network.ts';
 import type { RequestSocket } from '../discovery/network/request-socket.ts';
-import { keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
-import { CARD_BYTES, type Call, type Hello, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
+import { ownCards } from './network-cards.ts';
+import { identityOf, keyMarkOf, MACHINE_PORT, OfferSeal, offerGroup } from './offer-datagrams.ts';
+import { type Call, type Hello, MAX_CARDS, type Offer, type Report, TOKEN_BYTES } from './offer-messages.ts';
 import type { ReportedProgress } from './received-content.ts';
 import type { Named } from './targets.ts';
 
@@ -33,8 +33,6 @@ const REPLY_GAP_MS = 50;
 const GREETED_MS = 900;
 /** Only the route of a public offer puts a real one in its place. */
 const NO_CHALLENGE = new Uint8Array(TOKEN_BYTES);
-/** That of a tunnel or of the loopback interface. */
-const NO_MAC = '00:00:00:00:00:00';
 const NO_REPLY = { kind: 'none', atMs: Number.NEGATIVE_INFINITY } as const;
 
 /** The machine that receives offers. Its name and its folder make its identity. */
@@ -73,6 +71,9 @@ export class OfferListener {
   /** The hosts that a meeting has named. */
   readonly #introduced = new RecentMap<string, true>(MAX_SEEKERS);
   readonly #answers: Quota;
+  /** A laptop on Wi-Fi names the card of its cable too, so that senders recognize it. That of a dock has gone by then. */
+  readonly #usedMacs = new RecentMap<string, true>(MAX_CARDS);
+  #installedMacs: readonly string[] | undefined;
   #mailbox: RequestSocket | undefined;
 
   constructor(options: OfferListenerOptions) {
@@ -80,7 +81,7 @@ export class OfferListener {
     this.#answers = new Quota(ANSWERS, options.scope.clock);
     this.#network = options.discovery.network;
     const { name, folder } = options.machine;
-    const machine = createHash('sha256').update(`${name}\n${folder}`).digest().subarray(0, TOKEN_BYTES);
+    const machine = identityOf(name, folder);
     this.#identity = { machine, instance: options.scope.random.bytes(TOKEN_BYTES) };
     const { key, port } = options;
     const [member] = options.discovery.meetings.flatMap((meeting) => meeting.member ?? []);
@@ -174,8 +175,10 @@ export class OfferListener {
     const { key, scope } = this.#options;
     this.#replies.set(formatEndpoint(seeker), { kind: 'hello', atMs: scope.clock.now() });
     this.#greetedAtMs.set(runOf(call), scope.clock.now());
-    const { addresses, macs } = this.#network.interfaces;
-    const cards = addresses.map((address) => cardOf(macs.get(withoutZone(address))));
+    const { interfaces } = this.#network;
+    for (const mac of interfaces.macs.values()) this.#usedMacs.set(mac, true);
+    this.#installedMacs ??= installedMacs();
+    const { addresses, cards } = ownCards(interfaces, [...this.#installedMacs, ...this.#usedMacs.keys()]);
     const { name, labels } = this.named;
     const hello: Hello = {
       kind: 'hello',
@@ -211,9 +214,4 @@ export class OfferListener {
 
 function runOf({ run }: Call): string {
   return Buffer.from(run).toString('hex');
-}
-
-function cardOf(mac = NO_MAC): Uint8Array {
-  if (mac === NO_MAC) return new Uint8Array(0);
-  return createHash('sha256').update(mac).digest().subarray(0, CARD_BYTES);
 }

@@ -21,7 +21,7 @@ const SIGNATURE_BYTES = 64;
 const MAX_CODE_BYTES = 32;
 const MAX_ADDRESSES_BYTES = 250;
 export const CARD_BYTES = 4;
-const MAX_CARDS = 16;
+export const MAX_CARDS = 16;
 
 /**
  * `asked`: the user of that machine has not decided yet, and may be looking at the list of files.
@@ -104,6 +104,11 @@ const MESSAGES = {
     continues: field.optional(field.list(field.bytes(INFO_HASH_BYTES, 'ct'))),
     /** With `continues`, it takes the place of `update` in a plain public offer, which otherwise names no version. */
     retry: field.optional(field.bytes(VERSION_BYTES, 'rv')),
+    // Releases up to 0.7.0 neither send nor read the rest.
+    /** Only with `handOut`: these fields of the hello of the sender's own peer, which gets the answers. */
+    machine: field.optional(field.bytes(TOKEN_BYTES, 'sm')),
+    addresses: field.optional(shortList('sa', MAX_ADDRESSES_BYTES)),
+    cards: field.optional(cardList('sc')),
   },
   /**
    * A machine tells the sender of an offer how far it is. Release 0.2.0 sends none of the optional fields but `reason`.
@@ -175,8 +180,8 @@ const MESSAGES = {
     port: field.optional(port),
     // Releases up to 0.6.0 do not send the rest.
     asksAboutKeys,
-    /** For each of `addresses`, CARD_BYTES of a hash of its MAC address; no bytes if it has none. */
-    cards: field.optional(field.list(field.bytes(undefined, 'c'), (cards) => cards.slice(0, MAX_CARDS))),
+    /** For each of `addresses`, CARD_BYTES of a hash of its MAC address; no bytes if it has none. Unused cards follow. */
+    cards: field.optional(cardList('c')),
     /** When its process began, Unix time in seconds. It orders the logins of one machine. */
     startedAt: field.optional(field.integer('s')),
     /** True if it takes torrents up to LIST_LIMITS, and reads `continues` and `ContentInfo.withheld`. */
@@ -238,6 +243,10 @@ export function answerFields({ handOut, machine, isUnchanged }: Answer): Partial
 export function offeredAs({ name, size }: Offer): OfferedAs {
   // The character that did not fit has at most four bytes.
   return { name, size, isCut: Buffer.byteLength(name) > field.MAX_TEXT_BYTES - 4 };
+}
+
+function cardList(key: string): field.Field<readonly Uint8Array[]> {
+  return field.list(field.bytes(undefined, key), (cards) => cards.slice(0, MAX_CARDS));
 }
 
 /** A list of texts, of which only the first ones that fit count. */

@@ -6,7 +6,7 @@ import { progressedAtMs, type RecipientStall, reportedStall, silentStall } from 
 import type { Silence } from './silent-targets.ts';
 
 /** A machine that was offered a content. */
-export interface Recipient extends Pick<Silence, 'mistake'> {
+export interface Recipient extends Pick<Silence, 'mistake' | 'isAmbiguous'> {
   /** Distinguishes machines of the same name, and several peers on one machine. */
   readonly id: string;
   /** The machine's name. If nothing has answered yet, the name that the user gave. */

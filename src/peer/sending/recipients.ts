@@ -22,6 +22,7 @@ import { AddressPins, type StoredPins } from './address-pins.ts';
 import type { MachineSearch } from './machine-search.ts';
 import { type KnownMachine, type MachineTable, SILENT_MS } from './machine-table.ts';
 import type { Report } from './offer-messages.ts';
+import { isGroupOf, mayMeanOtherLogin, OneLogin, type RefusedTargets } from './one-login.ts';
 import {
   deadlinesOf,
   type FinalOutcome,
@@ -36,6 +37,7 @@ import {
 import { silentStall } from './recipient-stall.ts';
 import {
   ANSWERED_MS,
+  explainPin,
   explainTarget,
   GROUP_ANSWERED_MS,
   type Silence,
@@ -60,8 +62,9 @@ export interface RecipientsOptions {
   readonly pins?: StoredPins | undefined;
   /** True if its targets come from several commands. */
   readonly hasSeveralOrders?: boolean;
-  /** True if the user's command went to an earlier process. */
-  readonly hasRestarted?: boolean;
+  /** A name or a typed address must then mean one login. */
+  readonly isPrivate?: boolean;
+  readonly refused?: RefusedTargets | undefined;
   /** A stored delivery may wait for days, so it leaves served machines alone. */
   readonly isStored?: boolean;
   /** True for a further try of a command. It too leaves alone the machines that have it, or have declined. */
@@ -115,6 +118,8 @@ export class Recipients {
   /** By the id of the machine in the table. */
   readonly #lines = new Map<string, Line>();
   readonly #pins: AddressPins;
+  /** Only for a private content. */
+  readonly #oneLogin: OneLogin | undefined;
   #run: Run | undefined;
   /** True if the table has changed since `#reviewAbsent`. That looks at all lines, so it waits for a reader. */
   #needsReview = false;
@@ -127,6 +132,7 @@ export class Recipients {
     this.#isDoneFinal = this.isStored && !options.isFollowed;
     this.#bySent = Map.groupBy(this.to, sentAs);
     this.#pins = new AddressPins(this.to, options.pins);
+    this.#oneLogin = options.isPrivate ? new OneLogin(this.#lines, options.refused) : undefined;
     for (const machine of options.machines ?? []) this.#addAbsent(machine);
   }
 
@@ -145,7 +151,8 @@ export class Recipients {
       }
       if (line.outcome || line.last) return this.#reportedRow(line, nowMs);
       const machine = isAbsentId(line.id) ? absent.get(absentIdOf(line)) : table?.get(line.id);
-      const reason = this.#options.isFollowed ? whyNoFollower(machine) : undefined;
+      const mismatch = table && !table.get(line.id) ? this.#explainPins(line, table) : undefined;
+      const reason = mismatch ?? (this.#options.isFollowed ? whyNoFollower(machine) : undefined);
       const silence = reason ? { reason } : machine && silenceOf(line.targets[0], [machine], searchedMs);
       return this.#unheardRow(line.id, line.name, silence, nowMs);
     });
@@ -153,7 +160,10 @@ export class Recipients {
       const silence = this.#run && explainTarget(target, this.#run.search, searchedMs);
       return this.#unheardRow(target, shownTarget(target), silence, nowMs);
     });
-    return [...machines, ...targets].sort((a, b) => compareNames(a.name, b.name));
+    const refused = Array.from(this.#oneLogin?.refused ?? [], ([target, reason]) =>
+      this.#unheardRow(target, target, { reason, mistake: 'name', isAmbiguous: true }, nowMs),
+    );
+    return [...machines, ...targets, ...refused].sort((a, b) => compareNames(a.name, b.name));
   }
 
   /** When `rows` may next change without an event, because a machine has been silent for too long. */
@@ -181,6 +191,11 @@ export class Recipients {
   /** For the stored record. */
   get pins(): StoredPins | undefined {
     return this.#pins.stored;
+  }
+
+  /** For the stored record. */
+  get refused(): RefusedTargets | undefined {
+    return this.#oneLogin?.refused.size ? Object.fromEntries(this.#oneLogin.refused) : undefined;
   }
 
   /** True while it waits to see which machine has a typed address. */
@@ -232,7 +247,21 @@ export class Recipients {
   /** Returns the targets that include a machine; none between runs. */
   targetsOf(machine: KnownMachine): string[] {
     const table = this.#run?.search.table;
-    return table ? this.to.filter((target) => this.#pins.includes(table, machine, target)) : [];
+    if (!table) return [];
+    return this.to.filter(
+      (target) => this.#pins.includes(table, machine, target) && !this.#oneLogin?.bars(table, machine, target),
+    );
+  }
+
+  /** Returns whether the other logins of a machine must have had time to answer before it is invited. */
+  mayBeAmbiguous(machine: KnownMachine): boolean {
+    return this.#oneLogin !== undefined && this.targetsOf(machine).every((each) => mayMeanOtherLogin(machine, each));
+  }
+
+  /** Returns whether a target may be sent by multicast, which every login hears. */
+  mayGoToGroup(target: string): boolean {
+    if (!this.#oneLogin || isAll(target)) return true;
+    return this.#run?.search.table.present.some((machine) => isGroupOf(machine, target)) ?? false;
   }
 
   needsOffers(id: string): boolean {
@@ -263,8 +292,7 @@ export class Recipients {
       stopListening,
     };
     this.#pins.begin(table);
-    // Whoever has the address now may have got it since the command.
-    if (this.#options.hasRestarted) this.#pins.pinAbsent(table);
+    this.#oneLogin?.begin(table, this.to);
     this.#meet(table, table.present);
     this.#needsReview = true;
     this.#reviewAbsent();
@@ -285,9 +313,11 @@ export class Recipients {
     if (!table || !machine) return undefined;
     const claimed = [report.calledAs, ...(report.alsoCalled ?? [])].flatMap((each) => this.#bySent.get(each) ?? []);
     // A machine answers to any address that is sent to it.
-    const targets = claimed.filter((target) => !isAddress(target) || this.#pins.includes(table, machine, target));
+    const own = claimed.filter((target) => !isAddress(target) || this.#pins.includes(table, machine, target));
+    const targets = own.filter((target) => !this.#oneLogin?.bars(table, machine, target));
     const line = this.#admits(machine, targets) ? this.#lineFor(table, machine, targets) : undefined;
     if (!line) return undefined;
+    if (!line.last) this.#oneLogin?.use(machine, targets);
     const { clock, logger } = this.#environment;
     const nowMs = clock.now();
     const stateBefore = line.last?.report.state;
@@ -323,10 +353,16 @@ export class Recipients {
 
   #meet(table: MachineTable, machines: readonly KnownMachine[]): void {
     for (const machine of machines) this.#pins.pinPresent(table, machine);
+    for (const machine of machines) this.#oneLogin?.check(table, machine, (each) => this.targetsOf(each));
     const met = machines.map((machine) => ({ machine, targets: this.targetsOf(machine) }));
     for (const { machine, targets } of met) this.#separateClone(machine, targets);
     const admitted = met.filter(({ machine, targets }) => this.#admits(machine, targets));
     for (const { machine, targets } of admitted) this.#lineFor(table, machine, targets);
+  }
+
+  #explainPins({ targets }: Line, { present }: MachineTable): string | undefined {
+    const pinned = targets.flatMap((target) => this.#pins.of(target));
+    return pinned.map((target) => explainPin(target, present)).find(Boolean);
   }
 
   /** A clone at the address of a chosen machine gets its id in the table, but must not get its line. */
@@ -404,10 +440,6 @@ export class Recipients {
   #reviewAbsent(): void {
     const table = this.#run?.search.table;
     if (!table) return;
-    if (this.#hasSearched && this.#pins.pinAbsent(table)) {
-      this.#meet(table, table.doubted);
-      this.#needsReview = true;
-    }
     if (!this.#needsReview) return;
     this.#needsReview = false;
     for (const [id, line] of this.#lines) {
@@ -441,7 +473,9 @@ export class Recipients {
   /** Returns the targets that need a row of their own. */
   #unanswered(searchedMs: number): string[] {
     const answered = new Set(this.#lines.values().flatMap(({ targets }) => targets));
-    const named = this.to.filter((target) => !isAll(target) && !answered.has(target));
+    const named = this.to.filter(
+      (target) => !isAll(target) && !answered.has(target) && !this.#oneLogin?.refused.has(target),
+    );
     // `all` needs a row only to say that every machine has another key.
     const isRefused = this.#lines.size === 0 && searchedMs >= ANSWERED_MS && this.#run?.search.table.refusing.length;
     return isRefused ? [...named, ...this.to.filter(isAll).slice(0, 1)] : named;

@@ -17,6 +17,8 @@ export interface Silence {
   readonly reason: string | undefined;
   /** Set if waiting will not help. */
   readonly mistake?: 'key' | 'name';
+  /** See `MachineStatus`. */
+  readonly isAmbiguous?: true;
 }
 
 /** Explains a target that includes no machine of a delivery. @param searchedMs as for `silenceOf` */
@@ -26,6 +28,8 @@ export function explainTarget(
   searchedMs: number,
 ): Silence | undefined {
   const { present, refusing, absent } = search.table;
+  const mismatch = explainPin(target, present);
+  if (mismatch && searchedMs >= ANSWERED_MS) return { reason: mismatch };
   const known = [...present, ...refusing, ...absent];
   const meant = known.filter((machine) => includes(target, machine));
   if (meant.length > 0) return silenceOf(target, meant, searchedMs);
@@ -46,6 +50,18 @@ export function silenceOf(target: string, meant: readonly KnownMachine[], search
   return { reason: first.refusal ?? lastSeen(first), ...(isHopeless && { mistake: 'key' }) };
 }
 
+/** Explains why a pinned target waits, although a peer that looks like its own answers. */
+export function explainPin(target: string, present: readonly KnownMachine[]): string | undefined {
+  const pin = pinOf(target);
+  if (!pin) return undefined;
+  const alike = present.find(({ machine }) => machine === pin.machine);
+  if (alike) {
+    return `a machine with its identity answers at ${alike.host}, but cannot be told from a clone by its network card; if it is the right one, send to it anew`;
+  }
+  const hasOtherLogin = pin.card !== undefined && present.some(({ card }) => card === pin.card);
+  return hasOtherLogin ? 'somebody else is logged in there, so it waits for the right login' : undefined;
+}
+
 /** Explains why a machine ignores an offer to follow. */
 export function whyNoFollower(machine: KnownMachine | undefined): string | undefined {
   if (!machine?.contact?.hello.version.startsWith('0.3.')) return undefined;
@@ -55,7 +71,8 @@ export function whyNoFollower(machine: KnownMachine | undefined): string | undef
 function includes(target: string, machine: KnownMachine): boolean {
   const pin = pinOf(target);
   if (pin) return machine.machine === pin.machine && machine.card === pin.card;
-  return isAddress(target) ? isSameAddress(machine.host, target) : answersTo(machine, sentAs(target));
+  if (isAddress(target)) return machine.isPresent && isSameAddress(machine.host, target);
+  return answersTo(machine, sentAs(target));
 }
 
 function lastSeen({ isPresent, seenAt }: KnownMachine): string | undefined {

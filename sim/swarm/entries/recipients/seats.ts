@@ -22,22 +22,13 @@ export interface Target {
   readonly isSilent?: boolean;
 }
 
-/** What the sender can know about an address. */
-interface Address {
-  /** The machines that it may have seen there last. */
-  visitors: Set<User>;
-  /** True if it has seen the only visitor there, and nowhere else since. */
-  isCertain: boolean;
-  /** The `may` of each target that waits for a machine there. */
-  waiting: Set<User>[];
-}
-
 export class Seats {
   readonly all: readonly User[];
   readonly #room: Room;
   readonly #steps: Steps;
   readonly #sender: User;
-  readonly #addresses = new Map<string, Address>();
+  /** By address, the `may` of each target that waits for a machine there. */
+  readonly #waiting = new Map<string, Set<User>[]>();
   /** When each machine last changed its address while its peer ran. */
   readonly #movedMs = new Map<User, number>();
 
@@ -72,9 +63,7 @@ export class Seats {
     const answering = this.on.filter((user) => this.#answers(user));
     await this.#sender.give('machines', (peer) => peer.machines());
     for (const user of answering) {
-      const { waiting } = this.#at(user.machine.host);
-      if (waiting.length > 0) await this.#room.world.sleep(MOVED_MS);
-      this.#addresses.set(user.machine.host, { visitors: new Set([user]), isCertain: true, waiting: [] });
+      if (this.#waiting.delete(user.machine.host)) await this.#room.world.sleep(MOVED_MS);
     }
   }
 
@@ -123,16 +112,14 @@ export class Seats {
     return { to, description: to.join(), may: new Set(named), must };
   }
 
-  /** Use it immediately, because an address means the machine that is there at the command. */
+  /** Use it immediately, because an address means the machine that answers there first. */
   byAddress(host: string): Target {
-    const { visitors, isCertain, waiting } = this.#at(host);
     const holder = this.on.find(({ machine }) => machine.host === host);
     const answers = holder !== undefined && this.#answers(holder) && !this.#steps.isRestarting;
-    const may = new Set(answers ? [holder] : visitors);
-    const isKnown = answers || isCertain;
-    if (!isKnown) waiting.push(may);
+    const may = new Set(holder ? [holder] : []);
+    if (!answers) this.#waiting.set(host, [...(this.#waiting.get(host) ?? []), may]);
     const description = `${host} (${Array.from(may, ({ machine }) => machine.name).join(' or ') || 'nobody yet'})`;
-    return { to: [host], description, may, must: isKnown ? [...may] : [], isSilent: !answers };
+    return { to: [host], description, may, must: answers ? [...may] : [], isSilent: !answers };
   }
 
   /** The user finds a machine's tile by the label of its seat. If the page has none to click, she types the name. */
@@ -150,16 +137,7 @@ export class Seats {
   }
 
   #arrive(user: User): void {
-    const here = this.#at(user.machine.host);
-    for (const other of this.#addresses.values())
-      if (other !== here && other.visitors.has(user)) other.isCertain = false;
-    if (!here.visitors.has(user)) here.isCertain = false;
-    for (const machines of [here.visitors, ...here.waiting]) machines.add(user);
-  }
-
-  #at(host: string): Address {
-    if (!this.#addresses.has(host)) this.#addresses.set(host, { visitors: new Set(), isCertain: false, waiting: [] });
-    return this.#addresses.get(host)!;
+    for (const may of this.#waiting.get(user.machine.host) ?? []) may.add(user);
   }
 }
 

@@ -68,7 +68,7 @@ async function sendAll(paths: readonly string[], source: SourcePeer, options: Se
     if (last && isOwn) {
       const arrived = machines!.everywhere(signalled, options.timeout);
       await Promise.race([arrived, nothingIsShared(peer, machines), ...(questions ? [questions.unanswerable] : [])]);
-    } else if (last) await tellHandedOver(last, view);
+    } else if (last) await tellHandedOver(last, view, source.to);
     if (failure) throw failure;
     leftOut.requireNone();
   } finally {

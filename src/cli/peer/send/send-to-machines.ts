@@ -284,7 +284,7 @@ export class SendToMachines {
     const json = { ...about, state, bytes: bytesDone, size, bytesPerSecond, reason: reason ?? undefined, code };
     const { stall, replacedSource, needsUpgrade } = machine;
     const arrival = { replaced, replacedSource, savedAs, isBeside, edits };
-    if (this.#json) printJson({ ...json, mistake, needsUpgrade, ...arrival, stall });
+    if (this.#json) printJson({ ...json, mistake, isAmbiguous: machine.isAmbiguous, needsUpgrade, ...arrival, stall });
     else if (state === 'asked' && this.showsCodes) this.#view.hint(askedLine(machine.name, name, code));
     else if (this.#purpose === 'wait' && !(needsUpgrade && this.#isWorthAWarning)) return;
     else if (state === 'done') this.#view.hint(`${called} ${this.#purpose === 'follow' ? 'follows' : 'has'} ${name}`);

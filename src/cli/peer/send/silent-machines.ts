@@ -1,6 +1,7 @@
 // A command with --background waits a moment for its machines, so that it can name a mistyped one.
 
 import { isRemembered, NotEverywhereError } from '../../../peer/control/deliveries/delivery-wait.ts';
+import { isCalled } from '../../../peer/control/machine-names.ts';
 import type { Delivery, MachineStatus } from '../../../peer/control/peer-control.ts';
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { CommandError } from '../../command-error.ts';
@@ -16,24 +17,33 @@ export function silentLine(machine: MachineStatus): string {
 
 /**
  * For commands that leave the sending to the background peer.
- * @throws {CommandError} NOT_EVERYWHERE if a machine's release is too old. The others are served
+ * @param privateTo the targets of a private delivery
+ * @throws {CommandError} NOT_EVERYWHERE if a release is too old, or a target means several logins. The others are served
  */
-export async function tellHandedOver(delivery: Delivery, view: TransferView): Promise<void> {
-  const machines = await firstAnswers(delivery);
-  for (const machine of machines.filter(isUnheard)) if (machine.reason !== null) view.warn(silentLine(machine));
+export async function tellHandedOver(
+  delivery: Delivery,
+  view: TransferView,
+  privateTo: readonly string[] = [],
+): Promise<void> {
+  const machines = await firstAnswers(delivery, privateTo);
+  for (const machine of machines.filter(isUnheard))
+    if (machine.reason !== null && !machine.isAmbiguous) view.warn(silentLine(machine));
   if (machines.length > 0 && machines.every(({ mistake }) => mistake))
     view.warn('nothing is sent until you correct that');
   else view.hint('Your peer sends it now. `swarmkeeper list` shows who lacks it, and any codes to compare.');
-  const lines = machines.filter(({ needsUpgrade }) => needsUpgrade).map(silentLine);
+  const lines = machines.filter(({ needsUpgrade, isAmbiguous }) => needsUpgrade || isAmbiguous).map(silentLine);
   if (lines.length > 0) throw Object.assign(new CommandError('NOT_EVERYWHERE', lines.join('; ')), { lines });
 }
 
 /** Returns the machines as soon as all targets have answered, or the peer knows why they do not. */
-async function firstAnswers(delivery: Delivery): Promise<MachineStatus[]> {
+async function firstAnswers(delivery: Delivery, privateTo: readonly string[]): Promise<MachineStatus[]> {
   const enough = new AbortController();
   const timer = setTimeout(() => enough.abort(), LONGEST_WAIT_MS);
+  // A remembered machine may have a second login by now.
+  const mayBeRefused = ({ host, name }: MachineStatus) =>
+    host === null && privateTo.some((target) => isCalled({ name, host: '' }, target));
   const onProgress = (all: readonly MachineStatus[]) => {
-    if (all.length > 0 && !all.some(isUnheard)) enough.abort();
+    if (all.length > 0 && !all.some(isUnheard) && !all.some(mayBeRefused)) enough.abort();
   };
   try {
     return await delivery.completed({ signal: enough.signal, onProgress });

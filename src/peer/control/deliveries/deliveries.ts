@@ -428,6 +428,7 @@ export class Deliveries {
       peer: this.#peer,
       key: this.#key,
       circle: this.circle,
+      receivingFolder: this.#options.receivingFolder,
       jobs: this.#jobs,
       offers: () => this.#opened(),
       seen: () => this.#seen?.readAll() ?? [],
@@ -533,8 +534,11 @@ export class Deliveries {
   }
 }
 
-function continuing({ id, continues = [], machines, pins }: DeliveryRecord, nextId: string): Partial<DeliveryRecord> {
-  return { continues: [...continues, id].filter((sha1) => sha1 !== nextId), machines, pins };
+function continuing(
+  { id, continues = [], machines, pins, refused }: DeliveryRecord,
+  nextId: string,
+): Partial<DeliveryRecord> {
+  return { continues: [...continues, id].filter((sha1) => sha1 !== nextId), machines, pins, refused };
 }
 
 function asNearby({ id, name, host, labels, contact, refusal }: KnownMachine): NearbyMachine {

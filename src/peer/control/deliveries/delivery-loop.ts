@@ -39,6 +39,8 @@ export interface LoopParts {
   readonly key: MemberKey | null;
   /** See `DeliveryRecord`. */
   readonly circle: string;
+  /** See `DeliveriesOptions`. */
+  readonly receivingFolder: string | undefined;
   /** Undefined if deliveries end with the process. */
   readonly jobs: Jobs<DeliveryRecord> | undefined;
   readonly offers: () => Promise<ContentOffers>;
@@ -108,7 +110,8 @@ export class DeliveryLoop {
     this.#recipients = new Recipients(record.to, this.#scope, {
       machines: record.machines,
       pins: pinsOf(record),
-      hasRestarted: this.#hasRestarted,
+      refused: record.refused,
+      isPrivate: this.source?.isPrivate === true,
       hasSeveralOrders: Boolean(record.earlier?.length),
       isStored: parts.jobs !== undefined,
       isRetry: record.continues !== undefined,
@@ -125,7 +128,8 @@ export class DeliveryLoop {
 
   get record(): DeliveryRecord {
     const end = 'end' in this.#state ? this.#state.end : undefined;
-    return { ...this.#wanted, machines: this.#recipients.owed, pins: this.#recipients.pins, end };
+    const { owed: machines, pins, refused } = this.#recipients;
+    return { ...this.#wanted, machines, pins, refused, end };
   }
 
   get orders(): DeliveryOrder[] {
@@ -354,7 +358,7 @@ export class DeliveryLoop {
   }
 
   async #open(): Promise<State> {
-    const { peer, key, circle } = this.#parts;
+    const { peer, key, circle, receivingFolder } = this.#parts;
     const held = (problem: string): State => ({ name: 'held', problem });
     if (circle !== this.#wanted.circle) return held(OTHER_CIRCLE);
     if (this.#hasRestarted && this.#wanted.confirms) return held(NOBODY_CONFIRMS);
@@ -367,7 +371,16 @@ export class DeliveryLoop {
     const knowsAny = this.#recipients.owed.length + this.#awaited.known.length > 0;
     if (!knowsAny && this.#meaningStrangers(record.to).length === 0) return held(NOBODY_KNOWN);
     const isResumed = this.#hasRestarted || record.hasRested;
-    startRun(offers, { ...this.#command, peer, key, record, content, recipients: this.#recipients, isResumed });
+    startRun(offers, {
+      ...this.#command,
+      peer,
+      key,
+      receivingFolder,
+      record,
+      content,
+      recipients: this.#recipients,
+      isResumed,
+    });
     this.wake();
     return { name: 'open', offers, wait: new DeliveryWait(this.#scope.clock.now()) };
   }

@@ -3,6 +3,7 @@
 import type { Answer } from '../../paths/entry-record.ts';
 import type { StoredPins } from '../../sending/address-pins.ts';
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
+import type { RefusedTargets } from '../../sending/one-login.ts';
 import type { OwedMachine } from '../../sending/recipients.ts';
 import type { DeliverySummary } from '../peer-control.ts';
 import type { DeliveredVersion } from './delivered-version.ts';
@@ -41,6 +42,7 @@ export interface DeliveryRecord {
   readonly machines: readonly OwedMachine[];
   /** Missing for releases up to 0.6.0. See `pinned-record.ts`. */
   readonly pins?: StoredPins | undefined;
+  readonly refused?: RefusedTargets | undefined;
   /** Release 0.5.0 takes each of these as final. */
   readonly end?: DeliveryEnd | undefined;
   /** Missing if it is not stored, if it is for `follow`, or if release 0.5.0 has begun it. */

@@ -9,6 +9,8 @@ import type { ContentOffers, OfferedContent } from '../../sending/content-offers
 import { type DeliveryMode, isExact } from '../../sending/delivery-mode.ts';
 import { judged } from '../../sending/judged-report.ts';
 import type { KnownMachine } from '../../sending/machine-table.ts';
+import { ownCards } from '../../sending/network-cards.ts';
+import { identityOf } from '../../sending/offer-datagrams.ts';
 import { answerFields, type Offer, type Report } from '../../sending/offer-messages.ts';
 import { PrivateSender, type PrivateSenderOptions } from '../../sending/private/private-sender.ts';
 import type { Recipients } from '../../sending/recipients.ts';
@@ -22,6 +24,8 @@ import { OtherFolders } from './other-folders.ts';
 export interface RunOptions extends Pick<OfferedContent, 'isResumed'>, Pick<PrivateSenderOptions, 'confirm'> {
   readonly peer: SendingPeer;
   readonly key: MemberKey | null;
+  /** See `DeliveriesOptions`. */
+  readonly receivingFolder: string | undefined;
   readonly record: DeliveryRecord;
   readonly recipients: Recipients;
   /** Its files must be open. */
@@ -77,10 +81,15 @@ function mayLoseWithheld({ download, isPrivate, version }: PeerContent, orders: 
 }
 
 /** Anybody can read or forge a public offer, so it names no hand-out. */
-function handOutFields({ peer, record, content }: RunOptions): Partial<Offer> {
+function handOutFields({ peer, record, content, receivingFolder }: RunOptions): Partial<Offer> {
   if (!content.sent || content.sharedPath === undefined) return {};
   const id = peer.keys?.handOuts.of(content.sharedPath).at(-1)?.id;
-  return { ...(id && { handOut: Buffer.from(id, 'hex') }), ...(record.answer && answerFields(record.answer)) };
+  const { machine, interfaces } = peer.discovery.network;
+  return {
+    ...(id && { handOut: Buffer.from(id, 'hex') }),
+    ...(receivingFolder && { machine: identityOf(machine.hostname(), receivingFolder), ...ownCards(interfaces) }),
+    ...(record.answer && answerFields(record.answer)),
+  };
 }
 
 /** Returns how the machines of one command are offered the content, and how their reports count. */

@@ -12,9 +12,10 @@ export function pinsOf({ pins, to, machines }: DeliveryRecord): StoredPins {
   return pins ?? Object.fromEntries(typed.map((host) => [host, pinsAt(host)]));
 }
 
-/** Replaces each typed address with its pinned targets, if it has any. */
-function pinnedTargets(to: readonly string[], { pins }: DeliveryRecord): string[] {
-  return [...new Set(to.flatMap((target) => (isAddress(target) && pins?.[target]?.length ? pins[target] : target)))];
+/** Replaces each typed address with its pinned targets, if it has any. Those of a refused one are several logins. */
+function pinnedTargets(to: readonly string[], { pins, refused }: DeliveryRecord): string[] {
+  const isPinned = (target: string) => isAddress(target) && pins?.[target]?.length && !refused?.[target];
+  return [...new Set(to.flatMap((target) => (isPinned(target) ? pins![target] : target)))];
 }
 
 /** Applies `pinnedTargets` to all targets of a record. A machine that several commands name stays with the latest. */

@@ -1,4 +1,4 @@
-// "Hand in" sends a received item back to the machine that it came from.
+// "Hand in" sends a received item back to the login that it came from.
 
 import { shownName } from '../../../runtime/text/visible-text.ts';
 import { isAt } from '../../discovery/machine-ids.ts';
@@ -28,15 +28,13 @@ export async function planToHandIn(
     throw new PeerError('NOT_COMPLETE', 'it is still arriving; hand it in afterwards');
   }
   if (!(await mayExist(path))) throw new PeerError('NOT_FOUND', `${path} is no longer there; put it back first`);
-  const sender = senderAmong(
-    await deliveries.knownMachines(),
-    content.sent!.from,
-    entry.saved?.receipts?.[content.sha1]?.host,
-  );
+  const { replyTo, host } = entry.saved?.receipts?.[content.sha1] ?? {};
+  if (replyTo !== undefined) return { path, to: [replyTo] };
+  const sender = senderAmong(await deliveries.knownMachines(), content.sent!.from, host);
   return { path, to: [pinnedTarget(sender)] };
 }
 
-/** A sender chooses its own name. As a target, that name could mean a label or all machines. */
+/** Releases up to 0.7.0 give only a name, which they choose themselves. As a target, it could mean a label or all machines. */
 function senderAmong(machines: readonly KnownMachine[], from: string, host: string | undefined): KnownMachine {
   const namesakes = machines.filter(({ name, refusal }) => name === from && !refusal);
   const isThere = (each: KnownMachine) =>

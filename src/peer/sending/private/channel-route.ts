@@ -14,6 +14,7 @@ import { mayTellOf } from '../../base/named-by-strangers.ts';
 import { parseVersion, type Version } from '../../base/versions/version.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import { modeOf } from '../delivery-mode.ts';
+import { cardAt } from '../network-cards.ts';
 import { OfferError } from '../offer-error.ts';
 import {
   answerOf,
@@ -27,6 +28,7 @@ import {
 import type { Arrival, OfferRoute, SuppliedContent } from '../offer-route.ts';
 import { folderOfSender } from '../sender-folder.ts';
 import type { SendingPeer } from '../sending-peer.ts';
+import { pinnedTarget } from '../targets.ts';
 import type { Channel } from './channel.ts';
 import { ChannelError, type Terms } from './channel-messages.ts';
 import { proofOfKey } from './proofs.ts';
@@ -134,7 +136,7 @@ export class ChannelRoute implements OfferRoute {
       options: { folder, version },
       sequence: this.#terms.hasSigned({ version }) ? offer.sequence : undefined,
       continues: offer.continues?.map((each) => formatInfoHash(each)),
-      receipt: { host: this.host, machine: this.#options.identity, handOut },
+      receipt: { host: this.host, machine: this.#options.identity, handOut, replyTo: this.#replyTo(offer) },
       answer: this.#answerIn(offer),
       maySee: (content) => this.maySee(content),
       isInReach: (content) => chosen === undefined || content.folder === chosen,
@@ -169,6 +171,13 @@ export class ChannelRoute implements OfferRoute {
   get #content(): PeerContent | undefined {
     const content = this.#sha1 === undefined ? undefined : this.#options.peer.contents.get(this.#sha1);
     return content && this.maySee(content) ? content : undefined;
+  }
+
+  #replyTo({ machine, addresses = [], cards }: Offer): string | undefined {
+    if (!machine) return undefined;
+    const { host } = this;
+    const card = cardAt({ addresses, cards }, host);
+    return pinnedTarget({ host, machine: Buffer.from(machine).toString('hex'), card });
   }
 
   #answerIn(offer: Offer): Arrival['answer'] {

@@ -16,7 +16,9 @@ export function canHandIn(content: PeerContentView): boolean {
 export function isHandInOf(received: PeerContentView, { id, isShared, delivery }: PeerContentView): boolean {
   if (!isReceived(received) || !isShared || !delivery) return false;
   const isAnswer = id === received.id || (delivery.answerTo !== undefined && delivery.answerTo === received.handOut);
-  return isAnswer && (delivery.toNames ?? delivery.to).every((name) => name === received.sentBy);
+  // Until the sender answers, the delivery shows only its address.
+  const isSender = (name: string) => name === received.sentBy || received.replyTo?.startsWith(`${name}@`);
+  return isAnswer && (delivery.toNames ?? delivery.to).every(isSender);
 }
 
 /** @param sent a hand-in of the item */

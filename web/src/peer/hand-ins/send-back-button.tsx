@@ -10,10 +10,12 @@ import { type Destination, SendDialog } from '../machines/send-dialog.tsx';
 
 /** Lets the user choose files for the sender of an item: marked answers, or her own answers to a PDF. */
 export function SendBackButton({ content }: { content: PeerContentView }) {
-  const { sentBy, folder, answerTo } = content;
+  const { sentBy, folder, answerTo, replyTo } = content;
   const [busy, setBusy] = useState(false);
   const [destination, setDestination] = useState<Destination>();
   const open = async () => {
+    if (replyTo)
+      return setDestination({ to: replyTo, name: sentBy!, about: 'Private: only the sender can accept it.' });
     setBusy(true);
     await findSender(sentBy!).then(setDestination, toastError);
     setBusy(false);
@@ -37,7 +39,7 @@ export function SendBackButton({ content }: { content: PeerContentView }) {
   );
 }
 
-/** A sender chooses its own name. As a target, that name could mean a label or all machines. */
+/** Releases up to 0.7.0 give only a name, which they choose themselves. As a target, it could mean a label or all machines. */
 async function findSender(name: string): Promise<Destination> {
   const { machines } = await getJson<NearbyMachinesView>('/api/v1/machines');
   const [sender, other] = machines.filter((machine) => machine.name === name && machine.accepts);

@@ -92,6 +92,7 @@ function recipientLook(
   if (refusal || mistake === 'key') return { ...OTHER_KEY, tone: 'danger' };
   switch (state) {
     case 'silent':
+      if (recipient.isAmbiguous) return { label: 'Several logins', icon: 'error', tone: 'danger' };
       if (mistake) return { label: 'Unknown name', icon: 'error', tone: 'danger' };
       if (presence === 'absent') return { ...OFF, tone: 'warning' };
       return { label: 'No answer', icon: 'warning', tone: 'warning' };

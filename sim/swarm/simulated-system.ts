@@ -1,10 +1,15 @@
 // Gives the peer the simulated system in place of Node's. This holds for the whole thread, and for all modules that it
 // loads afterwards.
 
+import { existsSync } from 'node:fs';
 import { enableCompileCache, registerHooks } from 'node:module';
 import { Socket } from 'node:net';
+import { pathToFileURL } from 'node:url';
+import type { Clock } from '../../src/runtime/clock.ts';
+import type { openPeerIn } from './peer-process.ts';
 
-const SOURCE = new URL('../../src/', import.meta.url).href;
+const ROOT = new URL('../../', import.meta.url).href;
+const SOURCE = `${ROOT}src/`;
 const BUILTINS: Record<string, string> = {
   'node:dgram': './builtins/dgram.ts',
   'node:fs': './builtins/fs.ts',
@@ -25,6 +30,13 @@ const STAND_INS: Record<string, string> = {
   'peer/swarm/compression/zstd.ts': './stand-ins/zstd.ts',
 };
 
+const LOADED_LATER = [
+  'store/writing/open-contents.ts',
+  'control/web-downloads.ts',
+  'control/previews/previews.ts',
+  'base/manifest/chunker.ts',
+];
+
 /** Call it once, before anything imports the peer. */
 export async function simulateSystem(): Promise<void> {
   // Native calls would bypass the simulated system.
@@ -43,27 +55,40 @@ export async function simulateSystem(): Promise<void> {
   Socket.prototype.connect = () => {
     throw new Error('a simulated peer must not open a real connection');
   };
-  await loadPeer();
-  await useSimulatedClock();
+  await loadPeer(ROOT);
+}
+
+/** Loads the peer of an earlier release into the simulated system. @param folder has the source of that release */
+export async function simulatedRelease(folder: string): Promise<typeof openPeerIn> {
+  const root = `${pathToFileURL(folder).href}/`;
+  registerHooks({
+    resolve(specifier, context, next) {
+      if (!context.parentURL?.startsWith(root)) return next(specifier, context);
+      const replacement = specifier.startsWith('./world/') ? specifier : BUILTINS[specifier];
+      return next(replacement ? new URL(replacement, import.meta.url).href : specifier, context);
+    },
+  });
+  return await loadPeer(root);
 }
 
 /** Reading modules and compiling WebAssembly take real time, which must not pass during a run. */
-async function loadPeer(): Promise<void> {
-  await import('./peer-process.ts');
-  await import('../../src/peer/store/writing/open-contents.ts');
-  await import('../../src/peer/control/web-downloads.ts');
-  await import('../../src/peer/control/previews/previews.ts');
-  await import('../../src/peer/base/manifest/chunker.ts');
+async function loadPeer(root: string): Promise<typeof openPeerIn> {
+  const peerProcess = await import(`${root}sim/swarm/peer-process.ts`);
+  const modules = LOADED_LATER.map((path) => new URL(`src/peer/${path}`, root));
+  // An earlier release may lack some of them.
+  for (const url of modules.filter((each) => root === ROOT || existsSync(each))) await import(url.href);
+  await useSimulatedClock(root);
+  return peerProcess.openPeerIn;
 }
 
 /** A few caches below the peer have no scope, and ask the system's clock for their age. */
-async function useSimulatedClock(): Promise<void> {
+async function useSimulatedClock(root: string): Promise<void> {
   const { currentProcess } = await import('./world/process.ts');
-  const { SYSTEM_CLOCK } = await import('../../src/runtime/clock.ts');
+  const { SYSTEM_CLOCK } = await import(`${root}src/runtime/clock.ts`);
   Object.assign(SYSTEM_CLOCK, {
     now: () => currentProcess().clock.now(),
     unixMs: () => currentProcess().clock.unixMs(),
     after: (ms, callback) => currentProcess().clock.after(ms, callback),
     soon: (callback) => currentProcess().clock.soon(callback),
-  } satisfies typeof SYSTEM_CLOCK);
+  } satisfies Clock);
 }

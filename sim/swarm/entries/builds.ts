@@ -8,6 +8,8 @@ import { noise, readTree } from '../scenario/source.ts';
 import type { User } from '../scenario/user.ts';
 
 export const APP = 'app';
+/** An unrelated hand-out, which may arrive at any moment. */
+export const WORKSHEET = 'worksheet';
 /** A file that a receiver adds to a delivered folder. */
 export const NOTES = 'notes';
 /** Enough for a transfer to be interrupted halfway. */

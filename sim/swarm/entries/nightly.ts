@@ -4,11 +4,11 @@
 import type { Random } from '../../../src/runtime/testing/random.ts';
 import { eventually } from '../scenario/checks.ts';
 import { pathOf } from '../scenario/entry-check.ts';
-import { describe } from '../scenario/program.ts';
+import { describe, type Row } from '../scenario/program.ts';
 import type { Room } from '../scenario/room.ts';
 import type { User } from '../scenario/user.ts';
 import { Violation } from '../world/world.ts';
-import { APP, type Build, Builds, describePath, holds, moveAway, NOTES } from './builds.ts';
+import { APP, type Build, Builds, describePath, holds, moveAway, NOTES, WORKSHEET } from './builds.ts';
 import { checkRefusal } from './refusals.ts';
 import { isExact, type Mode, Sender, type Shipment } from './sender.ts';
 import type { EntryStory, Steps } from './steps.ts';
@@ -55,6 +55,7 @@ export class Nightly implements EntryStory {
     'receiver removes': () => this.#excuseAny().order('remove', undefined, 'id'),
     'receiver renames': async () => moveAway(this.#excuseAny(), this.#destination),
     'one more machine': () => this.#addMachine(),
+    'hand-out': () => this.#handOut(),
     refusal: () => checkRefusal(this.#sender.user, this.#source, this.#steps),
   };
 
@@ -69,9 +70,11 @@ export class Nightly implements EntryStory {
 
   check(): void {
     for (const receiver of this.#receivers) {
-      const { machine, program } = receiver;
+      const { machine } = receiver;
       const isExcused = this.#excused.has(receiver);
-      const copy = program.contents.map(pathOf).find((path) => path && path !== this.#destination);
+      const copy = buildsOn(receiver)
+        .map(pathOf)
+        .find((path) => path && path !== this.#destination);
       if (copy && (isExact(this.#mode) || !isExcused))
         throw new Violation('second-copy', `${machine.name} has ${copy}`);
       if (this.#withNotes.has(receiver) && !isExcused && !machine.disk.find(`${this.#destination}/${NOTES}`)) {
@@ -90,7 +93,7 @@ export class Nightly implements EntryStory {
     const build = this.#build;
     for (const receiver of this.#receivers) {
       await eventually(receiver.machine.world, function* () {
-        const { contents } = receiver.program;
+        const contents = buildsOn(receiver);
         if (!holds(receiver, destination, build))
           yield ['files', `after ${build.label}, ${describePath(receiver, destination)}`];
         if (contents.length !== 1)
@@ -143,6 +146,14 @@ export class Nightly implements EntryStory {
     });
   }
 
+  /** A receiver gives a worksheet to everybody, which must change nothing for the builds. */
+  async #handOut(): Promise<void> {
+    const user = this.#random.pick(this.#receivers);
+    const path = `/home/${WORKSHEET}`;
+    if (!user.machine.disk.find(path)) user.machine.disk.save(path, Buffer.from('6 x 7?'));
+    await user.add('hand out a worksheet', (peer) => peer.send(path, ['all'], { keepEdits: true }));
+  }
+
   /** The stored delivery of an earlier folder must not bring its build back. */
   async #reviveOldOffers(): Promise<void> {
     await this.#steps.restartAny();
@@ -162,4 +173,8 @@ export class Nightly implements EntryStory {
     this.#withNotes.delete(receiver);
     this.#excused.delete(receiver);
   }
+}
+
+function buildsOn({ program }: User): Row[] {
+  return program.contents.filter(({ name }) => name !== WORKSHEET);
 }

@@ -10,6 +10,7 @@ import { pathOf, rowsAt } from '../scenario/entry-check.ts';
 import type { Row } from '../scenario/program.ts';
 import type { User } from '../scenario/user.ts';
 import { Violation } from '../world/world.ts';
+import { WORKSHEET } from './builds.ts';
 import type { Steps } from './steps.ts';
 
 type Command = (peer: LocalPeer, row: Row, path: string) => Promise<unknown>;
@@ -61,5 +62,5 @@ function snapshot({ program, machine }: User): Set<string> {
   for (const [path, { kind, bytes }] of machine.disk.root.walk('/')) {
     if (kind === 'file' && !path.startsWith(DATA)) lines.add(`${path} ${hash('sha1', bytes)}`);
   }
-  return lines;
+  return new Set(lines.values().filter((line) => !line.includes(WORKSHEET)));
 }

@@ -41,6 +41,7 @@ export class Program {
   /** These hold from the next start on. */
   labels: readonly string[];
   settings: PeerSettings;
+  open = openPeerIn;
   #state: State = { name: 'down' };
   #hasCommitted = false;
   #hasNews = false;
@@ -102,7 +103,7 @@ export class Program {
       this.activity.emit(line);
     });
     try {
-      const peer = await openPeerIn(process, this.settings);
+      const peer = await this.open(process, this.settings);
       const service = await process.call(() =>
         peer.serve({ uploadFolder: '/uploads', machine: { name: machine.hostName, labels: this.labels } }),
       );

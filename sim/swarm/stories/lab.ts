@@ -1,4 +1,4 @@
-import { type PeerSettings, PORT } from '../peer-process.ts';
+import { openPeerIn, type PeerSettings, PORT } from '../peer-process.ts';
 import { Program } from '../scenario/program.ts';
 import { noise } from '../scenario/source.ts';
 import { Machine } from '../world/machine.ts';
@@ -18,6 +18,8 @@ export interface MachineOptions extends PeerSettings {
 export class Lab {
   readonly world: World;
   readonly network: Network<Machine>;
+  /** The machines that are added run this until `upgrade`. */
+  release = openPeerIn;
   readonly #programs: Program[] = [];
 
   constructor(seed: number, print?: (line: string) => void) {
@@ -37,6 +39,7 @@ export class Lab {
   install(name: string, { labels, bytesPerSecond = GIGABIT, ...settings }: MachineOptions = {}): Program {
     const machine = new Machine(this.network, name, bytesPerSecond);
     const program = new Program(machine, { logging: { level: 'debug', format: 'json' }, ...settings }, labels);
+    program.open = this.release;
     this.#programs.push(program);
     return program;
   }
@@ -62,6 +65,15 @@ export class Lab {
 
   async stop(...programs: Program[]): Promise<void> {
     await Promise.all(programs.map((program) => program.stop()));
+  }
+
+  /** Gives every machine today's release, and restarts the peers that run an older one. */
+  async upgrade(): Promise<void> {
+    const outdated = this.#programs.filter(({ open, state }) => open !== openPeerIn && state === 'running');
+    await this.stop(...outdated);
+    this.release = openPeerIn;
+    for (const program of this.#programs) program.open = openPeerIn;
+    await this.start(...outdated);
   }
 
   /** Saves a file as its user would. @param data a text, or a number of random bytes */

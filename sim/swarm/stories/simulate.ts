@@ -1,5 +1,5 @@
-// Runs a test among whole peers in the simulation. Its file must be named `*.sim.test.ts`, and may import only types
-// from `src/` before this module has loaded.
+// Runs a test among whole peers in the simulation. Its file must be named `*.sim.test.ts` or `*.sim.system.test.ts`,
+// and may import only types from `src/` before this module has loaded.
 
 import { type TestContext, test } from 'node:test';
 import { simulateSystem } from '../simulated-system.ts';

@@ -101,7 +101,7 @@ test('a known machine is missed if a target includes it', (t) => {
   };
   for (const to of ['all', 'lab', 'PC-3.local']) assert.deepEqual(missed(to), [['pc-3', true]], to);
   assert.deepEqual(missed('lab-b'), [['lab-b', false]]);
-  assert.deepEqual(missed(C), [[C, true]]);
+  assert.deepEqual(missed(C), [[C, false]], 'an address does not mean its former holder');
 });
 
 test('a machine that reports for one content is owed the others, even if it leaves and cannot be saved', (t) => {

@@ -37,6 +37,12 @@ async function twoServers(t: TestContext, kind: 'http' | 'socks4', keeps?: 'ever
   return { near, far, tunnel, variables, user, assertOnlyFar };
 }
 
+async function closedProxy(): Promise<string> {
+  await using server = createServer();
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
 /** Sets the next replies. After them, the site sends its file. */
 function answerWith(site: TestSite, ...replies: ('file' | 'drop' | [number, Record<string, string>?])[]): void {
   site.answer = (request, response) => {
@@ -73,11 +79,41 @@ test('only a request without secrets leaves a SOCKS proxy that does not connect'
   user.assertHas(near);
 });
 
+for (const [failure, reply] of [
+  ['is down'],
+  ['asks for a login', [407]],
+  ['does not reach the server', [503, NOT_CONNECTED]],
+  ['forbids the server', [403, { server: 'tinyproxy' }]],
+]) {
+  test(`a token, a login or a query never bypasses an HTTP proxy that ${failure}`, async (t) => {
+    const { near, far, variables, user } = await twoServers(t, 'http');
+    if (reply) far.answer = (_request, response) => response.writeHead(...reply).end();
+    else variables.all_proxy = await closedProxy();
+    for (const [url, options] of [
+      [near.url(), WITH_TOKEN],
+      [near.url().replace('//', '//anna:secret@')],
+      [near.url('file.bin?key=1')],
+      [near.url('file.bin?download')],
+    ]) {
+      await assert.rejects(user.get(url, options), /add 127\.0\.0\.1 to no_proxy/);
+    }
+    assert.equal(near.connections, 0);
+  });
+}
+
+test('a query does not follow its list of digests around the proxy', async (t) => {
+  const { near, far, user } = await twoServers(t, 'http');
+  far.answer = (_request, response) => response.writeHead(407).end();
+  near.answer = (_request, response) => response.end(near.sha256);
+  await assert.rejects(user.get(near.url('file.bin?key=1'), { sha256: near.url('SUMS') }), /407/);
+  assert.equal(near.requests.length, 1);
+});
+
 test('a download that has left the proxy does not return to it', async (t) => {
   const { near, far, user } = await twoServers(t, 'http');
   answerWith(far, [503, NOT_CONNECTED]);
   near.stops.push('cut');
-  await user.get(near.url(), WITH_TOKEN);
+  await user.get(near.url());
   user.assertHas(near);
   assert.equal(far.requests.length, 1);
 });
@@ -94,7 +130,7 @@ test('a file takes the route of its list of digests', async (t) => {
   const { near, far, user } = await twoServers(t, 'http');
   far.answer = ({ url }, response) =>
     url!.endsWith('SUMS') ? response.end(far.sha256) : response.writeHead(407).end();
-  await assert.rejects(user.get(near.url(), { ...WITH_TOKEN, sha256: near.url('SUMS') }), /407/);
+  await assert.rejects(user.get(near.url(), { sha256: near.url('SUMS') }), /407/);
   assert.equal(near.connections, 0);
 });
 

@@ -5,7 +5,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { addressKind } from '../../net/address-kind.ts';
 import { literalAddressOf } from '../../net/http/http-client.ts';
-import { isSocks } from '../../net/http/proxy.ts';
 import { isPrivate, type WebAddress } from './typed-url.ts';
 
 /** The route without a proxy. Any other route is the host and port of its proxy. */
@@ -32,11 +31,9 @@ export function isLocal(url: URL): boolean {
   return address === undefined ? /^[^.]+(?:\.local)?$/.test(url.hostname) : addressKind(address) !== 'public';
 }
 
-/** @param proxy undefined if its variable is unusable */
-export function mayFallBack(address: WebAddress, proxy: URL | undefined, reach: Reach): boolean {
-  if (!isPrivate(address)) return reach !== 'server';
-  // SOCKS usually leads into another network, as with `ssh -D`, and the secrets are for the server there.
-  return reach === 'proxy' && proxy !== undefined && !isSocks(proxy);
+/** A header, a login or a query is meant for the server behind the proxy, however the proxy fails. */
+export function mayBypassProxy(address: WebAddress): boolean {
+  return !isPrivate(address) && new URL(address.url).search === '';
 }
 
 /** For a reply that an HTTP proxy has sent outside a tunnel. */

@@ -17,7 +17,7 @@ import {
   isLocal,
   isUnknownToProxy,
   mayBeProxyFailure,
-  mayFallBack,
+  mayBypassProxy,
   type Reach,
   type Routes,
   reachOf,
@@ -102,9 +102,10 @@ async function askOnOneRoute(address: WebAddress, request: Request, proxyOf: Pro
   const { routes = new Map(), onNote, signal } = request;
   const { origin, host, hostname } = new URL(address.url);
   const bypassing: ProxyOf = (to) => (to.host === host ? undefined : proxyOf(to));
-  if (routes.get(origin) === DIRECT) return await (await attempt(address, request, bypassing)).reply;
+  const mayBypass = mayBypassProxy(address);
+  if (mayBypass && routes.get(origin) === DIRECT) return await (await attempt(address, request, bypassing)).reply;
 
-  const mayLeave = ({ proxy, reach }: Attempt) => !routes.has(origin) && mayFallBack(address, proxy, reach);
+  const mayLeave = ({ reach }: Attempt) => mayBypass && !routes.has(origin) && reach !== 'server';
   let usual = await attempt(address, request, proxyOf);
   // A proxy repeats its refusal, but a server may have failed only once.
   if (usual.reach === 'unknown' && mayLeave(usual)) usual = await attempt(address, request, proxyOf);

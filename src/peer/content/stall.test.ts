@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { BLOCK_HEADER_BYTES, type Block, writeBlockHeader } from '../../bittorrent/peer-wire.ts';
+import { encodePartHeader } from '../../bittorrent/compression-messages.ts';
+import { encodeExtendedHandshake } from '../../bittorrent/extension-protocol.ts';
+import { BLOCK_HEADER_BYTES, type Block, encodeExtended, writeBlockHeader } from '../../bittorrent/peer-wire.ts';
 import { Scope } from '../../runtime/scope.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { TestClock } from '../../runtime/testing/test-clock.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { MemoryPeerNetwork } from '../base/transport/testing/memory-peer-transport.ts';
 import { InProcessMachine } from '../store/testing/in-process-machine.ts';
+import { OUR_NUMBERS, ZSTD } from '../swarm/session/extension-numbers.ts';
 import { content as film, hello } from '../swarm/testing/test-download.ts';
 import { TestPeer } from '../swarm/testing/test-peer.ts';
 import { DownloadManager } from './download-manager.ts';
@@ -51,12 +54,21 @@ async function downloading(t: TestContext, downloadRate = Number.POSITIVE_INFINI
     content.addPeers([{ host: 'them', port: 1 }]);
     await waitFor('the connection', () => download.connections.sessions.values().some((each) => each.isEstablished));
   };
+  /** Connects a peer that knows compression. @returns it, and the first block that it is asked for */
+  const visit = async () => {
+    const link = await network.transport('visitor').connect({ host: 'us', port: 6881 });
+    const features = { extended: true, fast: true, dht: false };
+    const asked = Promise.withResolvers<Block>();
+    const peer = new TestPeer(link, { ...hello(), features }, (_, block) => asked.resolve(block));
+    peer.out.parts([encodeExtended(0, encodeExtendedHandshake({ extensions: new Map([[ZSTD, 1]]) }))]);
+    return { peer, block: await asked.promise };
+  };
   const assertStalls = async (code: string, message: RegExp) => {
     await clock.advance(STALL_MS + TICK_MS);
     assert.equal(content.stall?.code, code, content.stall?.message);
     assert.match(content.stall.message, message);
   };
-  return { clock, disk, content, download, connect, assertStalls };
+  return { clock, disk, content, download, connect, visit, assertStalls };
 }
 
 test('a long list of files may take longer to open', async () => {
@@ -124,6 +136,43 @@ test('wrong data is no progress, however often it arrives', async (t) => {
   const { since } = content.stall!;
   await clock.advance(3 * STALL_MS);
   assert.equal(content.stall?.since, since);
+});
+
+const NO_SUCH_BLOCK = { piece: 1_000_000, begin: 0, length: 16_384 };
+const USELESS: Record<string, Answer> = {
+  'blocks of a piece that does not exist': (peer) => peer.send(NO_SUCH_BLOCK, new Uint8Array(NO_SUCH_BLOCK.length)),
+  'compressed blocks of a piece that does not exist': (peer) => {
+    const payload = Buffer.concat([encodePartHeader(NO_SUCH_BLOCK, 10_000), new Uint8Array(10_000)]);
+    peer.out.parts([encodeExtended(OUR_NUMBERS.get(ZSTD), payload)]);
+  },
+  'blocks that were not requested': (peer, block) => honest(peer, { ...block, begin: 1, length: 10_000 }),
+  'copies of one block': honest,
+};
+
+for (const [what, send] of Object.entries(USELESS)) {
+  for (const rate of [undefined, 8_000]) {
+    test(`${what} are no progress${rate ? ', even if they exceed our download limit' : ''}`, async (t) => {
+      const { clock, content, visit } = await downloading(t, rate);
+      const { peer, block } = await visit();
+      for (let ms = 0; ms < 2 * STALL_MS; ms += TICK_MS) {
+        send(peer, block);
+        await clock.advance(TICK_MS);
+      }
+      assert.equal(content.stall?.code, 'NOT_SENDING');
+    });
+  }
+}
+
+test('a block that breaks off again and again is no progress', async (t) => {
+  const { clock, content, visit } = await downloading(t);
+  for (let ms = 0; ms < 2 * STALL_MS; ms += 3 * TICK_MS) {
+    const { peer, block } = await visit();
+    peer.send(block, new Uint8Array(100));
+    await clock.advance(2 * TICK_MS);
+    peer.link.close();
+    await clock.advance(TICK_MS);
+  }
+  assert.ok(content.stall);
 });
 
 test('blames a disk that does not answer, and not the peer', async (t) => {

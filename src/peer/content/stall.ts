@@ -1,5 +1,4 @@
-import type { BlockSource } from '../swarm/block-source.ts';
-import type { Download } from '../swarm/download.ts';
+import { BlockProgress } from './block-progress.ts';
 import { type StalledContent, type StallReason, stallReason } from './stall-reason.ts';
 
 /** After this long without progress, a transfer says why. */
@@ -26,8 +25,7 @@ export class StallWatch {
   readonly #changed: () => void;
   /** Undefined while the content is paused or complete. */
   #progress: Progress | undefined;
-  /** The bytes that each source had sent at the last look. */
-  #received: WeakMap<BlockSource, number> | undefined;
+  #blocks: BlockProgress | undefined;
   #current: ContentStall | undefined;
 
   /** @param changed is called when a tick has changed `current` */
@@ -44,7 +42,7 @@ export class StallWatch {
   restart(): void {
     this.#current = undefined;
     this.#progress = undefined;
-    this.#received = undefined;
+    this.#blocks = undefined;
     this.#lastProgress();
   }
 
@@ -74,24 +72,12 @@ export class StallWatch {
     const { state, download, scope } = this.#content;
     if (state === 'paused' || state === 'seeding') return undefined;
     const mark = markOf(this.#content);
-    if ((download?.transfer && this.#isReceiving(download)) || mark !== this.#progress?.mark) {
+    this.#blocks ??= new BlockProgress();
+    const isReceiving = download?.transfer && this.#blocks.check(download);
+    if (isReceiving || mark !== this.#progress?.mark) {
       this.#progress = { mark, atMs: scope.clock.now(), unixMs: scope.clock.unixMs() };
     }
     return this.#progress;
-  }
-
-  /** On a slow link, one piece takes minutes. So unverified bytes count too, unless their sender is banned. */
-  #isReceiving({ connections, judge }: Download): boolean {
-    this.#received ??= new WeakMap();
-    let isReceiving = false;
-    for (const source of connections.sources.values()) {
-      const { total } = source.downMeter;
-      // A low download limit reads nothing for a long time after each burst.
-      const hasSent = total > (this.#received.get(source) ?? 0) || connections.brake.isHolding;
-      this.#received.set(source, total);
-      if (hasSent && source.requests.amInterested && !judge.isBanned(source)) isReceiving = true;
-    }
-    return isReceiving;
   }
 }
 

@@ -21,6 +21,10 @@ export interface BlockSource {
   /** Set while it may be asked for only these of its pieces. */
   readonly askable?: PieceSet | undefined;
   readonly downMeter: SpeedMeter;
+  /** The part of `downMeter.total` that the download needed, without `unfinishedBytes`. It never falls. */
+  readonly usefulBytes: number;
+  /** The bytes so far of a needed block. They are lost if the block breaks off. */
+  readonly unfinishedBytes?: number;
   /** How far we trust it; undefined until it has introduced itself. */
   readonly judged: JudgedPeer | undefined;
   readonly isClosed: boolean;

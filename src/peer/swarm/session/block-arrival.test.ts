@@ -43,6 +43,17 @@ describe('An arriving block', () => {
     assert.equal(requests.pipeline.requests, 3);
   });
 
+  it('counts the parts of a compressed block as unfinished, until its request is cancelled', async (t) => {
+    const { arrival, requests, blocks } = await requested(t);
+    const part = { block: blocks[0], isFirst: false, frame: undefined, wireBytes: 10, blockBytes: 100 };
+    arrival.takeCompressed(0, { ...part, isFirst: true });
+    arrival.takeCompressed(0, part);
+    assert.equal(arrival.unfinishedBytes, 200);
+    requests.cancel(blocks[0]);
+    arrival.takeCompressed(0, part);
+    assert.deepEqual([arrival.unfinishedBytes, arrival.usefulBytes], [0, 0]);
+  });
+
   it('is kept if another request is cancelled meanwhile', async (t) => {
     const { arrival, requests, blocks } = await requested(t);
     arrival.take(0, blocks[0], 0, half(1));

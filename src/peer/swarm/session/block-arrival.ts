@@ -23,6 +23,8 @@ export interface ArrivalOwner {
 export class BlockArrival {
   /** Bytes of blocks that we did not request, or that came too late. */
   unwantedBytes = 0;
+  /** Bytes of the whole blocks that were kept. */
+  usefulBytes = 0;
   readonly #sender: PeerNumber;
   readonly #owner: ArrivalOwner;
   readonly #picker: PiecePicker;
@@ -32,12 +34,19 @@ export class BlockArrival {
   #target: Uint8Array | undefined;
   /** When the arriving block began; undefined between blocks. */
   #sinceMs: number | undefined;
+  /** How much of the arriving block is there. */
+  #arrivedBytes = 0;
 
   constructor(sender: PeerNumber, owner: ArrivalOwner, picker: PiecePicker, requests: BlockRequests) {
     this.#sender = sender;
     this.#owner = owner;
     this.#picker = picker;
     this.#requests = requests;
+  }
+
+  /** The bytes so far of the arriving block; 0 unless it is needed. */
+  get unfinishedBytes(): number {
+    return this.#target ? this.#arrivedBytes : 0;
   }
 
   /** True if the arriving block takes too long. */
@@ -61,11 +70,12 @@ export class BlockArrival {
    * The same for a part of a compressed block. Only a block that is needed is unpacked.
    * @throws {CompressionError}
    */
-  takeCompressed(nowMs: number, { block, isFirst, frame, wireBytes }: ArrivedPart): readonly PeerNumber[] | undefined {
+  takeCompressed(nowMs: number, part: ArrivedPart): readonly PeerNumber[] | undefined {
+    const { block, isFirst, frame, wireBytes, blockBytes } = part;
     this.#findTarget(nowMs, block, isFirst);
     if (!this.#target) this.unwantedBytes += wireBytes;
     else if (frame) copyBytes(decompressBlock(frame, block.length), this.#target, block.begin);
-    return this.filled(nowMs, block, frame ? block.length : 0);
+    return this.filled(nowMs, block, frame ? block.length : this.#arrivedBytes + blockBytes);
   }
 
   /** Returns where the rest of a long block belongs, from `offset` on, so that the link can write it there directly. */
@@ -84,6 +94,7 @@ export class BlockArrival {
     // Otherwise, a peer could withhold what we requested for ever, and send a few other bytes now and then.
     const isRequested = pipeline.has(block);
     if (isRequested) pipeline.heard(nowMs);
+    this.#arrivedBytes = end;
     if (end < block.length) return undefined;
     const isWanted = this.#target !== undefined;
     this.#target = undefined;
@@ -93,6 +104,7 @@ export class BlockArrival {
       this.#requests.forget(block);
       return undefined;
     }
+    this.usefulBytes += block.length;
     this.#requests.arrived(block);
     return this.#picker.active(block.piece)?.endBlock(this.#sender, block);
   }
@@ -105,6 +117,7 @@ export class BlockArrival {
 
   #begin(nowMs: number, block: Block): void {
     this.#sinceMs = nowMs;
+    this.#arrivedBytes = 0;
     const active = this.#requests.expects(nowMs, block) ? this.#picker.active(block.piece) : undefined;
     const isWanted = active?.beginBlock(this.#sender, block, this.#isTooSlow);
     this.#target = isWanted ? this.#owner.bufferOf(block.piece) : undefined;

@@ -246,6 +246,14 @@ export class PeerSession implements BlockSource, PeerWireReceiver, PeerLinkEvent
     return this.#arrival.isDripping(this.#download.now());
   }
 
+  get usefulBytes(): number {
+    return this.#arrival.usefulBytes;
+  }
+
+  get unfinishedBytes(): number {
+    return this.#arrival.unfinishedBytes;
+  }
+
   /** The address at which others reach the peer. Undefined if it connected to us and does not announce its port. */
   get endpoint(): PeerEndpoint | undefined {
     if (!this.link.incoming) return this.link.remote;

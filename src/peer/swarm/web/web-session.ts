@@ -134,6 +134,11 @@ export class WebSession implements BlockSource, ReaderOwner {
     return this.#scope.isClosed;
   }
 
+  /** A server that ignores ranges must send all earlier bytes too. */
+  get usefulBytes(): number {
+    return this.downMeter.total;
+  }
+
   get isDripping(): boolean {
     const now = this.#download.now();
     return this.#fetches.values().some(({ arrival }) => arrival.isDripping(now));

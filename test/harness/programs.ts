@@ -42,6 +42,7 @@ const PACKAGES = {
   sqlite3: 'sqlite3',
   strace: 'strace',
   systemctl: 'systemd',
+  'systemd-tmpfiles': 'systemd',
   tcpdump: 'tcpdump',
   tinyproxy: 'tinyproxy-bin',
   'transmission-cli': 'transmission-cli',

@@ -1,4 +1,5 @@
 // Preloaded into a process, it behaves like an SMB share: below $REFUSED_LOCKS, a read lock cannot become a write lock.
+// With $LOCK_OUTAGE, every lock there fails, as on NFS without its lock service.
 
 #include <dlfcn.h>
 #include <errno.h>
@@ -25,6 +26,10 @@ int fcntl64(int fd, int command, ...) {
   va_start(rest, command);
   struct flock *lock = va_arg(rest, struct flock *);
   va_end(rest);
+  if (command == F_SETLK && getenv("LOCK_OUTAGE") && is_on_share(fd)) {
+    errno = ENOLCK;
+    return -1;
+  }
   if (command == F_SETLK && lock->l_type == F_WRLCK && lock->l_len == SHARED_BYTES && is_on_share(fd)) {
     errno = EACCES;
     return -1;

@@ -1,28 +1,17 @@
 // A home folder on a disk that refuses locks needs no option, and must never make a command hang.
 
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
 import { connectPeer } from '../../src/index.ts';
-import { LocalData } from '../../src/peer/control/local-data.ts';
-import { preloadedLibrary } from '../harness/preloaded-library.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { missingPrograms } from '../harness/programs.ts';
-import { runSwarmkeeper, SwarmkeeperProcess } from '../harness/start-swarmkeeper.ts';
-import { doneOf, Stage } from './stage.ts';
-
-async function homeOnShare(t) {
-  const stage = await Stage.open(t);
-  const home = stage.path('home');
-  mkdirSync(home);
-  const LD_PRELOAD = preloadedLibrary(join(import.meta.dirname, 'refused-locks.c'), stage.folder);
-  const env = { ...process.env, HOME: home, XDG_DATA_HOME: '', REFUSED_LOCKS: home, LD_PRELOAD };
-  const local = new LocalData(join(home, '.local/share/swarmkeeper-peer'), hostname());
-  t.after(() => rmSync(local.path, { recursive: true, force: true }));
-  await stage.write('home/notes', 1_000);
-  return { stage, home, env, run: (...args) => new SwarmkeeperProcess([...args, ...stage.args], { env }) };
-}
+import { runSwarmkeeper } from '../harness/start-swarmkeeper.ts';
+import { homeOnShare } from './home-on-share.ts';
+import { doneOf } from './stage.ts';
 
 describe('If the home folder refuses locks', { skip: missingPrograms('cc') }, () => {
   test('`share` works, and ends at SIGTERM', async (t) => {
@@ -50,6 +39,70 @@ describe('If the home folder refuses locks', { skip: missingPrograms('cc') }, ()
     await stage.assertSame('film', 'home/Downloads/film');
     assert.match((await runSwarmkeeper(['list'], { env })).stdout, /film/);
     assert.equal((await runSwarmkeeper(['stop'], { env })).code, 0);
+  });
+
+  test('commands name the cause during an outage, and find their list afterwards', async (t) => {
+    const { stage, env, local, succeed } = await homeOnShare(t);
+    const start = ['peer', '--background', '--api-port', '0', ...stage.args];
+    env.REFUSED_LOCKS = stage.path('elsewhere');
+    await succeed(...start);
+    await succeed('share', stage.path('home/notes'), '--background');
+    await succeed('stop');
+    const outage = { ...env, REFUSED_LOCKS: env.HOME, LOCK_OUTAGE: '1' };
+    for (const args of [start, ['stop']]) {
+      const { code, stdout, stderr } = await runSwarmkeeper(args, { env: outage });
+      assert.equal(code, 1);
+      assert.match(stdout + stderr, /its disk refuses file locks/);
+    }
+    assert.equal(local.exists, false);
+    await succeed(...start);
+    assert.match(await succeed('list'), /notes/);
+  });
+
+  for (const [what, folder, bytes, isKept] of [
+    ['the database of `get`', 'get/1', 1, true],
+    ["this machine's database in a split folder", `by-machine/${hostname()}/peer`, 1, true],
+    ["another machine's database", 'by-machine/another/peer', 1, false],
+    ['an empty peer.db', 'peer', 0, false],
+  ]) {
+    test(`${what} ${isKept ? 'prevents' : 'allows'} a new list`, async (t) => {
+      const { stage, data, local, run } = await homeOnShare(t);
+      mkdirSync(join(data, folder), { recursive: true });
+      writeFileSync(join(data, folder, 'peer.db'), Buffer.alloc(bytes));
+      await using sharing = run('share', stage.path('home/notes'));
+      const [result] = await waitFor('a result', () => /seeding|UNWRITABLE/.exec(sharing.stdout));
+      assert.equal(result, isKept ? 'UNWRITABLE' : 'seeding');
+      assert.equal(local.exists, !isKept);
+    });
+  }
+
+  test("a peer survives systemd's cleaning", { skip: missingPrograms('systemd-tmpfiles') }, async (t) => {
+    const { stage, local, succeed, ask } = await homeOnShare(t);
+    const start = ['peer', '--background', '--api-port', '0', ...stage.args];
+    // With the age 0, every file counts as old.
+    writeFileSync(stage.path('clean.conf'), `e ${local.path} - - - 0\n`);
+    const clean = () => execFileSync('systemd-tmpfiles', ['--clean', stage.path('clean.conf')]);
+    const sharesUpload = async () => /"seeding"/.test(await succeed('list', '--json'));
+    await succeed(...start);
+    clean();
+    await ask('POST', '/uploads?name=dropped', new Uint8Array(100));
+    clean();
+    await waitFor('the upload', sharesUpload);
+    await succeed('stop');
+    clean();
+    await succeed(...start);
+    await waitFor('the upload after a restart', sharesUpload);
+  });
+
+  test('the options and the name survive the loss of the local folder', async (t) => {
+    const { stage, local, succeed, ask } = await homeOnShare(t);
+    const start = ['peer', '--background', '--api-port', '0', ...stage.args];
+    await succeed(...start, '--label', 'room');
+    await ask('PATCH', '/peer/machine', { name: 'anna' });
+    await succeed('stop');
+    rmSync(local.path, { recursive: true });
+    await succeed(...start);
+    assert.partialDeepStrictEqual((await ask('GET', '/peer')).machine, { name: 'anna', labels: ['room'] });
   });
 
   test('with --data there, a command that needs a database names the cause and the remedy', async (t) => {

@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import { InvalidArgumentError, Option } from '@commander-js/extra-typings';
 import { DEFAULT_LINK_PORT } from '../../peer/control/limits.ts';
 import type { OpenPeerOptions } from '../../peer/control/open-peer.ts';
-import { lastingFolder, machineFolder, peerFolder } from '../../peer/control/peer-folder.ts';
+import { machineFolder, optionsFolder, peerFolder } from '../../peer/control/peer-folder.ts';
 import { savedNames } from '../../peer/control/saved-settings.ts';
 import { TRANSPORT_MODES } from '../../peer/control/transport-modes.ts';
 import { clusterChoice, trackerClientCommand } from '../instance/tracker-options.ts';
@@ -67,7 +67,7 @@ export function peerOptionsOf(options: PeerCommandOptions, purpose: PeerPurpose)
     ...purpose,
     data: peerFolder(options.data),
     machineData: machineFolder(options.data),
-    chosenName: savedNames(lastingFolder(options.data)).name,
+    chosenName: savedNames(optionsFolder(options.data)).name,
     cluster: { ...clusterChoice(options), instances: tracker && [tracker], mayBeOffline: purpose.mayBeOffline },
     host,
     port,

@@ -56,6 +56,11 @@ export function lastingFolder(data: string | undefined): string {
   return join(machineFolder(data), 'peer');
 }
 
+/** Returns the folder with the options, name and labels of this machine. It need not exist. */
+export function optionsFolder(data: string | undefined): string {
+  return sharedHome(data)?.findOptions() ?? lastingFolder(data);
+}
+
 /** Returns the folder with the saved key and the password, which hold for all machines of the user. */
 export function settingsFolder(data: string | undefined): string {
   return join(peerFolder(data), 'peer');

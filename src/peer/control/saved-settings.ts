@@ -8,10 +8,10 @@ import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
 import { removeFile } from '../../runtime/files/remove-file.ts';
 import { replaceFileSync } from '../../runtime/files/replace-file.ts';
+import { NAMES_FILE } from './option-files.ts';
 import { PeerError } from './peer-error.ts';
 import { settingsFolder } from './peer-folder.ts';
 
-const NAMES_FILE = 'names.json';
 const NAMES_VERSION = 1;
 /** The saved key is an ordinary key file, in which this is a comment. */
 const HEADING = '# Key for sending, format 1. `swarmkeeper key` changes it.\n';
@@ -24,7 +24,7 @@ export interface SavedNames {
   readonly labels: readonly string[];
 }
 
-/** @param folder see `lastingFolder` @throws {PeerError} BAD_SETTINGS */
+/** @param folder see `optionsFolder` @throws {PeerError} BAD_SETTINGS */
 export function savedNames(folder: string): SavedNames {
   const file = join(folder, NAMES_FILE);
   if (!existsSync(file)) return { name: undefined, labels: [] };

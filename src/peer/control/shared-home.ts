@@ -6,11 +6,12 @@
 // the data folder from the start.
 
 import { hash } from 'node:crypto';
-import { existsSync, statfsSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statfsSync, statSync } from 'node:fs';
 import { basename, dirname, join, sep } from 'node:path';
 import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
 import { refusesLocks } from '../../runtime/files/refused-locks.ts';
+import { StorageError } from '../../runtime/files/sqlite-file.ts';
 import {
   claimForMachine,
   type LockingMachine,
@@ -20,7 +21,9 @@ import {
 } from '../disk/machine-lock.ts';
 import { orNothing } from '../disk/system-errors.ts';
 import { NETWORK_DISKS } from '../paths/following/network-disks.ts';
+import { PEER_FILE } from '../store/database-format.ts';
 import { LocalData } from './local-data.ts';
+import { moveOptionFiles, optionFilesIn } from './option-files.ts';
 
 const LOCK_FILE = 'machine.db';
 const MACHINES_FOLDER = 'by-machine';
@@ -46,8 +49,14 @@ export class SharedHome {
 
   /** Returns the folder with the databases of this machine, and creates nothing. @throws {StorageError} */
   find(): string {
-    if (this.#local.exists) return this.#local.path;
-    return this.#isFirst ? this.data : this.#ownFolder;
+    return this.#local.exists ? this.#local.path : this.#inHome;
+  }
+
+  /** Returns the folder with the options, name and labels of this machine. @throws {StorageError} */
+  findOptions(): string {
+    const local = join(this.#local.path, 'peer');
+    const isUnmoved = this.#local.exists && optionFilesIn(local).length > 0;
+    return isUnmoved ? local : join(this.#inHome, 'peer');
   }
 
   /** The name of this machine as that of a folder, unless it is the first one. Its downloads go into such a folder. */
@@ -63,6 +72,7 @@ export class SharedHome {
   reserve(): string | undefined {
     const isMoved = this.#moveIfRefused();
     const holder = this.#divide();
+    if (this.#local.exists) this.#protectLocalData();
     if (!isMoved && holder === undefined) return undefined;
     const result = `this machine keeps its own list of contents, in ${this.find()}`;
     if (isMoved) return `your home folder refuses file locks, so ${result}`;
@@ -91,6 +101,10 @@ export class SharedHome {
     return !this.#hasLocalLocks && !this.#local.exists;
   }
 
+  get #inHome(): string {
+    return this.#isFirst ? this.data : this.#ownFolder;
+  }
+
   get #isFirst(): boolean {
     if (existsSync(this.#ownFolder)) return false;
     const isNamed = orNothing(() => statSync(join(this.data, LOCK_FILE)).size);
@@ -102,8 +116,18 @@ export class SharedHome {
     if (this.#hasLocalLocks || this.#local.exists) return false;
     // `share` works even if the home folder is full or read-only.
     orNothing(() => makeFolder(this.data, PRIVATE_FOLDER));
+    if (!refusesLocks(this.data)) return false;
+    // A database proves that locks have worked here, so they will probably work again.
+    const database = databaseIn(existsSync(this.#ownFolder) ? this.#ownFolder : this.data);
+    if (database !== undefined) throw lockOutage(database);
     // Without a local folder, the first database fails, and names the remedy.
-    return refusesLocks(this.data) && this.#local.create();
+    return this.#local.create();
+  }
+
+  #protectLocalData(): void {
+    // If the home folder is full or read-only, the options stay in use where they are.
+    orNothing(() => moveOptionFiles(join(this.#local.path, 'peer'), join(this.#inHome, 'peer')));
+    this.#local.protect();
   }
 
   /** @returns the machine that has the data folder, if this one has just got its own */
@@ -135,6 +159,20 @@ export class SharedHome {
       return undefined;
     }
   }
+}
+
+/** Returns a database of the background peer or of `get`. A start that got no lock leaves only an empty file. */
+function databaseIn(folder: string): string | undefined {
+  const downloads = orNothing(() => readdirSync(join(folder, 'get'))) ?? [];
+  const peers = ['peer', ...downloads.map((name) => join('get', name))];
+  const paths = peers.map((peer) => join(folder, peer, PEER_FILE));
+  return paths.find((path) => orNothing(() => statSync(path).size));
+}
+
+function lockOutage(database: string): StorageError {
+  const problem = `cannot open your list at ${database}: its disk refuses file locks`;
+  const advice = 'try again when they work, or begin a new list on a local disk with --data';
+  return new StorageError('UNWRITABLE', database, `${problem}; ${advice}`);
 }
 
 function mayBeShared(folder: string, home: string): boolean {

@@ -4,7 +4,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { createPrivateFile, makePrivate, PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
-import { closeQuietly, StorageError, storageError } from '../../runtime/files/sqlite-file.ts';
+import { closeQuietly, requireLocks, StorageError, storageError } from '../../runtime/files/sqlite-file.ts';
 
 export const LOCK_FILE = 'lock.db';
 
@@ -39,7 +39,9 @@ export function lockFolder(folder: string): { release(): void } {
   } catch (cause) {
     closeQuietly(db);
     const error = lockError(path, cause);
-    throw error.code === 'IN_USE' ? new FolderInUseError(folder, cause) : error;
+    if (error.code !== 'IN_USE') throw error;
+    requireLocks(path, 'the lock');
+    throw new FolderInUseError(folder, cause);
   }
   return { release: () => closeQuietly(db) };
 }

@@ -51,8 +51,9 @@ export function lockForMachine(path: string, machine: LockingMachine, mayTakeOve
   try {
     makeFolder(dirname(path), PRIVATE_FOLDER);
     if (!existsSync(path)) createPrivateFile(path);
-    db = new DatabaseSync(path, { timeout: READ_MS });
-    db.exec(SETTINGS);
+    db = new DatabaseSync(path, { timeout: WRITE_MS });
+    requireReadLocks(db, path);
+    db.exec(`PRAGMA busy_timeout = ${READ_MS}; ${SETTINGS}`);
     let holder = hold(db);
     if (holder && isSame(holder, machine)) {
       if (holder.name !== machine.name || holder.boot !== machine.boot) holder = rename(db, machine, 0);
@@ -103,6 +104,16 @@ function withoutLocks<Result>(path: string, use: (db: DatabaseSync) => Result): 
     return use(db);
   } finally {
     db.close();
+  }
+}
+
+/** A disk that refuses locks looks like a busy file, but waiting does not help. @throws {StorageError} */
+function requireReadLocks(db: DatabaseSync, path: string): void {
+  try {
+    db.exec('PRAGMA schema_version');
+  } catch {
+    // Any other error recurs at the next statement.
+    requireLocks(path, 'the lock');
   }
 }
 

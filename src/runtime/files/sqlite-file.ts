@@ -137,7 +137,7 @@ export function requireLocks(path: string, what: string): void {
   throw new StorageError(
     'UNWRITABLE',
     path,
-    `${what} at ${path}: ${problem}; name a folder on a local disk with --data`,
+    `${what} at ${path}: ${problem}; if that lasts, name a folder on a local disk with --data`,
   );
 }
 

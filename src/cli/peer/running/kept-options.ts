@@ -7,7 +7,10 @@ import { join, resolve } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { z } from 'zod';
 import { KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
-import { lastingFolder, settingsFolder } from '../../../peer/control/peer-folder.ts';
+import { OPTIONS_FILE } from '../../../peer/control/option-files.ts';
+import { optionsFolder, settingsFolder } from '../../../peer/control/peer-folder.ts';
+import { makeFolder } from '../../../runtime/files/make-folder.ts';
+import { PRIVATE_FOLDER } from '../../../runtime/files/private-files.ts';
 import { replaceFile } from '../../../runtime/files/replace-file.ts';
 import { CommandError } from '../../command-error.ts';
 import { CONFIG_VARIABLE, settingsOf, variableFor } from '../../options/configuration.ts';
@@ -15,8 +18,6 @@ import { START_ENVIRONMENT } from '../../start-environment.ts';
 import { KEY_FLAG, type PeerSettings, peerSettings } from '../peer-settings.ts';
 import type { KeyOptions } from '../sending-key.ts';
 import { configurationPath } from './peer-data.ts';
-
-const FILE = 'options.json';
 
 const KeptOptionsSchema = z.object({
   version: z.literal(1),
@@ -35,7 +36,7 @@ const ALTERNATIVES = ['--tracker', '--cluster'];
 /** @throws {CommandError} BAD_OPTIONS, because the peer might share with more machines without them */
 export async function readKeptOptions(data: string | undefined): Promise<KeptOptions> {
   // Of machines that share a home folder, each begins with the options of the first.
-  const file = existsSync(fileOf(data)) ? fileOf(data) : join(settingsFolder(data), FILE);
+  const file = existsSync(fileOf(data)) ? fileOf(data) : join(settingsFolder(data), OPTIONS_FILE);
   try {
     return KeptOptionsSchema.parse(JSON.parse(await readFile(file, 'utf8')));
   } catch (cause) {
@@ -75,9 +76,10 @@ export async function keepOptions(
     config: file === undefined ? earlier.config : { file: resolve(file), folder: process.cwd() },
     hadKeyVariable,
   };
+  makeFolder(optionsFolder(options.data), PRIVATE_FOLDER);
   await replaceFile(fileOf(options.data), JSON.stringify(kept), { hasOtherWriters: true });
 }
 
 function fileOf(data: string | undefined): string {
-  return join(lastingFolder(data), FILE);
+  return join(optionsFolder(data), OPTIONS_FILE);
 }

@@ -9,7 +9,12 @@ import { authority } from '../../../net/address.ts';
 import type { LocalPeer } from '../../../peer/control/local-peer.ts';
 import { openPeer } from '../../../peer/control/open-peer.ts';
 import { PeerError } from '../../../peer/control/peer-error.ts';
-import { lastingFolder, machineSubfolder, reserveMachineFolder } from '../../../peer/control/peer-folder.ts';
+import {
+  lastingFolder,
+  machineSubfolder,
+  optionsFolder,
+  reserveMachineFolder,
+} from '../../../peer/control/peer-folder.ts';
 import type { Logger } from '../../../runtime/logger.ts';
 import { CommandError } from '../../command-error.ts';
 import type { PeerListening } from '../../instance/peer-process.ts';
@@ -172,6 +177,7 @@ async function serve(peer: LocalPeer, options: DaemonOptions, serving: Serving):
     homeFolder: homedir(),
     surroundings: { host: options.host, interfaces: options.interface, localDiscovery: options.localDiscovery },
     machine: { name: hostname(), labels },
+    optionsFolder: optionsFolder(options.data),
     keyOverruledBy: keyOverruledBy(options),
     onOffer: (offer) => news.offerWaits(offer),
   });

@@ -26,8 +26,8 @@ export interface MachineSettingsOptions {
   readonly key: MemberKey | null;
   /** The option or variable that has chosen it in place of the saved one. */
   readonly keyOverruledBy: string | undefined;
-  /** The folder of this peer, and that of all peers of the user. */
-  readonly dataFolder: string;
+  /** The folder with the name and the labels, and that of all peers of the user. */
+  readonly optionsFolder: string;
   readonly userFolder: string;
   readonly useName: (name: string | undefined) => void;
   readonly useKey: (key: MemberKey | null) => Promise<void>;
@@ -62,7 +62,7 @@ export class MachineSettings {
   constructor(options: MachineSettingsOptions) {
     this.#options = options;
     this.#key = options.key;
-    this.#saved = savedNames(options.dataFolder);
+    this.#saved = savedNames(options.optionsFolder);
     options.useName(this.#saved.name);
   }
 
@@ -102,7 +102,7 @@ export class MachineSettings {
         name: name === null ? undefined : (name ?? this.#saved.name),
         labels: labels ? checkedLabels(labels) : this.#saved.labels,
       };
-      saveNames(this.#options.dataFolder, names);
+      saveNames(this.#options.optionsFolder, names);
       this.#saved = names;
       this.#options.useName(names.name);
       await this.#onChange?.();

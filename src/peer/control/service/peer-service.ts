@@ -34,6 +34,8 @@ export interface ServiceOptions {
   readonly surroundings?: Surroundings | undefined;
   /** The host name, and labels that overrule the saved ones. Without it, the peer receives no offers. */
   readonly machine?: { readonly name: string; readonly labels: readonly string[] } | undefined;
+  /** Where the name and the labels are saved; by default beside the peer's database. */
+  readonly optionsFolder?: string | undefined;
   /** The option or variable that has chosen the peer's key in place of the saved one. */
   readonly keyOverruledBy?: string | undefined;
   /** Called when an offer begins to wait for the user. */
@@ -117,7 +119,7 @@ export class PeerService {
         machine,
         key,
         keyOverruledBy,
-        dataFolder,
+        optionsFolder: options.optionsFolder ?? dataFolder,
         userFolder,
         useName: (name) => {
           peer.discovery.network.chosenName = name;

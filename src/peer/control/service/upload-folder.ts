@@ -7,6 +7,7 @@ import { renamePatiently, renamePatientlySync } from '../../../runtime/files/ren
 import type { RandomSource } from '../../../runtime/random-source.ts';
 import { LOCAL_PATHS } from '../../disk/local-paths.ts';
 import { MAX_SAME_NAME, numberedName } from '../../store/ownership/saved-name.ts';
+import { protectIfLocal } from '../local-data.ts';
 import { NameTakenError, PeerError } from '../peer-error.ts';
 
 /** Space that uploads leave free on their disk, bytes. */
@@ -118,6 +119,7 @@ export class UploadFolder {
       } finally {
         await file.close();
       }
+      protectIfLocal(part);
       return part;
     } catch (error) {
       await rm(part, { force: true });
@@ -131,6 +133,8 @@ export class UploadFolder {
   }
 
   async #checkRoom(size: number): Promise<void> {
+    // The system may have deleted the empty folder; see ../local-data.ts.
+    mkdirSync(this.path, { recursive: true });
     const { bavail, bsize } = await statfs(this.path);
     const room = bavail * bsize - this.#expected - RESERVE_BYTES;
     if (size <= room) return;

@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { join } from 'node:path';
 import type { StatementSync } from 'node:sqlite';
 import { PIECE_HASH_BYTES, type TorrentInfo } from '../../../src/bittorrent/metainfo.ts';
 import { readMetainfo } from '../../../src/peer/store/local-metainfo.ts';
@@ -59,7 +60,7 @@ export class ChunkCheck {
     for (const [index, { kind, path, offset: start, length }] of [...info.files].entries()) {
       if (kind !== 'file' || Math.max(start, offset) >= Math.min(start + length, end)) continue;
       const names = [folder, name, ...path.slice(1)];
-      if (this.userModified.has(`${folder}/${name}`) || this.userModified.has(names.join('/'))) return true;
+      if (this.userModified.has(join(folder, name)) || this.userModified.has(join(...names))) return true;
       const temporary = names.with(-1, partName(names.at(-1)!, tag, index));
       const inode = disk.find(temporary.join('/')) ?? disk.find(names.join('/'));
       if (!inode) return this.unfinishedRemovals > 0;

@@ -75,7 +75,8 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   if (content.download?.info.isFolder !== false) {
     const { choiceNotesOf } = await import('./exclusions/choice-notes.ts');
     const notes = choiceNotesOf(peer, options.userFolder);
-    await notes.add(resolve(path), { sha1: options.areChoicesUnknown ? undefined : sha1, exclude, ticks, followLinks });
+    const note = { sha1: options.areChoicesUnknown ? undefined : sha1, exclude, ticks, followLinks };
+    await notes.add(resolve(path), note, willOffer);
   }
   const { keepOthers, lastTry } = options;
   const choices = { others, confirm, circle, again, series, answeredItem, keepOthers, lastTry };

@@ -61,9 +61,12 @@ export class ChoiceNotes {
     }
   }
 
-  /** Notes the choices of a share. */
-  add(path: string, { sha1, exclude = [], ticks, followLinks }: ChoiceNote): Promise<void> {
-    return this.#change(path, (notes) => {
+  /**
+   * Notes the choices of a share.
+   * @param willOffer a correction is refused without the note, so it must then survive a power cut
+   */
+  add(path: string, { sha1, exclude = [], ticks, followLinks }: ChoiceNote, willOffer = false): Promise<void> {
+    return this.#change(path, willOffer, (notes) => {
       const same = sha1 === undefined ? undefined : notes.find((each) => each.sha1 === sha1);
       // Two commands for the same files have one delivery. A pattern of the first may be meant for a file that comes later.
       const earlier = same?.exclude?.filter((pattern) => !exclude.includes(pattern)) ?? [];
@@ -74,10 +77,10 @@ export class ChoiceNotes {
 
   /** Takes over what an earlier release has stored elsewhere, unless the folder has notes already. */
   adopt(path: string, stored: ChoiceNote[]): Promise<void> {
-    return this.#change(path, (notes) => (notes.length > 0 ? notes : stored));
+    return this.#change(path, false, (notes) => (notes.length > 0 ? notes : stored));
   }
 
-  #change(path: string, change: (notes: ChoiceNote[]) => ChoiceNote[]): Promise<void> {
+  #change(path: string, mustSync: boolean, change: (notes: ChoiceNote[]) => ChoiceNote[]): Promise<void> {
     const file = this.#fileOf(path);
     return this.#writes.run(file, async () => {
       const before = await this.of(path);
@@ -88,7 +91,7 @@ export class ChoiceNotes {
       try {
         await mkdir(dirname(file), { recursive: true, mode: PRIVATE_FOLDER });
         // Most folders have no exclusions, and their shares should not wait for the disk.
-        await replaceFile(file, text, { isSynced: excluding !== undefined, hasOtherWriters: true });
+        await replaceFile(file, text, { isSynced: mustSync || excluding !== undefined, hasOtherWriters: true });
       } catch (error) {
         if (excluding) this.#warn(`cannot remember what is excluded from ${path}: ${(error as Error).message}`);
       }

@@ -8,6 +8,8 @@ const CONTENT = '^src/tracker/content\\.ts$';
 const USER_RECORDS = '^src/tracker/users/records\\.ts$';
 /** The numbers that a peer shares with its API and its pages. It imports nothing. */
 const PEER_LIMITS = '^src/peer/control/limits\\.ts$';
+/** Pages and commands say in the same words what a copy lacks. */
+const LACKS = '^src/peer/base/lacks\\.ts$';
 /** The numbers of an instance's events. It imports nothing. */
 const EVENT_LIMITS = '^src/api/event-limits\\.ts$';
 /** The types of the library. It imports nothing, so that the package needs no other declarations. */
@@ -63,7 +65,7 @@ module.exports = {
       from: { path: '^web/src/' },
       to: {
         path: '^(src|sim|test|bench)/',
-        pathNot: [SCHEMAS, CONTENT, PEER_LIMITS, VISIBLE_TEXT, SHOWN_VALUES, ADDRESS, WARNINGS],
+        pathNot: [SCHEMAS, CONTENT, PEER_LIMITS, LACKS, VISIBLE_TEXT, SHOWN_VALUES, ADDRESS, WARNINGS],
       },
     },
     {

@@ -205,7 +205,7 @@ function readInfo(
   return { ...layout, name: valid.top, files: valid, infoHash, infoBytes, pieceHashes, isPrivate, ...ours };
 }
 
-/** These paths are only compared with known ones, so any text is harmless. */
+/** These paths are only shown, or compared with known ones, so they may be any text. */
 function readWithheld(value: BencodeValue | undefined): string[] | undefined {
   if (!Array.isArray(value)) return undefined;
   const decoder = new TextDecoder('utf-8', { ignoreBOM: true });

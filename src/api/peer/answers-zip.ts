@@ -9,6 +9,7 @@ import {
   type ListedAnswer,
 } from '../../peer/control/deliveries/hand-in-counts.ts';
 import type { Collection } from '../../peer/control/deliveries/hand-ins.ts';
+import { lacksInWords } from '../../peer/control/left-out.ts';
 import type { LocalPeer } from '../../peer/control/local-peer.ts';
 import { folderOfSender } from '../../peer/control/machine-names.ts';
 import type { ServedFile } from '../../peer/control/served-content.ts';
@@ -43,6 +44,8 @@ export async function zipAnswers(
       notes.push(`${shownName(answer.path)} is incomplete, or cannot be opened`);
       continue;
     }
+    const lacks = lacksInWords(answer.lacks);
+    if (lacks) notes.push(`${shownName(answer.from)}: its answer ${lacks}`);
     const folder = `${top}/${freeFolder(answer, taken)}`;
     const item = await (await readableContent(peer, service, answer.id)).itemFiles();
     for await (const { path, file } of item.onDisk()) {
@@ -50,7 +53,7 @@ export async function zipAnswers(
       else notes.push(`${shownName(answer.from)}: ${shownName(path)} was moved or deleted`);
     }
   }
-  if (notes.length > 0) files.push(textFile(`${top}/${NOTES}`, notes));
+  if (notes.length > 0) files.push(textFile(`${top}/${NOTES}`, [...new Set(notes)]));
   const served = files.map((file, index) => ({ ...file, index, isExecutable: false }));
   return { name: `${top}.zip`, ...(await zipStream({ name: top, files: served }, signal)) };
 }

@@ -4,23 +4,22 @@ import { z } from 'zod';
 import { PIECE_ACTIVE, PIECE_HERE } from '../../peer/control/limits.ts';
 import { ContentSchema, ContentsSchema, Sha1Schema } from '../schemas.ts';
 import { DeliverySchema } from './delivery-schemas.ts';
-import { bytes, count, flag, MAX_TEXT, newFolder, StallSchema, text } from './field-schemas.ts';
+import {
+  bytes,
+  count,
+  flag,
+  LackSchema,
+  MAX_TEXT,
+  NotCopiedSchema,
+  newFolder,
+  StallSchema,
+  text,
+} from './field-schemas.ts';
 import { FollowingSchema, VersionSchema } from './following-schemas.ts';
 
 /** Maximum number of peers, and of patterns, in a request. */
 const MAX_PEERS = 100;
 const MAX_PATTERNS = 100;
-
-const NotCopiedSchema = z.object({
-  what: z.enum(['link', 'folder', 'mode', 'time']),
-  reason: z.string(),
-  count,
-  paths: z.array(z.string()).meta({ description: "The first 20, inside the content's folder; empty for that folder" }),
-  targets: z.array(z.string()).optional().meta({
-    description:
-      'Only for links that are there, but lead to something that is not chosen: up to 20 of the missing paths',
-  }),
-});
 
 const WebSeedSchema = z
   .object({
@@ -145,8 +144,12 @@ export const PeerContentSchema = z
         'Bytes that did not have to be received since the peer started: zeros, repeats and parts of earlier versions; missing if there are none',
     }),
     reuseSpeed: bytes.optional().meta({ description: 'Bytes per second by which `reused` grows' }),
+    lacks: z.array(LackSchema).optional().meta({
+      description:
+        'What the copy lacks even with all its bytes. For a content that is shared here, what all its copies lack',
+    }),
     notCopied: z.array(NotCopiedSchema).optional().meta({
-      description: 'The links, folders, modes and times that could not be copied; missing if there are none',
+      description: 'The part of `lacks` that this disk could not take; missing if there is none',
     }),
     isManifestMissing: z.boolean().optional().meta({
       description:

@@ -1,7 +1,7 @@
 // The machines that lack a delivery, and those that have handed nothing in.
 
 import { z } from 'zod';
-import { bytes, count } from './field-schemas.ts';
+import { bytes, count, LackSchema } from './field-schemas.ts';
 
 const machine = { id: z.string(), name: z.string() };
 
@@ -59,7 +59,7 @@ export const HandInCountSchema = z
       description:
         'When the hand-out began; with `label`, when the oldest counted file came. Unix time in milliseconds',
     }),
-    done: count.meta({ description: 'Machines whose answers have all arrived' }),
+    done: count.meta({ description: 'Machines whose answers have all arrived, and lack no file' }),
     total: count.meta({
       description: 'Machines from which an answer is expected. The logins of one machine count once',
     }),
@@ -95,7 +95,8 @@ export const AnswersSchema = HandInCountSchema.extend({
       path: z.string(),
       size: bytes.nullable(),
       added: z.number().nullable(),
-      hasArrived: z.boolean(),
+      hasArrived: z.boolean().meta({ description: 'All that was sent is here. It may still lack something' }),
+      lacks: z.array(LackSchema).optional().meta({ description: 'An answer that lacks a file does not count' }),
       isUnchanged: z.boolean(),
       earlierIn: z.array(z.string()).meta({ description: 'The folders with the files that it has replaced' }),
       namesHandOut: z.boolean().meta({ description: 'If false, it counts only because of when it came' }),

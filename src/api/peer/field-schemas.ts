@@ -29,3 +29,19 @@ export const StallSchema = z
     since: z.number().meta({ description: 'The last progress, Unix time in milliseconds' }),
   })
   .meta({ id: 'Stall', description: 'Why a transfer makes no progress. The peer keeps trying' });
+
+export const NotCopiedSchema = z.object({
+  what: z.enum(['link', 'folder', 'mode', 'time']),
+  reason: z.string(),
+  count,
+  paths: z.array(z.string()).meta({ description: "The first 20, inside the content's folder; empty for that folder" }),
+  targets: z.array(z.string()).optional().meta({
+    description:
+      'Only for links that are there, but lead to something that is not chosen: up to 20 of the missing paths',
+  }),
+});
+
+export const LackSchema = NotCopiedSchema.extend({ what: z.enum(['file', 'link', 'folder', 'mode', 'time']) }).meta({
+  id: 'Lack',
+  description: 'The things of one kind that a copy lacks for one reason. A `file` has changed while it was sent',
+});

@@ -4,7 +4,17 @@
 import { z } from 'zod';
 import { MAX_ENTRIES, TARGET_PATTERN } from '../../peer/control/limits.ts';
 import { Sha1Schema } from '../schemas.ts';
-import { bytes, count, flag, MAX_NAME_BYTES, MAX_TEXT, newFolder, StallSchema, text } from './field-schemas.ts';
+import {
+  bytes,
+  count,
+  flag,
+  LackSchema,
+  MAX_NAME_BYTES,
+  MAX_TEXT,
+  newFolder,
+  StallSchema,
+  text,
+} from './field-schemas.ts';
 
 /** Maximum number of names of machines, of trackers, and of patterns in a request. */
 const MAX_TARGETS = 1_000;
@@ -272,6 +282,9 @@ export const MachinesSchema = z
           .optional()
           .meta({ description: 'For an update: your other path of the same name, whose delivery it replaces there' }),
         isBeside: z.boolean().optional().meta({ description: 'That is another name, because its own was taken' }),
+        lacks: z.array(LackSchema).optional().meta({
+          description: 'The files, links and folders that its copy lacks, once all bytes have arrived',
+        }),
         edits: z.object({ kept: count, setAside: count }).optional().meta({
           description: "Files of its user that stay in place of the sender's, and those that got another name",
         }),

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { formatEndpoint } from '../../bittorrent/magnet.ts';
+import { lacksOf } from '../base/lacks.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { Receipt } from '../paths/entry-record.ts';
 import type { ContentStatus, TakenStatus } from './peer-control.ts';
@@ -52,6 +53,7 @@ export function contentStatus(
   const filled = filler?.meter;
   const compression = connections?.compression;
   const webSeeds = connections?.webSeeds?.statuses();
+  const lacks = download ? lacksOf(download) : [];
   return {
     id,
     sha1,
@@ -72,6 +74,7 @@ export function contentStatus(
     bytesDone: download?.bytesDone ?? 0,
     bytesLeft: download ? (picker?.fileBytesLeft ?? 0) : null,
     downloaded: connections?.downMeter.total ?? 0,
+    ...(lacks.length > 0 && { lacks }),
     ...(download?.notCopied ? { notCopied: [...download.notCopied] } : {}),
     ...(download?.userModified.length ? { taken: takenStatus(content) } : {}),
     ...(content.isManifestMissing ? { isManifestMissing: true } : {}),

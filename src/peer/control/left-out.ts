@@ -1,5 +1,6 @@
 import type { LeftOut, LeftOutReason } from './peer-control.ts';
 
+export { lackedPaths, lacksInWords } from '../base/lacks.ts';
 export { secretPattern } from '../disk/tree/well-known-secrets.ts';
 
 /** Paths that a group names. */

@@ -136,7 +136,12 @@ export interface ContentStatus {
    * to have. Another `get` of it tries again.
    */
   readonly isManifestMissing?: boolean | undefined;
-  /** The links, folders, modes and times that could not be copied, for example to exFAT. Missing if there are none. */
+  /**
+   * What the copy lacks even with all its bytes: files that changed while they were sent, and whatever this disk could
+   * not take. For a content that is shared here, what all its copies lack. Missing if it lacks nothing.
+   */
+  readonly lacks?: Lack[] | undefined;
+  /** The part of `lacks` that this disk could not take, for example exFAT. Missing if there is none. */
   readonly notCopied?: NotCopiedGroup[] | undefined;
   /** Only if the user has moved, deleted or edited files of a finished download. */
   readonly taken?: TakenStatus | undefined;
@@ -283,15 +288,20 @@ export interface KeptFile {
   readonly why: 'edited' | 'added';
 }
 
-/** The things of one kind that a download lacks for one reason. */
-export interface NotCopiedGroup {
-  readonly what: 'link' | 'folder' | 'mode' | 'time';
+/** The things of one kind that a copy lacks for one reason. */
+export interface Lack {
+  /** In place of a `file`, the copy may still have that of an earlier version. */
+  readonly what: 'file' | 'link' | 'folder' | 'mode' | 'time';
   readonly reason: string;
   readonly count: number;
   /** The first 20, inside the content's folder. An empty one is that folder itself. */
   readonly paths: string[];
   /** Only for links that are there, but lead to something that is not chosen: up to 20 of the missing paths. */
   readonly targets?: string[] | undefined;
+}
+
+export interface NotCopiedGroup extends Lack {
+  readonly what: 'link' | 'folder' | 'mode' | 'time';
 }
 
 /** A path whose changes this peer publishes (`watch`), or that it keeps at the newest version (`follow`). */
@@ -649,6 +659,11 @@ export interface MachineStatus {
   readonly replacedSource?: string | undefined;
   /** Files of its user that stay in place of the sender's, and those that got another name. Missing if there are none. */
   readonly edits?: { readonly kept: number; readonly setAside: number } | undefined;
+  /**
+   * The files, links and folders that its copy lacks, once all bytes have arrived. It may name fewer paths than that
+   * machine's own list. With `update`, a machine that lacks a link or folder is `paused`.
+   */
+  readonly lacks?: Lack[] | undefined;
 }
 
 /** Another machine that runs `swarmkeeper peer`. Anybody in the network can claim to be one. */

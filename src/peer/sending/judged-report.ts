@@ -1,6 +1,7 @@
 // A machine reports what it has. The sender decides whether that is what its user asked for.
 
 import { shownName } from '../../runtime/text/visible-text.ts';
+import { lacksInWords } from '../base/lacks.ts';
 import { type DeliveryMode, isExact } from './delivery-mode.ts';
 import type { Report } from './offer-messages.ts';
 
@@ -42,7 +43,9 @@ function adviceOnEdits(report: Report, demand: DeliveryDemand): string | undefin
 function shortfallOf(report: Report, demand: DeliveryDemand): string | undefined {
   const { savedAs, isBeside } = report;
   if (savedAs === undefined || ignoresCorrection(report, demand)) return shortfallOfOlderRelease(demand);
-  if (!isBeside || !isExact(demand.mode)) return undefined;
+  if (!isExact(demand.mode)) return undefined;
+  const lacks = lacksInWords(report.lacks);
+  if (!isBeside) return lacks && `its copy ${lacks}`;
   return `it arrived as ${shownName(savedAs)}, because its own name is taken by something that you cannot update; ${OTHER_NAME}`;
 }
 

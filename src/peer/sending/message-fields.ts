@@ -96,6 +96,19 @@ export function list<Value>(
   return { key, write: (values) => keep(values).map((each) => write(each)), read: readAll };
 }
 
+/** A list of texts, of which only the first ones that fit count. */
+export function shortList(key: string | undefined, maxBytes: number): Field<readonly string[]> {
+  return list(text(key), (texts) => firstThatFit(texts, maxBytes));
+}
+
+export function firstThatFit(texts: readonly string[], maxBytes: number): string[] {
+  let total = 0;
+  return texts.filter((each) => {
+    total += Buffer.byteLength(each) + ENTRY_BYTES;
+    return total <= maxBytes;
+  });
+}
+
 /** Cuts a text between two characters. */
 function cut(text: string, maxBytes: number): string {
   return text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(maxBytes)).read);

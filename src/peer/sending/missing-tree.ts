@@ -3,18 +3,21 @@
 import { lstat, readlink } from 'node:fs/promises';
 import { join, normalize } from 'node:path';
 import { inSlices } from '../../runtime/steps.ts';
+import { missingAmong } from '../base/lacks.ts';
 import { readFoldersAndLinks } from '../base/manifest/parse-manifest.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import { readMetainfo } from '../store/local-metainfo.ts';
 
 /**
  * Returns whether a complete download lacks a link or an empty folder of its manifest.
- * @param isExact if so, a link with another target counts too
+ * @param isExact if so, a link with another target counts too, and so does one that could not be created last time
  * @throws {StoreError}
  */
 export async function lacksTree(content: PeerContent, isExact: boolean): Promise<boolean> {
   const download = content.download!;
   if (!download.info.isFolder || download.unwanted.count > 0) return false;
+  const unstorable = missingAmong(download.notCopied);
+  if (isExact && unstorable.length > 0) return true;
   const bytes = await download.files.manifestBytes();
   if (!bytes) return false;
   const { info } = readMetainfo(content.wanted.metainfo!);
@@ -22,7 +25,6 @@ export async function lacksTree(content: PeerContent, isExact: boolean): Promise
   const top = join(content.folder, download.savedAs);
   const { files } = info;
   const withFiles = new Set(files.foldersWith(() => true).map((folder) => files.folderPath(folder).slice(1).join('/')));
-  const unstorable = download.notCopied?.filter(({ what }) => what === 'link' || what === 'folder') ?? [];
   const expected = unstorable.reduce((sum, { count }) => sum + count, 0);
   let lacking = 0;
   for (const { path } of folders.filter((each) => !withFiles.has(each.path.join('/')))) {

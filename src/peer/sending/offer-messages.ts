@@ -7,6 +7,7 @@ import { HAND_OUT_ID_BYTES } from '../content/signing/hand-outs.ts';
 import type { Answer } from '../paths/entry-record.ts';
 import { QUESTION_BYTES } from './key-question.ts';
 import * as field from './message-fields.ts';
+import { lacksField } from './reported-lacks.ts';
 
 export const ALL_MACHINES = 'all';
 /** Length of `run`, `challenge`, `echo`, `machine` and `instance`, in bytes. */
@@ -118,7 +119,7 @@ const MESSAGES = {
     name: field.text('n'),
     /** The entry of `to` that includes this machine, and further ones. */
     calledAs: field.text('t'),
-    alsoCalled: field.optional(shortList('a', MAX_TARGETS_BYTES)),
+    alsoCalled: field.optional(field.shortList('a', MAX_TARGETS_BYTES)),
     state: STATE,
     /** Downloaded and verified. */
     bytesDone: field.integer('d'),
@@ -152,6 +153,8 @@ const MESSAGES = {
     question: field.optional(field.bytes(QUESTION_BYTES, 'q')),
     /** The key of the other folder whose delivery this one replaces. */
     replacedKey: field.optional(field.bytes(KEY_BYTES, 'rk')),
+    /** With `done`: what its copy lacks. Releases up to 0.7.0 neither send nor read it. */
+    lacks: field.optional(lacksField('lk')),
   },
   /** Asks a machine who it is. */
   call: { run, port },
@@ -163,8 +166,8 @@ const MESSAGES = {
     machine,
     instance,
     name: field.text('n'),
-    labels: shortList('g', MAX_TARGETS_BYTES),
-    addresses: shortList('a', MAX_ADDRESSES_BYTES),
+    labels: field.shortList('g', MAX_TARGETS_BYTES),
+    addresses: field.shortList('a', MAX_ADDRESSES_BYTES),
     /** Of its program, such as `0.3.0`. */
     version: field.text('u', MAX_VERSION_BYTES),
     hasKey: field.flag('k'),
@@ -238,15 +241,4 @@ export function answerFields({ handOut, machine, isUnchanged }: Answer): Partial
 export function offeredAs({ name, size }: Offer): OfferedAs {
   // The character that did not fit has at most four bytes.
   return { name, size, isCut: Buffer.byteLength(name) > field.MAX_TEXT_BYTES - 4 };
-}
-
-/** A list of texts, of which only the first ones that fit count. */
-function shortList(key: string, maxBytes: number): field.Field<readonly string[]> {
-  return field.list(field.text(key), (texts) => {
-    let bytes = 0;
-    return texts.filter((text) => {
-      bytes += Buffer.byteLength(text) + field.ENTRY_BYTES;
-      return bytes <= maxBytes;
-    });
-  });
 }

@@ -54,6 +54,7 @@ export function outcomeOf(content: PeerContent, update: UpdateStatus | undefined
     editsSetAside: kept?.length || undefined,
     replacedIn: replaced && basename(replaced.folder),
     replacedFiles: replaced?.files,
+    lacks: content.download?.notCopied,
   };
 }
 

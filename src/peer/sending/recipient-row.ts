@@ -1,5 +1,6 @@
 // What the user reads about one machine of a delivery. It follows from the machine's last report, and from its age.
 
+import type { Lack } from '../base/lacks.ts';
 import { STALL_MS } from '../content/stall.ts';
 import type { Report, ReportState } from './offer-messages.ts';
 import { progressedAtMs, type RecipientStall, reportedStall, silentStall } from './recipient-stall.ts';
@@ -30,11 +31,12 @@ export interface Recipient extends Pick<Silence, 'mistake'> {
   readonly isBeside?: boolean;
   readonly replacedSource?: string;
   readonly edits?: { readonly kept: number; readonly setAside: number };
+  readonly lacks?: Lack[];
 }
 
 /** What is stored of a machine that has the content, or has declined. */
 export type FinalOutcome = Pick<Recipient, 'state' | 'bytesDone' | 'reason'> & ArrivalDetails;
-type ArrivalDetails = Pick<Recipient, 'savedAs' | 'isBeside' | 'edits' | 'replaced' | 'replacedSource'>;
+type ArrivalDetails = Pick<Recipient, 'savedAs' | 'isBeside' | 'edits' | 'replaced' | 'replacedSource' | 'lacks'>;
 
 export interface LastReport {
   readonly report: Report;
@@ -100,12 +102,13 @@ export function deadlinesOf(last: LastReport): number[] {
 
 function arrivalIn(report: Report): ArrivalDetails {
   const { savedAs, isBeside, editsKept: kept = 0, editsSetAside: setAside = 0 } = report;
-  const { replacedIn: folder, replacedFiles: files, replacedSource } = report;
+  const { replacedIn: folder, replacedFiles: files, replacedSource, lacks = [] } = report;
   return {
     ...(savedAs !== undefined && { savedAs }),
     ...(isBeside && { isBeside }),
     ...(replacedSource !== undefined && { replacedSource }),
     ...(kept + setAside > 0 && { edits: { kept, setAside } }),
     ...(folder && files ? { replaced: { folder, files } } : {}),
+    ...(lacks.length > 0 && { lacks: [...lacks] }),
   };
 }

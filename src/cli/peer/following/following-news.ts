@@ -95,10 +95,10 @@ export class FollowingNews {
   }
 
   #tellUpdated(content: ContentStatus, { version, key }: FollowingStatus, sinceMs = performance.now()): void {
-    const { sha1, name, bytesDone: bytes, downloaded: fetched, isManifestMissing, notCopied } = content;
+    const { sha1, name, bytesDone: bytes, downloaded: fetched, isManifestMissing, notCopied, lacks } = content;
     const path = pathOf(content);
     if (isManifestMissing) this.#view.warn(missingManifest(shownPath(path)));
-    for (const line of notCopiedLines(shownPath(path), notCopied)) this.#view.warn(line);
+    for (const line of notCopiedLines(shownPath(path), content)) this.#view.warn(line);
     const seconds = Math.round(performance.now() - sinceMs) / MS;
     const saved = content.downloadSaved;
     const amounts = [`downloaded ${formatBytes(fetched)}`, formatSaving(fetched, saved)].filter(Boolean);
@@ -117,6 +117,7 @@ export class FollowingNews {
       key,
       isManifestMissing,
       notCopied,
+      lacks,
     };
     this.#view.say(resultLines(shownPath(path), `${formatBytes(bytes)}  has version ${version}${cost}`), event);
   }

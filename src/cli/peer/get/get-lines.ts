@@ -60,6 +60,7 @@ export function tellDone(content: CompleteContent, ms: number, options: GetOptio
     path,
     isManifestMissing,
     notCopied: content.notCopied,
+    lacks: content.lacks,
     ...(isUpdated && { replaced: update.from }),
     ...(web && { sha256: web.sha256, fromServer: web.fromServer, isShared: web.isShared }),
   });
@@ -79,7 +80,7 @@ export function tellKept({ update }: ContentStatus, view: TransferView): void {
 export function tellMissing(content: ContentStatus, view: TransferView): void {
   const path = shownPath(pathOf(content));
   if (content.isManifestMissing) view.warn(missingManifest(path));
-  for (const line of notCopiedLines(path, content.notCopied)) view.warn(line);
+  for (const line of notCopiedLines(path, content)) view.warn(line);
 }
 
 /** Tells programs that a problem has stopped a download. */

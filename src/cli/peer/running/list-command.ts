@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { findPeer, requirePeer } from '../../../api/peer/client/find-peer.ts';
 import type { AwaitedNameView } from '../../../api/peer/following-schemas.ts';
 import { endsTheWait, hasFailed, isGone, pathOf, wantsNothing } from '../../../peer/control/completion.ts';
+import { lacksInWords } from '../../../peer/control/left-out.ts';
 import { listedEntries, presentVersions, withCopies } from '../../../peer/control/listed-entries.ts';
 import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 import { machineFolder } from '../../../peer/control/peer-folder.ts';
@@ -98,6 +99,7 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
     ...notes,
     ...all.flatMap((content) => (content.stall ? stallLine(content, content.stall) : [])),
     ...all.flatMap(webLines),
+    ...all.flatMap(lackLines),
     ...all.flatMap(changedCopyLines),
     ...all.filter(wantsNothing).map((content) => `${nameOf(content)}: none of its data is chosen; check --files`),
     ...contents.flatMap(({ update, kept = [] }) =>
@@ -109,6 +111,12 @@ function printContents(all: readonly Listed[], contents: readonly ContentStatus[
   ]);
   if (all.length > 0 && problems.size > 0) printLine();
   for (const problem of problems) printLine(problem);
+}
+
+function lackLines(content: ContentStatus): string[] {
+  const lacks = lacksInWords(content.lacks);
+  const path = shownPath(pathOf(content));
+  return lacks ? [`${content.isShared ? `each copy of ${path}` : path} ${lacks}`] : [];
 }
 
 function changedCopyLines({ copies = [] }: ContentStatus): string[] {

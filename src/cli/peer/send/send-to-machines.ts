@@ -282,8 +282,8 @@ export class SendToMachines {
     const called = shownName(machine.name);
     const about = { event: 'machine', machine: machine.id, sha1, name: machine.name, host: host ?? undefined };
     const json = { ...about, state, bytes: bytesDone, size, bytesPerSecond, reason: reason ?? undefined, code };
-    const { stall, replacedSource, needsUpgrade } = machine;
-    const arrival = { replaced, replacedSource, savedAs, isBeside, edits };
+    const { stall, replacedSource, needsUpgrade, lacks } = machine;
+    const arrival = { replaced, replacedSource, savedAs, isBeside, edits, lacks };
     if (this.#json) printJson({ ...json, mistake, needsUpgrade, ...arrival, stall });
     else if (state === 'asked' && this.showsCodes) this.#view.hint(askedLine(machine.name, name, code));
     else if (this.#purpose === 'wait' && !(needsUpgrade && this.#isWorthAWarning)) return;

@@ -44,7 +44,7 @@ export class PeerNews {
 
   hasArrived(content: ContentStatus): void {
     if (content.following) return;
-    const { id, sha1, name, bytesDone: bytes, isManifestMissing, notCopied } = content;
+    const { id, sha1, name, bytesDone: bytes, isManifestMissing, notCopied, lacks } = content;
     const path = pathOf(content);
     for (const { line, event } of content.update?.kept.map(keptNews) ?? []) this.#print(() => line, event);
     const replaced = content.update?.replaced;
@@ -53,8 +53,8 @@ export class PeerNews {
       this.#print(() => line, { event: 'replaced', id, sha1, path, ...replaced });
     }
     const text = isManifestMissing ? `${missingManifest(path)}.` : `${path} (${formatBytes(bytes)}) has arrived.`;
-    this.#print(() => text, { event: 'arrived', id, sha1, name, bytes, path, isManifestMissing, notCopied });
-    if (!this.#json) for (const line of notCopiedLines(path, notCopied)) this.#print(() => line, {});
+    this.#print(() => text, { event: 'arrived', id, sha1, name, bytes, path, isManifestMissing, notCopied, lacks });
+    if (!this.#json) for (const line of notCopiedLines(path, content)) this.#print(() => line, {});
   }
 
   #print(text: (url: string) => string, json: object): void {

@@ -1,17 +1,18 @@
-import type { NotCopiedGroup } from '../../../peer/control/peer-control.ts';
+import { lackedPaths } from '../../../peer/control/left-out.ts';
+import type { ContentStatus } from '../../../peer/control/peer-control.ts';
 
-const MAX_NAMED = 5;
-const WHAT = { link: 'link', folder: 'folder', mode: 'mode of', time: 'time of' } as const;
+const MAX_TARGETS = 5;
+const WHAT = { file: 'file', link: 'link', folder: 'folder', mode: 'mode of', time: 'time of' } as const;
 
 /** Returns a warning for each kind of thing that a download lacks. @param path of its file or folder */
-export function notCopiedLines(path: string, groups: readonly NotCopiedGroup[] = []): string[] {
-  return groups.map(({ what, reason, count, paths, targets }) => {
-    const names = paths.slice(0, MAX_NAMED).map((each) => each || 'the top folder');
-    const more = count > names.length ? ` and ${count - names.length} more` : '';
+export function notCopiedLines(path: string, { lacks, notCopied = [] }: ContentStatus): string[] {
+  // A running peer of a release up to 0.7.0 has only `notCopied`.
+  return (lacks ?? notCopied).map((lack) => {
+    const { what, reason, targets } = lack;
     if (targets) {
-      const missing = targets.slice(0, MAX_NAMED).join(', ') + (targets.length > MAX_NAMED ? ' and more' : '');
-      return `links in ${path} lack their targets: ${names.join(', ')}${more}; --files leaves out ${missing}`;
+      const missing = targets.slice(0, MAX_TARGETS).join(', ') + (targets.length > MAX_TARGETS ? ' and more' : '');
+      return `links in ${path} lack their targets: ${lackedPaths(lack)}; --files leaves out ${missing}`;
     }
-    return `not copied to ${path}: the ${WHAT[what]} ${names.join(', ')}${more}; ${reason}`;
+    return `not copied to ${path}: the ${WHAT[what]} ${lackedPaths(lack)}; ${reason}`;
   });
 }

@@ -33,7 +33,8 @@ export async function answerIn(
   const { handOut, machine } = receipt;
   const received = storedVersion(dataFolder, sha1!);
   const sent = received && (await peer.manager.storage.manifestBytes(content.sha1));
-  if (!sent || !content.download) return { handOut, machine, isUnchanged: false };
+  // A file that was left out may be the only new one.
+  if (!sent || !content.download || content.download.info.withheld) return { handOut, machine, isUnchanged: false };
   const { clock } = peer.scope;
   const ours = await inSlices(readManifest(sent, content.download.info), clock);
   const theirs = await inSlices(readManifest(received.manifest, readMetainfo(received.metainfo).info), clock);

@@ -4,6 +4,7 @@ import { parseInfoHash } from '../../../bittorrent/info-hash.ts';
 import { isWithin, SHORT_LIST_LIMITS } from '../../../bittorrent/list-limits.ts';
 import type { PeerEndpoint } from '../../../bittorrent/magnet.ts';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
+import { lacksOf } from '../../base/lacks.ts';
 import type { PeerContent } from '../../content/peer-content.ts';
 import type { ContentOffers, OfferedContent } from '../../sending/content-offers.ts';
 import { type DeliveryMode, isExact } from '../../sending/delivery-mode.ts';
@@ -88,7 +89,8 @@ function termsOf(order: DeliveryOrder, { peer, content, record }: RunOptions) {
   const continues = record.continues?.map(parseInfoHash);
   const { mode, signed } = order;
   const { isPrivate } = content;
-  const { isFolder } = content.download!.info;
+  const { info } = content.download!;
+  const { isFolder } = info;
   const others = signed && peer.keys && new OtherFolders(peer.keys, signed, isExact(mode), peer.scope);
   const signatureFor = (machine: KnownMachine | undefined) => {
     const delivered = others?.versionFor(machine);
@@ -107,7 +109,9 @@ function termsOf(order: DeliveryOrder, { peer, content, record }: RunOptions) {
     answer: async (report: Report) => await others?.answer(report),
     judge(report: Report, machine: KnownMachine | undefined): Report {
       const hasEarlier = (others?.versionFor(machine) ?? content).version?.number !== 1;
-      return judged(others?.heard(report, machine) ?? report, { mode, isFolder, isPrivate, hasEarlier });
+      const counted = judged(others?.heard(report, machine) ?? report, { mode, isFolder, isPrivate, hasEarlier });
+      // Files that were left out are no fault of the machine. The command fails for them with CHANGED.
+      return report.state === 'done' ? { ...counted, lacks: lacksOf({ info, notCopied: report.lacks }) } : counted;
     },
   };
 }

@@ -1,6 +1,7 @@
 // What the user reads about the machines of a delivery. Commands and pages show the same words.
 
 import { shownName, withoutCodes } from '../../../runtime/text/visible-text.ts';
+import { lacksInWords } from '../../base/lacks.ts';
 import type { Recipient } from '../../sending/recipient-row.ts';
 import type { OwedMachine } from '../../sending/recipients.ts';
 import { isAddress, shownTarget } from '../../sending/targets.ts';
@@ -56,18 +57,23 @@ export function stateInWords(machine: MachineStatus): string {
       return reason === null ? 'its user declined' : `declined: ${reason}`;
     case 'paused':
       return reason === null ? 'paused by its user' : `stopped: ${reason}`;
-    case 'done':
-      return reason === null ? 'complete' : `complete (${reason})`;
+    case 'done': {
+      const word = machine.lacks ? 'arrived in part' : 'complete';
+      return reason === null ? word : `${word} (${reason})`;
+    }
     case 'downloading':
       return stall ? `waiting: ${withoutCodes(stall.message)}` : 'it is downloading';
   }
 }
 
 /** Returns what the sender may not expect of a served machine. Each text continues a sentence after its name. */
-export function remarksOn({ state, savedAs = '', isBeside, edits, replacedSource }: MachineStatus): string[] {
+export function remarksOn(machine: MachineStatus): string[] {
+  const { state, savedAs = '', isBeside, edits, replacedSource } = machine;
   if (state !== 'done') return [];
   const files = (count: number) => `${count} edited ${count === 1 ? 'file' : 'files'}`;
+  const lacks = lacksInWords(machine.lacks);
   return [
+    ...(lacks ? [lacks] : []),
     ...(replacedSource ? [`replaced your delivery of ${withoutCodes(replacedSource)}`] : []),
     ...(isBeside ? [`saved it as ${shownName(savedAs)}`] : []),
     ...(edits?.kept ? [`kept ${files(edits.kept)} in place`] : []),

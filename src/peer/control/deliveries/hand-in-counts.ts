@@ -2,8 +2,9 @@
 
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { type Lack, lacksFiles, lacksInWords } from '../../base/lacks.ts';
 import { pathOf } from '../completion.ts';
-import { type Collection, type HandInState, hasArrived, stateOf } from './hand-ins.ts';
+import { type Answerer, type Collection, type HandInState, hasArrived, stateOf } from './hand-ins.ts';
 
 /** `HandInCountSchema` describes the fields. */
 export interface HandInCount {
@@ -24,6 +25,7 @@ export interface ListedAnswer {
   readonly size: number | null;
   readonly added: number | null;
   readonly hasArrived: boolean;
+  readonly lacks?: Lack[] | undefined;
   readonly isUnchanged: boolean;
   readonly namesHandOut: boolean;
 }
@@ -39,8 +41,10 @@ const REASONS: Readonly<Record<Exclude<HandInState, 'done'>, string>> = {
 };
 
 export function countOf({ handOut, label, answerers }: Collection): HandInCount {
-  const states = answerers.map((each) => ({ name: each.name, ...stateOf(each) }));
-  const missing = states.flatMap(({ name, state }) => (state === 'done' ? [] : { name, reason: REASONS[state] }));
+  const states = answerers.map((each) => ({ ...each, ...stateOf(each) }));
+  const missing = states.flatMap(({ name, state, handIns }) =>
+    state === 'done' ? [] : { name, reason: reasonOf(state, handIns) },
+  );
   const unchanged = states.filter(({ isUnchanged }) => isUnchanged).map(({ name }) => name);
   const times = answerers.flatMap(({ handIns }) => handIns).flatMap(({ content }) => content?.added ?? []);
   const first = times.length === 0 ? null : times.reduce((least, each) => Math.min(least, each));
@@ -55,15 +59,20 @@ export function countOf({ handOut, label, answerers }: Collection): HandInCount 
   };
 }
 
+function reasonOf(state: keyof typeof REASONS, handIns: Answerer['handIns']): string {
+  const lacks = handIns.map(({ content }) => content?.lacks).find(lacksFiles);
+  return state === 'incomplete' && lacks ? `its answer ${lacksInWords(lacks)}` : REASONS[state];
+}
+
 /** By machine. */
 export function answersOf({ answerers }: Collection): ListedAnswer[] {
   // Namesakes share their doubtful files.
   const handIns = new Set(answerers.flatMap((each) => each.handIns));
   return [...handIns].flatMap(({ from, machine, isUnchanged = false, content }) => {
     if (!content) return [];
-    const { id = content.sha1, size, added } = content;
+    const { id = content.sha1, size, added, lacks } = content;
     const about = { hasArrived: hasArrived(content), isUnchanged, namesHandOut: machine !== undefined };
-    return { id, from, path: pathOf(content), size, added, ...about };
+    return { id, from, path: pathOf(content), size, added, ...about, ...(lacks && { lacks }) };
   });
 }
 

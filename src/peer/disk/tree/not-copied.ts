@@ -1,7 +1,5 @@
+import { MAX_LACK_PATHS } from '../../base/lacks.ts';
 import type { NotCopied } from './tree.ts';
-
-/** Paths that a group names. A disk without modes fails for every folder, and a status must stay small. */
-const MAX_NAMED = 20;
 
 /** The things of one kind that a copy lacks for one reason. The library declares this type too. */
 export interface NotCopiedGroup extends Omit<NotCopied, 'path' | 'more'> {
@@ -15,16 +13,19 @@ export function groupNotCopied(all: readonly NotCopied[]): NotCopiedGroup[] {
     what: group[0].what,
     reason: group[0].reason,
     count: countOf(group),
-    paths: group.slice(0, MAX_NAMED).map(({ path }) => path),
-    ...(group[0].targets && { targets: targetsOf(group.slice(0, MAX_NAMED)) }),
+    paths: group.slice(0, MAX_LACK_PATHS).map(({ path }) => path),
+    ...(group[0].targets && { targets: targetsOf(group.slice(0, MAX_LACK_PATHS)) }),
   }));
 }
 
 /** Returns a list with the same groups, but only the paths that they name. Receiving all paths would hold up the main thread. */
 export function condensed(all: readonly NotCopied[]): NotCopied[] {
   return groupsOf(all).flatMap((group) => {
-    if (group.length <= MAX_NAMED) return group;
-    return [...group.slice(0, MAX_NAMED), { ...group[MAX_NAMED], more: countOf(group.slice(MAX_NAMED)) - 1 }];
+    if (group.length <= MAX_LACK_PATHS) return group;
+    return [
+      ...group.slice(0, MAX_LACK_PATHS),
+      { ...group[MAX_LACK_PATHS], more: countOf(group.slice(MAX_LACK_PATHS)) - 1 },
+    ];
   });
 }
 
@@ -38,7 +39,7 @@ function groupsOf(all: readonly NotCopied[]): NotCopied[][] {
 }
 
 function targetsOf(links: readonly NotCopied[]): string[] {
-  return [...new Set(links.flatMap(({ targets = [] }) => targets))].slice(0, MAX_NAMED);
+  return [...new Set(links.flatMap(({ targets = [] }) => targets))].slice(0, MAX_LACK_PATHS);
 }
 
 function countOf(group: readonly NotCopied[]): number {

@@ -1,6 +1,7 @@
 // Describes the state of a content in words. Pure, so that it can be tested.
 
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
+import { lacksFiles, lacksInWords } from '../../../../src/peer/base/lacks.ts';
 import type { Look } from '../../components/badge.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatDuration } from '../../formatting/durations.ts';
@@ -95,6 +96,7 @@ export function stateOf(content: PeerContentView): Look {
         ? { label: 'Downloading', icon: 'download', tone: 'info' }
         : { label: 'Waiting for peers', icon: 'clock', tone: 'warning' };
     case 'seeding':
+      if (lacksFiles(content.lacks)) return { label: 'Incomplete', icon: 'warning', tone: 'warning' };
       if (content.trackerWarning) return { label: 'Tracker warns', icon: 'share', tone: 'warning' };
       if (isReceived(content))
         return { label: 'Received', icon: isOnlyPrivate(content) ? 'lock' : 'share', tone: 'ok' };
@@ -124,7 +126,8 @@ export function troubleOf(content: PeerContentView): string | null {
   const { following, reason, stall } = content;
   if (isChangedOriginal(content)) return 'your changes are not sent yet';
   if (stall) return stall.message;
-  return following ? (problemOf(following)?.message ?? null) : reason;
+  const problem = following ? problemOf(following)?.message : reason;
+  return problem ?? lacksInWords(content.lacks) ?? null;
 }
 
 /** Estimates the time left at the current speed; undefined if the content is not being downloaded. */

@@ -8,7 +8,7 @@ import { problemOf } from '../following/following-words.ts';
 import { FollowingProblem } from '../following/versions-card.tsx';
 import { idOf } from '../live/peer-state.ts';
 import { restore, resume } from '../peer-actions.ts';
-import { isChangedOriginal, wrongPieces } from './content-words.ts';
+import { isChangedOriginal, isFinished, wrongPieces } from './content-words.ts';
 import { hasEdits } from './edit-words.ts';
 import { InTheWay } from './in-the-way.tsx';
 import { NotCopied } from './not-copied.tsx';
@@ -59,7 +59,7 @@ export function TroubleBanner({ content }: { content: ReadonlySignal<PeerContent
   }
   // Downloading again asks for all original files, so an edit would be in its way.
   if (content.value.taken && !hasEdits(content.value) && !following) return <MissingFiles content={content.value} />;
-  if (state === 'seeding' && content.value.notCopied) return <NotCopied groups={content.value.notCopied} />;
+  if (isFinished(content.value) && content.value.lacks) return <NotCopied lacks={content.value.lacks} />;
   if (trackerWarning) {
     return (
       <Banner tone="warning" title="The tracker has a warning">

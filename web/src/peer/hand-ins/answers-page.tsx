@@ -1,6 +1,7 @@
 // All answers to one hand-out, and the other classes that have got the same path.
 
 import type { AnswersView } from '../../../../src/api/peer/delivery-schemas.ts';
+import { lacksFiles, lacksInWords } from '../../../../src/peer/base/lacks.ts';
 import { shownName } from '../../../../src/runtime/text/visible-text.ts';
 import { getJson, withToken } from '../../api/api-client.ts';
 import { useResource } from '../../api/use-resource.ts';
@@ -88,12 +89,18 @@ export function AnswersPage({ id }: { id: string }) {
   );
 }
 
-function Item({ answer: { id, path, namesHandOut, earlierIn } }: { answer: Answer }) {
+function Item({ answer: { id, path, namesHandOut, earlierIn, lacks } }: { answer: Answer }) {
+  const lacking = lacksInWords(lacks);
   return (
     <>
       <a class="cell-link" href={`/downloads/${id}`}>
         <Name value={lastName(path)} />
       </a>
+      {lacking && (
+        <span class="cell-sub" title={capitalized(lacking)}>
+          <bdi>{capitalized(lacking)}</bdi>
+        </span>
+      )}
       {earlierIn.length > 0 && (
         <span class="cell-sub" title={earlierIn.join('\n')}>
           Replaces an earlier hand-in, which is kept in <bdi>{earlierIn.map(lastName).join(', ')}</bdi>
@@ -104,8 +111,9 @@ function Item({ answer: { id, path, namesHandOut, earlierIn } }: { answer: Answe
   );
 }
 
-function State({ answer: { hasArrived, isUnchanged, size } }: { answer: Answer }) {
-  if (hasArrived && !isUnchanged && size !== 0) {
+function State({ answer: { hasArrived, isUnchanged, size, lacks } }: { answer: Answer }) {
+  const isComplete = hasArrived && !lacksFiles(lacks);
+  if (isComplete && !isUnchanged && size !== 0) {
     return (
       <Badge tone="ok" icon="check">
         Handed in
@@ -114,7 +122,7 @@ function State({ answer: { hasArrived, isUnchanged, size } }: { answer: Answer }
   }
   return (
     <Badge tone="warning" icon="warning">
-      {!hasArrived ? 'Incomplete' : isUnchanged ? 'Unchanged' : 'Empty'}
+      {!isComplete ? 'Incomplete' : isUnchanged ? 'Unchanged' : 'Empty'}
     </Badge>
   );
 }

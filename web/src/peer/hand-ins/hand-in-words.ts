@@ -1,6 +1,7 @@
 // Describes received items and their hand-ins. Pure, so that it can be tested.
 
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
+import { lacksInWords } from '../../../../src/peer/base/lacks.ts';
 import type { Look } from '../../components/badge.tsx';
 import { formatMinute } from '../../formatting/durations.ts';
 import { isFinished, isGone, isReceived } from '../downloads/content-words.ts';
@@ -27,6 +28,8 @@ export function handInLook(received: PeerContentView, sent: PeerContentView): Lo
     const why = missing[0]?.reason.replaceAll('`', '"') ?? 'looking for the machine';
     return { label: `Not yet handed in${what}. ${received.sentBy}: ${why}`, icon: 'clock', tone: 'warning' };
   }
+  const lacks = lacksInWords(sent.lacks);
+  if (lacks) return { label: `Handed in${what}, but it ${lacks}. Hand in again.`, icon: 'warning', tone: 'warning' };
   if (isUnchanged) {
     const label = `Handed in${what}, but you have changed nothing. Save your work and hand in again. If it is in another file, press “Hand in other files”.`;
     return { label, icon: 'warning', tone: 'warning' };

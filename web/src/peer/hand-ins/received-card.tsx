@@ -1,6 +1,7 @@
 // A pupil's first card: each received item with its sender, and the buttons to open it and to hand it in.
 
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
+import { lacksInWords } from '../../../../src/peer/base/lacks.ts';
 import { Badge } from '../../components/badge.tsx';
 import { LinkButton } from '../../components/button.tsx';
 import { Card } from '../../components/card.tsx';
@@ -42,6 +43,7 @@ function ReceivedItem({ content }: { content: PeerContentView }) {
   const isThere = isFinished(content) && !isGone(content);
   const { label, icon, tone } = stateOf(content);
   const edits = editsText(content);
+  const lacks = lacksInWords(content.lacks);
   const open = `Open ${savedAs}`;
   return (
     <li>
@@ -62,6 +64,11 @@ function ReceivedItem({ content }: { content: PeerContentView }) {
         {stall?.code === 'FILE_OPEN' && (
           <p class="wrap">
             <bdi>{stall.message}</bdi>
+          </p>
+        )}
+        {lacks && (
+          <p class="wrap">
+            Your copy <bdi>{lacks}</bdi>.
           </p>
         )}
         <HandInStatus content={content} />

@@ -113,7 +113,8 @@ function recipientLook(
   }
 }
 
-function arrivedLook({ edits, isBeside }: RoomRecipient, isOff: boolean): Look {
+function arrivedLook({ edits, isBeside, lacks }: RoomRecipient, isOff: boolean): Look {
+  if (lacks) return { label: `Lacks ${lacks[0].what}s`, icon: 'warning', tone: 'warning' };
   if (edits?.setAside) return { label: 'Has it, edits renamed', icon: 'info', tone: 'warning' };
   if (isBeside) return { label: 'Has it, renamed', icon: 'info', tone: 'warning' };
   return { label: isOff ? 'Has it, off' : 'Has it', icon: 'check', tone: 'ok' };

@@ -1,0 +1,62 @@
+// A copy may have all pieces, and still lack something of its source. Statuses, reports and pages all show this one list.
+// The pages import this file.
+
+import { visibleText, withoutCodes } from '../../runtime/text/visible-text.ts';
+
+/** Paths that a group names. A disk without modes fails for every folder, and a status must stay small. */
+export const MAX_LACK_PATHS = 20;
+const MAX_PATHS_IN_TEXT = 5;
+/** A torrent may name any text as a file that was left out. */
+const MAX_PATH_CHARACTERS = 1_024;
+
+/** The things of one kind that a copy lacks for one reason. The library declares this type too, and explains it. */
+export interface Lack {
+  readonly what: 'file' | 'link' | 'folder' | 'mode' | 'time';
+  readonly reason: string;
+  readonly count: number;
+  readonly paths: string[];
+  readonly targets?: string[] | undefined;
+}
+
+/** The torrent and `peer.db` keep these, so the list outlasts a restart. */
+interface Copy {
+  readonly info: { readonly withheld?: readonly string[] };
+  readonly notCopied?: readonly Lack[] | undefined;
+}
+
+/** Returns the files that the sender has left out, and then all that this disk could not take. */
+export function lacksOf({ info: { withheld = [] }, notCopied = [] }: Copy): Lack[] {
+  if (withheld.length === 0) return [...notCopied];
+  const paths = withheld.slice(0, MAX_LACK_PATHS).map((path) => path.slice(0, MAX_PATH_CHARACTERS));
+  const reason = 'changed or vanished while the folder was being sent';
+  return [{ what: 'file', reason, count: withheld.length, paths }, ...notCopied];
+}
+
+/** Returns the files, links and folders that are not there. Modes, times and targets that the user did not choose do not count. */
+export function missingAmong(lacks: readonly Lack[] = []): Lack[] {
+  return lacks.filter(({ what, targets }) => what !== 'mode' && what !== 'time' && !targets);
+}
+
+export function lacksFiles(lacks: readonly Lack[] = []): boolean {
+  return lacks.some(({ what }) => what === 'file');
+}
+
+/** For example "lacks the link lib/libfoo.so (this disk cannot store links)". Undefined if nothing is missing. */
+export function lacksInWords(lacks: readonly Lack[] | undefined): string | undefined {
+  const missing = missingAmong(lacks);
+  if (missing.length === 0) return undefined;
+  return withoutCodes(visibleText(`lacks ${missing.map(groupInWords).join(', and ')}`));
+}
+
+/** Returns `a, b, c and 7 more`. */
+export function lackedPaths({ paths, count }: Lack): string {
+  const names = paths.slice(0, MAX_PATHS_IN_TEXT).map((path) => path || 'the top folder');
+  const more = count > names.length ? ` and ${count - names.length} more` : '';
+  return names.join(', ') + more;
+}
+
+function groupInWords(lack: Lack): string {
+  const { what, count, paths, reason } = lack;
+  const noun = count === 1 ? what : `${what}s`;
+  return paths.length === 0 ? `${count} ${noun} (${reason})` : `the ${noun} ${lackedPaths(lack)} (${reason})`;
+}

@@ -307,6 +307,11 @@ export class Deliveries {
     return { recipients, lines: loop.lines, handOut: this.handOuts.idOf(sha1) };
   }
 
+  /** See `DeliveriesOptions`. */
+  get receivingFolder(): string | undefined {
+    return this.#options.receivingFolder;
+  }
+
   /** Like `machines`, with the absent ones. */
   async knownMachines(): Promise<KnownMachine[]> {
     return (await this.searchedTable()).list();

@@ -158,3 +158,27 @@ test('without a key, no user is asked again, even for a third try', async (t) =>
     assert.match(copyOf(name), /chosen/);
   }
 });
+
+test("the sender's result, list and a later get all name the file that was left out", async (t) => {
+  const { stage, startPeer, deliver, writeFolder } = await openRoom(t, true);
+  const pupil = await startPeer('pupil');
+  const notes = writeFolder('trip');
+  const command = deliver('share', 'trip', '--wait', ...SLOW_UPLOAD);
+  await begun(pupil, 'trip');
+  rmSync(notes);
+  await assertLeftOut(command, 'photo-27.notes');
+  const expected = { lacks: [{ what: 'file', count: 1, paths: ['photo-27.notes'] }] };
+  const machine = command.jsonLines.findLast(({ event }) => event === 'machine');
+  assert.partialDeepStrictEqual(machine, expected);
+  assert.partialDeepStrictEqual(await pupil.status(machine.sha1), expected);
+  const { stdout } = await runSwarmkeeper(['list', '--data', stage.path('pupil')]);
+  assert.match(stdout, /trip lacks the file photo-27.notes/);
+  const get = stage.run('get', machine.sha1, '--no-seed', '-o', stage.path('later'), '--data', stage.path('other'));
+  const { code, stderr } = await get.ended();
+  assert.equal(code, 0, stderr);
+  assert.match(stderr, /not copied to .*: the file photo-27.notes/);
+  assert.partialDeepStrictEqual(
+    get.jsonLines.find(({ event }) => event === 'done'),
+    expected,
+  );
+});

@@ -54,7 +54,6 @@ export function outcomeOf(content: PeerContent, update: UpdateStatus | undefined
     editsSetAside: kept?.length || undefined,
     replacedIn: replaced && basename(replaced.folder),
     replacedFiles: replaced?.files,
-    lacks: content.download?.notCopied,
   };
 }
 

@@ -477,12 +477,13 @@ export class ReceivedOffer {
   }
 
   #outcome(content: PeerContent, { state, reason }: ReportedProgress): Partial<Report> {
-    if (this.offer.follow || (state !== 'done' && state !== 'paused')) return {};
+    const lacks = state === 'done' ? content.download?.notCopied : undefined;
+    if (this.offer.follow || (state !== 'done' && state !== 'paused')) return { lacks };
     const editsKept = Math.max(this.#accepted?.edits ?? 0, editsOf(content).length) || undefined;
     if (state === 'paused') return { editsKept };
     const hasUpdated = this.#hasUpdated || this.offer.isResumed === true;
     const update = hasUpdated ? this.#reception.peer.paths.updateOf(content) : undefined;
-    return { editsKept, reason: reason ?? this.#accepted?.remark, ...outcomeOf(content, update) };
+    return { lacks, editsKept, reason: reason ?? this.#accepted?.remark, ...outcomeOf(content, update) };
   }
 
   /** Reports the changes of a content immediately. The next offer may take a second. */

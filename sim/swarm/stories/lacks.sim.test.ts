@@ -1,0 +1,84 @@
+// Both sides know what a copy lacks, until it has it.
+
+import assert from 'node:assert/strict';
+import { Exam, NOTICED_MS } from './exam.ts';
+import { simulate } from './simulate.ts';
+
+const SOURCE = '/home/tool';
+
+const named = ({ lacks = [] }) => lacks.map(({ what, paths }) => `${what} ${paths}`);
+
+/** Anna's disk refuses links until `allowLinks`. */
+async function withoutLinks(lab, verb: string) {
+  const exam = await Exam.open(lab);
+  const { teacher } = exam;
+  const anna = await exam.pupil('anna');
+  const { disk } = anna.machine;
+  const create = disk.create.bind(disk);
+  disk.create = (path, call, ...rest) => {
+    if (call === 'symlink') throw Object.assign(new Error('not permitted'), { code: 'EPERM' });
+    return create(path, call, ...rest);
+  };
+  lab.write(teacher, `${SOURCE}/lib.1`, 'code');
+  teacher.machine.disk.create(`${SOURCE}/lib`, 'symlink', 'link', 0o777).bytes = Buffer.from('lib.1');
+  const offer = async (peer, options) => peer.offer((await peer.share(SOURCE)).sha1, ['anna'], options);
+  const start = (peer, options) => (verb === 'send' ? peer.send(SOURCE, ['anna'], options) : offer(peer, options));
+  return {
+    exam,
+    anna,
+    deliver: (options) =>
+      teacher.call(async (peer) => (await start(peer, options)).completed().catch((error) => error)),
+    allowLinks() {
+      disk.create = create;
+    },
+    async restart() {
+      await lab.stop(teacher, anna);
+      await lab.start(teacher, anna);
+      await lab.sleep(NOTICED_MS);
+    },
+  };
+}
+
+for (const verb of ['send', 'share']) {
+  for (const options of [{}, { keepEdits: true }]) {
+    simulate(`${verb} with ${JSON.stringify(options)} succeeds without a link, and names it`, async (lab) => {
+      const { exam, anna, deliver, restart } = await withoutLinks(lab, verb);
+      assert.deepEqual((await deliver(options)).map(named), [['link lib']]);
+      await restart();
+      assert.equal(exam.summary.remarks[0].text, 'lacks the link lib (this disk cannot store links)');
+      assert.deepEqual(anna.contents.map(named), [['link lib']]);
+      assert.deepEqual((await deliver(options)).map(named), [['link lib']]);
+    });
+  }
+
+  simulate(`${verb} with update fails until the link is there`, async (lab) => {
+    const { exam, anna, deliver, allowLinks, restart } = await withoutLinks(lab, verb);
+    const assertLacking = () => {
+      assert.match(exam.summary.missing[0].reason, /lacks the link lib /);
+      assert.deepEqual(anna.contents.map(named), [['link lib']]);
+    };
+    for (const code of ['first', undefined, 'second']) {
+      if (code) lab.write(exam.teacher, `${SOURCE}/lib.1`, code);
+      assert.equal((await deliver({ update: true })).code, 'NOT_EVERYWHERE');
+      assertLacking();
+    }
+    await restart();
+    assertLacking();
+    allowLinks();
+    assert.deepEqual((await deliver({ update: true })).map(named), [[]]);
+    const [{ folder }] = anna.contents;
+    assert.equal(lab.read(anna, `${folder}/tool/lib`)?.toString(), 'second');
+    await restart();
+    assert.deepEqual(anna.contents.map(named), [[]]);
+  });
+}
+
+simulate('a machine that was asked to follow names the link that it lacks', async (lab) => {
+  const { exam } = await withoutLinks(lab, 'share');
+  await exam.teacher.call(async (peer) => {
+    const { sha1 } = await peer.share(SOURCE, { watch: true });
+    await peer.offer(sha1, ['anna'], { follow: true });
+  });
+  const remark = await lab.until('a remark', () => exam.summary.remarks[0]);
+  assert.match(remark.text, /^lacks the link lib /);
+});

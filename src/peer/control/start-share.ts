@@ -51,6 +51,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   const { again, answeredItem } = options;
   const series = to && peer.keys?.handOuts.seriesFor(resolve(path), again);
   const steady = isWatched ? undefined : await steadyFilesFor(options);
+  const handedOut = to && (await patternsToSkip(path, to, deliveries, peer));
   const hashOnce = () =>
     isWatched
       ? paths.watch(path, { ...common, trackers })
@@ -65,6 +66,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
           formerlySentBy: continued?.sent,
           series,
           steady,
+          handedOut,
         });
   const hash = (): ReturnType<typeof hashOnce> =>
     hashOnce().catch((error) => (codeOf(error) === 'CHANGED' && steady?.mayRetry ? hash() : Promise.reject(error)));
@@ -86,6 +88,11 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
     leftOut,
     magnet: formatMagnet({ infoHash, name, size, trackers: tiers.flat(), peers: [] }),
   };
+}
+
+async function patternsToSkip(path: string, to: readonly string[], deliveries: Deliveries, { scope }: Peer) {
+  const { handedOutPatterns } = await import('./deliveries/handed-out-patterns.ts');
+  return await handedOutPatterns(resolve(path), to, deliveries, scope.clock);
 }
 
 async function steadyFilesFor({ steady, leaveOutChanging }: Request): Promise<SteadyFiles | undefined> {

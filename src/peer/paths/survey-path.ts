@@ -12,7 +12,7 @@ import { readMetainfo } from '../store/local-metainfo.ts';
 import type { PathParts } from './path-parts.ts';
 
 export interface PathSurveyOptions
-  extends Pick<ScanOptions, 'exclude' | 'followLinks' | 'ticks' | 'signal' | 'onFound'> {
+  extends Pick<ScanOptions, 'exclude' | 'followLinks' | 'ticks' | 'handedOut' | 'signal' | 'onFound'> {
   /** Asks for `PathSurvey.all`. */
   readonly withExcluded?: boolean | undefined;
   /** The version to compare with. That needs hashing, because the time of a file says nothing about its bytes. */

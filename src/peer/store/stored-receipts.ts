@@ -2,8 +2,10 @@
 
 import { join, sep } from 'node:path';
 import { PEER_FILE } from './database-format.ts';
+import { TOP_FOLDER } from './ownership/made-record.ts';
 import { Statements } from './statements.ts';
 import { readOtherDatabase } from './stored-downloads.ts';
+import { FileEntries } from './versions/file-entries.ts';
 import { PatchedBlobs, type StoredBlob } from './versions/patched-blobs.ts';
 
 export interface StoredReceipts {
@@ -11,6 +13,11 @@ export interface StoredReceipts {
   readonly name: string;
   /** `EntryRecord.receipts` as JSON. */
   readonly receipts: string;
+}
+
+export interface StoredVersion {
+  readonly metainfo: Uint8Array;
+  readonly manifest: Uint8Array;
 }
 
 /** Returns the entries that have receipts, and that have the name of any part of a path. */
@@ -22,10 +29,7 @@ export function storedReceipts(dataFolder: string, path: string): StoredReceipts
 }
 
 /** Returns undefined unless the database has both. */
-export function storedVersion(
-  dataFolder: string,
-  sha1: string,
-): { metainfo: Uint8Array; manifest: Uint8Array } | undefined {
+export function storedVersion(dataFolder: string, sha1: string): StoredVersion | undefined {
   return readOtherDatabase(dataFolder, (db) => {
     const sql = new Statements(join(dataFolder, PEER_FILE), db, () => {});
     const blobs = new PatchedBlobs(sql);
@@ -38,4 +42,14 @@ export function storedVersion(
     );
     return metainfo && manifest ? [{ metainfo, manifest }] : [];
   })[0];
+}
+
+/** Returns whether the folder of a download was new or empty. Only then can the peer have put hidden files there. */
+export function hasCreatedFolder(dataFolder: string, sha1: string): boolean {
+  const records = readOtherDatabase(dataFolder, (db) => {
+    const sql = new Statements(join(dataFolder, PEER_FILE), db, () => {});
+    const owner = sql.value<string>('SELECT owner FROM CONTENT WHERE sha1 = ?', sha1) ?? sha1;
+    return [new FileEntries(sql, 'MADE').reader({ owner, slots: undefined })(TOP_FOLDER)];
+  });
+  return records[0] !== undefined;
 }

@@ -70,7 +70,8 @@ export async function receiveUserText(
 }
 
 /** Returns the text of a file, as in `UserText`. */
-export function decodeUserText(bytes: Uint8Array): string {
+export function decodeUserText(bytes: Uint8Array, options: Pick<UserTextOptions, 'keepsLineEnds'> = {}): string {
+  if (options.keepsLineEnds) return decode(bytes);
   // A file that was converted for Windows twice has CR CR LF.
   return decode(bytes).replace(/\r(?:\r?\n)?/g, '\n');
 }
@@ -116,7 +117,7 @@ class Chunks {
 
   whole(): UserText {
     const bytes = this.bytes();
-    const text = this.#options.keepsLineEnds ? decode(bytes) : decodeUserText(bytes);
+    const text = decodeUserText(bytes, this.#options);
     if (this.#options.isExact && text.includes(UNDECODABLE)) {
       throw new UserTextError('NOT_UNICODE', 'it is neither UTF-8 nor UTF-16; save it as UTF-8');
     }

@@ -18,11 +18,12 @@ export async function lookFirst(
   if (paths.length === 0) return;
   const scope = Scope.root();
   try {
-    const scans = new PathScans(options, key, scope);
+    const isSent = command.name() === 'send';
+    const scans = new PathScans(options, isSent, key, scope);
     await warnOfExclusions(paths, scans);
     if (!options.dryRun) return;
     const { printPreviews } = await import('./dry-run.ts');
-    await printPreviews(paths, scans, command.name() === 'send');
+    await printPreviews(paths, scans, isSent);
   } finally {
     await scope.close();
   }

@@ -2,7 +2,7 @@
 
 import { basename } from 'node:path';
 import type { MemberKey } from '../../../cluster/transport/member-key.ts';
-import { peerFolder } from '../../../peer/control/peer-folder.ts';
+import { lastingFolder, peerFolder } from '../../../peer/control/peer-folder.ts';
 import { type Source, scanPath } from '../../../peer/control/previews/scan-path.ts';
 import type { Scope } from '../../../runtime/scope.ts';
 import { dataOfPeer } from '../running/peer-data.ts';
@@ -16,20 +16,22 @@ export type SourceOptions = ShareOptions | SendOptions;
 /** Scans each path at most once, as the share would. */
 export class PathScans {
   readonly options: SourceOptions;
+  /** True for `send`. */
+  readonly #isSent: boolean;
   readonly #key: MemberKey | null;
   readonly #scope: Scope;
   readonly #scans = new Map<string, Promise<Source>>();
 
-  constructor(options: SourceOptions, key: MemberKey | null, scope: Scope) {
+  constructor(options: SourceOptions, isSent: boolean, key: MemberKey | null, scope: Scope) {
     this.options = options;
+    this.#isSent = isSent;
     this.#key = key;
     this.#scope = scope;
   }
 
   /** Returns the folder for the data of the peer that would share the paths. */
   async userFolder(): Promise<string> {
-    const { options } = this;
-    return peerFolder(options.background ? await dataOfPeer(options) : options.data);
+    return peerFolder(await this.#data());
   }
 
   /** @param path absolute @throws {SourceError} */
@@ -38,13 +40,25 @@ export class PathScans {
     return this.#scans.get(path)!;
   }
 
+  async #handedOut(path: string) {
+    const { handedOutPatterns } = await import('../../../peer/control/deliveries/handed-out-patterns.ts');
+    const receivingFolder = lastingFolder(await this.#data());
+    return await handedOutPatterns(path, this.options.to ?? [], { receivingFolder }, this.#scope.clock);
+  }
+
+  async #data(): Promise<string | undefined> {
+    const { options } = this;
+    return options.background ? await dataOfPeer(options) : options.data;
+  }
+
   async #scan(path: string): Promise<Source> {
     const { exclude, followLinks } = this.options;
     const own = { paths: [await this.userFolder(), ...(await secretPaths(this.options))], key: this.#key };
+    const handedOut = this.#isSent ? await this.#handedOut(path) : undefined;
     const view = new TransferView(this.options.json === true);
     try {
       const { found } = view.hashing(basename(path));
-      return await scanPath(path, { exclude, followLinks, own, onFound: found, scope: this.#scope });
+      return await scanPath(path, { exclude, followLinks, own, handedOut, onFound: found, scope: this.#scope });
     } finally {
       view.close();
     }

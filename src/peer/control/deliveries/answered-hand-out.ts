@@ -42,7 +42,7 @@ export async function answerIn(
 }
 
 /** Returns the nearest one. `inside` is the path from the item, with slashes. */
-function itemAround(
+export function itemAround(
   path: string,
   dataFolder: string,
 ): { inside: string; receipts: Record<string, Receipt> } | undefined {

@@ -18,6 +18,7 @@ import { type PathSurvey, type PathSurveyOptions, sourceDigest } from '../../pat
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import { coversTarget, shownTarget } from '../../sending/targets.ts';
 import type { Deliveries } from '../deliveries/deliveries.ts';
+import { handedOutPatterns } from '../deliveries/handed-out-patterns.ts';
 import { planToHandIn } from '../deliveries/send-back.ts';
 import { type ChoiceNotes, choiceNotesOf } from '../exclusions/choice-notes.ts';
 import { firstPaths, groupLeftOut, type LeftOutGroup } from '../left-out.ts';
@@ -220,7 +221,9 @@ export class Previews {
     const withTree = options.withExcluded;
     const { path, isPublic, isWatched, orders, choices, earlier } = plan;
     if (orders.length > 0) this.#deliveries.prepare();
-    const survey = await this.#peer.paths.survey(path, { ...choices, ...options, earlier });
+    const { clock } = this.#peer.scope;
+    const handedOut = isPublic ? [] : await handedOutPatterns(path, targetsOf(plan), this.#deliveries, clock);
+    const survey = await this.#peer.paths.survey(path, { ...choices, ...options, handedOut, earlier });
     if (plan.areChoicesUnknown) requireNoOptions(survey);
     const { source, all = source, differences } = survey;
     const { name, secrets } = source;

@@ -21,7 +21,7 @@ export function readIgnoreFile(fullPath: string): string[] {
     if (MIXED.some((sign) => text.includes(sign))) {
       throw new Error('it mixes encodings, or is not text; check its last lines, and save it as UTF-8');
     }
-    const patterns = linesOf(text).filter((line) => line !== '' && !line.startsWith('#'));
+    const patterns = patternsIn(text);
     if (patterns.some((pattern) => pattern.includes(UNDECODABLE))) {
       throw new Error('it is neither UTF-8 nor UTF-16; save it as UTF-8');
     }
@@ -30,6 +30,10 @@ export function readIgnoreFile(fullPath: string): string[] {
     const problem = fileProblem(cause as Error);
     throw new SourceError('NOT_READABLE', `the ignore file ${fullPath} cannot be read: ${problem}`, { cause });
   }
+}
+
+export function patternsIn(text: string): string[] {
+  return linesOf(text).filter((line) => line !== '' && !line.startsWith('#'));
 }
 
 function linesOf(text: string): string[] {

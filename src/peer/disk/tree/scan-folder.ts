@@ -201,7 +201,7 @@ class Scan {
     this.#found.folders.push(foundFolder(path, stats, this.#scan.beganNs));
     this.#requireRoom();
     const hasIgnoreFile = listed[names.indexOf(IGNORE_FILE)]?.isDirectory() === false;
-    const patterns = hasIgnoreFile ? readIgnoreFile(join(fullPath, IGNORE_FILE)) : undefined;
+    const patterns = hasIgnoreFile ? this.#ownPatterns({ fullPath, path }) : undefined;
     if (patterns) this.#found.ignoreFiles.push({ folder: path, patterns });
     const room = MAX_PATH_BYTES - Buffer.byteLength([this.#name, ...path, ''].join('/'));
     const folder = { fullPath, path, roots, room, isDataFolder, rules: outer.inside(path, patterns) };
@@ -219,6 +219,13 @@ class Scan {
         this.#failed(entry, error);
       }
     }
+  }
+
+  #ownPatterns({ fullPath, path }: Root): string[] {
+    const patterns = readIgnoreFile(join(fullPath, IGNORE_FILE));
+    const handedOut = this.#scan.handedOut?.findLast(({ folder }) => folder.join('/') === path.join('/'));
+    const firstOwn = patterns.findIndex((pattern, index) => pattern !== handedOut?.patterns[index]);
+    return firstOwn === -1 ? [] : patterns.slice(firstOwn);
   }
 
   /** Returns the entry if it is a file or folder to share. Takes note of all others. */

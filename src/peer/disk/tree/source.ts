@@ -43,6 +43,8 @@ export interface Tick {
 
 export interface ScanChoices extends SourceChoices {
   readonly own?: OwnData | undefined;
+  /** Patterns that have no effect while their ignore file begins with them, because they are not the user's. */
+  readonly handedOut?: readonly IgnoreFile[] | undefined;
 }
 
 /** A file or folder to share, as it was found on the disk. */

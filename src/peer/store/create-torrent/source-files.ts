@@ -42,12 +42,18 @@ export interface ScanOptions extends ScanChoices {
  * @throws {SourceError}
  */
 export async function findSource(path: string, options: ScanOptions = {}): Promise<Source> {
-  const { followLinks, ticks, own, signal, scope = Scope.root() } = options;
+  const { followLinks, ticks, own, handedOut, signal, scope = Scope.root() } = options;
   const whole = resolve(path);
   const beganNs = nowNs(machineOf(scope).clock);
   const { stats, isLink } = await lookAt(path);
   const exclude = options.exclude?.length ? await withSpellingsOf(whole, options.exclude) : undefined;
-  const choices = { exclude, followLinks, ...(ticks?.length && { ticks }), own };
+  const choices = {
+    exclude,
+    followLinks,
+    ...(ticks?.length && { ticks }),
+    ...(handedOut?.length && { handedOut }),
+    own,
+  };
   const top = {
     name: basename(whole),
     folder: dirname(whole),

@@ -37,6 +37,7 @@ test('a hand-in counts only once it lacks no file', { skip: browserMissing }, as
   });
   await browser.visit(await room.pagesOf(teacher), {}, async (page) => {
     await tile(page, 'pc-01', 'Incomplete').waitFor();
+    await page.getByText(`from pc-01 · ${LACKS}`).waitFor();
     await page.getByRole('link', { name: 'See the answers' }).first().click();
     await page.getByText(`pc-01: its answer ${LACKS}`).waitFor();
     await page.getByRole('table').getByText('Incomplete').waitFor();

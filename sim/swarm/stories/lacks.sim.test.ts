@@ -9,14 +9,14 @@ const SOURCE = '/home/tool';
 const named = ({ lacks = [] }) => lacks.map(({ what, paths }) => `${what} ${paths}`);
 
 /** Anna's disk refuses links until `allowLinks`. */
-async function withoutLinks(lab, verb: string) {
+async function withoutLinks(lab, verb: string, code = 'EPERM') {
   const exam = await Exam.open(lab);
   const { teacher } = exam;
   const anna = await exam.pupil('anna');
   const { disk } = anna.machine;
   const create = disk.create.bind(disk);
   disk.create = (path, call, ...rest) => {
-    if (call === 'symlink') throw Object.assign(new Error('not permitted'), { code: 'EPERM' });
+    if (call === 'symlink') throw Object.assign(new Error('refused'), { code, syscall: call });
     return create(path, call, ...rest);
   };
   lab.write(teacher, `${SOURCE}/lib.1`, 'code');
@@ -81,4 +81,27 @@ simulate('a machine that was asked to follow names the link that it lacks', asyn
   });
   const remark = await lab.until('a remark', () => exam.summary.remarks[0]);
   assert.match(remark.text, /^lacks the link lib /);
+});
+
+simulate('a correction arrives on a file server that denies links', async (lab) => {
+  const { exam, anna, deliver } = await withoutLinks(lab, 'send', 'EACCES');
+  for (const text of ['first', 'second']) {
+    lab.write(exam.teacher, `${SOURCE}/lib.1`, text);
+    assert.partialDeepStrictEqual(await deliver({ keepEdits: true }), [{ lacks: [{ paths: ['lib'] }] }]);
+    assert.equal(lab.read(anna, '/downloads/from-teacher/tool/lib.1')?.toString(), text);
+  }
+});
+
+simulate('an update and its repetition fail if the disk refuses the name of an empty folder', async (lab) => {
+  const { exam, anna, deliver, allowLinks } = await withoutLinks(lab, 'send');
+  allowLinks();
+  const { disk } = anna.machine;
+  const { beforeAccess } = disk;
+  disk.beforeAccess = (access, path) =>
+    access === 'write' && path.endsWith('?') ? 'EINVAL' : beforeAccess(access, path);
+  exam.teacher.machine.disk.create(`${SOURCE}/why?`, 'mkdir', 'folder', 0o755);
+  for (let run = 0; run < 2; run++) {
+    assert.equal((await deliver({ update: true })).code, 'NOT_EVERYWHERE');
+    assert.match(exam.summary.missing[0].reason, /lacks the folder why\? /);
+  }
 });

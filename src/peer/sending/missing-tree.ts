@@ -17,7 +17,9 @@ export async function lacksTree(content: PeerContent, isExact: boolean): Promise
   const download = content.download!;
   if (!download.info.isFolder || download.unwanted.count > 0) return false;
   const unstorable = missingAmong(download.notCopied);
-  if (isExact && unstorable.length > 0) return true;
+  // A repair would stop at a folder whose name the disk refuses.
+  const lacksOnlyLinks = unstorable.length > 0 && unstorable.every(({ what }) => what === 'link');
+  if (isExact && lacksOnlyLinks) return true;
   const bytes = await download.files.manifestBytes();
   if (!bytes) return false;
   const { info } = readMetainfo(content.wanted.metainfo!);

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import { realpathSync, symlinkSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { systemReason } from '../../../runtime/files/file-problem.ts';
 import { atOnce } from '../../../runtime/steps.ts';
 import type { ManifestFolder } from '../../base/manifest/manifest.ts';
 import { judgeLinks, judgeNames } from '../../disk/tree/judge-entries.ts';
@@ -65,14 +66,25 @@ export function stageTree(
       symlinkSync(link.target, at);
       setAttributes(at, { mtimeUs: link.mtimeUs });
     };
-    const isStaged = () => name === undefined || unlessUnsupported(() => disks.create(path, name, create));
-    const reason = refused.get(link) ?? (isStaged() ? undefined : 'this disk cannot store links');
+    const reason = refused.get(link) ?? (name && refusalOf(() => disks.create(path, name, create)));
     if (reason) notCopied.push({ path: link.path.join('/'), what: 'link', reason });
     else links.set(path, name);
   }
   const root = next.manifest && { top, tree: next.manifest, files: next.info.files, unwanted: next.unwanted };
   const withoutTargets = root ? atOnce(unchosenTargets(root, notCopied)) : [];
   return { folders, links, notCopied: notCopied.concat(withoutTargets), keptFolders, isFolder };
+}
+
+/** Returns why the disk has refused a link; undefined if it is there now. */
+function refusalOf(createLink: () => void): string | undefined {
+  try {
+    return unlessUnsupported(createLink) ? undefined : 'this disk cannot store links';
+  } catch (error) {
+    // A file server may allow files, and deny links.
+    const { code, syscall } = error as NodeJS.ErrnoException;
+    if (code === 'EACCES' && syscall === 'symlink') return systemReason(error as Error);
+    throw error;
+  }
 }
 
 /** Judges the links again after the switch: only the disk knows which names it takes for the same, and the user may have added a link. */

@@ -1,7 +1,7 @@
 // Describes the state of a content in words. Pure, so that it can be tested.
 
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
-import { lacksFiles, lacksInWords } from '../../../../src/peer/base/lacks.ts';
+import { lacksFiles } from '../../../../src/peer/base/lacks.ts';
 import type { Look } from '../../components/badge.tsx';
 import { formatBytes } from '../../formatting/bytes.ts';
 import { formatDuration } from '../../formatting/durations.ts';
@@ -126,8 +126,7 @@ export function troubleOf(content: PeerContentView): string | null {
   const { following, reason, stall } = content;
   if (isChangedOriginal(content)) return 'your changes are not sent yet';
   if (stall) return stall.message;
-  const problem = following ? problemOf(following)?.message : reason;
-  return problem ?? lacksInWords(content.lacks) ?? null;
+  return following ? (problemOf(following)?.message ?? null) : reason;
 }
 
 /** Estimates the time left at the current speed; undefined if the content is not being downloaded. */

@@ -1,6 +1,7 @@
 import type { ReadonlySignal } from '@preact/signals';
 import { useRef } from 'preact/hooks';
 import type { PeerContentView } from '../../../../src/api/peer/peer-schemas.ts';
+import { lacksInWords } from '../../../../src/peer/base/lacks.ts';
 import { Badge } from '../../components/badge.tsx';
 import { IconButton } from '../../components/button.tsx';
 import { CheckBox } from '../../components/field.tsx';
@@ -102,6 +103,7 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
   const progress = progressOf(view);
   const left = timeLeft(view);
   const edits = editsText(view);
+  const lacks = lacksInWords(view.lacks);
   const isUnfinished = !isFinished(view);
   const called = name ?? sha1;
   const isPaused = (following?.state ?? state) === 'paused';
@@ -133,6 +135,11 @@ function Row({ content, index }: { content: ReadonlySignal<PeerContentView>; ind
                 {isReceived(view) && (
                   <>
                     from <bdi>{sentBy}</bdi> ·{' '}
+                  </>
+                )}
+                {lacks && (
+                  <>
+                    <bdi>{lacks}</bdi> ·{' '}
                   </>
                 )}
                 {isReceived(view) && savedAs !== null && savedAs !== name && (

@@ -7,6 +7,7 @@ import { HAND_OUT_ID_BYTES } from '../content/signing/hand-outs.ts';
 import type { Answer } from '../paths/entry-record.ts';
 import { QUESTION_BYTES } from './key-question.ts';
 import * as field from './message-fields.ts';
+import { lacksField } from './reported-lacks.ts';
 
 export const ALL_MACHINES = 'all';
 /** Length of `run`, `challenge`, `echo`, `machine` and `instance`, in bytes. */
@@ -107,7 +108,7 @@ const MESSAGES = {
     // Releases up to 0.7.0 neither send nor read the rest.
     /** Only with `handOut`: these fields of the hello of the sender's own peer, which gets the answers. */
     machine: field.optional(field.bytes(TOKEN_BYTES, 'sm')),
-    addresses: field.optional(shortList('sa', MAX_ADDRESSES_BYTES)),
+    addresses: field.optional(field.shortList('sa', MAX_ADDRESSES_BYTES)),
     cards: field.optional(cardList('sc')),
   },
   /**
@@ -123,7 +124,7 @@ const MESSAGES = {
     name: field.text('n'),
     /** The entry of `to` that includes this machine, and further ones. */
     calledAs: field.text('t'),
-    alsoCalled: field.optional(shortList('a', MAX_TARGETS_BYTES)),
+    alsoCalled: field.optional(field.shortList('a', MAX_TARGETS_BYTES)),
     state: STATE,
     /** Downloaded and verified. */
     bytesDone: field.integer('d'),
@@ -157,6 +158,8 @@ const MESSAGES = {
     question: field.optional(field.bytes(QUESTION_BYTES, 'q')),
     /** The key of the other folder whose delivery this one replaces. */
     replacedKey: field.optional(field.bytes(KEY_BYTES, 'rk')),
+    /** With `done`: what its copy lacks. Releases up to 0.7.0 neither send nor read it. */
+    lacks: field.optional(lacksField('lk')),
   },
   /** Asks a machine who it is. */
   call: { run, port },
@@ -168,8 +171,8 @@ const MESSAGES = {
     machine,
     instance,
     name: field.text('n'),
-    labels: shortList('g', MAX_TARGETS_BYTES),
-    addresses: shortList('a', MAX_ADDRESSES_BYTES),
+    labels: field.shortList('g', MAX_TARGETS_BYTES),
+    addresses: field.shortList('a', MAX_ADDRESSES_BYTES),
     /** Of its program, such as `0.3.0`. */
     version: field.text('u', MAX_VERSION_BYTES),
     hasKey: field.flag('k'),
@@ -247,15 +250,4 @@ export function offeredAs({ name, size }: Offer): OfferedAs {
 
 function cardList(key: string): field.Field<readonly Uint8Array[]> {
   return field.list(field.bytes(undefined, key), (cards) => cards.slice(0, MAX_CARDS));
-}
-
-/** A list of texts, of which only the first ones that fit count. */
-function shortList(key: string, maxBytes: number): field.Field<readonly string[]> {
-  return field.list(field.text(key), (texts) => {
-    let bytes = 0;
-    return texts.filter((text) => {
-      bytes += Buffer.byteLength(text) + field.ENTRY_BYTES;
-      return bytes <= maxBytes;
-    });
-  });
 }

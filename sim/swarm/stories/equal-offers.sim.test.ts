@@ -79,3 +79,18 @@ for (const [changed, other] of [
     }
   }
 }
+
+simulate('each machine takes the key of the path that was offered to it, whichever path serves', async (lab) => {
+  const sender = await lab.add('sender');
+  const keys = [];
+  for (const name of ['anna', 'ben']) {
+    await offer(lab, sender, name, name);
+    keys.push(sender.contents[0].version.key);
+  }
+  const users = [await lab.add('anna'), await lab.add('ben')];
+  await lab.until('the delivery', () => sender.contents[0].delivery.done === 2);
+  assert.deepEqual(
+    users.map(({ contents }) => contents[0].version.key),
+    keys,
+  );
+});

@@ -70,13 +70,6 @@ export class Twins {
     this.#reserved.delete(content);
   }
 
-  /** Returns the entry that serves a sha1, and its twins unless their files are known to have changed. */
-  holdersOf(sha1: string): Entry[] {
-    const serving = this.#entries.withSha1(sha1);
-    const intact = this.of(sha1).filter((each) => !hasChanged(each, sha1));
-    return serving ? [serving, ...intact] : intact;
-  }
-
   /** Runs a task that decides which path serves a sha1. It must wait neither for a loop nor for another such task. */
   locked<Result>(sha1: string, task: () => Promise<Result>): Promise<Result> {
     return this.#locks.run(sha1, task);

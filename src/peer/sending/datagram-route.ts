@@ -167,7 +167,7 @@ export class DatagramRoute implements OfferRoute {
   }
 }
 
-/** Returns undefined for a plain offer, which names no publisher. @throws {OfferError} NOT_AS_OFFERED */
+/** Returns undefined for a plain offer of an older release, or of a download. @throws {OfferError} NOT_AS_OFFERED */
 function versionIn(offer: Offer): Version | undefined {
   if (offer.follow) {
     const version = parseVersion(offer.follow);

@@ -121,7 +121,7 @@ function nameTaken(by: string): OfferError {
 /** Their sender no longer has them, so they would wait forever. */
 function unbegunTries({ contents }: SendingPeer, arrival: Arrival): PeerContent[] {
   const tries = arrival.continues?.flatMap((sha1) => contents.get(sha1) ?? []) ?? [];
-  // A plain public offer names no publisher, so only its name is known.
+  // A plain public offer may name no publisher, so only its name is known.
   const mayBeSenders = (each: PeerContent) =>
     isSenders(arrival, each) || (!each.isPrivate && !publisherOf(each) && each.offered?.name === arrival.wanted.name);
   return tries.filter((each) => !hasBegun(each) && mayBeSenders(each));

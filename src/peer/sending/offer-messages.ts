@@ -103,7 +103,7 @@ const MESSAGES = {
     isUnchanged: field.flag('au'),
     /** The sha1s of the earlier tries of the same command. This one lacks the files that have changed since. */
     continues: field.optional(field.list(field.bytes(INFO_HASH_BYTES, 'ct'))),
-    /** With `continues`, it takes the place of `update` in a plain public offer, which otherwise names no version. */
+    /** Takes the place of `update` in a plain public offer. Release 0.7.0 sends it only with `continues`. */
     retry: field.optional(field.bytes(VERSION_BYTES, 'rv')),
     // Releases up to 0.7.0 neither send nor read the rest.
     /** Only with `handOut`: these fields of the hello of the sender's own peer, which gets the answers. */

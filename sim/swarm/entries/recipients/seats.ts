@@ -10,6 +10,8 @@ import type { Steps } from '../steps.ts';
 const LABEL = 'room';
 /** A running peer answers at its new address within this time. */
 const MOVED_MS = 6_000;
+/** An answer of this age, with its way to the sender, counts as an answer to the command. */
+const FRESH_MS = 200;
 
 export interface Target {
   /** As the command gets them. */
@@ -31,6 +33,7 @@ export class Seats {
   readonly #waiting = new Map<string, Set<User>[]>();
   /** When each machine last changed its address while its peer ran. */
   readonly #movedMs = new Map<User, number>();
+  readonly #switchedOffMs = new Map<User, number>();
 
   constructor(room: Room, steps: Steps, sender: User) {
     this.#room = room;
@@ -73,6 +76,7 @@ export class Seats {
     if (this.#room.world.random.chance(0.5)) await user.program.stop();
     else user.program.kill('is switched off');
     user.machine.hasPower = false;
+    this.#switchedOffMs.set(user, this.#room.world.now);
   }
 
   async switchOn(user: User): Promise<void> {
@@ -116,7 +120,10 @@ export class Seats {
   byAddress(host: string): Target {
     const holder = this.on.find(({ machine }) => machine.host === host);
     const answers = holder !== undefined && this.#answers(holder) && !this.#steps.isRestarting;
-    const may = new Set(holder ? [holder] : []);
+    const hasJustLeft = (user: User) => this.#room.world.now - (this.#switchedOffMs.get(user) ?? 0) < FRESH_MS;
+    const may = new Set(
+      this.all.filter((user) => user === holder || (user.machine.host === host && hasJustLeft(user))),
+    );
     if (!answers) this.#waiting.set(host, [...(this.#waiting.get(host) ?? []), may]);
     const description = `${host} (${Array.from(may, ({ machine }) => machine.name).join(' or ') || 'nobody yet'})`;
     return { to: [host], description, may, must: answers ? [...may] : [], isSilent: !answers };

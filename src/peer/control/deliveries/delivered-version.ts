@@ -42,7 +42,7 @@ export async function signDelivery(
   const signer = keys.keyLike(origin, name.audience, own.key);
   const key = Buffer.from(signer.publicKey).toString('hex');
   const { sequence, previous } = await keys.deliveredPaths.note(name, { key, sha1: own.sha1, path: origin, to });
-  // A plain public offer carries no version, so its machines learn that of the content.
+  // A plain public offer replaces nothing, so it carries the version of the content.
   if (name.audience === 'public' && mode === 'plain') return { origin, version: own, sequence };
   const isReplacing = isExact(mode) && previous && previous.path !== origin && overlap(previous.to, to);
   return {

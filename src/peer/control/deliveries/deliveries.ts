@@ -470,7 +470,7 @@ export class Deliveries {
     if (entryId === undefined) return true;
     const { entries, twins } = this.#peer.paths;
     const entry = entries.get(entryId);
-    return entry !== undefined && twins.holdersOf(sha1).includes(entry);
+    return entry !== undefined && [entries.withSha1(sha1), ...twins.of(sha1)].includes(entry);
   }
 
   /** The next start tries again. */

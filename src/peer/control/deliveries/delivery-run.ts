@@ -58,6 +58,7 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
     return termsFor(calledAs, machine).ofChannel(machine);
   };
   const hasSeveralModes = orders.length > 1 && orders.some(({ mode }) => mode !== 'plain');
+  const hasSeveralPaths = orders.some(({ entryId }) => entryId !== record.entryId);
   const ofHandOut = handOutFields(options);
   const isLong = hasLongList(content);
   const offered: OfferedContent = {
@@ -65,7 +66,7 @@ export function startRun(offers: ContentOffers, options: RunOptions): void {
     files: isFolder ? files.count((index) => files.isStored(index)) : undefined,
     hasLongList: () => isLong,
     isPartial: record.continues !== undefined || mayLoseWithheld(content, orders),
-    isIndividual: hasSeveralModes || orders.some(({ signed }) => signed?.heldKeys?.length),
+    isIndividual: hasSeveralModes || hasSeveralPaths || orders.some(({ signed }) => signed?.heldKeys?.length),
     complete: (offer, machine) => ({ ...termsFor(offer.to[0], machine).complete(offer, machine), ...ofHandOut }),
     judge: (report, machine) => termsFor(report.calledAs, machine).judge(report, machine),
     answer: (report, machine) => termsFor(report.calledAs, machine).answer(report),
@@ -111,9 +112,10 @@ function termsOf(order: DeliveryOrder, { peer, content, record }: RunOptions) {
     complete(plain: Offer, machine: KnownMachine | undefined): Offer {
       const offer = { ...plain, sequence: others?.sequence, continues };
       // A private delivery proves its sender in the channel.
-      if (isPrivate || (mode === 'plain' && !continues)) return offer;
+      if (isPrivate) return offer;
+      // Even a plain offer is signed, because the swarm may name the key of another path with equal files.
       const { signer, version } = signatureFor(machine);
-      return signer ? asUpdate(offer, version!, signer, REQUESTS[mode] ?? 'update') : offer;
+      return signer && version ? asUpdate(offer, version, signer, REQUESTS[mode] ?? 'update') : offer;
     },
     answer: async (report: Report) => await others?.answer(report),
     judge(report: Report, machine: KnownMachine | undefined): Report {

@@ -1,5 +1,5 @@
 // Equal public files have one sha1, and so one delivery. Each command in it belongs to the path that it has named, and
-// lasts while that path has these files. So no path inherits the recipients of another.
+// lasts while that path shares this sha1. So no path inherits the recipients of another.
 
 import { type DeliveryOrder, type DeliveryRecord, ordersOf } from './delivery-record.ts';
 import type { OpenDelivery } from './more-targets.ts';

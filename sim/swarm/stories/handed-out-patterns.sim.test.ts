@@ -57,8 +57,26 @@ for (const options of [{}, { keepEdits: true }, { update: true }]) {
     await send(teacher, SOURCE, ['room'], options);
     await anna.stop();
     await anna.start();
-    await send(anna, COPY, ['teacher']);
+    await send(anna, COPY, ['teacher'], { keepEdits: true });
     assert.deepEqual(arrived(), WRITTEN);
+  });
+}
+
+simulate('so has one that waits for a teacher whom the pupil has never seen', async (lab) => {
+  const { teacher, anna, arrived } = await lesson(lab);
+  await teacher.stop();
+  await anna.call(WAYS['the button']);
+  await lab.sleep(NOTICED_MS);
+  await teacher.start();
+  await lab.sleep(NOTICED_MS);
+  assert.deepEqual(arrived(), WRITTEN);
+});
+
+for (const options of [{}, { update: true }]) {
+  simulate(`the patterns of a job hold if it comes and returns with ${JSON.stringify(options)}`, async (lab) => {
+    const { anna, send, arrived } = await lesson(lab, undefined, options);
+    await send(anna, COPY, ['teacher'], options);
+    assert.deepEqual(arrived(), ['diary']);
   });
 }
 
@@ -112,7 +130,7 @@ simulate("the teacher's own patterns hold when she returns an answer", async (la
   const { teacher, anna, send } = await lesson(lab);
   await send(anna, COPY, ['teacher']);
   lab.write(teacher, `${ANSWER}/solutions.pdf`, 'model');
-  const { leftOut } = await teacher.call((peer) => peer.send(ANSWER, ['anna']));
+  const { leftOut } = await teacher.call((peer) => peer.send(ANSWER, ['anna'], { keepEdits: true }));
   assert.ok(leftOut.some(({ path }) => path === 'solutions.pdf'));
 });
 
@@ -123,6 +141,6 @@ simulate("an equal ignore file that was there before the delivery stays the user
     lab.write(anna, `${COPY}/solution.py`, 'hers');
   };
   const { anna, send, arrived } = await lesson(lab, prepare, { update: true });
-  await send(anna, COPY, ['teacher']);
+  await send(anna, COPY, ['teacher'], { keepEdits: true });
   assert.deepEqual(arrived(), ['diary']);
 });

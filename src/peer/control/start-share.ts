@@ -3,6 +3,7 @@
 import { resolve } from 'node:path';
 import { formatMagnet } from '../../bittorrent/magnet.ts';
 import { codeOf } from '../../runtime/coded-error.ts';
+import type { DeliveryMode } from '../sending/delivery-mode.ts';
 import type { SteadyFiles } from '../store/create-torrent/steady-files.ts';
 import type { Deliveries } from './deliveries/deliveries.ts';
 import { modeFrom } from './deliveries/delivery-request.ts';
@@ -51,7 +52,7 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   const { again, answeredItem } = options;
   const series = to && peer.keys?.handOuts.seriesFor(resolve(path), again);
   const steady = isWatched ? undefined : await steadyFilesFor(options);
-  const handedOut = to && (await patternsToSkip(path, to, deliveries, peer));
+  const handedOut = to && (await patternsToSkip(path, to, order.mode, deliveries, peer));
   const hashOnce = () =>
     isWatched
       ? paths.watch(path, { ...common, trackers })
@@ -91,9 +92,15 @@ export async function startShare(peer: Peer, deliveries: Deliveries, path: strin
   };
 }
 
-async function patternsToSkip(path: string, to: readonly string[], deliveries: Deliveries, { scope }: Peer) {
+async function patternsToSkip(
+  path: string,
+  to: readonly string[],
+  mode: DeliveryMode,
+  deliveries: Deliveries,
+  { scope }: Peer,
+) {
   const { handedOutPatterns } = await import('./deliveries/handed-out-patterns.ts');
-  return await handedOutPatterns(resolve(path), to, deliveries, scope.clock);
+  return await handedOutPatterns(resolve(path), { to, keepEdits: mode === 'keep-edits' }, deliveries, scope.clock);
 }
 
 async function steadyFilesFor({ steady, leaveOutChanging }: Request): Promise<SteadyFiles | undefined> {

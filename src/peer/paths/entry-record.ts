@@ -38,6 +38,8 @@ export interface Receipt {
   readonly machine: string;
   /** The ID of the sender's hand-out. Releases up to 0.6.0 name none. */
   readonly handOut?: string | undefined;
+  /** True if it was sent for people to write in. Releases up to 0.7.0 do not store that. */
+  readonly keepsEdits?: boolean | undefined;
   /** The pinned target of the login that has sent it. Releases up to 0.7.0 name none. */
   readonly replyTo?: string | undefined;
   /** Only if it is a hand-in for this user. */

@@ -43,7 +43,8 @@ export class PathScans {
   async #handedOut(path: string) {
     const { handedOutPatterns } = await import('../../../peer/control/deliveries/handed-out-patterns.ts');
     const receivingFolder = lastingFolder(await this.#data());
-    return await handedOutPatterns(path, this.options.to ?? [], { receivingFolder }, this.#scope.clock);
+    const { to = [], keepEdits } = this.options;
+    return await handedOutPatterns(path, { to, keepEdits }, { receivingFolder }, this.#scope.clock);
   }
 
   async #data(): Promise<string | undefined> {

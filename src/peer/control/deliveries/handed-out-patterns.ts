@@ -18,7 +18,7 @@ interface Answerer {
 /** Returns `ScanChoices.handedOut` for a private delivery. @param path absolute */
 export async function handedOutPatterns(
   path: string,
-  to: readonly string[],
+  { to, keepEdits }: { readonly to: readonly string[]; readonly keepEdits?: boolean | undefined },
   answerer: Answerer,
   clock: Clock,
 ): Promise<IgnoreFile[]> {
@@ -27,14 +27,17 @@ export async function handedOutPatterns(
   const item = itemAround(path, dataFolder);
   if (!item) return [];
   const found: IgnoreFile[] = [];
-  for (const [sha1, { answerTo }] of Object.entries(item.receipts)) {
+  for (const [sha1, { answerTo, keepsEdits, replyTo }] of Object.entries(item.receipts)) {
+    // A job that comes and returns by plain `send` or `--update` is no hand-out.
+    if (!keepsEdits && !keepEdits) continue;
     // An answer may bring back the user's own ignore file, and a first `--update` may have found it in place.
     if (answerTo || !hasCreatedFolder(dataFolder, sha1)) continue;
     const version = storedVersion(dataFolder, sha1);
     if (!version) continue;
     const { receivedIgnoreFiles } = await import('../../store/received-ignore-files.ts');
     const { sentBy, files } = await receivedIgnoreFiles(version, path, item.inside, clock);
-    if (sentBy !== undefined && files.length > 0 && (await meanOnly(to, sentBy, answerer))) found.push(...files);
+    const others = to.filter((target) => target !== replyTo);
+    if (sentBy !== undefined && files.length > 0 && (await meanOnly(others, sentBy, answerer))) found.push(...files);
   }
   return found;
 }

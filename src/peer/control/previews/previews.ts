@@ -222,7 +222,8 @@ export class Previews {
     const { path, isPublic, isWatched, orders, choices, earlier } = plan;
     if (orders.length > 0) this.#deliveries.prepare();
     const { clock } = this.#peer.scope;
-    const handedOut = isPublic ? [] : await handedOutPatterns(path, targetsOf(plan), this.#deliveries, clock);
+    const answer = { to: targetsOf(plan), keepEdits: orders[0]?.mode === 'keep-edits' };
+    const handedOut = isPublic ? [] : await handedOutPatterns(path, answer, this.#deliveries, clock);
     const survey = await this.#peer.paths.survey(path, { ...choices, ...options, handedOut, earlier });
     if (plan.areChoicesUnknown) requireNoOptions(survey);
     const { source, all = source, differences } = survey;

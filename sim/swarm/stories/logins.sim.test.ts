@@ -22,7 +22,7 @@ for (const kind of ['name', 'address']) {
   const targetOf = ({ machine }) => (kind === 'name' ? 'PC.local' : machine.host);
 
   for (const when of ['at the command', 'when the machine returns']) {
-    simulate(`the ${kind} is refused for good if it means two logins ${when}, and the advice works`, async (lab) => {
+    simulate(`the ${kind} is refused permanently if it means two logins ${when}, and the advice works`, async (lab) => {
       const { teacher, anna, ben, send, delivery, copies } = await room(lab);
       await teacher.call((peer) => peer.machines());
       await ben.start();

@@ -12,6 +12,7 @@ import { makeFolder } from '../../runtime/files/make-folder.ts';
 import { PRIVATE_FOLDER } from '../../runtime/files/private-files.ts';
 import { refusesLocks } from '../../runtime/files/refused-locks.ts';
 import { StorageError } from '../../runtime/files/sqlite-file.ts';
+import { PEER_FILE } from '../base/peer-file.ts';
 import {
   claimForMachine,
   type LockingMachine,
@@ -21,7 +22,6 @@ import {
 } from '../disk/machine-lock.ts';
 import { orNothing } from '../disk/system-errors.ts';
 import { NETWORK_DISKS } from '../paths/following/network-disks.ts';
-import { PEER_FILE } from '../store/database-format.ts';
 import { LocalData } from './local-data.ts';
 import { moveOptionFiles, optionFilesIn } from './option-files.ts';
 

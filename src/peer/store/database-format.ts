@@ -1,7 +1,5 @@
 import type { SqliteFormat } from '../../runtime/files/sqlite-file.ts';
 
-export const PEER_FILE = 'peer.db';
-
 /** How long to wait while another process writes to the database. */
 export const BUSY_MS = 5_000;
 /**

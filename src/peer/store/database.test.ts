@@ -4,8 +4,8 @@ import { DatabaseSync, StatementSync } from 'node:sqlite';
 import { describe, it } from 'node:test';
 import { StorageError } from '../../runtime/files/sqlite-file.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { PEER_FILE } from '../base/peer-file.ts';
 import { MAX_COUNTED_CHUNKS, PeerDatabase } from './database.ts';
-import { PEER_FILE } from './database-format.ts';
 
 /** SQLite could mistake each of these for a number. */
 const DIGITS = '1234567890'.repeat(4);

@@ -7,6 +7,7 @@ import { formatInfoHash } from '../../bittorrent/info-hash.ts';
 import { atOnce } from '../../runtime/steps.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { TEST_MTIME_US, testManifest } from '../base/manifest/testing/test-manifest.ts';
+import { PEER_FILE } from '../base/peer-file.ts';
 import { DiskFiles } from '../disk/disk-files.ts';
 import { FileError, type FileLayer } from '../disk/file-layer.ts';
 import { asOrdinaryUser } from '../disk/tree/testing/disk-tree.ts';
@@ -14,7 +15,6 @@ import { AppliedManifest } from './applied-manifest.ts';
 import { LostChunksError } from './chunk-rows.ts';
 import { ChunkStore } from './chunk-store.ts';
 import { PeerDatabase } from './database.ts';
-import { PEER_FILE } from './database-format.ts';
 import { hashOfPiece } from './piece-hash.ts';
 
 const PIECE = 32 * 1024;

@@ -4,11 +4,11 @@ import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
+import { PEER_FILE } from '../base/peer-file.ts';
 import { DiskFiles } from '../disk/disk-files.ts';
 import { stateIn, stateTable } from '../disk/state-table.ts';
 import { ChunkStore } from './chunk-store.ts';
 import { PeerDatabase } from './database.ts';
-import { PEER_FILE } from './database-format.ts';
 import { statesOf, testContent } from './testing/test-content.ts';
 
 const FILES = 256;

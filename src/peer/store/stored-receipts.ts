@@ -1,7 +1,7 @@
 // Finds the received item that contains a path, in the database of the user's background peer.
 
 import { join, sep } from 'node:path';
-import { PEER_FILE } from './database-format.ts';
+import { PEER_FILE } from '../base/peer-file.ts';
 import { TOP_FOLDER } from './ownership/made-record.ts';
 import { Statements } from './statements.ts';
 import { readOtherDatabase } from './stored-downloads.ts';

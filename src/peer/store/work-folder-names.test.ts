@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { testManifest } from '../base/manifest/testing/test-manifest.ts';
+import { PEER_FILE } from '../base/peer-file.ts';
 import { storablePaths } from '../disk/disk-names.ts';
 import { listEntries, makeEntries } from '../disk/tree/testing/disk-tree.ts';
 import { PeerDatabase } from './database.ts';
-import { PEER_FILE } from './database-format.ts';
 import { placeDownload } from './place-content.ts';
 import { TestCopy } from './testing/test-copy.ts';
 

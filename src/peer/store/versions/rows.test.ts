@@ -7,8 +7,8 @@ import { commonFiles } from '../../../bittorrent/files/compare-tables.ts';
 import { earlierIndex } from '../../../bittorrent/files/file-runs.ts';
 import { tableOf } from '../../../bittorrent/files/table-builder.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { PEER_FILE } from '../../base/peer-file.ts';
 import { PeerDatabase } from '../database.ts';
-import { PEER_FILE } from '../database-format.ts';
 import { moveDownload } from '../move-download.ts';
 import { entryReader } from './file-entries.ts';
 

@@ -101,7 +101,9 @@ async function start(peer: SendingPeer, offered: Arrival, ask: AskAboutKeys): Pr
   const remark = await discard(peer, destination.obsolete);
   if (action === 'update') return { ...(await update(peer, destination.entry, arrival)), remark };
   const saveAs = wanted.saveAs ?? destination.saveAs;
-  return { action, remark, content: await peer.contents.download({ ...wanted, saveAs }, options) };
+  const version = options.version ?? offered.pathVersion;
+  const content = await peer.contents.download({ ...wanted, saveAs }, { ...options, version });
+  return { action, remark, content };
 }
 
 async function update(peer: SendingPeer, entry: PlacedEntry, arrival: Arrival): Promise<StartedArrival> {

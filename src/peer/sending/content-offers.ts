@@ -372,7 +372,7 @@ export class ContentOffers {
   async #sendAfterSearch({ id, host }: KnownMachine, offered: Offered): Promise<void> {
     for (let ms = 0; ms < ANSWERED_MS + this.#search.slownessMsAt(host); ms += LOGINS_STEP_MS) {
       await this.#scope.sleep(LOGINS_STEP_MS);
-      if (this.#search.isComplete) break;
+      if (this.#search.hasHeardRoster) break;
     }
     offered.logins.set(id, 'known');
     const machine = this.table.get(id);

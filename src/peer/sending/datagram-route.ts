@@ -125,6 +125,7 @@ export class DatagramRoute implements OfferRoute {
       from,
       wanted: { infoHash, name, size, offered: offeredAs(offer), ...fixedName, ...sources },
       options: { folder, version, publisher: version?.key },
+      pathVersion: pathVersionIn(offer),
       sequence: version && mode !== 'follow' && mode !== 'plain' ? offer.sequence : undefined,
       continues: version && offer.continues?.map((each) => formatInfoHash(each)),
       maySee: (content) => this.maySee(content),
@@ -167,7 +168,7 @@ export class DatagramRoute implements OfferRoute {
   }
 }
 
-/** Returns undefined for a plain offer of an older release, or of a download. @throws {OfferError} NOT_AS_OFFERED */
+/** Returns undefined for a plain offer, which proves no publisher. @throws {OfferError} NOT_AS_OFFERED */
 function versionIn(offer: Offer): Version | undefined {
   if (offer.follow) {
     const version = parseVersion(offer.follow);
@@ -178,4 +179,9 @@ function versionIn(offer: Offer): Version | undefined {
   const version = provenUpdate(offer);
   if (!version) throw new OfferError('NOT_AS_OFFERED', 'the publisher has not signed this update');
   return version;
+}
+
+function pathVersionIn({ pathVersion, infoHash }: Offer): Version | undefined {
+  const version = pathVersion && parseVersion(pathVersion);
+  return version?.sha1 === formatInfoHash(infoHash) && !version.isPrivate ? version : undefined;
 }

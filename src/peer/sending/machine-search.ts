@@ -126,6 +126,12 @@ export class MachineSearch {
     return this.#isCovered && !this.table.remembersTracker;
   }
 
+  /** True once all members of the roster have answered, and nobody else has shown up after a repeated question. */
+  get hasHeardRoster(): boolean {
+    if (this.#rounds < 2 || this.#awaited.size > 0) return false;
+    return this.#seekings.some(({ coverage }) => coverage === 'complete');
+  }
+
   get #isCovered(): boolean {
     if (this.#rounds < LEAST_ROUNDS || this.#awaited.size > 0) return false;
     const coverages = this.#seekings.map(({ coverage }) => coverage);

@@ -103,9 +103,11 @@ const MESSAGES = {
     isUnchanged: field.flag('au'),
     /** The sha1s of the earlier tries of the same command. This one lacks the files that have changed since. */
     continues: field.optional(field.list(field.bytes(INFO_HASH_BYTES, 'ct'))),
-    /** Takes the place of `update` in a plain public offer. Release 0.7.0 sends it only with `continues`. */
+    /** With `continues`, it takes the place of `update` in a plain public offer. */
     retry: field.optional(field.bytes(VERSION_BYTES, 'rv')),
     // Releases up to 0.7.0 neither send nor read the rest.
+    /** In a plain public offer. The swarm may name the version of another path with equal files. */
+    pathVersion: field.optional(field.bytes(VERSION_BYTES, 'pv')),
     /** Only with `handOut`: these fields of the hello of the sender's own peer, which gets the answers. */
     machine: field.optional(field.bytes(TOKEN_BYTES, 'sm')),
     addresses: field.optional(field.shortList('sa', MAX_ADDRESSES_BYTES)),

@@ -1,6 +1,7 @@
 // An offer reaches a machine in datagrams (`share --to`) or in a channel (`send`). A route hides which of the two it
 // is. It knows what the sender has proven, and carries the reports back. It decides nothing about the offer.
 
+import type { Version } from '../base/versions/version.ts';
 import type { ContentGetOptions } from '../content/get-options.ts';
 import type { PeerContent } from '../content/peer-content.ts';
 import type { WantedContent } from '../content/wanted-content.ts';
@@ -18,6 +19,8 @@ export interface Arrival {
   readonly wanted: WantedContent & { readonly name: string };
   /** For a new download. Without a `version`, nothing is updated. */
   readonly options: Pick<ContentGetOptions, 'folder' | 'sent' | 'version' | 'publisher'>;
+  /** See `Offer`. A new download takes its key. It updates nothing. */
+  readonly pathVersion?: Version | undefined;
   /** See `Offer`. Only if the sender has proven the key of `version`. */
   readonly sequence?: number | undefined;
   /** See `Offer`. It says nothing about a download unless `isOriginOf` does. */

@@ -113,8 +113,8 @@ function termsOf(order: DeliveryOrder, { peer, content, record }: RunOptions) {
       const offer = { ...plain, sequence: others?.sequence, continues };
       // A private delivery proves its sender in the channel.
       if (isPrivate) return offer;
-      // Even a plain offer is signed, because the swarm may name the key of another path with equal files.
       const { signer, version } = signatureFor(machine);
+      if (mode === 'plain' && !continues) return { ...offer, pathVersion: signer && version };
       return signer && version ? asUpdate(offer, version, signer, REQUESTS[mode] ?? 'update') : offer;
     },
     answer: async (report: Report) => await others?.answer(report),

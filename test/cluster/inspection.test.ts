@@ -83,10 +83,11 @@ describe('looking into a cluster', () => {
       for (const instance of cluster.instances) assert.deepEqual(await compared(instance), ['same', 'same']);
     });
     const [slave] = await cluster.slaves();
+    await waitFor('a row to alter', async () => (await ask(slave, 'tables/CONTENTS')).rows.length > 0);
     await slave.stop();
     {
       using db = new DatabaseSync(join(slave.dataDir, 'tracker.db'));
-      db.exec('UPDATE CONTENTS SET "left" = 0');
+      assert.ok(db.prepare('UPDATE CONTENTS SET "left" = 0').run().changes > 0);
     }
     const altered = await cluster.restart(cluster.instances.indexOf(slave));
     await whileBusy(master, async () => {

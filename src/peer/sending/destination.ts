@@ -56,7 +56,7 @@ export async function destinationOf(peer: SendingPeer, arrival: Arrival): Promis
 
   const isOutdated = own.some((each) => each !== same && isSenders(arrival, each) && !isBefore(each, options.version!));
   if (isOutdated && mode !== 'plain') throw new OfferError('OUTDATED', 'it has a later version of this path already');
-  const earlier = isOutdated ? undefined : toContinue(own, same, arrival);
+  const earlier = isOutdated ? undefined : toContinue(peer, own, same, arrival);
   const entry = earlier && peer.paths.at(earlier.place!);
   requireNoRival(peer, arrival, own, entry);
   if (same && hasBegun(same) && entry?.contents.includes(same)) return await withinEntry(peer, entry, same, arrival);
@@ -93,7 +93,7 @@ export function isCorrection(peer: SendingPeer, offered: Arrival): boolean {
   if (offered.sequence !== undefined && mayHaveOtherFolder(peer, offered)) return true;
   // These modes undo edits even if the version is the same.
   const replaceable = isExact(mode) || mode === 'follow' ? own : older;
-  return toContinue(replaceable, undefined, arrival) !== undefined;
+  return toContinue(peer, replaceable, undefined, arrival) !== undefined;
 }
 
 function mayHaveOtherFolder(peer: SendingPeer, arrival: Arrival): boolean {
@@ -141,6 +141,7 @@ function isEarlierDelivery(peer: SendingPeer, arrival: Arrival, content: PeerCon
 
 /** Chooses among the sender's earlier deliveries: by the name, the source path, the download folder, and then the latest. */
 function toContinue(
+  { paths }: SendingPeer,
   own: readonly PeerContent[],
   same: PeerContent | undefined,
   { mode, options, continues }: Arrival,
@@ -153,7 +154,9 @@ function toContinue(
     // A changed single file arrives beside the earlier one.
     const usable = placed.filter((each) => each === same || each.download?.info.isFolder);
     const nearest = preferring(usable, isInFolder);
-    return same && nearest.includes(same) ? same : latestOf(preferring(nearest, hasOwnName));
+    // Release 0.7.0, the first with receipts, may have diverted a folder to a numbered name after a hand-out.
+    const isOriginal = (each: PeerContent) => hasOwnName(each) && paths.entries.of(each)?.saved?.receipts !== undefined;
+    return same && nearest.includes(same) ? same : latestOf(preferring(nearest, isOriginal));
   }
   const named = isExact(mode) ? placed.filter(hasOwnName) : preferring(placed, hasOwnName);
   const ofThisPath = preferring(named, (each) => publisherOf(each) === options.version?.key);

@@ -20,6 +20,12 @@ test('a hand-in is the item or names its hand-out, and goes only to its sender',
   assert.ok(!isHandInOf(received, sent({ to: ['teacher', 'neighbour'] })));
 });
 
+test('a hand-in that waits for its sender is known by the address', () => {
+  const item = { ...received, replyTo: '10.0.0.12@0123456789abcdef' };
+  assert.ok(isHandInOf(item, sent({ to: ['10.0.0.12'] })));
+  assert.ok(!isHandInOf(item, sent({ to: ['10.0.0.1'] })));
+});
+
 test('only what has arrived counts as handed in', () => {
   assert.match(handInLook(received, sent({}, 'other')).label, /^Handed in answers\.odt as it was at/);
   const waiting = sent({ done: 0, missing: [{ reason: 'no answer' }] });

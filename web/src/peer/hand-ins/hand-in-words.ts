@@ -17,9 +17,17 @@ export function canHandIn(content: PeerContentView): boolean {
 export function isHandInOf(received: PeerContentView, { id, isShared, delivery }: PeerContentView): boolean {
   if (!isReceived(received) || !isShared || !delivery) return false;
   const isAnswer = id === received.id || (delivery.answerTo !== undefined && delivery.answerTo === received.handOut);
-  // Until the sender answers, the delivery shows only its address.
-  const isSender = (name: string) => name === received.sentBy || received.replyTo?.startsWith(`${name}@`);
-  return isAnswer && (delivery.toNames ?? delivery.to).every(isSender);
+  return isAnswer && goesOnlyToSenders(delivery, [received]);
+}
+
+/** Until a sender answers, a delivery to it shows only its address. */
+export function goesOnlyToSenders(
+  delivery: PeerContentView['delivery'],
+  received: readonly PeerContentView[],
+): boolean {
+  const isSender = (name: string) =>
+    received.some(({ sentBy, replyTo }) => name === sentBy || replyTo?.startsWith(`${name}@`));
+  return (delivery?.toNames ?? delivery?.to ?? []).every(isSender);
 }
 
 /** @param sent a hand-in of the item */

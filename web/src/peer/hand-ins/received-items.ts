@@ -1,6 +1,7 @@
 import { computed } from '@preact/signals';
 import { isReceived } from '../downloads/content-words.ts';
 import { peer } from '../live/peer-live.ts';
+import { goesOnlyToSenders } from './hand-in-words.ts';
 
 /** What other machines have sent privately, also if the user has shared it since. */
 export const receivedItems = computed(() => peer.contents.value.map(({ value }) => value).filter(isReceived));
@@ -9,8 +10,5 @@ export const receivedItems = computed(() => peer.contents.value.map(({ value }) 
 export const onlyReceives = computed(() => {
   const received = receivedItems.value;
   if (received.length === 0 || received.some(({ answerTo }) => answerTo)) return false;
-  const senders = new Set(received.map(({ sentBy }) => sentBy));
-  return peer.contents.value.every(({ value: { delivery } }) => {
-    return (delivery?.toNames ?? delivery?.to ?? []).every((name) => senders.has(name));
-  });
+  return peer.contents.value.every(({ value }) => goesOnlyToSenders(value.delivery, received));
 });

@@ -21,12 +21,6 @@ export const DIFFERENCES: Readonly<Record<string, readonly Difference[] | undefi
   ],
   '0.6.0': [
     {
-      file: 'test/network/crowd/folder-costs.test.ts',
-      name: 'a sent folder costs few calls per file, and its update opens no unchanged file',
-      wrongResult:
-        'An update looked up to four times at files that it never read. The test demands those exact numbers.',
-    },
-    {
       file: 'test/peer/refused-locks.test.ts',
       name: 'a command that needs a database names the cause and the remedy',
       wrongResult:

@@ -20,6 +20,8 @@ const NOT_PROMISES = [
   /^test\/package\/(?!library\.)/,
   // These read or run the source of the release.
   /^test\/smoke\/(?:docs|events-page|loaded-modules)\./,
+  // This one counts calls by patching the source, so it fails with any built program.
+  /^test\/network\/crowd\/folder-costs\./,
   // Today's tests of upgrades include the release.
   /^test\/upgrades\//,
 ];

@@ -94,3 +94,18 @@ for (const cable of ['is still installed', 'was used by the running peer', 'has 
     } else assert.deepEqual([state, String(lab.read(anna, COPY))], ['complete', 'confidential']);
   });
 }
+
+simulate(
+  'a renamed sender keeps the delivery to a tile when it sends to the next holder of that address',
+  async (lab) => {
+    const { teacher, anna, other, send, address, tile } = await room(lab, false);
+    await anna.stop();
+    await send(tile);
+    other.machine.moveTo(address);
+    await other.start();
+    await teacher.call((_, { settings }) => settings.setNames({ name: 'desk' }));
+    await teacher.call((peer) => peer.send('/marks', [address], { keepOthers: true }));
+    await anna.start();
+    await lab.until('both deliveries', () => teacher.contents[0].delivery.done === 2);
+  },
+);

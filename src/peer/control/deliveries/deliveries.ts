@@ -16,7 +16,7 @@ import type { ContentOffers, ContentOffersOptions } from '../../sending/content-
 import type { DeliveryMode } from '../../sending/delivery-mode.ts';
 import type { KnownMachine, MachineTable } from '../../sending/machine-table.ts';
 import { circleOf, REMEMBERED_MS, type SeenMachine, SeenMachines } from '../../sending/seen-machines.ts';
-import { coversTarget, shownTarget } from '../../sending/targets.ts';
+import { coversTarget } from '../../sending/targets.ts';
 import type { Jobs } from '../../store/jobs.ts';
 import type { Peer } from '../peer.ts';
 import type { DeliverySummary, FollowerStatus, MachineStatus, NearbyMachine, SendOptions } from '../peer-control.ts';
@@ -272,7 +272,7 @@ export class Deliveries {
   /** Returns whether a command with `keepOthers` would leave the delivery of a content in force for other targets. */
   continuesBeside(sha1: string, to: readonly string[]): boolean {
     const earlier = this.#loops.get(sha1)?.remainder?.to ?? [];
-    return earlier.some((other) => !to.some((target) => coversTarget(target, other) || target === shownTarget(other)));
+    return earlier.some((other) => !to.some((target) => coversTarget(target, other)));
   }
 
   /** Returns whether the content of a delivery has stopped because its files have changed. */

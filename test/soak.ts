@@ -5,9 +5,10 @@ import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { isOfCrowd } from './choose-files.ts';
 import { preparePrograms } from './prepare-programs.ts';
 import { runFiles } from './run-files.ts';
-import { ROOT, type Tier, testFiles } from './tiers.ts';
+import { isCostlyUnitTest, ROOT, testFiles } from './tiers.ts';
 
 const SIMULATIONS_A_ROUND = 100;
 const FUZZ_MINUTES_A_ROUND = 0.5;
@@ -17,16 +18,19 @@ const FULL_LOAD = { SOAK_FULL_LOAD: '1' };
 
 // Otherwise a peer only logs an error in a connection.
 process.env.SWARMKEEPER_CRASH_ON_BUG = '1';
+// These tests report their measurements even if they pass.
+process.env.LIST_TESTS ??= '1';
 
 const sourceOf = (path: string) => readFileSync(join(ROOT, path), 'utf8');
-const importing = (tier: Tier, module: string) =>
-  testFiles(tier).filter((path) => sourceOf(path).includes(`${module}';`));
+const systemTests = testFiles('system');
+const unitTests = [...testFiles('quick'), ...systemTests.filter(isCostlyUnitTest)];
+const importing = (files: readonly string[], module: string) =>
+  files.filter((path) => sourceOf(path).includes(`${module}';`));
 const withVariants = (['quick', 'system', 'timing'] as const)
   .flatMap((tier) => testFiles(tier))
   .filter((path) => helpersOf(path).has('src/runtime/testing/variants.ts'));
 const isOfPeer = (path: string) => path.startsWith('src/peer/');
-const isOfCrowd = (path: string) => path.startsWith('test/network/crowd/');
-const underLoad = [...testFiles('system'), ...testFiles('timing')].filter((path) =>
+const underLoad = [...systemTests, ...testFiles('timing')].filter((path) =>
   helpersOf(path).has('test/faults/load-level.ts'),
 );
 
@@ -34,16 +38,17 @@ const underLoad = [...testFiles('system'), ...testFiles('timing')].filter((path)
 const PARTS: Record<string, (seed: number) => boolean | Promise<boolean>> = {
   simulation: (seed) => run('sim/main.ts', '--from', seed, '--seeds', SIMULATIONS_A_ROUND),
   fuzzing: (seed) => run('fuzz/main.ts', '--seed', seed, '--minutes', FUZZ_MINUTES_A_ROUND),
-  properties: (seed) => runFiles(importing('quick', 'fast-check'), 2, { env: { FAST_CHECK_SEED: String(seed) } }),
+  properties: (seed) => runFiles(importing(unitTests, 'fast-check'), 2, { env: { FAST_CHECK_SEED: String(seed) } }),
   discovery: (seed) =>
-    runFiles(importing('quick', '/testing/test-network.ts').filter(isOfPeer), 2, { env: { SEED: String(seed) } }),
-  stories: (seed) => runFiles(importing('quick', '/simulate.ts'), 2, { env: { SEED: String(seed) } }),
+    runFiles(importing(unitTests, '/testing/test-network.ts').filter(isOfPeer), 2, { env: { SEED: String(seed) } }),
+  stories: (seed) => runFiles(importing(unitTests, '/simulate.ts'), 2, { env: { SEED: String(seed) } }),
   // These kill real processes, so no seed can repeat them exactly.
   kills: () =>
-    runFiles(importing('system', '/rounds.ts'), 1, {
+    runFiles(importing(systemTests, '/rounds.ts'), 1, {
       env: { ...FULL_LOAD, ...VARIANTS, SOAK_ROUNDS_FACTOR: String(FAULTS_FACTOR) },
     }),
-  maintenance: (seed) => runFiles(importing('system', '/maintain.ts'), 1, { env: { ...VARIANTS, SEED: String(seed) } }),
+  maintenance: (seed) =>
+    runFiles(importing(systemTests, '/maintain.ts'), 1, { env: { ...VARIANTS, SEED: String(seed) } }),
   faults: (seed) => runFiles([underLoad[seed % underLoad.length]], 1, { env: FULL_LOAD }),
 };
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 /**
  * - `quick` needs no root and no other program.
- * - `system` runs whole programs, other people's programs and network namespaces.
+ * - `system` runs whole programs, other people's programs and network namespaces. It also has the costly unit tests.
  * - `timing` has real time as its subject, so its files must have the machine to themselves.
  * - `soak` needs programs or devices that are too expensive for every run, such as Wine.
  */
@@ -17,6 +17,11 @@ export function tierOf(path: string): Tier {
   if (path.endsWith('.timing.test.ts')) return 'timing';
   if (path.endsWith('.system.test.ts')) return 'system';
   return /^test\/(?!smoke\/|harness\/)/.test(path) ? 'system' : 'quick';
+}
+
+/** Returns whether a file is written like a quick one, and is in the system tier only because of its cost. */
+export function isCostlyUnitTest(path: string): boolean {
+  return /\.(?:unit|sim)\.system\.test\.ts$/.test(path);
 }
 
 /** Returns the test files of a tier, relative to the root. */

@@ -5,7 +5,8 @@ import { isMainThread } from 'node:worker_threads';
 // hang.
 
 /** Longer than the time limit of a single test. Tests of the soak set longer limits for themselves. */
-const DEADLINE_MS = (process.argv[1]?.endsWith('.soak.test.ts') ? 120 : 8) * 60_000;
+const DEFAULT_MINUTES = process.argv[1]?.endsWith('.soak.test.ts') ? 120 : 8;
+const DEADLINE_MS = Number(process.env.FILE_TIMEOUT_MS ?? DEFAULT_MINUTES * 60_000);
 
 if (isMainThread) {
   setTimeout(() => {

@@ -15,3 +15,19 @@ test('a file that changes or measures its process shares it with no other', () =
     assert.deepEqual(groups, [['a', 'c'], ['b']], text);
   }
 });
+
+test('in the system tier, only unit tests and simulated stories share processes, and not with each other', () => {
+  const groups = [
+    ['a.unit.system.test.ts', 'b.unit.system.test.ts'],
+    ['c.sim.system.test.ts', 'd.sim.system.test.ts'],
+    ['e.system.test.ts'],
+    ['f.system.test.ts'],
+    ['g.timing.test.ts'],
+    ['test/faults/h.test.ts'],
+    ['test/faults/i.test.ts'],
+  ];
+  assert.deepEqual(
+    groupFiles(groups.flat(), () => ''),
+    groups,
+  );
+});

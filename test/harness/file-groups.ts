@@ -1,6 +1,7 @@
-// Starting Node and loading the same modules again costs more than most quick test files do. So they share processes.
+// Starting Node and loading the same modules again costs more than most files of unit tests do. So they share processes.
 
 import { dirname } from 'node:path';
+import { isCostlyUnitTest, tierOf } from '../tiers.ts';
 
 /** Larger groups save little more, and keep one processor busy after the others have finished. */
 const MOST_FILES = 16;
@@ -26,8 +27,9 @@ export function groupFiles(files: readonly string[], read: (file: string) => str
 function areaOf(file: string): string {
   // These spend their time in the programs that they start.
   if (file.startsWith('test/smoke/')) return file;
+  if (tierOf(file) !== 'quick' && !isCostlyUnitTest(file)) return file;
   // These replace Node's modules for the whole process.
-  if (file.endsWith('.sim.test.ts')) return 'simulated';
+  if (/\.sim\.(?:system\.)?test\.ts$/.test(file)) return 'simulated';
   const depth = file.startsWith('src/peer/') ? 3 : 2;
   return dirname(file).split('/').slice(0, depth).join('/');
 }

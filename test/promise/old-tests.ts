@@ -13,7 +13,7 @@ const LIBRARIES = ['node_modules', 'bench/rivals/node_modules'];
 /** The tests in `test/` that are about something else than what commands, routes and the library do. */
 const NOT_PROMISES = [
   // The helpers of tests.
-  /^test\/harness\//,
+  /^test\/(?:harness|report)\//,
   // The looks of the pages may change.
   /^test\/browser\//,
   // These build the packages from the source of the release.

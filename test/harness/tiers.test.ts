@@ -8,7 +8,7 @@ test('the name and the place of a file choose its tier', () => {
   for (const [path, tier] of [
     ['src/net/address.test.ts', 'quick'],
     ['test/platforms/wine.soak.test.ts', 'soak'],
-    ['test/smoke/commands.test.ts', 'quick'],
+    ['test/smoke/docs.test.ts', 'quick'],
     ['test/cli.test.ts', 'system'],
     ['test/faults/kills.test.ts', 'system'],
     ['src/cluster/etcd/etcd.system.test.ts', 'system'],

@@ -1,4 +1,4 @@
-// Two users have peers on each machine. `sim/swarm/stories/logins.sim.test.ts` has the rules; these are the commands.
+// Two users have peers on each machine. `sim/swarm/stories/logins.sim.system.test.ts` has the rules; these are the commands.
 
 import assert from 'node:assert/strict';
 import { globSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// Both commands with both options. sim/swarm/stories/deliver-again.sim.test.ts has the longer stories.
+// Both commands with both options. sim/swarm/stories/deliver-again.sim.system.test.ts has the longer stories.
 
 import assert from 'node:assert/strict';
 import { globSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// What a follower finds through a tracker. `sim/swarm/stories/fallback.sim.test.ts` has all cases without one.
+// What a follower finds through a tracker. `sim/swarm/stories/fallback.sim.system.test.ts` has all cases without one.
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { appendFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { queryObjects } from 'node:v8';
+import { countInstances } from '../../runtime/testing/count-instances.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { Download } from '../swarm/download.ts';
 import { HOST, Room } from './testing/room.ts';
@@ -27,7 +27,7 @@ test('the padding of later versions neither shows nor travels, and earlier versi
     await waitFor(`version ${version}`, async () => (await follower.status(sha1)).following?.version === version);
   }
   // No tracker answers here, so each announce has waited for one. Each peer may keep only its last version.
-  await waitFor('earlier versions to be freed', () => queryObjects(Download, { format: 'count' }) === 2);
+  await waitFor('earlier versions to be freed', async () => (await countInstances(Download)) === 2);
 
   const size = 2_020_000 + VERSIONS - 1;
   const last = await publisher.status(sha1);

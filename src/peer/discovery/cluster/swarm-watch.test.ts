@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { queryObjects } from 'node:v8';
+import { countInstances } from '../../../runtime/testing/count-instances.ts';
 import { testScope } from '../../../runtime/testing/test-scope.ts';
 import type { Announcer } from '../announcer.ts';
 import type { ClusterLink } from './cluster-link.ts';
@@ -34,7 +34,7 @@ test('contents that come and go while no tracker answers are not kept in memory'
   const watching = watchSwarms(link as unknown as ClusterLink, contents, scope);
   await clock.advance(WATCH_MS);
   for (let version = 0; version < 100; version++) contents.add(newContent()).delete([...contents][0]);
-  assert.equal(queryObjects(TestAnnouncer, { format: 'count' }), contents.size);
+  assert.equal(await countInstances(TestAnnouncer), contents.size);
   void scope.close();
   answer.resolve([]);
   await assert.rejects(watching, { code: 'ABORT_ERR' });

@@ -3,6 +3,7 @@ import { openSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import { HandingOverTracker } from '../../../test/harness/handing-over-tracker.ts';
 import { MemoryTracker, otherMember } from '../../../test/harness/memory-tracker.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
@@ -20,7 +21,11 @@ const CHANGES = [
 
 type Headers = Record<string, string>;
 
-async function startApp(t: TestContext, options: Partial<AppOptions> = {}, tracker = new MemoryTracker()) {
+async function startApp(
+  t: TestContext,
+  options: Partial<AppOptions> = {},
+  tracker: MemoryTracker = new HandingOverTracker(),
+) {
   const app = await buildApp(tracker, { logger: new Logger(SILENT), ...options });
   t.after(() => app.close());
   const ask = async (method: 'GET' | 'PUT' | 'POST' | 'DELETE', url: string, headers: Headers = {}, more = {}) => {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { type TestContext, test } from 'node:test';
-import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
+import { HandingOverTracker } from '../../../test/harness/handing-over-tracker.ts';
+import type { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { otherUserMissing, runAsNobody } from '../../../test/harness/other-user.ts';
 import { systemShowsOwners } from '../../net/tcp/connection-owner.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
@@ -76,7 +77,7 @@ test('refuses reads and writes through a peer by other users of the machine', { 
 });
 
 test('refuses changes of an instance by other users of the machine', { skip }, async (t) => {
-  const tracker = new MemoryTracker();
+  const tracker = new HandingOverTracker();
   const port = await serve(t, tracker);
   const stepDown: Asked = ['POST', '/api/v1/cluster/step-down'];
   const mode: Asked = ['PUT', '/api/v1/admission/mode', { mode: 'deny' }];

@@ -24,7 +24,12 @@ const REPORTER = `
   }
   registerHooks({ load: (url, context, next) => (report(url), next(url, context)) });`;
 
-const env = { ...process.env, NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(REPORTER)}` };
+const env = {
+  ...process.env,
+  // The bundles would hide the modules, so run the source.
+  SWARMKEEPER_BUILT_CHECKOUT: undefined,
+  NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(REPORTER)}`,
+};
 
 /** Runs the program, and returns the URLs of the files that it has loaded. */
 async function filesLoadedBy(line: string | readonly string[], exitCode = 0): Promise<string[]> {

@@ -19,10 +19,10 @@ export interface Target {
   ) => Error)[];
   /** Keywords and delimiters of the format, to insert at random positions. */
   readonly tokens?: readonly string[];
-  /** Inputs that once found a fault, one character per byte. `npm test` always tries them. */
+  /** Inputs that once found a fault, one character per byte. CI always tries them. */
   readonly known?: readonly string[];
   /** True if the effect of an input depends on the inputs before it. Then only the whole run can be repeated. */
   readonly keepsState?: boolean;
-  /** Number of inputs that `npm test` tries. The default suits parsers. */
+  /** Number of inputs that CI tries. The default suits parsers. */
   readonly quickInputs?: number;
 }

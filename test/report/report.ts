@@ -5,7 +5,7 @@ import { inspect } from 'node:util';
 import type { TestProcesses } from './test-processes.ts';
 
 /**
- * Stands before Node's spec reporter, and holds back the tests that pass. It explains each failure at once: the spec reporter
+ * Stands before Node's spec reporter, and holds back the tests that pass. It explains each failure immediately: the spec reporter
  * does that only at the end, which may be half an hour later. Whatever a test prints is shown, so no warning is hidden.
  */
 export class Report {

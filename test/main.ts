@@ -3,7 +3,7 @@
 import { globSync } from 'node:fs';
 import { chooseFiles } from './choose-files.ts';
 import { preparePrograms } from './prepare-programs.ts';
-import { FILES_AT_A_TIME, fillCompileCache, runFiles } from './run-files.ts';
+import { FILES_AT_A_TIME, fillCompileCache, QUICK_FILES_AT_A_TIME, runFiles } from './run-files.ts';
 import { ROOT, type Tier } from './tiers.ts';
 
 const USAGE = `npm test -- [TEXT...]
@@ -18,6 +18,7 @@ const TIERS: Record<string, readonly Tier[] | undefined> = {
   system: ['system', 'timing'],
   all: ['quick', 'system', 'timing'],
 };
+const CONCURRENCY: Record<Tier, number> = { quick: QUICK_FILES_AT_A_TIME, system: FILES_AT_A_TIME, timing: 1, soak: 1 };
 
 const [command, ...texts] = process.argv.slice(2);
 const { runs, notes } = chooseFiles(TIERS[command] ?? [], texts);
@@ -32,8 +33,7 @@ for (const { tier, files } of runs) {
   console.log(`\nRunning the ${tier} tests`);
   // The quick tests come first and run the source. All later ones run the bundles.
   if (tier !== 'quick') await preparePrograms(files);
-  const concurrency = tier === 'timing' ? 1 : FILES_AT_A_TIME;
-  if (!(await runFiles(files, concurrency, { sharesProcesses: true }))) failed.push(tier);
+  if (!(await runFiles(files, CONCURRENCY[tier], { sharesProcesses: true }))) failed.push(tier);
 }
 for (const note of notes) console.log(note);
 for (const tier of failed) console.error(`Some ${tier} tests failed; see above.`);

@@ -14,6 +14,8 @@ import { ROOT } from './tiers.ts';
 
 /** Many tests mostly wait, so more files run than there are processors. */
 export const FILES_AT_A_TIME = Number(process.env.FILES_AT_A_TIME ?? Math.min(availableParallelism() + 1, 8));
+/** Quick tests start few programs, so it takes more of them to keep the processors busy. */
+export const QUICK_FILES_AT_A_TIME = Number(process.env.FILES_AT_A_TIME ?? Math.min(2 * availableParallelism() + 1, 8));
 /** A single test that takes this long hangs. */
 const TEST_TIMEOUT_MS = 300_000;
 const PRELOADED = ['./harness/file-cost.ts', './harness/file-deadline.ts', './harness/same-inputs.ts'];

@@ -8,10 +8,15 @@ import { isMainThread } from 'node:worker_threads';
 const DEFAULT_MINUTES = process.argv[1]?.endsWith('.soak.test.ts') ? 120 : 8;
 const DEADLINE_MS = Number(process.env.FILE_TIMEOUT_MS ?? DEFAULT_MINUTES * 60_000);
 
-if (isMainThread) {
-  setTimeout(() => {
-    const open = process.getActiveResourcesInfo().join(', ');
-    console.error(`${process.argv[1]} has not ended; still open: ${open}`);
-    process.exit(1);
-  }, DEADLINE_MS).unref();
+const deadline = isMainThread ? setTimeout(giveUp, DEADLINE_MS).unref() : undefined;
+
+/** Gives the next file of a shared process its full time. */
+export function restartDeadline(): void {
+  deadline?.refresh();
+}
+
+function giveUp(): void {
+  const open = process.getActiveResourcesInfo().join(', ');
+  console.error(`${process.argv[1]} has not ended; still open: ${open}`);
+  process.exit(1);
 }

@@ -4,6 +4,7 @@ import { pathToFileURL } from 'node:url';
 // Its hook removes the temporary folders of all files, so it must not belong to the first file that imports it.
 import '../../src/runtime/testing/storage-faults.ts';
 import { noteCost } from './file-cost.ts';
+import { restartDeadline } from './file-deadline.ts';
 
 /** Runs test files in this process. Each is a suite with its own hooks, and loads after the previous one has ended. */
 export async function runGroup(files: readonly string[]): Promise<void> {
@@ -15,6 +16,7 @@ export async function runGroup(files: readonly string[]): Promise<void> {
   // Otherwise a test that waits only for an unreferenced handle would cancel all the rest.
   using _keepAlive = setInterval(() => {}, 60_000);
   for (const file of files) {
+    restartDeadline();
     await describe(file, () => import(pathToFileURL(resolve(file)).href));
     noteCost(file);
   }

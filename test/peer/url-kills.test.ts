@@ -10,7 +10,7 @@ import { scaled } from '../../src/runtime/testing/variants.ts';
 import { openStage } from './url-stage.ts';
 
 const SEEDS = Number(process.env.URL_SEEDS ?? scaled({ usual: 8, soak: 100 }));
-/** Those below are in the quick tests, without a process of their own. */
+/** Those below are in the unit tests, without a process of their own. */
 const FIRST_SEED = 1_001;
 const RUN_MS = 120_000;
 

@@ -3,9 +3,9 @@ const layer = (name) => `^src/${name}/`;
 /** Shared by the API, the command line and the pages. */
 const SCHEMAS = '^src/api/.*schemas\\.ts$';
 /** Declares the columns of the list of contents for all of them. It imports nothing. */
-const CONTENT = '^src/tracker/content\\.ts$';
+const CONTENT = '^src/tracker/base/content\\.ts$';
 /** The records of a private tracker and their limits. It imports nothing. */
-const USER_RECORDS = '^src/tracker/users/records\\.ts$';
+const USER_RECORDS = '^src/tracker/base/user-records\\.ts$';
 /** The numbers that a peer shares with its API and its pages. It imports nothing. */
 const PEER_LIMITS = '^src/peer/control/limits\\.ts$';
 /** Pages and commands say in the same words what a copy lacks. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import { temporaryFolder } from '../src/runtime/testing/storage-faults.ts';
-import { TABLES_FORMAT } from '../src/tracker/tables/schema.ts';
+import { TABLES_FORMAT } from '../src/tracker/db-manager/tables/schema.ts';
 import { type Copy, readDatabaseCopy, readFileCopy, requireEqual } from './compare.ts';
 
 test('files that differ in one byte fail the comparison', () => {

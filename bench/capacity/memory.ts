@@ -1,6 +1,7 @@
 /** Fills the table of the serve thread alone, in this process, and times each batch by the thread's CPU time. */
+
+import { BatchWriter, FLAG_IPV6, OP_ANNOUNCE } from '../../src/tracker/base/log/operations.ts';
 import { ClusterClock } from '../../src/tracker/state/cluster-clock.ts';
-import { BatchWriter, FLAG_IPV6, OP_ANNOUNCE } from '../../src/tracker/state/operations.ts';
 import { TrackerState } from '../../src/tracker/state/tracker-state.ts';
 import { mix } from '../../src/tracker/swarms/state-hash.ts';
 

@@ -1,6 +1,13 @@
 /** The peers of a public tracker, and log entries that change them. Every run makes the same ones. */
-import type { IndexedBatch } from '../../src/tracker/database.ts';
-import { BatchWriter, FLAG_COMPLETED, FLAG_IPV6, OP_ANNOUNCE, OP_TOUCH } from '../../src/tracker/state/operations.ts';
+
+import {
+  BatchWriter,
+  FLAG_COMPLETED,
+  FLAG_IPV6,
+  OP_ANNOUNCE,
+  OP_TOUCH,
+} from '../../src/tracker/base/log/operations.ts';
+import type { IndexedBatch } from '../../src/tracker/db-manager/tables/database.ts';
 import { mix } from '../../src/tracker/swarms/state-hash.ts';
 
 export const CHANGES_PER_ENTRY = 50;

@@ -16,9 +16,9 @@ import { DatabaseSync } from 'node:sqlite';
 import { setTimeout as delay } from 'node:timers/promises';
 import { LogClient } from '../../src/cluster/engine/log-client.ts';
 import { startRaftLog } from '../../src/cluster/raft/raft.ts';
-import { type IndexedBatch, TrackerDatabase } from '../../src/tracker/database.ts';
-import { DatabaseClient } from '../../src/tracker/tables/database-client.ts';
-import { TABLES_FILE } from '../../src/tracker/tables/schema.ts';
+import { type IndexedBatch, TrackerDatabase } from '../../src/tracker/db-manager/tables/database.ts';
+import { DatabaseClient } from '../../src/tracker/db-manager/tables/database-client.ts';
+import { TABLES_FILE } from '../../src/tracker/db-manager/tables/schema.ts';
 import { testNetwork } from '../../test/harness/test-network.ts';
 import { CHANGES_PER_ENTRY } from './population.ts';
 

@@ -32,7 +32,7 @@ let app: Promise<FastifyInstance> | undefined;
 /** Requests to the API of an instance. An input is a line `METHOD ADDRESS` followed by the body. */
 export const apiRequests: Target = {
   name: 'api-requests',
-  covers: ['tracker/listing/cursor.ts'],
+  covers: ['tracker/db-manager/listing/cursor.ts'],
   refusals: [],
   quickInputs: 50,
   tokens: ['?after=', '&limit=', '&sort=name', '&search=', '%', '"sha1s":['],

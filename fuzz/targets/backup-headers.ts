@@ -4,14 +4,14 @@ import {
   BackupError,
   formatBackupHeader,
   parseBackupHeader,
-} from '../../src/tracker/backup/backup-header.ts';
+} from '../../src/tracker/db-manager/backup/backup-header.ts';
 import { anyNumber, anyText } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
 /** The beginning of a file that somebody wants to restore. */
 export const backupHeaders: Target = {
   name: 'backup-headers',
-  covers: ['tracker/backup/backup-header.ts'],
+  covers: ['tracker/db-manager/backup/backup-header.ts'],
   refusals: [BackupError],
   tokens: ['\n', '"version":', '../'],
   sample: (random) =>

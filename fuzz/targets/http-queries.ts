@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { targetParser } from '../../src/bittorrent/announce-shapes.ts';
 import { parseAnnounceQuery, parseScrapeQuery, TrackerRequestError } from '../../src/bittorrent/http-query.ts';
-import { parseRequestHead } from '../../src/tracker/front-ends/http-request-head.ts';
+import { parseRequestHead } from '../../src/tracker/front-ends/http/http-request-head.ts';
 import { announceQuery, httpGet, scrapeQuery } from '../../test/harness/http-tracker.ts';
 import { anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
@@ -17,7 +17,7 @@ export const httpQueries: Target = {
     'bittorrent/announce-shapes.ts',
     'bittorrent/http-query.ts',
     'bittorrent/tracker-target.ts',
-    'tracker/front-ends/http-request-head.ts',
+    'tracker/front-ends/http/http-request-head.ts',
   ],
   refusals: [TrackerRequestError],
   known: ['GET /scrape?\n HTTP/1.1\r\n\r\n', 'GET /scrape?a ?b HTTP/1.1\r\n\r\n'],

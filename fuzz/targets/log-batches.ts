@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { ClusterClock } from '../../src/tracker/state/cluster-clock.ts';
 import {
   BatchError,
   BatchWriter,
@@ -8,7 +7,8 @@ import {
   OP_ADMISSION_REMOVE,
   OP_ANNOUNCE,
   OP_TOUCH,
-} from '../../src/tracker/state/operations.ts';
+} from '../../src/tracker/base/log/operations.ts';
+import { ClusterClock } from '../../src/tracker/state/cluster-clock.ts';
 import { TrackerState } from '../../src/tracker/state/tracker-state.ts';
 import { anyBytes, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
@@ -19,7 +19,7 @@ const STATE = new TrackerState(new ClusterClock());
 /** Operations of the log, applied to the tables in memory. */
 export const logBatches: Target = {
   name: 'log-batches',
-  covers: ['tracker/state/operations.ts', 'tracker/state/tracker-state.ts'],
+  covers: ['tracker/base/log/operations.ts', 'tracker/state/tracker-state.ts'],
   refusals: [BatchError],
   quickInputs: 100,
   sample(random) {

@@ -11,7 +11,7 @@ import * as handshake from '../../src/cluster/transport/lan/handshake.ts';
 import { decodeDatagram, encodeDatagram } from '../../src/cluster/transport/lan/member-datagram.ts';
 import { MalformedError } from '../../src/cluster/transport/wire.ts';
 import type { Random } from '../../src/runtime/testing/random.ts';
-import { decodeReport, encodeReport } from '../../src/tracker/inspection/activity-messages.ts';
+import { decodeReport, encodeReport } from '../../src/tracker/threads/inspection/activity-messages.ts';
 import { anyBytes, anyHost, anyUuid, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -150,7 +150,7 @@ export const memberMessages: Target = {
     'cluster/transport/lan/handshake.ts',
     'cluster/transport/lan/member-datagram.ts',
     'cluster/transport/wire.ts',
-    'tracker/inspection/activity-messages.ts',
+    'tracker/threads/inspection/activity-messages.ts',
   ],
   refusals: [MalformedError],
   sample(random) {

@@ -5,7 +5,7 @@ import { parseOpentrackerConfig } from '../../src/cli/instance/opentracker/opent
 import { parseStateDump } from '../../src/cli/instance/opentracker/state-dump.ts';
 import { listenAddresses } from '../../src/cli/options/option-values.ts';
 import { decodeUserText } from '../../src/runtime/files/user-text.ts';
-import { MAX_DOWNLOADS } from '../../src/tracker/state/download-counts.ts';
+import { MAX_DOWNLOADS } from '../../src/tracker/answering/download-counts.ts';
 import { anyHost, anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 

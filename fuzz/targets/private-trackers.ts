@@ -6,16 +6,16 @@ import { parseTrackerTarget } from '../../src/bittorrent/tracker-target.ts';
 import { parsePasskeyList } from '../../src/cli/admin/private/passkey-list.ts';
 import { CommandError } from '../../src/cli/command-error.ts';
 import type { Random } from '../../src/runtime/testing/random.ts';
-import { ClientService } from '../../src/tracker/client-service.ts';
-import { newCounters } from '../../src/tracker/counters.ts';
+import { hashPasskey } from '../../src/tracker/answering/users/passkeys.ts';
+import { newCounters } from '../../src/tracker/base/counters.ts';
+import { BatchError, BatchWriter } from '../../src/tracker/base/log/operations.ts';
+import { encodeChange, KIND_CHANGE, KIND_LEVEL_3_CHANGE } from '../../src/tracker/base/log/private-operations.ts';
+import { writeDeparture, writeReport } from '../../src/tracker/base/log/reports.ts';
+import { NEW_SITE, NEW_USER, PASSKEY, USER_ID } from '../../src/tracker/base/user-records.ts';
+import { ClientService } from '../../src/tracker/front-ends/client-service.ts';
 import { AppliedIndex } from '../../src/tracker/state/applied-index.ts';
-import { BatchError, BatchWriter } from '../../src/tracker/state/operations.ts';
 import { DEFAULT_LIMITS } from '../../src/tracker/swarms/swarm-table.ts';
-import { hashPasskey } from '../../src/tracker/users/passkeys.ts';
-import { encodeChange, KIND_CHANGE, KIND_LEVEL_3_CHANGE } from '../../src/tracker/users/private-operations.ts';
-import { NEW_SITE, NEW_USER, PASSKEY, USER_ID } from '../../src/tracker/users/records.ts';
-import { writeDeparture, writeReport } from '../../src/tracker/users/reports.ts';
-import { MemoryUsers, reportOf } from '../../src/tracker/users/testing/memory-users.ts';
+import { MemoryUsers, reportOf } from '../../src/tracker/testing/memory-users.ts';
 import { MemorySocket } from '../../test/harness/memory-socket.ts';
 import { anyList, anyNumber, anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
@@ -50,7 +50,11 @@ const anyUrl = (random: Random) =>
 /** Requests to a private tracker: the target of an HTTP request if the input begins with a slash, and otherwise a datagram. */
 export const privateRequests: Target = {
   name: 'private-requests',
-  covers: ['tracker/users/passkeys.ts', 'tracker/users/private-gate.ts', 'tracker/users/private-datagrams.ts'],
+  covers: [
+    'tracker/answering/users/passkeys.ts',
+    'tracker/answering/users/private-gate.ts',
+    'tracker/answering/users/private-datagrams.ts',
+  ],
   refusals: [],
   tokens: ['passkey=', '&key=', '&uploaded=', '&event=started', '/scrape'],
   keepsState: true,
@@ -107,7 +111,11 @@ export const privateRequests: Target = {
 /** The operations of a private tracker, applied to memory and to the tables. */
 export const privateBatches: Target = {
   name: 'private-batches',
-  covers: ['tracker/users/private-operations.ts', 'tracker/users/reports.ts', 'tracker/users/tables/private-writer.ts'],
+  covers: [
+    'tracker/base/log/private-operations.ts',
+    'tracker/base/log/reports.ts',
+    'tracker/db-manager/users/private-writer.ts',
+  ],
   refusals: [BatchError],
   tokens: ['null', '1e999', '-1', '"users":[{}]'],
   quickInputs: 100,

@@ -6,8 +6,8 @@ import {
   encodeScrapeRequest,
   parseReply,
 } from '../../src/bittorrent/bep15.ts';
-import { ClientService } from '../../src/tracker/client-service.ts';
-import { newCounters } from '../../src/tracker/counters.ts';
+import { newCounters } from '../../src/tracker/base/counters.ts';
+import { ClientService } from '../../src/tracker/front-ends/client-service.ts';
 import { AppliedIndex } from '../../src/tracker/state/applied-index.ts';
 import { ClusterClock } from '../../src/tracker/state/cluster-clock.ts';
 import { TrackerState } from '../../src/tracker/state/tracker-state.ts';
@@ -50,7 +50,7 @@ let master: Master | undefined;
 /** Requests to the UDP tracker, including their effect on its tables and the log. */
 export const udpRequests: Target = {
   name: 'udp-requests',
-  covers: ['tracker/front-ends/udp-front-end.ts'],
+  covers: ['tracker/front-ends/udp/udp-front-end.ts'],
   refusals: [],
   quickInputs: 500,
   sample(random) {

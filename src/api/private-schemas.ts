@@ -11,7 +11,7 @@ import {
   MAX_REASON_LENGTH,
   PASSKEY,
   USER_ID,
-} from '../tracker/users/records.ts';
+} from '../tracker/base/user-records.ts';
 import { AgeSchema, DEFAULT_PAGE, MAX_PAGE, Sha1Schema, StaleSchema } from './schemas.ts';
 
 export { MAX_CHANGES, MAX_DOWNLOADS, MAX_FACTOR, MAX_PEERS_PER_CONTENT, MAX_REASON_LENGTH };

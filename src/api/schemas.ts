@@ -2,7 +2,7 @@
 // parsing and types. Import only zod and plain declarations here, so that the pages can bundle this file.
 
 import { z } from 'zod';
-import { CONTENT_NUMBERS, type ContentNumber, contentNumbers } from '../tracker/content.ts';
+import { CONTENT_NUMBERS, type ContentNumber, contentNumbers } from '../tracker/base/content.ts';
 import { count, hostPort } from './number-schemas.ts';
 
 export * from './cluster-schemas.ts';

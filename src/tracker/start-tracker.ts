@@ -10,17 +10,17 @@ import { WildcardWatch } from '../net/wildcard-hosts.ts';
 import { keepCompiledCode } from '../runtime/compiled-code.ts';
 import { Logger, SILENT } from '../runtime/logger.ts';
 import { DEFAULT_SOURCE_LIMITS } from './answering/source-quota.ts';
-import { checkClientPorts } from './check-client-ports.ts';
-import { ATTEMPTS_TO_FIND_A_PORT } from './client-sockets.ts';
-import { newCounters } from './counters.ts';
-import { NEWEST_LEVEL } from './feature-levels.ts';
-import { listenForClients, type TcpListener } from './front-ends/tcp-listener.ts';
-import { checkMorePorts, MorePorts } from './more-ports.ts';
-import { ServeClient } from './serve-client.ts';
-import { DatabaseClient } from './tables/database-client.ts';
+import { checkClientPorts } from './assembly/check-client-ports.ts';
+import { checkMorePorts, MorePorts } from './assembly/more-ports.ts';
+import { type Serving, TrackerInstance } from './assembly/tracker-instance.ts';
+import { newCounters } from './base/counters.ts';
+import { NEWEST_LEVEL } from './base/feature-levels.ts';
+import type { TrackerOptions } from './base/tracker-options.ts';
+import { DatabaseClient } from './db-manager/tables/database-client.ts';
+import { ATTEMPTS_TO_FIND_A_PORT } from './front-ends/client-sockets.ts';
+import { listenForClients, type TcpListener } from './front-ends/http/tcp-listener.ts';
+import { ServeClient } from './threads/serve/serve-client.ts';
 import type { Tracker } from './tracker.ts';
-import { type Serving, TrackerInstance } from './tracker-instance.ts';
-import type { TrackerOptions } from './tracker-options.ts';
 
 /**
  * Starts a tracker instance: the log, the tables and the serve thread, each on its own thread. Resolves once the instance

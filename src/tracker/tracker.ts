@@ -6,17 +6,17 @@ import type { EtcdAccess } from '../cluster/etcd/etcd.ts';
 import type { ClusterStatus } from '../cluster/replicated-log.ts';
 import type { MemberNetwork } from '../cluster/transport/open-transport.ts';
 import type { Certificate } from '../net/tls/certificate.ts';
+import type { DownloadCounts } from './answering/download-counts.ts';
 import type { SourceLimits } from './answering/source-quota.ts';
-import type { BackupHeader } from './backup/backup-header.ts';
-import type { Content, ContentsSort } from './content.ts';
-import type { DumpFormat } from './dumps/dump-formats.ts';
-import type { Gzipped } from './dumps/gzip-parts.ts';
-import type { Obstacle } from './health.ts';
-import type { MemberActivity } from './inspection/activity.ts';
-import type { MemberAgreement } from './inspection/agreement.ts';
-import type { DownloadCounts } from './state/download-counts.ts';
-import type { RowsPage, RowsQuery, TableName } from './tables/table-rows.ts';
-import type { PrivateApi } from './users/private-api.ts';
+import type { Content, ContentsSort } from './base/content.ts';
+import type { Obstacle } from './base/health.ts';
+import type { BackupHeader } from './db-manager/backup/backup-header.ts';
+import type { DumpFormat } from './db-manager/dumps/dump-formats.ts';
+import type { Gzipped } from './db-manager/dumps/gzip-parts.ts';
+import type { RowsPage, RowsQuery, TableName } from './db-manager/tables/table-rows.ts';
+import type { PrivateApi } from './db-manager/users/private-api.ts';
+import type { MemberActivity } from './threads/inspection/activity.ts';
+import type { MemberAgreement } from './threads/inspection/agreement.ts';
 
 /**
  * The interface of a tracker instance for the rest of its process: the API, the web pages and the command line. The instance

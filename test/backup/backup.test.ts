@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { smallDisk } from '../../src/runtime/testing/storage-faults.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import { restoreBackup } from '../../src/tracker/backup/restore-backup.ts';
+import { restoreBackup } from '../../src/tracker/db-manager/backup/restore-backup.ts';
 import { ClusterLoad } from '../faults/cluster-load.ts';
 import { LOAD } from '../faults/load-level.ts';
 import { startCluster, type TestCluster } from '../harness/start-cluster.ts';

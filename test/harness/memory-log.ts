@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ClusterStatus, MemberId, MemberStatus, ReplicatedLog, Role } from '../../src/cluster/replicated-log.ts';
-import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
+import { NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
 
 type StatusListener = (status: ClusterStatus) => void;
 type MessageListener = (from: MemberId, message: Uint8Array) => void;

@@ -2,14 +2,15 @@ import { Readable } from 'node:stream';
 import type { ClusterEvent, Happening } from '../../src/cluster/cluster-event.ts';
 import type { ClusterStatus, MemberStatus } from '../../src/cluster/replicated-log.ts';
 import { LATENCY_BUCKETS } from '../../src/runtime/latency.ts';
-import { formatBackupHeader } from '../../src/tracker/backup/backup-header.ts';
-import { contentNumbers } from '../../src/tracker/content.ts';
-import { type DumpFormat, formatDump } from '../../src/tracker/dumps/dump-formats.ts';
-import { type Gzipped, gzipParts } from '../../src/tracker/dumps/gzip-parts.ts';
-import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
-import { findDelay, findObstacle, type Obstacle } from '../../src/tracker/health.ts';
-import { ContentsIndex } from '../../src/tracker/listing/contents-index.ts';
-import type { DownloadCounts } from '../../src/tracker/state/download-counts.ts';
+import type { DownloadCounts } from '../../src/tracker/answering/download-counts.ts';
+import { contentNumbers } from '../../src/tracker/base/content.ts';
+import { NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
+import { findDelay, findObstacle, type Obstacle } from '../../src/tracker/base/health.ts';
+import { formatBackupHeader } from '../../src/tracker/db-manager/backup/backup-header.ts';
+import { type DumpFormat, formatDump } from '../../src/tracker/db-manager/dumps/dump-formats.ts';
+import { type Gzipped, gzipParts } from '../../src/tracker/db-manager/dumps/gzip-parts.ts';
+import { ContentsIndex } from '../../src/tracker/db-manager/listing/contents-index.ts';
+import { MemoryUsers } from '../../src/tracker/testing/memory-users.ts';
 import {
   type AdmissionChange,
   type AdmissionList,
@@ -31,7 +32,6 @@ import {
   type TrackerHttpRequest,
   type TrackerMetrics,
 } from '../../src/tracker/tracker.ts';
-import { MemoryUsers } from '../../src/tracker/users/testing/memory-users.ts';
 
 interface StoredContent {
   name: string | null;

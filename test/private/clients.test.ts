@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
-import { newPasskey } from '../../src/tracker/users/passkeys.ts';
+import { newPasskey } from '../../src/tracker/answering/users/passkeys.ts';
 import type { ClientProgram } from '../clients/client.ts';
 import { handOver } from '../clients/hand-over.ts';
 import { libtorrent } from '../clients/libtorrent.ts';

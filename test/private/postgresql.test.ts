@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { buildApp } from '../../src/api/tracker/app.ts';
 import { EVENT_COMPLETED, EVENT_STOPPED } from '../../src/bittorrent/bep15.ts';
 import { Logger, SILENT } from '../../src/runtime/logger.ts';
-import { SHA1 } from '../../src/tracker/users/testing/memory-users.ts';
+import { SHA1 } from '../../src/tracker/testing/memory-users.ts';
 import { MemoryTracker } from '../harness/memory-tracker.ts';
 import { findPostgres, missingPostgres, missingPrograms } from '../harness/programs.ts';
 import { RunningProcess } from '../harness/running-process.ts';

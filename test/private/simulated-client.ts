@@ -65,7 +65,7 @@ const PROGRAMS = ['-LT2', '-TR4'];
  * with a late `started`. If an instance does not answer, it sends the same announce to another one, so the first copy
  * may arrive at any later time.
  *
- * It avoids the sequences that have two meanings (src/tracker/users/README.md).
+ * It avoids the sequences that have two meanings (src/tracker/state/users/README.md).
  */
 export class SimulatedClient {
   readonly #world: World;

@@ -5,7 +5,7 @@ import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { mayPass } from '../../src/cli/admin/repeated.ts';
 import type { Random } from '../../src/runtime/testing/random.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import { newPasskey } from '../../src/tracker/users/passkeys.ts';
+import { newPasskey } from '../../src/tracker/answering/users/passkeys.ts';
 import { SimulatedClient, type World } from './simulated-client.ts';
 import { type Instance, keyOf, type Site } from './site.ts';
 

@@ -5,7 +5,7 @@ import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { ADMIN_TOKEN_VARIABLE } from '../../src/cli/options/access-tokens.ts';
 import { Random } from '../../src/runtime/testing/random.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import { newPasskey } from '../../src/tracker/users/passkeys.ts';
+import { newPasskey } from '../../src/tracker/answering/users/passkeys.ts';
 import { Stage, type StageMember } from '../faults/stage.ts';
 import { newCertificate, writeCertificate } from '../harness/certificate.ts';
 import { temporaryFolder } from '../harness/start-swarmkeeper.ts';

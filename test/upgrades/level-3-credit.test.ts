@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Random } from '../../src/runtime/testing/random.ts';
-import { packBaselines, unpackBaselines } from '../../src/tracker/users/counting/baseline.ts';
-import { creditAtLevel3 } from '../../src/tracker/users/level-3/credit.ts';
-import { reportOf } from '../../src/tracker/users/testing/memory-users.ts';
+import { creditAtLevel3 } from '../../src/tracker/db-manager/users/level-3/credit.ts';
+import { packBaselines, unpackBaselines } from '../../src/tracker/state/users/baseline.ts';
+import { reportOf } from '../../src/tracker/testing/memory-users.ts';
 import { releaseOf, sourceOf } from './releases.ts';
 
 test('reports of level 3 earn the same and leave the same bytes as in release 0.3.0', async () => {

@@ -1,7 +1,7 @@
 import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
+import { NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
@@ -22,14 +22,14 @@ export async function nextRelease(): Promise<NextRelease> {
     await cp(join(ROOT, part), join(folder, part), { recursive: true });
   }
   await symlink(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  await edit(join(folder, 'src/tracker/feature-levels.ts'), /(LEVELS = \{[^}]*)/, `$1  next: ${NEXT_LEVEL},\n`);
+  await edit(join(folder, 'src/tracker/base/feature-levels.ts'), /(LEVELS = \{[^}]*)/, `$1  next: ${NEXT_LEVEL},\n`);
   const migration = {
     level: NEXT_LEVEL,
     sql: 'ALTER TABLE SWARM ADD COLUMN rating INTEGER NOT NULL DEFAULT 5',
     undo: 'ALTER TABLE SWARM DROP COLUMN rating',
   };
   await edit(
-    join(folder, 'src/tracker/tables/schema.ts'),
+    join(folder, 'src/tracker/db-manager/tables/schema.ts'),
     /(MIGRATIONS: readonly TablesMigration\[\] = \[.*?)\];/s,
     `$1${JSON.stringify(migration)}];`,
   );

@@ -1,6 +1,6 @@
 import { test } from 'node:test';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
+import { NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
 import {
   runSwarmkeeper,
   type SwarmkeeperInstance,

@@ -9,8 +9,8 @@ import { askFile } from '../../src/cli/admin/api-client.ts';
 import { repeated } from '../../src/cli/admin/repeated.ts';
 import { MINIMUM_TAIL_ENTRIES, TRIM_SLICE_ENTRIES } from '../../src/cluster/engine/log-messages.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
-import { newPasskey } from '../../src/tracker/users/passkeys.ts';
+import { newPasskey } from '../../src/tracker/answering/users/passkeys.ts';
+import { NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
 import { Stage, type StageMember } from '../faults/stage.ts';
 import {
   LONG_ELECTION_TIMEOUT_MS,

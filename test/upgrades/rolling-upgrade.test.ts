@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { LOG_FILE } from '../../src/cluster/storage/log-store.ts';
 import { inSoak } from '../../src/runtime/testing/variants.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
+import { NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
 import { LOAD } from '../faults/load-level.ts';
 import { type Stage, underLoad } from '../faults/stage.ts';
 import { SWARMKEEPER } from '../harness/start-swarmkeeper.ts';

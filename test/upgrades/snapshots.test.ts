@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
+import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { type TestContext, test } from 'node:test';
 import { temporaryFolder } from '../../src/runtime/testing/storage-faults.ts';
-import { TrackerDatabase } from '../../src/tracker/database.ts';
-import { NEWEST_LEVEL } from '../../src/tracker/feature-levels.ts';
-import { announces, dump } from '../../src/tracker/tables/testing/test-tables.ts';
+import { NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
+import { TrackerDatabase } from '../../src/tracker/db-manager/tables/database.ts';
+import { announces, dump } from '../../src/tracker/db-manager/tables/testing/test-tables.ts';
 import { NEXT_LEVEL, nextRelease } from './next-release.ts';
 import { RELEASES, sourceOf } from './releases.ts';
 
@@ -29,7 +30,10 @@ function ratings(path: string): unknown[] {
 
 for (const release of RELEASES) {
   test(`${release.version} and this release restore and write the tables of each other`, async (t) => {
-    const old = await import(join(await sourceOf(release), 'src/tracker/database.ts'));
+    const source = await sourceOf(release);
+    // Its folder differs between releases.
+    const [file] = globSync('src/tracker/**/database.ts', { cwd: source });
+    const old = await import(join(source, file));
     const current = { TrackerDatabase };
     const expected = dump(tables(t, current, 200).path).peers;
     for (const [from, to] of [
@@ -54,7 +58,9 @@ for (const release of RELEASES) {
 
 test('a snapshot of the tables can be read by all releases in the cluster', async (t) => {
   await using release = await nextRelease();
-  const next = await release.import<{ TrackerDatabase: typeof TrackerDatabase }>('tracker/database.ts');
+  const next = await release.import<{ TrackerDatabase: typeof TrackerDatabase }>(
+    'tracker/db-manager/tables/database.ts',
+  );
   const snapshot = join(temporaryFolder(), 'snapshot');
 
   await t.test('the next release upgrades one that this release made', () => {

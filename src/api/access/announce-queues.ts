@@ -2,7 +2,7 @@ import { ApiError } from '../api-errors.ts';
 
 /**
  * How many announces of one source the tracker gets at a time, and how many more may wait. A private tracker would drop those beyond
- * a user's share of a batch (`tracker/users/private-gate.ts`), which is twice `running`.
+ * a user's share of a batch (`tracker/answering/users/private-gate.ts`), which is twice `running`.
  */
 export const ANNOUNCES_PER_SOURCE = { running: 256, waiting: 8_192 } as const;
 

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { FastifyPluginAsync } from 'fastify';
 import type { TargetParser } from '../../bittorrent/tracker-target.ts';
 import type { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
-import { DOUBT_MS, isKeptStop } from '../../tracker/front-ends/late-announces.ts';
+import { DOUBT_MS, isKeptStop } from '../../tracker/answering/late-announces.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { AnnounceQueues } from '../access/announce-queues.ts';
 import { senderOf } from '../access/client-address.ts';

@@ -1,5 +1,5 @@
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
-import type { Obstacle } from '../../tracker/health.ts';
+import type { Obstacle } from '../../tracker/base/health.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { ErrorSchema, HealthSchema } from '../schemas.ts';
 

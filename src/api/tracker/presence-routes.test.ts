@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EVENT_STOPPED } from '../../bittorrent/bep15.ts';
-import { SHA1, UNIX_START } from '../../tracker/users/testing/memory-users.ts';
+import { SHA1, UNIX_START } from '../../tracker/testing/memory-users.ts';
 import { type Client, ClientsFeedSchema, ClientsSchema } from '../private-schemas.ts';
 import { startSiteApi } from '../testing/site-api.ts';
 

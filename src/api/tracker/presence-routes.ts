@@ -1,8 +1,8 @@
 import type { FastifyRequest } from 'fastify';
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { clientNameOf } from '../../bittorrent/client-name.ts';
-import type { PrivateApi } from '../../tracker/users/private-api.ts';
-import type { PresentClient } from '../../tracker/users/records.ts';
+import type { PresentClient } from '../../tracker/base/user-records.ts';
+import type { PrivateApi } from '../../tracker/db-manager/users/private-api.ts';
 import { WRITE_SECURITY } from '../access/write-access.ts';
 import { ApiError } from '../api-errors.ts';
 import {

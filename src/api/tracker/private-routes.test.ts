@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MAX_BATCH_BYTES } from '../../cluster/engine/log-messages.ts';
 import { MAX_MEMBER_MESSAGE_BYTES } from '../../cluster/engine/message-flow.ts';
+import { hashPasskey } from '../../tracker/answering/users/passkeys.ts';
+import { CORRECTABLE, MAX_CLIENT_PREFIXES, MAX_DOWNLOADS, MAX_REASON_LENGTH } from '../../tracker/base/user-records.ts';
 import { encodeRequest } from '../../tracker/forwarding/forward-messages.ts';
-import { hashPasskey } from '../../tracker/users/passkeys.ts';
-import { CORRECTABLE, MAX_CLIENT_PREFIXES, MAX_DOWNLOADS, MAX_REASON_LENGTH } from '../../tracker/users/records.ts';
-import { SHA1 } from '../../tracker/users/testing/memory-users.ts';
+import { SHA1 } from '../../tracker/testing/memory-users.ts';
 import { FeedSchema, MAX_CHANGES, SiteSchema, UserDetailSchema, UsersSchema } from '../private-schemas.ts';
 import { startSiteApi } from '../testing/site-api.ts';
 

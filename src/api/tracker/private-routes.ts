@@ -1,8 +1,8 @@
 import type { FastifyRequest } from 'fastify';
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
 import { z } from 'zod';
-import { hashPasskey } from '../../tracker/users/passkeys.ts';
-import type { PrivateApi } from '../../tracker/users/private-api.ts';
+import { hashPasskey } from '../../tracker/answering/users/passkeys.ts';
+import type { PrivateApi } from '../../tracker/db-manager/users/private-api.ts';
 import type { ReadAccess } from '../access/read-access.ts';
 import { WRITE_SECURITY } from '../access/write-access.ts';
 import { ApiError } from '../api-errors.ts';

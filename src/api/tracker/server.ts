@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import type { FastifyInstance } from 'fastify';
 import { targetParser } from '../../bittorrent/announce-shapes.ts';
 import { type HandshakeCounts, newHandshakeCounts } from '../../net/tls/handshake-counts.ts';
-import { isStop } from '../../tracker/front-ends/late-announces.ts';
+import { isStop } from '../../tracker/answering/late-announces.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import type { AccessSettings } from '../access/api-access.ts';
 import { createHttpServer, LIMITS } from '../http-server.ts';

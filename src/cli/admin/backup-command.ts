@@ -18,7 +18,7 @@ export function backupCommand() {
     .addHelpText('after', '\nExample:\n  swarmkeeper backup films.backup --tracker 127.0.0.1:6969')
     .action(async (file, { json, ...options }) => {
       checkNewFile(file);
-      const { readBackupHeader, verifyBackup } = await import('../../tracker/backup/read-backup.ts');
+      const { readBackupHeader, verifyBackup } = await import('../../tracker/db-manager/backup/read-backup.ts');
       const access = await AdminAccess.open(options);
       const content = await access.ask((adminToken) =>
         askFile(access.tracker, '/api/v1/backup', { adminToken, timeoutMs: COPY_MS }),

@@ -25,8 +25,8 @@ export function restoreCommand() {
     .option('--json', 'Print one JSON object')
     .addHelpText('after', '\nExample:\n  swarmkeeper restore films.backup --data /srv/films')
     .action(async (file, { cluster: name, data, json }, command) => {
-      const { readBackupHeader } = await import('../../tracker/backup/read-backup.ts');
-      const { restoreBackup } = await import('../../tracker/backup/restore-backup.ts');
+      const { readBackupHeader } = await import('../../tracker/db-manager/backup/read-backup.ts');
+      const { restoreBackup } = await import('../../tracker/db-manager/backup/restore-backup.ts');
       const { header } = await readBackupHeader(file);
       const instance = await instanceSettings(command.getOptionValue('config') as string | undefined);
       // An instance accepts only a folder of its own cluster, and has the default name if its table gives none.

@@ -14,7 +14,7 @@ import { isMulticast } from '../../net/discovery/multicast-interface.ts';
 import { isNetwork } from '../../net/proxies/network-list.ts';
 import type { LogLevel } from '../../runtime/logger.ts';
 import { visibleText } from '../../runtime/text/visible-text.ts';
-import type { ListenAddress } from '../../tracker/listen-address.ts';
+import type { ListenAddress } from '../../tracker/base/listen-address.ts';
 import { MOST_SERVE_THREADS } from '../../tracker/threads/thread-count.ts';
 import type { MulticastGroup } from '../../tracker/tracker.ts';
 

@@ -1,5 +1,5 @@
 import { localMinute } from '../../runtime/text/local-time.ts';
-import { CONTENT_NUMBERS, type Content, contentNumbers } from '../../tracker/content.ts';
+import { CONTENT_NUMBERS, type Content, contentNumbers } from '../../tracker/base/content.ts';
 import { type Column, formatBytes, tableLines, tableRoom } from '../terminal/table.ts';
 import { canBeCopied } from '../terminal/text-width.ts';
 

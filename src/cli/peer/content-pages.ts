@@ -1,5 +1,5 @@
 import { type Contents, ContentsSchema, MAX_PAGE } from '../../api/schemas.ts';
-import type { Content } from '../../tracker/content.ts';
+import type { Content } from '../../tracker/base/content.ts';
 import { askApi } from '../admin/api-client.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
 

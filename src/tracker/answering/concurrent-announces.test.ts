@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { MemoryLog } from '../../../test/harness/memory-log.ts';
 import { EVENT_COMPLETED, EVENT_NONE, EVENT_STARTED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
 import { UncertainError } from '../../cluster/replicated-log.ts';
-import { newCounters } from '../counters.ts';
+import { newCounters } from '../base/counters.ts';
 import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
 import { FORGET_AFTER_SECONDS } from '../swarms/swarm-table.ts';

@@ -1,5 +1,5 @@
-import { COUNTER, type Counters } from '../counters.ts';
-import { FLAG_IPV6 } from '../state/operations.ts';
+import { COUNTER, type Counters } from '../base/counters.ts';
+import { FLAG_IPV6 } from '../base/log/operations.ts';
 import type { PeerStore } from '../swarms/peer-store.ts';
 import { RECORD_BYTES, RECORD_WORDS } from '../swarms/swarm-record.ts';
 import { FORGET_AFTER_SECONDS, type SwarmTable } from '../swarms/swarm-table.ts';

@@ -1,6 +1,6 @@
 import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
+import { BatchWriter } from '../base/log/operations.ts';
 import type { ClusterClock } from '../state/cluster-clock.ts';
-import { BatchWriter } from '../state/operations.ts';
 import { BatchPace } from './batch-pace.ts';
 import { ChangesUnderWay } from './changes-under-way.ts';
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
-import { BatchWriter, MAX_OPERATION_BYTES } from '../state/operations.ts';
+import { BatchWriter, MAX_OPERATION_BYTES } from '../base/log/operations.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
 import type { Expiry } from './expiry.ts';
 

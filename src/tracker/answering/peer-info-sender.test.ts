@@ -2,9 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { MemoryLog } from '../../../test/harness/memory-log.ts';
 import { EVENT_COMPLETED, EVENT_NONE, EVENT_STARTED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
-import { newCounters } from '../counters.ts';
-import { LEVELS, NEWEST_LEVEL } from '../feature-levels.ts';
-import { ClusterClock } from '../state/cluster-clock.ts';
+import { newCounters } from '../base/counters.ts';
+import { LEVELS, NEWEST_LEVEL } from '../base/feature-levels.ts';
 import {
   BATCH_HEADER_BYTES,
   OP_SHARED,
@@ -12,7 +11,8 @@ import {
   SHARED_FIRST,
   SHARED_FLAGS,
   SHARED_PUBLISHED,
-} from '../state/operations.ts';
+} from '../base/log/operations.ts';
+import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
 import { Announce } from './announce.ts';
 import { LogGroups } from './log-group.ts';

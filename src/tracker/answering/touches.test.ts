@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { encodeConnectRequest, parseReply } from '../../bittorrent/bep15.ts';
-import { COUNTER } from '../counters.ts';
+import { COUNTER } from '../base/counters.ts';
 import { CLIENT, TestCluster } from '../testing/test-cluster.ts';
 import { ENOUGH_TOUCHES } from './log-group.ts';
 

@@ -15,9 +15,9 @@
  * relayed, so there is at most one relay between a slave and the master. The relay returns REPLIES and OUTCOME the same way.
  * Release 0.1.0 ignores both relay kinds.
  */
-import type { DownloadCounts } from '../state/download-counts.ts';
+import type { DownloadCounts } from '../answering/download-counts.ts';
+import type { PrivateChange } from '../base/user-records.ts';
 import type { AdmissionChange } from '../tracker.ts';
-import type { PrivateChange } from '../users/records.ts';
 import type { WayStamp } from './way-stamp.ts';
 
 export const KIND_DATAGRAMS = 1;

@@ -1,7 +1,7 @@
 import { type MemberId, NotMasterError, type ReplicatedLog } from '../../cluster/replicated-log.ts';
 import type { DatagramSlots } from '../../net/udp/datagram-slots.ts';
 import type { StallWatch } from '../../runtime/threads/stall-watch.ts';
-import { isKeptStop } from '../front-ends/late-announces.ts';
+import { isKeptStop } from '../answering/late-announces.ts';
 import { BundleReader } from './datagram-bundle.ts';
 import {
   decodeRequest,

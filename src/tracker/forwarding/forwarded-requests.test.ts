@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
-import { COUNTER } from '../counters.ts';
+import { COUNTER } from '../base/counters.ts';
 import type { ForwardedRequest, Outcome } from './forward-messages.ts';
 import { elect, threeInstances } from './testing/test-instances.ts';
 

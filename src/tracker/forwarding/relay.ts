@@ -2,7 +2,7 @@ import type { MemberId } from '../../cluster/replicated-log.ts';
 import type { AddressFamily } from '../../net/address.ts';
 import { DatagramSlots } from '../../net/udp/datagram-slots.ts';
 import { RECEIVE_STRIDE } from '../../net/udp/udp-socket.ts';
-import type { LateDatagrams } from '../front-ends/late-announces.ts';
+import type { LateDatagrams } from '../answering/late-announces.ts';
 import { type BundleReader, BundleWriter } from './datagram-bundle.ts';
 import { KIND_DATAGRAMS, KIND_REPLIES } from './forward-messages.ts';
 import type { WayStamp } from './way-stamp.ts';

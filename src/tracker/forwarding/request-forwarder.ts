@@ -13,8 +13,8 @@ import {
   ENDPOINT_WORDS,
 } from '../../net/udp/datagram-slots.ts';
 import { RECEIVE_STRIDE, SEND_STRIDE, type UdpSocket } from '../../net/udp/udp-socket.ts';
-import { COUNTER, type Counters } from '../counters.ts';
-import type { LateDatagrams } from '../front-ends/late-announces.ts';
+import type { LateDatagrams } from '../answering/late-announces.ts';
+import { COUNTER, type Counters } from '../base/counters.ts';
 import { type BundleReader, BundleWriter, bundleCount } from './datagram-bundle.ts';
 import {
   decodeOutcome,

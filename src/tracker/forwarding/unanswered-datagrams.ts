@@ -15,7 +15,7 @@ import {
   ENDPOINT_WORDS,
 } from '../../net/udp/datagram-slots.ts';
 import { RECEIVE_STRIDE } from '../../net/udp/udp-socket.ts';
-import type { LateDatagrams } from '../front-ends/late-announces.ts';
+import type { LateDatagrams } from '../answering/late-announces.ts';
 import { HalfSipHash } from '../swarms/half-siphash.ts';
 import { BundleWriter } from './datagram-bundle.ts';
 import { KIND_DATAGRAMS } from './forward-messages.ts';

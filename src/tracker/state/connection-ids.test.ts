@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LEVELS, NEWEST_LEVEL } from '../feature-levels.ts';
+import { LEVELS, NEWEST_LEVEL } from '../base/feature-levels.ts';
 import { ConnectionIds, MAX_AHEAD_SECONDS, VALID_SECONDS } from './connection-ids.ts';
 
 const key = Uint8Array.from({ length: 16 }, (_, i) => i * 7);

@@ -1,5 +1,5 @@
 import type { AddressFamily } from '../../net/address.ts';
-import { LEVELS } from '../feature-levels.ts';
+import { LEVELS } from '../base/feature-levels.ts';
 import { SipHash } from './siphash.ts';
 
 /**

@@ -1,8 +1,8 @@
 import { INFO_HASH_BYTES } from '../../bittorrent/info-hash.ts';
+import { ADMISSION_ALLOW, ADMISSION_DENY, ADMISSION_OPEN } from '../base/log/operations.ts';
 import { HASH_WORDS, InfoHashIndex } from '../swarms/info-hash-index.ts';
 import { DIGEST_SEED, mix, StateHash } from '../swarms/state-hash.ts';
 import type { TableMemory } from '../swarms/table-memory.ts';
-import { ADMISSION_ALLOW, ADMISSION_DENY, ADMISSION_OPEN } from './operations.ts';
 
 /** Decides which contents the tracker serves: all, only those on the allow-list, or all except those on the deny-list. */
 export class ContentAdmission {

@@ -1,4 +1,4 @@
-import { LEVELS } from '../feature-levels.ts';
+import { LEVELS } from '../base/feature-levels.ts';
 import type { SwarmTable } from '../swarms/swarm-table.ts';
 import type { ConnectionIds } from './connection-ids.ts';
 import { ContentAdmission } from './content-admission.ts';

@@ -3,12 +3,18 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { TrackerDatabase } from '../database.ts';
+import {
+  ADMISSION_ALLOW,
+  ADMISSION_DENY,
+  BatchWriter,
+  OP_ADMISSION_ADD,
+  OP_ADMISSION_REMOVE,
+} from '../base/log/operations.ts';
+import { loadState } from '../db-manager/loading/load-state.ts';
+import { TrackerDatabase } from '../db-manager/tables/database.ts';
+import { fromHex, HASHES, history, toBatches } from '../db-manager/tables/testing/test-tables.ts';
 import { SwarmTable } from '../swarms/swarm-table.ts';
-import { fromHex, HASHES, history, toBatches } from '../tables/testing/test-tables.ts';
 import { ClusterClock } from './cluster-clock.ts';
-import { loadState } from './load-state.ts';
-import { ADMISSION_ALLOW, ADMISSION_DENY, BatchWriter, OP_ADMISSION_ADD, OP_ADMISSION_REMOVE } from './operations.ts';
 import { TrackerState } from './tracker-state.ts';
 
 function newState(): TrackerState {

@@ -1,9 +1,4 @@
 import type { StateMachine } from '../../cluster/replicated-log.ts';
-import { StateHash } from '../swarms/state-hash.ts';
-import { nameDigest, SwarmTable } from '../swarms/swarm-table.ts';
-import { PrivateState } from '../users/private-state.ts';
-import type { ClusterClock } from './cluster-clock.ts';
-import { ConnectionIds } from './connection-ids.ts';
 import {
   ADDRESS_BYTES_4,
   ADDRESS_BYTES_6,
@@ -28,8 +23,13 @@ import {
   PEER_FLAGS,
   PEER_INFO_HASH,
   viewOf,
-} from './operations.ts';
+} from '../base/log/operations.ts';
+import { StateHash } from '../swarms/state-hash.ts';
+import { nameDigest, SwarmTable } from '../swarms/swarm-table.ts';
+import type { ClusterClock } from './cluster-clock.ts';
+import { ConnectionIds } from './connection-ids.ts';
 import { ServedState } from './served-state.ts';
+import { PrivateState } from './users/private-state.ts';
 
 /**
  * The tracker's state in memory. Applies batches of operations from the log, which are described in operations.ts.

@@ -1,5 +1,5 @@
 import { CodedError } from '../../runtime/coded-error.ts';
-import { LEVELS } from '../feature-levels.ts';
+import { LEVELS } from '../base/feature-levels.ts';
 import { whole } from './growing-array.ts';
 import { HASH_WORDS, InfoHashIndex } from './info-hash-index.ts';
 import { PeerStore } from './peer-store.ts';

@@ -11,8 +11,8 @@ import {
 } from '../../bittorrent/bep15.ts';
 import { NotMasterError, UncertainError } from '../../cluster/replicated-log.ts';
 import type { SourceLimits } from '../answering/source-quota.ts';
-import { ClientService } from '../client-service.ts';
-import { newCounters } from '../counters.ts';
+import { newCounters } from '../base/counters.ts';
+import { ClientService } from '../front-ends/client-service.ts';
 import { AppliedIndex } from '../state/applied-index.ts';
 import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';

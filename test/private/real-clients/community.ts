@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { ClientsSchema } from '../../../src/api/private-schemas.ts';
 import { parseInfoHash } from '../../../src/bittorrent/info-hash.ts';
 import { askApi } from '../../../src/cli/admin/api-client.ts';
-import { newPasskey } from '../../../src/tracker/users/passkeys.ts';
+import { newPasskey } from '../../../src/tracker/answering/users/passkeys.ts';
 import { aria2 } from '../../clients/aria2.ts';
 import { libtorrent } from '../../clients/libtorrent.ts';
 import { rtorrent } from '../../clients/rtorrent.ts';

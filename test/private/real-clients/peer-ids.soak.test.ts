@@ -3,7 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { waitFor } from '../../../src/runtime/testing/wait-for.ts';
-import { newPasskey } from '../../../src/tracker/users/passkeys.ts';
+import { newPasskey } from '../../../src/tracker/answering/users/passkeys.ts';
 import { bareEnvironment } from '../../clients/client.ts';
 import { CLIENT_HOSTS, enterPrivateNetwork } from '../../clients/private-network.ts';
 import { RunningProcess } from '../../harness/running-process.ts';

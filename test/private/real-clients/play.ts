@@ -4,7 +4,7 @@ import { check, finish, STEPS } from './steps.ts';
 
 /**
  * A step, and how many pieces the clients transfer in it. Choose these so that a run never reports what the run before had at its end,
- * or up to a sixteenth more in a late `started`. For a seeder that has two meanings: see src/tracker/users/README.md.
+ * or up to a sixteenth more in a late `started`. For a seeder that has two meanings: see src/tracker/state/users/README.md.
  */
 export type Scene = readonly [step: keyof typeof STEPS, pieces: number];
 

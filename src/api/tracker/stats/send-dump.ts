@@ -1,7 +1,7 @@
 import { finished, pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { DumpFormat } from '../../../tracker/dumps/dump-formats.ts';
+import type { DumpFormat } from '../../../tracker/db-manager/dumps/dump-formats.ts';
 import type { Tracker } from '../../../tracker/tracker.ts';
 import type { AddressOf } from '../../access/client-address.ts';
 import type { ReadAccess } from '../../access/read-access.ts';

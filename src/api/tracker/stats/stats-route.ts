@@ -1,6 +1,6 @@
 import type { FastifyPluginAsync, FastifyRequest } from 'fastify';
 import { programVersion } from '../../../runtime/program-version.ts';
-import type { DumpFormat } from '../../../tracker/dumps/dump-formats.ts';
+import type { DumpFormat } from '../../../tracker/db-manager/dumps/dump-formats.ts';
 import type { Tracker } from '../../../tracker/tracker.ts';
 import type { ReadAccess } from '../../access/read-access.ts';
 import { ApiError } from '../../api-errors.ts';

@@ -1,6 +1,6 @@
 // Reads the users of a list or of an exported table. A line that could be a user is either imported or reported as bad.
 
-import { PASSKEY, USER_ID } from '../../../tracker/users/records.ts';
+import { PASSKEY, USER_ID } from '../../../tracker/base/user-records.ts';
 import { CommandError } from '../../command-error.ts';
 import { isDecoration } from './exported-table.ts';
 import { areNames, type Header, headerAt, isPasskeyName } from './passkey-header.ts';

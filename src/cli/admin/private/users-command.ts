@@ -8,7 +8,7 @@ import {
   UserIdSchema,
   UsersSchema,
 } from '../../../api/private-schemas.ts';
-import { newPasskey } from '../../../tracker/users/passkeys.ts';
+import { newPasskey } from '../../../tracker/answering/users/passkeys.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
 import { AdminAccess, adminCommand } from '../admin-access.ts';

@@ -6,7 +6,7 @@ import { InvalidArgumentError } from '@commander-js/extra-typings';
 import { authority } from '../../../net/address.ts';
 import { fileProblem } from '../../../runtime/files/file-problem.ts';
 import { readUserText } from '../../../runtime/files/user-text.ts';
-import type { ListenAddress } from '../../../tracker/listen-address.ts';
+import type { ListenAddress } from '../../../tracker/base/listen-address.ts';
 import { MOST_SERVE_THREADS } from '../../../tracker/threads/thread-count.ts';
 import { badConfig, misreadValue } from '../../options/configuration-file.ts';
 import { listenAddresses } from '../../options/option-values.ts';

@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import { fileProblem } from '../../../runtime/files/file-problem.ts';
 import { decodeUserText } from '../../../runtime/files/user-text.ts';
 import type { Logger } from '../../../runtime/logger.ts';
-import { type DownloadCounts, MAX_DOWNLOAD_COUNTS, MAX_DOWNLOADS } from '../../../tracker/state/download-counts.ts';
+import { type DownloadCounts, MAX_DOWNLOAD_COUNTS, MAX_DOWNLOADS } from '../../../tracker/answering/download-counts.ts';
 import type { Tracker } from '../../../tracker/tracker.ts';
 import { BadLines, badLinesText } from '../../admin/info-hash-list.ts';
 import { mayPass, RETRY_MS } from '../../admin/repeated.ts';

@@ -1,6 +1,6 @@
 import type { ClusterStatus, MemberId } from '../../../cluster/replicated-log.ts';
-import { COUNTER, type Counters } from '../../counters.ts';
-import { LEVELS } from '../../feature-levels.ts';
+import { COUNTER, type Counters } from '../../base/counters.ts';
+import { LEVELS } from '../../base/feature-levels.ts';
 import {
   type ClientMessage,
   encodeAnnounceReply,

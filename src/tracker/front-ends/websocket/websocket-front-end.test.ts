@@ -6,7 +6,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { MemoryLog } from '../../../../test/harness/memory-log.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
-import { COUNTER, newCounters } from '../../counters.ts';
+import { COUNTER, newCounters } from '../../base/counters.ts';
 import type { Judge } from './admission.ts';
 import { PING_MS, SILENCE_MS } from './browser-socket.ts';
 import { MAX_MESSAGE_BYTES } from './client-messages.ts';

@@ -4,7 +4,7 @@ import type { WebSocket, WebSocketServer } from 'ws';
 import type { MemberId, ReplicatedLog } from '../../../cluster/replicated-log.ts';
 import { sourceNetwork } from '../../../net/source-network.ts';
 import type { Logger } from '../../../runtime/logger.ts';
-import { COUNTER, type Counters } from '../../counters.ts';
+import { COUNTER, type Counters } from '../../base/counters.ts';
 import { KIND_BROWSERS } from '../../forwarding/forward-messages.ts';
 import type { WebSocketRequest } from '../../tracker.ts';
 import { AdmissionQueue, type Judge } from './admission.ts';

@@ -1,5 +1,5 @@
 import type { Contents } from '../../../../src/api/schemas.ts';
-import { CONTENT_NUMBERS, type Content, contentNumbers } from '../../../../src/tracker/content.ts';
+import { CONTENT_NUMBERS, type Content, contentNumbers } from '../../../../src/tracker/base/content.ts';
 import { getJson } from '../../api/api-client.ts';
 import { useCursors } from '../../api/use-cursors.ts';
 import { useResource } from '../../api/use-resource.ts';

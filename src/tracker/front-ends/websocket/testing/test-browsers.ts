@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { ClusterStatus } from '../../../../cluster/replicated-log.ts';
-import { newCounters } from '../../../counters.ts';
-import { NEWEST_LEVEL } from '../../../feature-levels.ts';
+import { newCounters } from '../../../base/counters.ts';
+import { NEWEST_LEVEL } from '../../../base/feature-levels.ts';
 import { parseClientMessage } from '../client-messages.ts';
 import { type Browser, Switchboard } from '../switchboard.ts';
 import { Allowance } from '../websocket-limits.ts';

@@ -1,0 +1,40 @@
+import { type ClusterStatus, NotMasterError } from '../../../cluster/replicated-log.ts';
+import { LEVELS } from '../../base/feature-levels.ts';
+import type { PrivateChange } from '../../base/user-records.ts';
+import { PrivateChangeError, type PrivateQuestion } from '../../db-manager/users/private-api.ts';
+
+/** Below level 4 these have no true answer. */
+export const ABOUT_CLIENTS: ReadonlySet<PrivateQuestion> = new Set([
+  'clientsOfUser',
+  'clientsOfContent',
+  'clientsFeed',
+]);
+
+/** Returns the feature level that a change needs. Members below it would ignore a part of the change. */
+export function levelOf({ site, users, contents, removalReason, totals, removeClients }: PrivateChange): number {
+  const isNew =
+    site?.maxDownloads ||
+    site?.deniedClientPrefixes?.length ||
+    users?.some(({ maxDownloads }) => typeof maxDownloads === 'number') ||
+    contents?.some(({ secondHash }) => secondHash) ||
+    removalReason ||
+    totals?.length ||
+    removeClients;
+  return isNew ? LEVELS.presentClients : LEVELS.privateTracker;
+}
+
+/** Returns why the cluster does not have a level of private trackers yet, or undefined if it has. */
+export function levelProblem({ featureLevel, master, members }: ClusterStatus, level: number): Error | undefined {
+  if (featureLevel >= level) return undefined;
+  // An instance learns the level from the master, which raises it a moment after the last member is upgraded.
+  if (master === undefined) return new NotMasterError(undefined);
+  if (members.every(({ supportedLevel = 0 }) => supportedLevel >= level)) {
+    return new PrivateChangeError('NOT_MASTER', 'the cluster is about to raise its feature level; try again');
+  }
+  const [what, release] = level === LEVELS.privateTracker ? ['a private tracker', '0.3.0'] : ['this request', '0.4.0'];
+  return new PrivateChangeError(
+    'OLD_MEMBERS',
+    `${what} needs feature level ${level}, and the cluster has level ${featureLevel}; ` +
+      `upgrade every member to release ${release} or later, or remove those that are dead`,
+  );
+}

@@ -1,0 +1,133 @@
+/**
+ * The operation PRIVATE of the log (state/operations.ts). After its code come a kind 1 and the length of the whole operation 4.
+ * A change continues with a `LoggedChange` as JSON. reports.ts describes the other kinds.
+ */
+
+import {
+  CORRECTABLE,
+  NEW_SITE,
+  NEW_USER,
+  type Site,
+  type SiteContent,
+  type TotalsChange,
+  type User,
+} from '../user-records.ts';
+import { BatchError, OP_PRIVATE, PRIVATE_HEAD_BYTES } from './operations.ts';
+
+export const KIND_LEVEL_3_REPORT = 1;
+export const KIND_LEVEL_3_CHANGE = 2;
+export const KIND_REPORT = 3;
+export const KIND_CHANGE = 4;
+export const KIND_DEPARTURE = 5;
+
+/** Offsets from the code. */
+export const KIND = 1;
+export const LENGTH = 2;
+
+export interface LoggedContent extends SiteContent {
+  readonly removalReason: string | null;
+}
+
+/** A `PrivateChange` with whole records. */
+export interface LoggedChange {
+  readonly site: Site;
+  readonly removeUsers: readonly string[];
+  readonly users: readonly User[];
+  readonly contents: readonly LoggedContent[];
+  readonly totals: readonly TotalsChange[];
+  /** Random. The first change gives the feed this ID. */
+  readonly feedId: string;
+}
+
+/** Returns true if the operation at `at` is one that members of level 3 can read. */
+export function isOfLevel3(batch: Uint8Array, at: number): boolean {
+  return batch[at + KIND] <= KIND_LEVEL_3_CHANGE;
+}
+
+/** Returns the whole operation, for `BatchWriter.encoded`. Release 0.3.0 ignores the fields that it does not know. */
+export function encodeChange(change: LoggedChange, kind: typeof KIND_CHANGE | typeof KIND_LEVEL_3_CHANGE): Uint8Array {
+  const operation = Buffer.concat([Buffer.alloc(PRIVATE_HEAD_BYTES), Buffer.from(JSON.stringify(change))]);
+  operation[0] = OP_PRIVATE;
+  operation[KIND] = kind;
+  operation.writeUint32LE(operation.length, LENGTH);
+  return operation;
+}
+
+/** Reads a change of either kind. @throws {BatchError} also for a kind that is unknown */
+export function readChange(batch: Uint8Array, at: number): LoggedChange {
+  const kind = batch[at + KIND];
+  let change: LoggedChange;
+  try {
+    change = JSON.parse(new TextDecoder().decode(batch.subarray(at + PRIVATE_HEAD_BYTES, at + lengthOf(batch, at))));
+    if (kind === KIND_LEVEL_3_CHANGE) change = withNewFields(change);
+  } catch {
+    throw unreadable(at);
+  }
+  if ((kind !== KIND_CHANGE && kind !== KIND_LEVEL_3_CHANGE) || !isChange(change)) throw unreadable(at);
+  return change;
+}
+
+export function lengthOf(batch: Uint8Array, at: number): number {
+  const from = at + LENGTH;
+  return (batch[from] | (batch[from + 1] << 8) | (batch[from + 2] << 16) | (batch[from + 3] << 24)) >>> 0;
+}
+
+export function unreadable(at: number): BatchError {
+  return new BatchError(`the private operation at byte ${at} is unknown to this version; upgrade the program`);
+}
+
+function withNewFields(change: LoggedChange): LoggedChange {
+  const { deniedClientPrefixes, maxDownloads } = NEW_SITE;
+  return {
+    ...change,
+    site: { ...change.site, deniedClientPrefixes, maxDownloads },
+    users: change.users.map((user) => ({ ...user, maxDownloads: NEW_USER.maxDownloads })),
+    contents: change.contents.map((content) => ({ ...content, secondHash: null, removalReason: null })),
+    totals: [],
+  };
+}
+
+// Checked without zod, which the threads that apply the log would otherwise have to load.
+type Check = (value: unknown) => boolean;
+export const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0;
+const isText: Check = (value) => typeof value === 'string';
+const isFlag: Check = (value) => typeof value === 'boolean';
+const isFactor: Check = (value) => Number.isFinite(value) && (value as number) >= 0;
+const orNull = (check: Check) => (value: unknown) => value === null || check(value);
+const listOf = (check: Check) => (value: unknown) => Array.isArray(value) && value.every(check);
+const recordOf = (checks: Record<string, Check>) => (value: unknown) =>
+  value instanceof Object && Object.entries(checks).every(([name, check]) => check(Reflect.get(value, name)));
+const optional = (check: Check) => (value: unknown) => value === undefined || check(value);
+const isTotalsChange = recordOf({
+  user: isText,
+  sha1: isText,
+  ...Object.fromEntries(CORRECTABLE.map((name) => [name, optional(name.endsWith('Factor') ? isFactor : isCount)])),
+});
+
+const FACTORS = { uploadFactor: isFactor, downloadFactor: isFactor };
+const isChange = recordOf({
+  site: recordOf({
+    isPrivate: isFlag,
+    peersPerContent: isCount,
+    maxDownloads: isCount,
+    clientPrefixes: listOf(isText),
+    deniedClientPrefixes: listOf(isText),
+    ...FACTORS,
+  }),
+  removeUsers: listOf(isText),
+  users: listOf(
+    recordOf({
+      id: isText,
+      keyHash: orNull(isText),
+      expiresAt: orNull(isCount),
+      isEnabled: isFlag,
+      mayLeech: isFlag,
+      peersPerContent: orNull(isCount),
+      maxDownloads: orNull(isCount),
+      ...FACTORS,
+    }),
+  ),
+  contents: listOf(recordOf({ sha1: isText, secondHash: orNull(isText), removalReason: orNull(isText), ...FACTORS })),
+  totals: listOf(isTotalsChange),
+  feedId: isText,
+});

@@ -1,0 +1,57 @@
+import { workerData } from 'node:worker_threads';
+import { closeQuietly, storageError } from '../../../runtime/files/sqlite-file.ts';
+import { Logger } from '../../../runtime/logger.ts';
+import { answerCalls } from '../../../runtime/threads/answer-calls.ts';
+import { lowerThreadPriority } from '../../../runtime/threads/thread-priority.ts';
+import { ContentsReader } from '../tables/contents-reader.ts';
+import { TABLES_FORMAT } from '../tables/schema.ts';
+import { openForContents } from '../tables/select-contents.ts';
+import { readMeta } from '../tables/table-loader.ts';
+import { IndexKeeper } from './index-keeper.ts';
+import type { ListingCalls, ListingThreadOptions } from './listing-messages.ts';
+import { readContents } from './read-contents.ts';
+
+// The thread that searches and sorts contents. It only reads the tables, and has a low priority.
+
+const { path, logging } = workerData as ListingThreadOptions;
+
+// With the lowest priority, a search would get a hundredth of a core that another program keeps busy, and take minutes.
+lowerThreadPriority();
+
+const logger = new Logger(logging, 'listing');
+const db = openForContents(path);
+const reader = ContentsReader.open(path, Number);
+const keeper = new IndexKeeper({
+  appliedIndex: () => readMeta(db).appliedIndex,
+  read: async (index) => {
+    const beganAt = performance.now();
+    await readContents(db, index);
+    const ms = Math.round(performance.now() - beganAt);
+    logger.debug({ ms }, `read all contents in ${ms} ms to search and sort them`);
+  },
+  now: () => performance.now(),
+  cpuMs: () => {
+    const { user, system } = process.threadCpuUsage();
+    return (user + system) / 1_000;
+  },
+});
+
+answerCalls<ListingCalls>(
+  {
+    async query(query, timing) {
+      try {
+        return await keeper.query(query, timing);
+      } catch (error) {
+        throw error instanceof Error && 'errcode' in error ? storageError(path, TABLES_FORMAT.what, error) : error;
+      }
+    },
+    read(question, parameters) {
+      const answer: unknown = Reflect.apply(reader[question], reader, parameters);
+      return { answer, privateIndex: reader.isPrivate() ? readMeta(db).appliedIndex : 0n };
+    },
+  },
+  () => {
+    reader.close();
+    closeQuietly(db);
+  },
+);

@@ -1,0 +1,32 @@
+import { CodedError } from '../../../runtime/coded-error.ts';
+import type { PrivateChange } from '../../base/user-records.ts';
+import type { PrivateReader } from './private-reader.ts';
+
+/** A change was refused as a whole. */
+export class PrivateChangeError extends CodedError<
+  'NOT_MASTER' | 'OLD_MEMBERS' | 'PASSKEY_TAKEN' | 'HASH_TAKEN' | 'NO_USER' | 'TOO_MANY_USERS' | 'OVERLOADED'
+> {
+  override readonly name = 'PrivateChangeError';
+}
+
+export type PrivateQuestion = Exclude<keyof PrivateReader, 'close'>;
+
+/**
+ * How the rest of the process manages a private tracker. Works on any instance, as long as the cluster has a master.
+ */
+export interface PrivateApi {
+  /**
+   * Replicates the change and resolves once it is durable. Rejects with the codes of `ReplicatedLog.propose` and of
+   * `PrivateChangeError`, or with ADMISSION_LIST_FULL.
+   */
+  change(change: PrivateChange): Promise<void>;
+  /**
+   * Calls a method of `PrivateReader`. The answer includes every announce and change that was acknowledged before,
+   * unless the query has `stale`.
+   * Rejects with the codes NOT_MASTER, TABLES_BEHIND and OLD_MEMBERS, or as the method throws.
+   */
+  ask<Question extends PrivateQuestion>(
+    question: Question,
+    ...parameters: Parameters<PrivateReader[Question]>
+  ): Promise<ReturnType<PrivateReader[Question]>>;
+}

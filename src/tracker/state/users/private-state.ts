@@ -1,0 +1,218 @@
+import type { DatabaseSync } from 'node:sqlite';
+import {
+  isOfLevel3,
+  KIND,
+  KIND_DEPARTURE,
+  KIND_LEVEL_3_REPORT,
+  KIND_REPORT,
+  type LoggedChange,
+  readChange,
+} from '../../base/log/private-operations.ts';
+import { readClientKey, readReport, textOfHex } from '../../base/log/reports.ts';
+import { NEW_SITE, type Site, type User } from '../../base/user-records.ts';
+import { loadClients } from '../../db-manager/loading/load-clients.ts';
+import { prepareNumbered } from '../../db-manager/sql/numbered-parameters.ts';
+import {
+  HAS_NOTES,
+  hasLevel4,
+  hasPrivateTables,
+  OF_USER,
+  readSite,
+  TOTALS_WITH_SHA1,
+  userOf,
+} from '../../db-manager/users/private-tables.ts';
+import { DIGEST_SEED, mix, StateHash } from '../../swarms/state-hash.ts';
+import { isRunning, unpackBaselines } from './baseline.ts';
+import { LimitedClients } from './limited-clients.ts';
+import { PresentClients } from './present-clients.ts';
+import { type ContentNotes, SiteContents } from './site-contents.ts';
+
+/**
+ * The part of a private tracker that the serve thread needs in order to admit requests. Totals are only in the tables.
+ */
+export class PrivateState {
+  /** Hash of the site, its users and its contents. It is zero in a cluster that has none. */
+  readonly hash = new StateHash();
+  readonly clients = new PresentClients();
+  /** Takes the place of `clients` below feature level 4. */
+  readonly limitedClients = new LimitedClients();
+  readonly contents = new SiteContents();
+  /**
+   * True once the log or the tables have something of level 4. After a restore, that is earlier than the cluster has
+   * the level.
+   */
+  hasLevel4 = false;
+  /** Called when the site has changed or was loaded. */
+  onSite: () => void = () => {};
+  /** True if this instance must never serve as an open tracker, whatever the log says. */
+  isRequired = false;
+  #site = NEW_SITE;
+  readonly #byId = new Map<string, User>();
+  readonly #byKeyHash = new Map<string, User>();
+  /** Whether a user has had a limit of their own. Without any limit, reports of level 3 need not be read. */
+  #hasUserLimits = false;
+
+  /** Whether requests need a passkey at this instance. */
+  get isPrivate(): boolean {
+    return this.#site.isPrivate || this.isRequired;
+  }
+
+  /** True while this instance must be private and its cluster is not. It then neither answers nor forwards. */
+  get isWaiting(): boolean {
+    return this.isRequired && !this.#site.isPrivate;
+  }
+
+  get site(): Site {
+    return this.#site;
+  }
+
+  get size(): number {
+    return this.#byId.size;
+  }
+
+  user(id: string): User | undefined {
+    return this.#byId.get(id);
+  }
+
+  ownerOf(keyHash: string): User | undefined {
+    return this.#byKeyHash.get(keyHash);
+  }
+
+  /** Returns how many clients the user may have in a content; 0 for any number. */
+  limitOf(user: User): number {
+    return user.peersPerContent ?? this.#site.peersPerContent;
+  }
+
+  /** Applies the operation PRIVATE at `at`. @param now seconds of cluster time @throws {BatchError} */
+  apply(batch: Uint8Array, at: number, now: number): void {
+    this.hasLevel4 ||= !isOfLevel3(batch, at);
+    const kind = batch[at + KIND];
+    if (kind === KIND_REPORT) {
+      const report = readReport(batch, at);
+      if (this.#byId.has(report.user)) this.clients.note(report);
+    } else if (kind === KIND_DEPARTURE) {
+      this.clients.depart(readClientKey(batch, at), now);
+    } else if (kind !== KIND_LEVEL_3_REPORT) {
+      this.#change(readChange(batch, at));
+    } else if (this.#hasLimits) {
+      const report = readReport(batch, at);
+      const user = this.#byId.get(report.user);
+      if (user !== undefined && this.limitOf(user) > 0) this.limitedClients.note(report);
+    }
+  }
+
+  /** Fills an empty state from the tables, with a pause after each page of rows. @param now seconds of cluster time */
+  *load(db: DatabaseSync, now: number): Generator<void, void> {
+    this.#setSite(readSite(db));
+    if (!hasPrivateTables(db)) return;
+    this.hasLevel4 = hasLevel4(db);
+    let rows = 0;
+    for (const _ of this.#loadRows(db, now)) if (++rows % PAGE_ROWS === 0) yield;
+  }
+
+  clear(): void {
+    this.#site = NEW_SITE;
+    this.#byId.clear();
+    this.#byKeyHash.clear();
+    this.#hasUserLimits = false;
+    this.hasLevel4 = false;
+    this.clients.clear();
+    this.limitedClients.clear();
+    this.contents.clear();
+    this.hash.clear();
+  }
+
+  get #hasLimits(): boolean {
+    return this.#site.peersPerContent > 0 || this.#hasUserLimits;
+  }
+
+  *#loadRows(db: DatabaseSync, now: number): Generator<void, void> {
+    const totals = prepareNumbered(db, `SELECT sha1, baselines FROM ${TOTALS_WITH_SHA1} WHERE ${OF_USER}`);
+    const ids = new Map<number, string>();
+    for (const row of db.prepare('SELECT * FROM USERS').iterate()) {
+      const user = userOf(row);
+      ids.set(row.number as number, user.id);
+      yield this.#put(user);
+      if (this.hasLevel4 || this.limitOf(user) === 0) continue;
+      for (const { sha1, baselines } of totals.iterate(row.number)) {
+        const running = unpackBaselines(baselines as Uint8Array).filter((baseline) => isRunning(baseline, now));
+        if (running.length > 0) this.limitedClients.load(user.id, textOfHex(sha1 as string), running);
+        yield;
+      }
+    }
+    if (!this.hasLevel4) return;
+    const contents = `SELECT sha1, second_hash AS secondHash, removal_reason AS removalReason FROM SITE_CONTENTS
+      WHERE ${HAS_NOTES}`;
+    for (const content of db.prepare(contents).iterate()) yield this.#putContent(content as unknown as ContentNotes);
+    yield* loadClients(db, ids, this.clients);
+  }
+
+  #change({ site, removeUsers, users, contents }: LoggedChange): void {
+    this.#setSite(site);
+    this.clients.forget(removeUsers);
+    for (const id of removeUsers) {
+      this.#remove(id);
+      this.limitedClients.forget(id);
+    }
+    for (const user of users) this.#put(user);
+    for (const content of contents) this.#putContent(content);
+  }
+
+  #putContent({ sha1, secondHash, removalReason }: ContentNotes): void {
+    const toggle = (sign: 1 | -1) => {
+      const notes = this.contents.get(textOfHex(sha1));
+      if (notes !== undefined) this.hash.toggle(digest([sha1, notes.secondHash, notes.removalReason]), sign);
+    };
+    toggle(-1);
+    this.contents.put({ sha1, secondHash, removalReason });
+    toggle(1);
+  }
+
+  #setSite(site: Site): void {
+    this.hash.toggle(digestOfSite(this.#site), -1);
+    this.#site = Object.fromEntries(Object.keys(NEW_SITE).map((name) => [name, site[name as keyof Site]])) as never;
+    this.hash.toggle(digestOfSite(this.#site), 1);
+    this.onSite();
+  }
+
+  #put(user: User): void {
+    this.#remove(user.id);
+    this.#byId.set(user.id, user);
+    if (user.keyHash !== null) this.#byKeyHash.set(user.keyHash, user);
+    if (user.peersPerContent) this.#hasUserLimits = true;
+    this.hash.toggle(digestOfUser(user), 1);
+  }
+
+  #remove(id: string): void {
+    const user = this.#byId.get(id);
+    if (user === undefined) return;
+    this.#byId.delete(id);
+    // The same change may have given the key to another user.
+    if (user.keyHash !== null && this.#byKeyHash.get(user.keyHash) === user) this.#byKeyHash.delete(user.keyHash);
+    this.hash.toggle(digestOfUser(user), -1);
+  }
+}
+
+/** About ten milliseconds of loading. */
+const PAGE_ROWS = 2_048;
+
+// Members of release 0.3.0 compare their hashes with ours, so the fields of level 4 count only if they are set.
+function digestOfSite(site: Site): number {
+  const { isPrivate, uploadFactor, downloadFactor, peersPerContent, clientPrefixes } = site;
+  const { maxDownloads, deniedClientPrefixes } = site;
+  const more = maxDownloads > 0 || deniedClientPrefixes.length > 0 ? ['', maxDownloads, ...deniedClientPrefixes] : [];
+  return digest([isPrivate, uploadFactor, downloadFactor, peersPerContent, ...clientPrefixes, ...more]);
+}
+
+function digestOfUser(user: User): number {
+  const { id, keyHash, expiresAt, isEnabled, mayLeech, uploadFactor, downloadFactor, peersPerContent } = user;
+  const more = user.maxDownloads === null ? [] : [user.maxDownloads];
+  return digest([id, keyHash, expiresAt, isEnabled, mayLeech, uploadFactor, downloadFactor, peersPerContent, ...more]);
+}
+
+function digest(values: readonly unknown[]): number {
+  const text = values.join('\n');
+  let result = DIGEST_SEED;
+  for (let at = 0; at < text.length; at++) result = mix(result, text.charCodeAt(at));
+  return result;
+}

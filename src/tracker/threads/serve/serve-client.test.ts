@@ -1,0 +1,35 @@
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { RawConnection } from '../../../../test/harness/raw-connection.ts';
+import { testNetwork } from '../../../../test/harness/test-network.ts';
+import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { waitFor } from '../../../runtime/testing/wait-for.ts';
+import { startTracker } from '../../start-tracker.ts';
+import { MAX_EARLY_CONNECTIONS } from './serve-client.ts';
+
+const HOST = '127.0.0.1';
+
+test('connections that arrive before the API starts are closed if there are too many', async (t) => {
+  const folder = temporaryFolder();
+  const { cluster, memberGroup } = testNetwork();
+  const tracker = await startTracker({
+    cluster,
+    name: 'one',
+    hosts: [HOST],
+    port: 0,
+    network: { transport: 'lan', host: HOST, port: 0, group: memberGroup },
+    expect: 1,
+    key: null,
+    dataDir: join(folder, 'data'),
+    intervalSeconds: 900,
+  });
+  t.after(() => tracker.close());
+  await using stack = new AsyncDisposableStack();
+  const connections: RawConnection[] = [];
+  for (let i = 0; i <= MAX_EARLY_CONNECTIONS; i++) {
+    const connection = stack.use(await RawConnection.open(tracker.clientPort));
+    connection.send('GET / HTTP/1.1\r\nHost: tracker\r\n\r\n');
+    connections.push(connection);
+  }
+  await waitFor('the last connection to be closed', () => connections.some(({ ended }) => ended));
+});

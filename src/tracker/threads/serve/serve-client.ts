@@ -1,0 +1,213 @@
+import { closeSync } from 'node:fs';
+import type { MessagePort } from 'node:worker_threads';
+import { parseIp } from '../../../net/address.ts';
+import { loadNative } from '../../../net/platform.ts';
+import type { Certificate } from '../../../net/tls/certificate.ts';
+import { DecryptedSocket } from '../../../net/tls/decrypted-socket.ts';
+import type { OpenFailure } from '../../../net/udp/socket-set.ts';
+import { CodedError } from '../../../runtime/coded-error.ts';
+import { STALL_TURN_MS, StallWatch } from '../../../runtime/threads/stall-watch.ts';
+import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
+import type { ThrownError } from '../../../runtime/threads/thread-messages.ts';
+import { workerUrl } from '../../../runtime/threads/worker-url.ts';
+import type { DownloadCounts } from '../../answering/download-counts.ts';
+import type { SourceLimits } from '../../answering/source-quota.ts';
+import type { PrivateChange } from '../../base/user-records.ts';
+import { type ForwardedRequest, type Problem, STATUS_DONE } from '../../forwarding/forward-messages.ts';
+import type { Verdict } from '../../front-ends/websocket/admission.ts';
+import type { AdmissionChange, HandedConnection, TrackerHttpReply, TrackerHttpRequest } from '../../tracker.ts';
+import type { MemberActivity } from '../inspection/activity.ts';
+import type { MemberAgreement } from '../inspection/agreement.ts';
+import type { SecureConnection, ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
+
+/** The serve thread failed or refused a request; `code` is the code of the cause, e.g. NOT_MASTER. */
+export class ServeError extends CodedError {
+  override readonly name = 'ServeError';
+  constructor({ code, message }: Problem, options?: ErrorOptions) {
+    super(code, message, options);
+  }
+}
+
+/** Controls the serve thread from the thread that started it. */
+export class ServeClient {
+  /** The last reported state hash, and the log index it belongs to. */
+  state: { readonly index: bigint; readonly hash: string } = { index: 0n, hash: '' };
+  port = 0;
+  readonly #thread: ThreadCalls<ServeCalls, ServeNotice>;
+  readonly #loaded = Promise.withResolvers<void>();
+  #onConnection: ((connection: HandedConnection) => void) | undefined;
+  /** Connections that arrived before `onConnection` was called; at most MAX_EARLY_CONNECTIONS. */
+  readonly #early: HandedConnection[] = [];
+  readonly #stalls = new StallWatch();
+  readonly #turns = setInterval(() => this.#stalls.turn(), STALL_TURN_MS).unref();
+  /** For each HTTP client without a reply, a function that tells whether it still waits. */
+  readonly #clients = new Map<number, () => Promise<boolean>>();
+  #nextClient = 0;
+
+  /**
+   * Starts the thread and resolves once it is listening.
+   * @param unless resolves with an error if waiting has become pointless
+   * @throws {ServeError} if the thread cannot start; `code` names the cause, e.g. EADDRINUSE
+   */
+  static async start(options: ServeOptions, transfer: MessagePort[], unless: Promise<Error>): Promise<ServeClient> {
+    // Node unloads a native module when the last thread that has loaded it ends. If the serve thread ends with open
+    // sockets, the module still has to release them, and the process would crash. So this thread holds the module too.
+    await loadNative(() => import('../../../net/linux/libc.ts'));
+    const client = new ServeClient(options, transfer);
+    try {
+      client.port = await Promise.race([
+        client.#thread.call('listening'),
+        unless.then((reason) => Promise.reject(reason)),
+      ]);
+    } catch (error) {
+      await client.close();
+      throw error;
+    }
+    return client;
+  }
+
+  private constructor(options: ServeOptions, transfer: MessagePort[]) {
+    this.#thread = new ThreadCalls(workerUrl('./serve-thread', import.meta.url), {
+      name: 'serve-1',
+      workerData: options,
+      transfer,
+      toError: serveError,
+      onNotice: (notice) => this.#receive(notice),
+      isBusy: true,
+    });
+  }
+
+  /** Resolves when the thread can no longer serve; the instance must stop. */
+  get failed(): Promise<Error> {
+    return this.#thread.failed;
+  }
+
+  async answerHttp(
+    { path, query, remoteAddress }: TrackerHttpRequest,
+    isWaiting = async () => true,
+  ): Promise<TrackerHttpReply> {
+    const ip = parseIp(remoteAddress.replace(/%.*$/, ''));
+    if (ip === undefined) return { status: 400, body: new TextEncoder().encode(`not an IP address: ${remoteAddress}`) };
+    const client = { id: this.#nextClient++, delayMs: this.#stalls.delayMs() };
+    this.#clients.set(client.id, isWaiting);
+    try {
+      return await this.#thread.call('ask', { type: 'http', path, query, ip: [...ip] }, client);
+    } finally {
+      this.#clients.delete(client.id);
+    }
+  }
+
+  /** @throws {ServeError} if the master refuses the change; `code` is the master's */
+  changeAdmission(change: AdmissionChange): Promise<void> {
+    return this.#askToDo({ type: 'change-admission', change });
+  }
+
+  judge(infoHashes: readonly string[]): Promise<Verdict> {
+    return this.#thread.call('judge', infoHashes);
+  }
+
+  /** @throws {ServeError} if the master refuses the change; `code` is the master's */
+  changePrivate(change: PrivateChange): Promise<void> {
+    return this.#askToDo({ type: 'change-private', change });
+  }
+
+  follow(hosts: readonly string[]): Promise<OpenFailure[]> {
+    return this.#thread.call('follow', hosts);
+  }
+
+  listenAt(keys: readonly string[]): Promise<OpenFailure[]> {
+    return this.#thread.call('listenAt', keys);
+  }
+
+  /** @throws {ServeError} if the master refuses the change; `code` is the master's */
+  raiseDownloadCounts(counts: DownloadCounts): Promise<void> {
+    return this.#askToDo({ type: 'raise-downloads', counts });
+  }
+
+  useCertificate(certificate: Certificate): void {
+    this.#thread.tell('useCertificate', certificate);
+  }
+
+  limit(limits: SourceLimits): Promise<void> {
+    return this.#thread.call('limit', limits);
+  }
+
+  /**
+   * Resolves once this instance has applied every change that was acknowledged before the call. An empty change does
+   * not enter the log, but is answered like any other.
+   * @throws {ServeError} NOT_MASTER
+   */
+  catchUp(): Promise<void> {
+    return this.changeAdmission({ list: 'allow' });
+  }
+
+  activity(): Promise<MemberActivity[]> {
+    return this.#thread.call('activity');
+  }
+
+  agreement(): Promise<MemberAgreement[]> {
+    return this.#thread.call('agreement');
+  }
+
+  /** @throws {ServeError} NOT_MASTER, HANDOVER_FAILED */
+  stepDown(): Promise<void> {
+    return this.#askToDo({ type: 'step-down' });
+  }
+
+  /** @throws {ServeError} NOT_MASTER, NO_MEMBER, MEMBER_ALIVE, MEMBER_NEEDED, UNCERTAIN */
+  removeMember(member: string): Promise<void> {
+    return this.#askToDo({ type: 'remove-member', member });
+  }
+
+  onConnection(listener: (connection: HandedConnection) => void): void {
+    this.#onConnection = listener;
+    for (const connection of this.#early.splice(0)) listener(connection);
+  }
+
+  /** Stops answering and ends the thread. Can be called twice. */
+  async close(): Promise<void> {
+    clearInterval(this.#turns);
+    // Stopping the thread while it loads its native module would crash the process.
+    await Promise.race([this.#loaded.promise, this.#thread.failed]);
+    await this.#thread.end(CLOSE_GRACE_MS);
+  }
+
+  async #askToDo(request: ForwardedRequest): Promise<void> {
+    const { status, body } = await this.#thread.call('ask', request);
+    if (status !== STATUS_DONE) throw new ServeError(JSON.parse(new TextDecoder().decode(body)) as Problem);
+  }
+
+  async #confirm(client: number): Promise<void> {
+    this.#thread.tell('confirm', client, (await this.#clients.get(client)?.()) ?? false);
+  }
+
+  #receive(notice: ServeNotice): void {
+    if (notice.type === 'state') this.state = notice;
+    else if (notice.type === 'loaded') this.#loaded.resolve();
+    else if (notice.type === 'is-waiting') void this.#confirm(notice.client);
+    else if (notice.type === 'secure-connection') void this.#handOverSecure(notice.connection);
+    else this.#handOver(notice.connection);
+  }
+
+  async #handOverSecure({ fd, session, ...rest }: SecureConnection): Promise<void> {
+    // Only an instance with HTTPS threads loads this.
+    const { TlsSession } = await import('../../../net/tls/tls-session.ts');
+    this.#handOver({ socket: new DecryptedSocket(fd, new TlsSession(session)), ...rest });
+  }
+
+  #handOver(connection: HandedConnection): void {
+    if (this.#onConnection) this.#onConnection(connection);
+    else if (this.#early.length < MAX_EARLY_CONNECTIONS) this.#early.push(connection);
+    else if ('fd' in connection) closeSync(connection.fd);
+    else connection.socket.destroy();
+  }
+}
+
+function serveError(error: ThrownError | undefined): ServeError {
+  if (error === undefined) return new ServeError({ code: 'SERVE_ENDED', message: 'the serve thread ended' });
+  return new ServeError({ code: error.code ?? 'FAILED', message: error.message }, { cause: error });
+}
+
+const CLOSE_GRACE_MS = 2_000;
+/** Maximum number of connections that can wait between opening the port and starting the API. */
+export const MAX_EARLY_CONNECTIONS = 1_024;

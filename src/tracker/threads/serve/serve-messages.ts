@@ -1,0 +1,92 @@
+import type { MessagePort } from 'node:worker_threads';
+import type { Certificate } from '../../../net/tls/certificate.ts';
+import type { SessionHandle } from '../../../net/tls/tls-session.ts';
+import type { OpenFailure } from '../../../net/udp/socket-set.ts';
+import type { LogSettings } from '../../../runtime/logger.ts';
+import type { SourceLimits } from '../../answering/source-quota.ts';
+import type { Counters } from '../../base/counters.ts';
+import type { TrackerOptions } from '../../base/tracker-options.ts';
+import type { ForwardedRequest, Outcome } from '../../forwarding/forward-messages.ts';
+import type { Verdict } from '../../front-ends/websocket/admission.ts';
+import type { HandedConnection, MulticastGroup } from '../../tracker.ts';
+import type { MemberActivity } from '../inspection/activity.ts';
+import type { MemberAgreement } from '../inspection/agreement.ts';
+
+/** Worker data of the serve thread. */
+export interface ServeOptions {
+  readonly hosts: readonly string[];
+  readonly port: number;
+  /** Whether `listenAt` will be called. */
+  readonly hasMoreAddresses?: boolean;
+  /** The group for multicast requests from peers. */
+  readonly group: MulticastGroup | undefined;
+  readonly intervalSeconds: number;
+  readonly sourceLimits: SourceLimits;
+  /** Where the internet reaches the peers in the tracker's own network. */
+  readonly publicAddresses?: readonly string[] | undefined;
+  /** See `TrackerOptions.isPrivate`. */
+  readonly isPrivate?: boolean | undefined;
+  /** See `TrackerOptions.announceUrls`. */
+  readonly announceUrls?: readonly string[] | undefined;
+  /** See `TrackerOptions.https`. */
+  readonly https?: TrackerOptions['https'];
+  /** Addresses and networks (CIDR) of reverse proxies. */
+  readonly trustedProxies: readonly string[];
+  /** How long to wait for a master before reporting that this instance is listening, in milliseconds. */
+  readonly patienceMs: number;
+  /** Path of the SQLite tables from which memory is filled. */
+  readonly tables: string;
+  /** The shared numbers of `TablesProgress`. */
+  readonly progress: SharedArrayBuffer;
+  readonly log: MessagePort;
+  readonly counters: Counters;
+  /** The same for each further serve thread. */
+  readonly readers: readonly { readonly log: MessagePort; readonly counters: Counters }[];
+  readonly logging: LogSettings;
+}
+
+/** What the serve thread offers to the main thread. */
+export interface ServeCalls {
+  /** Answered with the client port once this instance listens. */
+  listening(): number;
+  /** Listens on these addresses from now on. Answered with those on which it cannot. Calls must not overlap. */
+  follow(hosts: readonly string[]): OpenFailure[];
+  /** Does the same for the addresses beside the client port, given by `keyOfAddress`. */
+  listenAt(keys: readonly string[]): OpenFailure[];
+  /** Changes the limits per client address. Peers that are listed already stay. */
+  limit(limits: SourceLimits): void;
+  /** Answers a request that did not come from a client socket of this thread. */
+  ask(request: ForwardedRequest, client?: RemoteClient): Outcome;
+  /** Answers the notice `is-waiting`. */
+  confirm(client: number, isWaiting: boolean): void;
+  /** Tells which of these contents browsers may announce. @param infoHashes with one character for each byte */
+  judge(infoHashes: readonly string[]): Verdict;
+  useCertificate(certificate: Certificate): void;
+  activity(): MemberActivity[];
+  agreement(): MemberAgreement[];
+}
+
+/** A `HandedConnection` after its handshake. `head` is plain text. The receiver owns the descriptor and the session. */
+export interface SecureConnection extends Pick<HandedConnection, 'head' | 'client' | 'host'> {
+  readonly fd: number;
+  readonly session: SessionHandle;
+}
+
+/** An HTTP client whose connection the main thread has. */
+export interface RemoteClient {
+  readonly id: number;
+  /** For how long stalls of the main thread may have delayed its request. */
+  readonly delayMs: number;
+}
+
+/** What the serve thread reports without being asked. */
+export type ServeNotice =
+  /** The serve threads have loaded their native module. */
+  | { readonly type: 'loaded' }
+  /** A client whose HTTP request the API must answer. */
+  | { readonly type: 'connection'; readonly connection: HandedConnection }
+  | { readonly type: 'secure-connection'; readonly connection: SecureConnection }
+  /** Asks whether a `RemoteClient` is still connected. */
+  | { readonly type: 'is-waiting'; readonly client: number }
+  /** Sent from time to time after a change. */
+  | { readonly type: 'state'; readonly index: bigint; readonly hash: string };

@@ -1,6 +1,6 @@
 /** Manages a private tracker on this machine, as its site would. */
 import { MAX_CHANGES } from '../src/api/private-schemas.ts';
-import { askChange } from '../src/cli/admin/api-client.ts';
+import { askChange } from '../src/cli/tracker-client/api-client.ts';
 
 export function addressOf(port: number): { host: string; port: number } {
   return { host: '127.0.0.1', port };

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { FeedSchema } from '../src/api/private-schemas.ts';
-import { askApi, askText } from '../src/cli/admin/api-client.ts';
+import { askApi, askText } from '../src/cli/tracker-client/api-client.ts';
 import { processSeconds } from './cpu-use.ts';
 import { moveToLoadCpu } from './cpus.ts';
 import { CERTIFICATE_OPTION, createCertificate, tlsArgs } from './https/certificate.ts';

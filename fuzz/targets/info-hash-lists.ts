@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
-import { parseInfoHashList } from '../../src/cli/admin/info-hash-list.ts';
+import { parseInfoHashList } from '../../src/cli/options/info-hash-list.ts';
 import { decodeUserText } from '../../src/runtime/files/user-text.ts';
 import { anyText, exactBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
@@ -8,7 +8,7 @@ import type { Target } from '../target.ts';
 /** A file with info-hashes that an administrator imports. */
 export const infoHashLists: Target = {
   name: 'info-hash-lists',
-  covers: ['cli/admin/info-hash-list.ts', 'runtime/files/user-text.ts'],
+  covers: ['cli/options/info-hash-list.ts', 'runtime/files/user-text.ts'],
   refusals: [],
   tokens: ['\n', '\r', '\0', '\r\n', '#', '"', ',', '\ufeff'],
   sample: (random) =>

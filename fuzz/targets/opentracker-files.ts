@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { CommandError } from '../../src/cli/command-error.ts';
-import { parseOpentrackerConfig } from '../../src/cli/instance/opentracker/opentracker-config.ts';
-import { parseStateDump } from '../../src/cli/instance/opentracker/state-dump.ts';
+import { parseStateDump } from '../../src/cli/instance/opentracker-state.ts';
+import { parseOpentrackerConfig } from '../../src/cli/options/opentracker-config.ts';
 import { listenAddresses } from '../../src/cli/options/option-values.ts';
 import { decodeUserText } from '../../src/runtime/files/user-text.ts';
 import { MAX_DOWNLOADS } from '../../src/tracker/answering/download-counts.ts';
@@ -12,7 +12,7 @@ import type { Target } from '../target.ts';
 /** The configuration and the state dump of an opentracker. */
 export const opentrackerFiles: Target = {
   name: 'opentracker-files',
-  covers: ['cli/instance/opentracker/opentracker-config.ts', 'cli/instance/opentracker/state-dump.ts'],
+  covers: ['cli/options/opentracker-config.ts', 'cli/instance/opentracker-state.ts'],
   refusals: [CommandError],
   tokens: ['\n', '\r', '\0', '#', ':', '[', ']', '\nlisten.tcp ', '\naccess.blacklist ', '\ntracker.rootdir '],
   sample(random) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { type Cluster, ClusterSchema } from '../../src/api/schemas.ts';
-import { askApi } from '../../src/cli/admin/api-client.ts';
+import { askApi } from '../../src/cli/tracker-client/api-client.ts';
 import { DEADLINE_MS, waitFor } from '../../src/runtime/testing/wait-for.ts';
 import {
   type RunOptions,

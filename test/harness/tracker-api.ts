@@ -12,7 +12,7 @@ import {
   HealthSchema,
 } from '../../src/api/schemas.ts';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
-import { askApi } from '../../src/cli/admin/api-client.ts';
+import { askApi } from '../../src/cli/tracker-client/api-client.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import type { AdmissionList, AdmissionMode } from '../../src/tracker/tracker.ts';
 import { exchange, type HttpReply } from './raw-connection.ts';

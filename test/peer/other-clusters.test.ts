@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { PeerStatus } from '../../src/api/peer/peer-schemas.ts';
-import { findTracker } from '../../src/cli/admin/find-tracker.ts';
+import { findTracker } from '../../src/cli/tracker-client/find-tracker.ts';
 import { DEADLINE_MS, waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { suspend } from '../harness/processes.ts';
 import {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { ContentsSchema } from '../../src/api/schemas.ts';
 import { parseInfoHash } from '../../src/bittorrent/info-hash.ts';
-import { askApi } from '../../src/cli/admin/api-client.ts';
+import { askApi } from '../../src/cli/tracker-client/api-client.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';

@@ -6,7 +6,7 @@ import { get } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
-import { repeated } from '../../src/cli/admin/repeated.ts';
+import { repeated } from '../../src/cli/tracker-client/repeated.ts';
 import { newCertificate, writeCertificate } from '../harness/certificate.ts';
 import { announceQuery, httpGet, scrapeQuery } from '../harness/http-tracker.ts';
 import { exchange } from '../harness/raw-connection.ts';

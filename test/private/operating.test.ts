@@ -3,7 +3,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { repeated } from '../../src/cli/admin/repeated.ts';
+import { repeated } from '../../src/cli/tracker-client/repeated.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { Stage } from '../faults/stage.ts';
 import { announceQuery } from '../harness/http-tracker.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Client } from '../../src/api/private-schemas.ts';
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
-import { mayPass } from '../../src/cli/admin/repeated.ts';
+import { mayPass } from '../../src/cli/tracker-client/repeated.ts';
 import type { Random } from '../../src/runtime/testing/random.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { newPasskey } from '../../src/tracker/answering/users/passkeys.ts';

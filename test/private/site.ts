@@ -8,8 +8,8 @@ import {
   type Totals,
   UserDetailSchema,
 } from '../../src/api/private-schemas.ts';
-import { askApi, askChange } from '../../src/cli/admin/api-client.ts';
-import { repeated } from '../../src/cli/admin/repeated.ts';
+import { askApi, askChange } from '../../src/cli/tracker-client/api-client.ts';
+import { repeated } from '../../src/cli/tracker-client/repeated.ts';
 
 export interface Instance {
   readonly host?: string;

@@ -1,12 +1,12 @@
 import { readToken } from '../../api/access/local-token.ts';
 import { authority, isLoopback } from '../../net/address.ts';
 import { CommandError } from '../command-error.ts';
-import { trackerClientCommand, trackerToAsk } from '../instance/tracker-options.ts';
 import { ADMIN_TOKEN_VARIABLE, adminToken } from '../options/access-tokens.ts';
 import { instanceSettings } from '../options/configuration.ts';
 import { expandHome } from '../options/home-paths.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
+import { trackerClientCommand, trackerToAsk } from '../tracker-client/client-options.ts';
 import { warnOfClearText } from './clear-text.ts';
 
 /** Error codes of an instance that refuses changes by this user. */

@@ -2,12 +2,12 @@ import { Argument, type CommandUnknownOpts, Option } from '@commander-js/extra-t
 import { AdmissionModeSchema, AdmissionSchema, MAX_ADMISSION_CHANGE, MAX_PAGE } from '../../api/schemas.ts';
 import type { AdmissionList, AdmissionMode } from '../../tracker/tracker.ts';
 import { CommandError } from '../command-error.ts';
+import { badLinesText, type InfoHashList, parseInfoHashList } from '../options/info-hash-list.ts';
 import { printJson, printLine } from '../terminal/output.ts';
+import { type AskOptions, askApi, askChange } from '../tracker-client/api-client.ts';
+import { PATIENCE_MS, repeated } from '../tracker-client/repeated.ts';
 import { AdminAccess, adminCommand } from './admin-access.ts';
-import { type AskOptions, askApi, askChange } from './api-client.ts';
-import { badLinesText, type InfoHashList, parseInfoHashList } from './info-hash-list.ts';
 import { readListFile } from './list-file.ts';
-import { PATIENCE_MS, repeated } from './repeated.ts';
 
 /** Changes in flight. Each waits for the disks of a majority. */
 const WORKERS = 4;

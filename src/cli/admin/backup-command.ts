@@ -3,8 +3,8 @@ import { CommandError } from '../command-error.ts';
 import { stopSignal } from '../stop-signal.ts';
 import { printError, printJson, printLine } from '../terminal/output.ts';
 import { formatBytes } from '../terminal/table.ts';
+import { askFile } from '../tracker-client/api-client.ts';
 import { AdminAccess, adminCommand } from './admin-access.ts';
-import { askFile } from './api-client.ts';
 import { checkNewFile, writeNewFile } from './new-file.ts';
 
 /** How long an instance may take to copy its tables. */

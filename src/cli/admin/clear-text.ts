@@ -1,7 +1,7 @@
 import { lookup } from 'node:dns/promises';
 import { formatTracker, type TrackerAddress } from '../options/option-values.ts';
 import { printError } from '../terminal/output.ts';
-import { mayBeHere } from './local-instance.ts';
+import { mayBeHere } from '../tracker-client/local-instance.ts';
 
 /** Warns if others on the network could read a token on its way to this instance. */
 export async function warnOfClearText(tracker: TrackerAddress): Promise<void> {

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { TimelineEventSchema } from '../../api/event-schemas.ts';
 import { CommandError } from '../command-error.ts';
 import { formatTracker, type TrackerAddress } from '../options/option-values.ts';
-import { askEvents } from './api-client.ts';
+import { askEvents } from '../tracker-client/api-client.ts';
 
 /** A newer instance may send kinds that this program does not know. It shows their text. */
 const KnownEventSchema = TimelineEventSchema.extend({ kind: z.string() });

@@ -4,9 +4,9 @@ import { failuresText, utcMinute } from '../../api/warnings/https-warnings.ts';
 import { authority } from '../../net/address.ts';
 import { formatTracker, type TrackerAddress } from '../options/option-values.ts';
 import { printJson, printLine } from '../terminal/output.ts';
-import { askApi } from './api-client.ts';
+import { askApi } from '../tracker-client/api-client.ts';
+import { clusterLines, clusterWarnings } from '../tracker-client/cluster-lines.ts';
 import { pastEvents } from './cluster-events.ts';
-import { clusterLines, clusterWarnings } from './cluster-lines.ts';
 import { adviceLines, stallAdvice } from './stall-advice.ts';
 import { lastMasterChange, type MasterChange, whyLines } from './why-master.ts';
 

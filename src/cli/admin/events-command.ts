@@ -1,6 +1,6 @@
 import { localTime } from '../../runtime/text/local-time.ts';
-import { trackerClientCommand, trackerToAsk } from '../instance/tracker-options.ts';
 import { printJson, printLine } from '../terminal/output.ts';
+import { trackerClientCommand, trackerToAsk } from '../tracker-client/client-options.ts';
 import { clusterEvents, streamEnded } from './cluster-events.ts';
 
 export function eventsCommand() {

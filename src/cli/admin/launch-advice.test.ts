@@ -7,7 +7,7 @@ import type { Cluster } from '../../api/schemas.ts';
 import { launchOf, launchOfUp } from '../../api/testing/launches.ts';
 import { clusterJson } from '../../api/tracker/cluster-json.ts';
 import type { MemberStatus } from '../../cluster/replicated-log.ts';
-import { clusterWarnings } from './cluster-lines.ts';
+import { clusterWarnings } from '../tracker-client/cluster-lines.ts';
 
 /** Returns a cluster whose members were all started in this way. The first is the master, at 10.0.0.1. */
 function clusterOf(launch: Launch | string, ...members: Partial<MemberStatus>[]): Cluster {

@@ -1,12 +1,12 @@
 import { Argument } from '@commander-js/extra-typings';
 import { type Cluster, ClusterSchema } from '../../api/schemas.ts';
 import { nameOf } from '../../api/warnings/phrase.ts';
-import { trackerToAsk } from '../instance/tracker-options.ts';
 import { formatTracker, type TrackerAddress } from '../options/option-values.ts';
 import { printJson, printLine } from '../terminal/output.ts';
+import { askApi } from '../tracker-client/api-client.ts';
+import { trackerToAsk } from '../tracker-client/client-options.ts';
+import { clusterWarnings, memberLines } from '../tracker-client/cluster-lines.ts';
 import { AdminAccess, adminCommand } from './admin-access.ts';
-import { askApi } from './api-client.ts';
-import { clusterWarnings, memberLines } from './cluster-lines.ts';
 import { removeMember } from './remove-member.ts';
 
 const HELP = `

@@ -4,10 +4,10 @@ import { warningsOf } from '../../api/warnings/cluster-warnings.ts';
 import { nameOf, plainText } from '../../api/warnings/phrase.ts';
 import { CommandError } from '../command-error.ts';
 import { formatTracker } from '../options/option-values.ts';
+import { askApi } from '../tracker-client/api-client.ts';
+import { SHORT_ID } from '../tracker-client/cluster-lines.ts';
+import { RETRY_MS, repeated } from '../tracker-client/repeated.ts';
 import type { AdminAccess } from './admin-access.ts';
-import { askApi } from './api-client.ts';
-import { SHORT_ID } from './cluster-lines.ts';
-import { RETRY_MS, repeated } from './repeated.ts';
 
 /**
  * How often to ask again after the master has refused. It counts a member as alive for half a second after its stop, and a replacement

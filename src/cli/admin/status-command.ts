@@ -2,12 +2,12 @@ import { findPeer } from '../../api/peer/client/find-peer.ts';
 import type { PeerNote } from '../../api/peer/client/peer-note.ts';
 import { peerFolder, trackerMemory } from '../../peer/control/peer-folder.ts';
 import { type CommandError, EXIT_FAILED } from '../command-error.ts';
-import { trackerClientCommand, trackerToAsk } from '../instance/tracker-options.ts';
 import { DEFAULT_GROUP, formatGroup, type TrackerAddress } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
 import { dataOfPeer, type WhichPeer } from '../peer/running/peer-data.ts';
 import { describeAndClose, type PeerDescription, peerLines } from '../peer/running/peer-description.ts';
 import { printError, printJson, printLine, watchedTerminal } from '../terminal/output.ts';
+import { trackerClientCommand, trackerToAsk } from '../tracker-client/client-options.ts';
 
 const COLUMNS = `Columns:
   ROLE     the master answers clients; slaves hold the same data and can replace it;

@@ -1,8 +1,8 @@
 import { ClusterSchema } from '../../api/schemas.ts';
 import { printJson, printLine } from '../terminal/output.ts';
+import { askApi } from '../tracker-client/api-client.ts';
+import { clusterLines } from '../tracker-client/cluster-lines.ts';
 import { AdminAccess, adminCommand } from './admin-access.ts';
-import { askApi } from './api-client.ts';
-import { clusterLines } from './cluster-lines.ts';
 
 export function stepDownCommand() {
   return adminCommand('step-down')

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { appOf } from '../../api/testing/test-app.ts';
-import { checkOptions } from '../options/checked-options.ts';
+import { checkOptions } from './checked-options.ts';
 import { singleInstanceCommand } from './instance-options.ts';
 
 async function check(url: string, ...args: string[]): Promise<void> {

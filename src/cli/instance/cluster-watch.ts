@@ -1,6 +1,6 @@
 import { type Cluster, ClusterSchema, type Member } from '../../api/schemas.ts';
-import { askApi, askText } from '../admin/api-client.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
+import { askApi, askText } from '../tracker-client/api-client.ts';
 import type { InstanceProcess } from './instance-process.ts';
 
 /** Timeout of a request. Instances that are suspended or overloaded are skipped. */

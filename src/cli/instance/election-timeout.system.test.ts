@@ -9,8 +9,8 @@ import {
 } from '../../../test/harness/start-swarmkeeper.ts';
 import { SettingsSchema } from '../../api/schemas.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
-import { askApi } from '../admin/api-client.ts';
 import { pastEvents } from '../admin/cluster-events.ts';
+import { askApi } from '../tracker-client/api-client.ts';
 
 const TIMEOUT_MS = 30_000;
 /** Longer than the lease, the default timeout, the patience of the failure detector and that for the serving thread. */

@@ -13,6 +13,7 @@ import { isLoopback } from '../../net/address.ts';
 import type { SourceLimits } from '../../tracker/answering/source-quota.ts';
 import type { MulticastGroup } from '../../tracker/tracker.ts';
 import { ADMIN_TOKEN_VARIABLE, VIEWER_TOKEN_VARIABLE } from '../options/access-tokens.ts';
+import { allValuesOf, ownInvocation } from '../options/invocation.ts';
 import {
   ALLOW_HOST,
   brokerUrls,
@@ -48,7 +49,6 @@ import {
 } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
 import { ETCD_LOGIN_VARIABLE } from './etcd-access.ts';
-import { allValuesOf, ownInvocation } from './launch/start-options.ts';
 import { websocketOrigins } from './websocket-options.ts';
 
 /** Creates a command that runs instances, with the options that all of them have. */

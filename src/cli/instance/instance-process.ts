@@ -1,5 +1,5 @@
 import type { Launch } from '../../api/launch-schemas.ts';
-import { ChildCommand } from './child-command.ts';
+import { ChildCommand } from '../processes/child-command.ts';
 import { LAUNCH_VARIABLE } from './launch/own-launch.ts';
 import { type Listening, ListeningSchema } from './listening-line.ts';
 

@@ -4,9 +4,9 @@ import { readUserText } from '../../runtime/files/user-text.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import { MAX_LISTED } from '../../tracker/state/content-admission.ts';
 import type { AdmissionList, Tracker } from '../../tracker/tracker.ts';
-import { badLinesText, type InfoHashList, MAX_LIST_FILE_BYTES, parseInfoHashList } from '../admin/info-hash-list.ts';
-import { mayPass, RETRY_MS } from '../admin/repeated.ts';
 import { CommandError } from '../command-error.ts';
+import { badLinesText, type InfoHashList, MAX_LIST_FILE_BYTES, parseInfoHashList } from '../options/info-hash-list.ts';
+import { mayPass, RETRY_MS } from '../tracker-client/repeated.ts';
 import { type ListFileWatch, LOOK_MS, SETTLE_MS, versionOf, type WriteState } from './list-file-watch.ts';
 
 /** The file of `--allow-list` or `--deny-list`, as it was read. */

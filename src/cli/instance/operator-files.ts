@@ -1,11 +1,11 @@
 import { loadNative } from '../../net/platform.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
+import { readOpentrackerConfig } from '../options/opentracker-config.ts';
 import type { SingleInstanceOptions } from './instance-options.ts';
 import { type ListFile, ListFollower, problemsOfList, readFollowedList } from './list-file.ts';
 import { ListFileWatch } from './list-file-watch.ts';
-import { readOpentrackerConfig } from './opentracker/opentracker-config.ts';
-import { importStateDump, problemsOfDump, readStateDump, type StateDump } from './opentracker/state-dump.ts';
+import { importStateDump, problemsOfDump, readStateDump, type StateDump } from './opentracker-state.ts';
 
 /** The files whose contents an instance puts into the cluster: a list of info-hashes, and the state of an opentracker. */
 export class OperatorFiles {

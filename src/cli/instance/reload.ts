@@ -4,10 +4,10 @@ import type { Api } from '../../api/tracker/server.ts';
 import type { MemberKeys } from '../../cluster/transport/member-key.ts';
 import { changeLevel, type Logger } from '../../runtime/logger.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
-import { accessOf, type CheckedFiles, checkOptions } from '../options/checked-options.ts';
 import { allArguments, withConfigOption } from '../options/configuration.ts';
 import { withHomePaths } from '../options/home-paths.ts';
 import { START_ENVIRONMENT } from '../start-environment.ts';
+import { accessOf, type CheckedFiles, checkOptions } from './checked-options.ts';
 import { type SingleInstanceOptions, singleInstanceCommand, sourceLimitsOf } from './instance-options.ts';
 
 /** The parts of a running instance whose settings can change. */

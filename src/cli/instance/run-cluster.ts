@@ -7,16 +7,16 @@ import { readableLogLine } from '../../runtime/logger.ts';
 import type { MulticastGroup } from '../../tracker/tracker.ts';
 import { CommandError } from '../command-error.ts';
 import { formatGroup } from '../options/option-values.ts';
+import { type ChildEnd, howItEnded } from '../processes/child-command.ts';
+import { PeerProcess } from '../processes/peer-process.ts';
 import { stopSignal } from '../stop-signal.ts';
 import { formatCommand } from '../terminal/format-command.ts';
 import { LiveView } from '../terminal/live-view.ts';
 import { printError, printJson, printLine, watchedTerminal } from '../terminal/output.ts';
-import { type ChildEnd, howItEnded } from './child-command.ts';
 import { type ClusterView, ClusterWatch } from './cluster-watch.ts';
 import { InstanceProcess } from './instance-process.ts';
 import { type Invitation, invitationLines, joiningCommand } from './lan-cluster.ts';
 import { announceUrls, pagesUrl } from './listening.ts';
-import { PeerProcess } from './peer-process.ts';
 import { viewLines } from './view-lines.ts';
 
 export interface ClusterPlan {

@@ -14,9 +14,9 @@ import { defaultHttpsThreads, defaultServeThreads } from '../../tracker/threads/
 import type { Tracker } from '../../tracker/tracker.ts';
 import { CommandError, EXIT_DONE, EXIT_FAILED } from '../command-error.ts';
 import { exitNow, guardExit } from '../exit-now.ts';
-import { accessOf, checkOptions } from '../options/checked-options.ts';
 import { stopSignal } from '../stop-signal.ts';
 import { openLog } from '../terminal/log.ts';
+import { accessOf, checkOptions } from './checked-options.ts';
 import { folderOfTracker } from './instance-folders.ts';
 import {
   dataFolderOf,

@@ -1,5 +1,5 @@
-import { checkOptions } from '../options/checked-options.ts';
 import { printError, printLine } from '../terminal/output.ts';
+import { checkOptions } from './checked-options.ts';
 import { singleInstanceCommand } from './instance-options.ts';
 import { printListening, printWelcome } from './listening.ts';
 

@@ -6,9 +6,9 @@ import { KEY_VARIABLE } from '../../cluster/transport/member-key.ts';
 import { authority, isLoopback } from '../../net/address.ts';
 import { allArguments, withConfigOption } from '../options/configuration.ts';
 import { withHomePaths } from '../options/home-paths.ts';
-import { formatGroup, instanceCount, memberAddresses, port } from '../options/option-values.ts';
+import { type Invocation, ownInvocation } from '../options/invocation.ts';
+import { DEFAULT_API_PORT, formatGroup, instanceCount, memberAddresses, port } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
-import { DEFAULT_API_PORT } from '../peer/peer-options.ts';
 import { START_ENVIRONMENT } from '../start-environment.ts';
 import { formatCommand } from '../terminal/format-command.ts';
 import { printLine } from '../terminal/output.ts';
@@ -26,7 +26,6 @@ import {
 import { freeMemberPort, type Invitation, lanHost, ownKeyFile } from './lan-cluster.ts';
 import { launchToRepeat } from './launch/last-up.ts';
 import { ownLaunch } from './launch/own-launch.ts';
-import { type Invocation, ownInvocation } from './launch/start-options.ts';
 import { checkAddresses, checkBrokers } from './member-network.ts';
 import { type ClusterPlan, type PeerPlan, runCluster } from './run-cluster.ts';
 

@@ -1,6 +1,6 @@
 import { warningsOf } from '../../api/warnings/cluster-warnings.ts';
-import { clusterLines, warningText } from '../admin/cluster-lines.ts';
 import type { Column } from '../terminal/table.ts';
+import { clusterLines, warningText } from '../tracker-client/cluster-lines.ts';
 import type { ClusterView, MemberRow } from './cluster-watch.ts';
 
 /** An instance that has ended, and the command line that restarts it. */

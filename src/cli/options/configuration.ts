@@ -213,7 +213,7 @@ async function opentrackerSettings(
 ): Promise<ReadonlyMap<string, Given>> {
   const path = command.options.some((option) => keyOf(option) === OPENTRACKER) ? chosen(OPENTRACKER) : undefined;
   if (path === undefined) return new Map();
-  const { readOpentrackerConfig } = await import('../instance/opentracker/opentracker-config.ts');
+  const { readOpentrackerConfig } = await import('./opentracker-config.ts');
   const { options } = readOpentrackerConfig(expandHome(path));
   const given = new Map<string, Given>();
   for (const [key, { values, place }] of options) given.set(key, { value: values, source: () => place });

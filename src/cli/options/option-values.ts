@@ -384,3 +384,6 @@ function wholeNumber(value: string, least: number, most: number): number {
   }
   return number;
 }
+
+/** Port of the pages and the API of `peer`. */
+export const DEFAULT_API_PORT = 7070;

@@ -23,7 +23,7 @@ export async function certificateOf(
   }
   // This loads Node's TLS, which most starts do not need.
   const { CertificateFiles } = await import('../../api/tls/certificate-files.ts');
-  const { allValuesOf, ownInvocation } = await import('../instance/launch/start-options.ts');
+  const { allValuesOf, ownInvocation } = await import('./invocation.ts');
   const given = allValuesOf('--tls-cert', ownInvocation(command));
   const unusedFiles = given.filter((file) => resolve(expandHome(file)) !== resolve(certFile));
   return await CertificateFiles.open({ certFile, keyFile, unusedFiles });

@@ -12,10 +12,10 @@ import { readBrokerLogin } from '../../cluster/transport/jms/broker-address.ts';
 import { formatMemberKey, generateMemberKey, readMemberKey } from '../../cluster/transport/member-key.ts';
 import { readUserText, receiveUserText } from '../../runtime/files/user-text.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { parseInfoHashList } from '../admin/info-hash-list.ts';
 import { etcdAccessOf } from '../instance/etcd-access.ts';
 import { adminToken } from './access-tokens.ts';
 import { settingsOf } from './configuration.ts';
+import { parseInfoHashList } from './info-hash-list.ts';
 
 const ENCODINGS: Record<string, (text: string) => Buffer> = {
   'UTF-8': (text) => Buffer.from(text),

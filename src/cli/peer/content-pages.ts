@@ -1,7 +1,7 @@
 import { type Contents, ContentsSchema, MAX_PAGE } from '../../api/schemas.ts';
 import type { Content } from '../../tracker/base/content.ts';
-import { askApi } from '../admin/api-client.ts';
 import type { TrackerAddress } from '../options/option-values.ts';
+import { askApi } from '../tracker-client/api-client.ts';
 
 /** Yields at least one page of a tracker's list, which may be empty, and at most `limit` contents in total. */
 export async function* contentPages(tracker: TrackerAddress, limit: number): AsyncGenerator<readonly Content[]> {

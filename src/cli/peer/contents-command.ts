@@ -1,7 +1,12 @@
 import { defaultPeerFolder, trackerMemory } from '../../peer/control/peer-folder.ts';
-import { clusterChoice, type TrackerOptions, trackerClientCommand, trackerToAsk } from '../instance/tracker-options.ts';
 import { positiveCount } from '../options/option-values.ts';
 import { printError, printJson, printLine } from '../terminal/output.ts';
+import {
+  clusterChoice,
+  type TrackerOptions,
+  trackerClientCommand,
+  trackerToAsk,
+} from '../tracker-client/client-options.ts';
 import { CONTENT_COLUMNS, contentLines, type Listed } from './content-lines.ts';
 
 /** A longer list is printed as several tables, so that it needs little memory and begins soon. */
@@ -54,6 +59,6 @@ async function survey(options: TrackerOptions) {
   if (tracker || nearby.contents.length > 0) return { tracker, nearby };
   // The user expects something at the place that was named, and an empty list would hide that nothing answers there.
   if (choice.isChosen || choice.name !== undefined) return { tracker: await trackerToAsk(options), nearby };
-  const { localInstance } = await import('../admin/local-instance.ts');
+  const { localInstance } = await import('../tracker-client/local-instance.ts');
   return { tracker: await localInstance(choice), nearby };
 }

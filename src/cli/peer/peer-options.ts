@@ -5,7 +5,6 @@ import type { OpenPeerOptions } from '../../peer/control/open-peer.ts';
 import { machineFolder, optionsFolder, peerFolder } from '../../peer/control/peer-folder.ts';
 import { savedNames } from '../../peer/control/saved-settings.ts';
 import { TRANSPORT_MODES } from '../../peer/control/transport-modes.ts';
-import { clusterChoice, trackerClientCommand } from '../instance/tracker-options.ts';
 import {
   kibPerSecond,
   LOG_LEVELS,
@@ -15,9 +14,8 @@ import {
   trackerAddress,
 } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
+import { clusterChoice, trackerClientCommand } from '../tracker-client/client-options.ts';
 
-/** Port of the pages and the API of `peer`. */
-export const DEFAULT_API_PORT = 7070;
 /** Help text of `--link-port`. */
 export const LINK_PORT = `TCP port for links, which your firewall must allow; 0 picks a free one (default: ${DEFAULT_LINK_PORT}, or a free one if that is taken)`;
 const RATE = 'per second, such as 500K, 10M (MiB) or 80Mbit; a number alone means KiB (default: none)';

@@ -4,9 +4,9 @@ import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { launchd } from './launchd.ts';
+import { launchd } from '../processes/service-managers/launchd.ts';
+import { windowsTask } from '../processes/service-managers/windows-task.ts';
 import { planService } from './service-plan.ts';
-import { windowsTask } from './windows-task.ts';
 
 const words = (characters: string) => fc.array(fc.string({ unit: fc.constantFrom(...characters) }), { minLength: 1 });
 

@@ -9,9 +9,9 @@ import { CommandError, EXIT_FAILED } from '../command-error.ts';
 import { folderList, machineNames } from '../options/option-values.ts';
 import { dataOfPeer, type WhichPeer } from '../peer/running/peer-data.ts';
 import { describeRunningPeer, identityLines, type PeerDescription } from '../peer/running/peer-description.ts';
+import { managerOf } from '../processes/service-managers/manager-of.ts';
+import { MARK, type ServiceManager, type ServiceState } from '../processes/service-managers/service-manager.ts';
 import { printJson, printLine, printLines } from '../terminal/output.ts';
-import { managerOf } from './manager-of.ts';
-import { MARK, type ServiceManager, type ServiceState } from './service-manager.ts';
 import { planService } from './service-plan.ts';
 
 /** How long a peer may take to answer, where the service manager does not wait for that. */

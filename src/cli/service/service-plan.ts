@@ -5,8 +5,8 @@ import { CommandError } from '../command-error.ts';
 import { allArguments } from '../options/configuration.ts';
 import { LAUNCHER, ownCommand } from '../own-program.ts';
 import { configurationPath } from '../peer/running/peer-data.ts';
+import { type ServicePlan, tryTool } from '../processes/service-managers/service-manager.ts';
 import { lastingPath, lastingProgram } from './lasting-paths.ts';
-import { type ServicePlan, tryTool } from './service-manager.ts';
 
 export interface ServiceChoices {
   readonly label?: readonly string[] | undefined;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { ClientsSchema } from '../../../src/api/private-schemas.ts';
 import { parseInfoHash } from '../../../src/bittorrent/info-hash.ts';
-import { askApi } from '../../../src/cli/admin/api-client.ts';
+import { askApi } from '../../../src/cli/tracker-client/api-client.ts';
 import { newPasskey } from '../../../src/tracker/answering/users/passkeys.ts';
 import { aria2 } from '../../clients/aria2.ts';
 import { libtorrent } from '../../clients/libtorrent.ts';

@@ -1,9 +1,9 @@
 import type { z } from 'zod';
 import { MAX_PAGE } from '../../../api/schemas.ts';
 import type { CommandError } from '../../command-error.ts';
+import { askApi, askChange } from '../../tracker-client/api-client.ts';
+import { PATIENCE_MS, repeated } from '../../tracker-client/repeated.ts';
 import type { AdminAccess } from '../admin-access.ts';
-import { askApi, askChange } from '../api-client.ts';
-import { PATIENCE_MS, repeated } from '../repeated.ts';
 
 /** Sends requests to the routes of a private tracker, and waits for a master if there is none. Paths follow `/api/v1/`. */
 export class SiteClient {

@@ -3,7 +3,7 @@
 import { type Client, ClientsSchema, type TotalsChange, UserDetailSchema } from '../../../api/private-schemas.ts';
 import { CommandError } from '../../command-error.ts';
 import { printError, printJson, printLine } from '../../terminal/output.ts';
-import { mayPass } from '../repeated.ts';
+import { mayPass } from '../../tracker-client/repeated.ts';
 import type { SiteClient } from './site-client.ts';
 import { clientLines, implausibleOf, totalsLines, userLines } from './user-lines.ts';
 

@@ -1,7 +1,7 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { Launch } from '../../../api/launch-schemas.ts';
+import { ownInvocation } from '../../options/invocation.ts';
 import { LAUNCH_VARIABLE, ownLaunch } from './own-launch.ts';
-import { ownInvocation } from './start-options.ts';
 
 /** Returns how the instance in this process was started, as JSON. If `up` runs it, that is the command of `up`. */
 export function launchOfInstance(command: CommandUnknownOpts, place: Pick<Launch, 'cluster' | 'data'>): string {

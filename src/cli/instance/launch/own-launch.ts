@@ -5,10 +5,11 @@ import type { Launch } from '../../../api/launch-schemas.ts';
 import { LOGIN_VARIABLE } from '../../../cluster/transport/jms/broker-address.ts';
 import { KEY_VARIABLE, SECOND_KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
 import { ADMIN_TOKEN_VARIABLE, VIEWER_TOKEN_VARIABLE } from '../../options/access-tokens.ts';
+import type { Invocation } from '../../options/invocation.ts';
 import { LAUNCHER } from '../../own-program.ts';
 import { ETCD_LOGIN_VARIABLE } from '../etcd-access.ts';
 import { ownManager } from './own-manager.ts';
-import { type Invocation, startOptions } from './start-options.ts';
+import { startOptions } from './start-options.ts';
 
 /** Tells an instance of `up` how `up` was started, as JSON. */
 export const LAUNCH_VARIABLE = 'SWARMKEEPER_LAUNCH_OF_UP';

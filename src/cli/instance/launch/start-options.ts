@@ -1,23 +1,10 @@
 import { isAbsolute, resolve } from 'node:path';
-import type { CommandUnknownOpts, Option } from '@commander-js/extra-typings';
+import type { Option } from '@commander-js/extra-typings';
 import { formatAnnounceShape, parseAnnounceShape } from '../../../bittorrent/announce-shapes.ts';
 import { CONFIG_OPTION, CONFIG_VARIABLE, variableOf } from '../../options/configuration.ts';
 import { expandHome, takesPath } from '../../options/home-paths.ts';
+import { type GivenOption, type Invocation, optionsIn } from '../../options/invocation.ts';
 import { START_ENVIRONMENT } from '../../start-environment.ts';
-
-/** The arguments of `tracker` or `up`, which the command has accepted. */
-export interface Invocation {
-  readonly command: CommandUnknownOpts;
-  /** Those on the command line. */
-  readonly typed: readonly string[];
-  /** Also those that variables and the configuration file stand for; see `allArguments`. */
-  readonly all: readonly string[];
-}
-
-/** Returns the arguments of the command that this process runs. */
-export function ownInvocation(command: CommandUnknownOpts): Invocation {
-  return { command, typed: process.argv.slice(3), all: command.parent?.args.slice(1) ?? [] };
-}
 
 /**
  * Returns options that start the same instance from any folder, and without the variables of this shell. The configuration file is
@@ -32,27 +19,6 @@ export function startOptions({ command, typed, all }: Invocation, environment = 
   const config = environment[CONFIG_VARIABLE];
   const isConfigImplied = config && !options.some(([flag]) => flag === CONFIG_OPTION);
   return isConfigImplied ? [[CONFIG_OPTION, resolve(expandHome(config))], ...options] : options;
-}
-
-/** Returns every value that an option was given, also those that a later one has replaced. */
-export function allValuesOf(long: string, { command, all }: Invocation): string[] {
-  return optionsIn(command, all).flatMap(({ option, value }) => (option.long === long ? (value ?? []) : []));
-}
-
-interface GivenOption {
-  readonly option: Option;
-  readonly value: string | undefined;
-}
-
-/** These commands have no arguments but options, and no short options. */
-function optionsIn(command: CommandUnknownOpts, args: readonly string[]): GivenOption[] {
-  const given: GivenOption[] = [];
-  for (let i = 0; i < args.length; i++) {
-    const [, flag, attached] = /^([^=]*)(?:=(.*))?$/s.exec(args[i])!;
-    const option = command.options.find(({ long }) => long === flag);
-    if (option !== undefined) given.push({ option, value: option.required ? (attached ?? args[++i]) : undefined });
-  }
-  return given;
 }
 
 function isRelativePath(option: Option, value: string | undefined): boolean {

@@ -5,9 +5,9 @@ import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { settingsOf } from '../../options/configuration.ts';
+import { parseOpentrackerConfig } from '../../options/opentracker-config.ts';
 import { singleInstanceCommand } from '../instance-options.ts';
-import { parseOpentrackerConfig } from './opentracker-config.ts';
-import { parseStateDump, problemsOfDump, readStateDump } from './state-dump.ts';
+import { parseStateDump, problemsOfDump, readStateDump } from '../opentracker-state.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'swarmkeeper-test-'));
 after(() => rmSync(folder, { recursive: true }));

@@ -17,11 +17,10 @@ import {
 } from '../../../peer/control/peer-folder.ts';
 import type { Logger } from '../../../runtime/logger.ts';
 import { CommandError } from '../../command-error.ts';
-import type { PeerListening } from '../../instance/peer-process.ts';
-import { serviceReporter } from '../../instance/service-report.ts';
 import { isTyped } from '../../options/configuration.ts';
 import {
   ALLOW_HOST,
+  DEFAULT_API_PORT,
   folderList,
   hostNames,
   listeningAddresses,
@@ -29,11 +28,13 @@ import {
   port,
 } from '../../options/option-values.ts';
 import type { OptionsOf } from '../../options/options-of.ts';
+import type { PeerListening } from '../../processes/peer-process.ts';
+import { serviceReporter } from '../../processes/service-reporter.ts';
 import { stopSignal } from '../../stop-signal.ts';
 import { openLog } from '../../terminal/log.ts';
 import { printJson, printLine } from '../../terminal/output.ts';
 import { returnFreedMemory } from '../freed-memory.ts';
-import { DEFAULT_API_PORT, LINK_PORT, peerOptionsOf, peerRunningCommand } from '../peer-options.ts';
+import { LINK_PORT, peerOptionsOf, peerRunningCommand } from '../peer-options.ts';
 import { notedSettings, type PeerSettings, peerSettings } from '../peer-settings.ts';
 import { describePeer, identityLines } from '../running/peer-description.ts';
 import { secretPaths } from '../secret-paths.ts';

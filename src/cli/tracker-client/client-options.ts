@@ -70,13 +70,13 @@ export async function trackerToAsk(
   const { tracker, group, config } = options;
   if (tracker) return tracker;
   // Loaded here, because most commands that have these options search in their own way.
-  const { findTracker } = await import('../admin/find-tracker.ts');
+  const { findTracker } = await import('./find-tracker.ts');
   try {
     const memory = await trackerMemory(defaultPeerFolder(), group);
     return await findTracker({ ...clusterChoice(options), memory, isBrief });
   } catch (error) {
     if ((error as { code?: string }).code !== 'NO_TRACKER') throw error;
-    const { localInstance } = await import('../admin/local-instance.ts');
+    const { localInstance } = await import('./local-instance.ts');
     const local = await localInstance({ ...clusterChoice(options), config });
     if (local === undefined) throw error;
     return local;

@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
-import { CommandError } from '../command-error.ts';
+import { CommandError } from '../../command-error.ts';
 import { MARK, runTool, type ServiceManager, type ServicePlan, tryTool } from './service-manager.ts';
 
 /** The Debian package has a unit with the same name, so a machine never runs both. */

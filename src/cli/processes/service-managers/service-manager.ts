@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { CommandError } from '../command-error.ts';
+import { CommandError } from '../../command-error.ts';
 
 /** Stands in each definition that this program writes. It never replaces or deletes one without it. */
 export const MARK = 'Written by `swarmkeeper service install`, which also replaces it.';

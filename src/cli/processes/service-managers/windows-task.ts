@@ -1,6 +1,6 @@
 import { homedir, hostname, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { CommandError } from '../command-error.ts';
+import { CommandError } from '../../command-error.ts';
 import { MARK, runTool, type ServiceManager, type ServicePlan, tryTool, xmlText } from './service-manager.ts';
 
 /** Runs the peer as a task that Windows starts when this user logs in. */

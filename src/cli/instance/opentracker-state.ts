@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
-import { fileProblem } from '../../../runtime/files/file-problem.ts';
-import { decodeUserText } from '../../../runtime/files/user-text.ts';
-import type { Logger } from '../../../runtime/logger.ts';
-import { type DownloadCounts, MAX_DOWNLOAD_COUNTS, MAX_DOWNLOADS } from '../../../tracker/answering/download-counts.ts';
-import type { Tracker } from '../../../tracker/tracker.ts';
-import { BadLines, badLinesText } from '../../admin/info-hash-list.ts';
-import { mayPass, RETRY_MS } from '../../admin/repeated.ts';
-import { CommandError } from '../../command-error.ts';
+import { fileProblem } from '../../runtime/files/file-problem.ts';
+import { decodeUserText } from '../../runtime/files/user-text.ts';
+import type { Logger } from '../../runtime/logger.ts';
+import { type DownloadCounts, MAX_DOWNLOAD_COUNTS, MAX_DOWNLOADS } from '../../tracker/answering/download-counts.ts';
+import type { Tracker } from '../../tracker/tracker.ts';
+import { CommandError } from '../command-error.ts';
+import { BadLines, badLinesText } from '../options/info-hash-list.ts';
+import { mayPass, RETRY_MS } from '../tracker-client/repeated.ts';
 
 /** What opentracker writes for `/stats?mode=statedump`: lines of an info-hash, the minute of its last announce, and its downloads. */
 export interface StateDump {

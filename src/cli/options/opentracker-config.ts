@@ -3,13 +3,13 @@
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { InvalidArgumentError } from '@commander-js/extra-typings';
-import { authority } from '../../../net/address.ts';
-import { fileProblem } from '../../../runtime/files/file-problem.ts';
-import { readUserText } from '../../../runtime/files/user-text.ts';
-import type { ListenAddress } from '../../../tracker/base/listen-address.ts';
-import { MOST_SERVE_THREADS } from '../../../tracker/threads/thread-count.ts';
-import { badConfig, misreadValue } from '../../options/configuration-file.ts';
-import { listenAddresses } from '../../options/option-values.ts';
+import { authority } from '../../net/address.ts';
+import { fileProblem } from '../../runtime/files/file-problem.ts';
+import { readUserText } from '../../runtime/files/user-text.ts';
+import type { ListenAddress } from '../../tracker/base/listen-address.ts';
+import { MOST_SERVE_THREADS } from '../../tracker/threads/thread-count.ts';
+import { badConfig, misreadValue } from './configuration-file.ts';
+import { listenAddresses } from './option-values.ts';
 
 export interface OpentrackerConfig {
   /** The values of options, by their names without dashes, and the first line that sets each. */

@@ -4,12 +4,12 @@ import type { CertificateFiles } from '../../api/tls/certificate-files.ts';
 import type { EtcdAccess } from '../../cluster/etcd/etcd.ts';
 import type { MemberKeys } from '../../cluster/transport/member-key.ts';
 import type { MemberNetwork } from '../../cluster/transport/open-transport.ts';
-import { checkAnnounceUrls } from '../instance/announce-urls.ts';
-import { checkEtcd, etcdAccessOf } from '../instance/etcd-access.ts';
-import { requiredKey, type SingleInstanceOptions, secondKeyOf } from '../instance/instance-options.ts';
-import { checkAddresses, checkBrokers, memberNetworkOf } from '../instance/member-network.ts';
-import { adminToken, viewerToken } from './access-tokens.ts';
-import { certificateOf } from './tls-options.ts';
+import { adminToken, viewerToken } from '../options/access-tokens.ts';
+import { certificateOf } from '../options/tls-options.ts';
+import { checkAnnounceUrls } from './announce-urls.ts';
+import { checkEtcd, etcdAccessOf } from './etcd-access.ts';
+import { requiredKey, type SingleInstanceOptions, secondKeyOf } from './instance-options.ts';
+import { checkAddresses, checkBrokers, memberNetworkOf } from './member-network.ts';
 
 /** What the files that the options name contain. */
 export interface CheckedFiles extends MemberKeys {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { DatagramSlots } from '../../src/net/udp/datagram-slots.ts';
-import { BundleReader, BundleWriter } from '../../src/tracker/forwarding/datagram-bundle.ts';
+import { BundleReader, BundleWriter } from '../../src/tracker/base/messages/datagram-bundle.ts';
 import {
   decodeOutcome,
   decodeRequest,
@@ -9,7 +9,7 @@ import {
   KIND_DATAGRAMS,
   KIND_OUTCOME,
   KIND_REQUEST,
-} from '../../src/tracker/forwarding/forward-messages.ts';
+} from '../../src/tracker/base/messages/forward-messages.ts';
 import { anyBytes } from '../odd-values.ts';
 import type { Target } from '../target.ts';
 
@@ -18,7 +18,7 @@ const SLOTS = new DatagramSlots(2, 2_112);
 /** Client requests and replies that instances forward to each other. */
 export const forwardedMessages: Target = {
   name: 'forwarded-messages',
-  covers: ['tracker/forwarding/datagram-bundle.ts', 'tracker/forwarding/forward-messages.ts'],
+  covers: ['tracker/base/messages/datagram-bundle.ts', 'tracker/base/messages/forward-messages.ts'],
   refusals: [RangeError],
   sample: (random) =>
     random.pick([

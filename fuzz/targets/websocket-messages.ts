@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { MAX_MEMBER_MESSAGE_BYTES } from '../../src/cluster/engine/message-flow.ts';
-import { KIND_BROWSERS } from '../../src/tracker/forwarding/forward-messages.ts';
+import { KIND_BROWSERS } from '../../src/tracker/base/messages/forward-messages.ts';
 import { ClientMessageError, parseClientMessage } from '../../src/tracker/front-ends/websocket/client-messages.ts';
 import {
   decodeRecords,

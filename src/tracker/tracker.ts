@@ -1,16 +1,17 @@
-import type { IncomingMessage } from 'node:http';
-import type { Socket } from 'node:net';
-import type { Readable } from 'node:stream';
 import type { ClusterEvent } from '../cluster/cluster-event.ts';
 import type { EtcdAccess } from '../cluster/etcd/etcd.ts';
 import type { ClusterStatus } from '../cluster/replicated-log.ts';
 import type { MemberNetwork } from '../cluster/transport/open-transport.ts';
 import type { Certificate } from '../net/tls/certificate.ts';
-import type { DownloadCounts } from './answering/download-counts.ts';
-import type { SourceLimits } from './answering/source-quota.ts';
-import type { Content, ContentsSort } from './base/content.ts';
+import type { AdmissionChange, AdmissionPage, AdmissionQuery } from './base/admission.ts';
+import type { HandedConnection, TrackerHttpReply, TrackerHttpRequest, WebSocketRequest } from './base/connections.ts';
+import type { ContentDetail, ContentsPage, ContentsQuery, PeersQuery } from './base/content-queries.ts';
+import type { CounterName } from './base/counter-names.ts';
 import type { Obstacle } from './base/health.ts';
-import type { BackupHeader } from './db-manager/backup/backup-header.ts';
+import type { MulticastGroup } from './base/listen-address.ts';
+import type { DownloadCounts } from './base/messages/forward-messages.ts';
+import type { SourceLimits } from './base/tracker-options.ts';
+import type { Backup } from './db-manager/backup/backups.ts';
 import type { DumpFormat } from './db-manager/dumps/dump-formats.ts';
 import type { Gzipped } from './db-manager/dumps/gzip-parts.ts';
 import type { RowsPage, RowsQuery, TableName } from './db-manager/tables/table-rows.ts';
@@ -142,127 +143,6 @@ export interface InstanceSettings {
   readonly announceUrls?: readonly string[] | undefined;
 }
 
-/** The address and port of a multicast group. */
-export interface MulticastGroup {
-  readonly host: string;
-  readonly port: number;
-}
-
-export type ContentsOrder = 'asc' | 'desc';
-
-/** Selects a page of contents. `search` and `sort` use an index, which may be seconds old if there are very many contents. */
-export interface ContentsQuery {
-  /** `next` of the previous page. Without `search` and `sort` this is a sha1. */
-  readonly after?: string | undefined;
-  readonly limit: number;
-  /** Only the contents with this name or, if there are none, those whose names start with it. Not with `search` or `sort`. */
-  readonly name?: string | undefined;
-  /** Part of the name, ignoring case, or the beginning of the sha1. */
-  readonly search?: string | undefined;
-  readonly sort?: ContentsSort | undefined;
-  /** `asc` by default. Contents without a name or size come last in either order. */
-  readonly order?: ContentsOrder | undefined;
-  /** Accepts an older answer instead of waiting until large tables are written. */
-  readonly stale?: boolean | undefined;
-}
-
-export interface ContentsPage {
-  /** With `name`, a content also has the key of the place that it first came from, in hex, if there is one. */
-  readonly contents: readonly (Content & { readonly publisher?: string })[];
-  /** Pass as `after` for the next page; null on the last. */
-  readonly next: string | null;
-  /** Number of matches on all pages. Null if the query has neither `search` nor `sort`. */
-  readonly total: number | null;
-  /** The log index up to which changes are included. */
-  readonly appliedIndex: bigint;
-  /** Only with `stale`: the age of the answer. Newer changes may be missing. */
-  readonly ageMs?: number;
-  /** Only with `stale`: true while only a part of the contents has been read. */
-  readonly isPartial?: boolean;
-}
-
-export interface PeersQuery {
-  /** `next` of the previous page; opaque. */
-  readonly after?: string;
-  readonly limit: number;
-  /** Accepts an older answer instead of waiting until large tables are written. */
-  readonly stale?: boolean | undefined;
-}
-
-export interface ContentPeer {
-  readonly host: string;
-  readonly port: number;
-  /** Bytes still to download, as of the peer's last logged announce. */
-  readonly left: number;
-  /** Unix time in milliseconds, by this instance's clock. */
-  readonly lastSeen: number;
-}
-
-export interface ContentDetail extends Content {
-  readonly peers: readonly ContentPeer[];
-  readonly next: string | null;
-  readonly appliedIndex: bigint;
-  /** Only with `stale`: the age of the answer. Newer changes may be missing. */
-  readonly ageMs?: number;
-}
-
-/** A backup on its way to the client who asked for it. */
-export interface Backup {
-  readonly header: BackupHeader;
-  /** The bytes of the file. Read them to the end, or destroy the stream. */
-  readonly content: Readable;
-}
-
-export type AdmissionMode = 'open' | 'allow' | 'deny';
-export type AdmissionList = 'allow' | 'deny';
-
-export interface AdmissionQuery {
-  readonly list: AdmissionList;
-  readonly after?: string;
-  readonly limit: number;
-}
-
-export interface AdmissionPage {
-  readonly mode: AdmissionMode;
-  readonly sha1s: readonly string[];
-  readonly next: string | null;
-}
-
-export type AdmissionChange =
-  | { readonly mode: AdmissionMode }
-  | { readonly list: AdmissionList; readonly add?: readonly string[]; readonly remove?: readonly string[] };
-
-export interface TrackerHttpRequest {
-  readonly path: '/announce' | '/scrape';
-  /** Raw query string, without the question mark. */
-  readonly query: string;
-  /** Address of the client in text form. */
-  readonly remoteAddress: string;
-}
-
-export interface TrackerHttpReply {
-  readonly status: number;
-  readonly body: Uint8Array;
-}
-
-/** A client's TCP connection, as a descriptor or a socket, and the data already read from it. */
-export type HandedConnection = {
-  readonly head: Uint8Array;
-  /** If a trusted proxy used the PROXY protocol: the client's address, or that of the proxy if it did not name one. */
-  readonly client?: string | undefined;
-  /** The address at the other end. The system no longer knows it after a reset. */
-  readonly host?: string | undefined;
-} & ({ readonly fd: number } | { readonly socket: Socket });
-
-/** A request for a WebSocket, with its connection and the data already read after it. */
-export interface WebSocketRequest {
-  readonly request: IncomingMessage;
-  readonly socket: Socket;
-  readonly head: Buffer;
-  /** The client's address; undefined if a trusted proxy does not name it. */
-  readonly client: string | undefined;
-}
-
 /** Counters only grow; gauges are current values. */
 export interface TrackerMetrics {
   readonly counters: Readonly<Record<CounterName, number>>;
@@ -292,47 +172,3 @@ export interface TrackerMetrics {
   /** Refused messages from the members' network: without the key, replayed or malformed. A counter. */
   readonly memberMessagesRefused: number;
 }
-
-/** All counters, with descriptions for users. The order defines the layout in shared memory, so only append. */
-export const COUNTERS = {
-  udpConnects: 'UDP connects answered',
-  udpAnnounces: 'UDP announces answered',
-  udpScrapes: 'UDP scrapes answered',
-  udpErrors: 'UDP error replies sent',
-  udpMalformed: 'UDP datagrams ignored: too short or with an unknown action',
-  udpBadConnectionId: 'UDP datagrams ignored: invalid or expired connection ID',
-  udpUnsent: 'UDP replies that the kernel could not send',
-  announcesDropped: 'announces dropped: too many were waiting for the log',
-  announcesLate: 'announces dropped: a stall delayed them, and their clients have probably given up',
-  httpAnnounces: 'HTTP announces answered',
-  httpScrapes: 'HTTP scrapes answered',
-  httpFailures: 'HTTP requests answered with a failure reason',
-  httpHandedOver: 'HTTP connections passed to the general server',
-  announcesLogged: 'announces logged because they changed something',
-  touchesLogged: 'announces logged only to update when the peer was last seen',
-  peersExpired: 'peers proposed for expiry',
-  refusedByAdmission: 'announces refused by the admission lists',
-  refusedWhileFull: 'announces dropped: the tables are full or too far behind the log',
-  peersNotListed: 'announces answered without listing the peer: its address already has too many peers',
-  batchesProposed: 'batches proposed to the log',
-  batchesApplied: 'batches applied to the swarm table',
-  udpForwarded: 'UDP datagrams from clients forwarded to the master',
-  httpForwarded: 'HTTP requests from clients forwarded to the master',
-  websocketAnnounces: 'WebSocket announces answered',
-  websocketScrapes: 'WebSocket scrapes answered',
-  websocketFailures: 'WebSocket messages answered with a failure reason',
-  websocketOffers: 'WebRTC offers passed to browsers',
-  websocketAnswers: 'WebRTC answers passed to browsers',
-  websocketDropped: 'WebRTC offers and answers dropped: their receiver does not keep up',
-  websocketRefused: 'WebSockets refused because of their origin or a limit',
-  reportsLogged: 'announces of a private tracker whose counters were logged',
-  refusedAsPrivate: 'requests refused by a private tracker: no valid passkey, or a rule for the user or client',
-  downloadsCompleted: 'completed downloads in the changes that this instance has applied',
-  udpDroppedByKernel: 'UDP requests that the kernel dropped: the receive buffer was full, or their source floods',
-  httpsConnections: 'connections that asked for a TLS handshake',
-  httpsRefused: 'HTTPS connections closed unserved: too many were waiting for a handshake',
-  multicastRequests: 'UDP datagrams received from the multicast group',
-  multicastReplies: 'replies to requests from the multicast group, except those that waited for an election',
-} as const;
-
-export type CounterName = keyof typeof COUNTERS;

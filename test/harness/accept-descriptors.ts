@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import koffi from 'koffi';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import type { HandedConnection } from '../../src/tracker/tracker.ts';
+import type { HandedConnection } from '../../src/tracker/base/connections.ts';
 
 const READ_BYTES = 64 * 1024;
 

@@ -2,36 +2,33 @@ import { Readable } from 'node:stream';
 import type { ClusterEvent, Happening } from '../../src/cluster/cluster-event.ts';
 import type { ClusterStatus, MemberStatus } from '../../src/cluster/replicated-log.ts';
 import { LATENCY_BUCKETS } from '../../src/runtime/latency.ts';
-import type { DownloadCounts } from '../../src/tracker/answering/download-counts.ts';
+import type {
+  AdmissionChange,
+  AdmissionList,
+  AdmissionMode,
+  AdmissionPage,
+  AdmissionQuery,
+} from '../../src/tracker/base/admission.ts';
+import type { HandedConnection, TrackerHttpReply, TrackerHttpRequest } from '../../src/tracker/base/connections.ts';
 import { contentNumbers } from '../../src/tracker/base/content.ts';
+import type {
+  ContentDetail,
+  ContentPeer,
+  ContentsPage,
+  ContentsQuery,
+  PeersQuery,
+} from '../../src/tracker/base/content-queries.ts';
+import { COUNTERS, type CounterName } from '../../src/tracker/base/counter-names.ts';
 import { NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
 import { findDelay, findObstacle, type Obstacle } from '../../src/tracker/base/health.ts';
+import type { DownloadCounts } from '../../src/tracker/base/messages/forward-messages.ts';
 import { formatBackupHeader } from '../../src/tracker/db-manager/backup/backup-header.ts';
+import type { Backup } from '../../src/tracker/db-manager/backup/backups.ts';
 import { type DumpFormat, formatDump } from '../../src/tracker/db-manager/dumps/dump-formats.ts';
 import { type Gzipped, gzipParts } from '../../src/tracker/db-manager/dumps/gzip-parts.ts';
 import { ContentsIndex } from '../../src/tracker/db-manager/listing/contents-index.ts';
 import { MemoryUsers } from '../../src/tracker/testing/memory-users.ts';
-import {
-  type AdmissionChange,
-  type AdmissionList,
-  type AdmissionMode,
-  type AdmissionPage,
-  type AdmissionQuery,
-  type Backup,
-  COUNTERS,
-  type ContentDetail,
-  type ContentPeer,
-  type ContentsPage,
-  type ContentsQuery,
-  type CounterName,
-  type HandedConnection,
-  type InstanceSettings,
-  type PeersQuery,
-  type Tracker,
-  type TrackerHttpReply,
-  type TrackerHttpRequest,
-  type TrackerMetrics,
-} from '../../src/tracker/tracker.ts';
+import type { InstanceSettings, Tracker, TrackerMetrics } from '../../src/tracker/tracker.ts';
 
 interface StoredContent {
   name: string | null;

@@ -14,7 +14,7 @@ import {
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { askApi } from '../../src/cli/tracker-client/api-client.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import type { AdmissionList, AdmissionMode } from '../../src/tracker/tracker.ts';
+import type { AdmissionList, AdmissionMode } from '../../src/tracker/base/admission.ts';
 import { exchange, type HttpReply } from './raw-connection.ts';
 
 /** A client for the API of one instance. Uses a new connection for every request. */

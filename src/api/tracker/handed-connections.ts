@@ -3,7 +3,7 @@ import type { Server } from 'node:http';
 import { Socket } from 'node:net';
 import { readAfterReset } from '../../net/tcp/read-after-reset.ts';
 import { wantsTls } from '../../net/tls/wants-tls.ts';
-import type { HandedConnection } from '../../tracker/tracker.ts';
+import type { HandedConnection } from '../../tracker/base/connections.ts';
 import { actFor } from '../access/client-address.ts';
 import { TAKEN_OVER } from '../access/request-limits.ts';
 import type { TlsHandshakes } from '../tls/tls-handshakes.ts';

@@ -1,6 +1,7 @@
 import { latencyPercentile } from '../../runtime/latency.ts';
 import { threadSeconds } from '../../runtime/threads/thread-seconds.ts';
-import type { CounterName, Tracker, TrackerMetrics } from '../../tracker/tracker.ts';
+import type { CounterName } from '../../tracker/base/counter-names.ts';
+import type { Tracker, TrackerMetrics } from '../../tracker/tracker.ts';
 import { MAX_SAMPLES } from '../event-limits.ts';
 import type { Sample } from '../event-schemas.ts';
 

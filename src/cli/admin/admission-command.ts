@@ -1,6 +1,6 @@
 import { Argument, type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import { AdmissionModeSchema, AdmissionSchema, MAX_ADMISSION_CHANGE, MAX_PAGE } from '../../api/schemas.ts';
-import type { AdmissionList, AdmissionMode } from '../../tracker/tracker.ts';
+import type { AdmissionList, AdmissionMode } from '../../tracker/base/admission.ts';
 import { CommandError } from '../command-error.ts';
 import { badLinesText, type InfoHashList, parseInfoHashList } from '../options/info-hash-list.ts';
 import { printJson, printLine } from '../terminal/output.ts';

@@ -8,7 +8,7 @@ import { temporaryFolder } from '../../../test/harness/start-swarmkeeper.ts';
 import { NotMasterError } from '../../cluster/replicated-log.ts';
 import { loadNative } from '../../net/platform.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
-import type { AdmissionList } from '../../tracker/tracker.ts';
+import type { AdmissionList } from '../../tracker/base/admission.ts';
 import { ListFollower, QUIET_WAIT_MS, readFollowedList } from './list-file.ts';
 import { ListFileWatch, LOOK_MS, SETTLE_MS } from './list-file-watch.ts';
 

@@ -4,7 +4,8 @@ import { isLoopback } from '../../net/address.ts';
 import { type Closable, SocketSet } from '../../net/udp/socket-set.ts';
 import { FOLLOW_MS } from '../../net/wildcard-hosts.ts';
 import type { Logger } from '../../runtime/logger.ts';
-import type { MulticastGroup, Tracker } from '../../tracker/tracker.ts';
+import type { MulticastGroup } from '../../tracker/base/listen-address.ts';
+import type { Tracker } from '../../tracker/tracker.ts';
 import { formatGroup } from '../options/option-values.ts';
 
 /**

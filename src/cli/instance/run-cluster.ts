@@ -4,7 +4,7 @@ import { aboutOtherCluster } from '../../api/warnings/other-cluster.ts';
 import { plainText } from '../../api/warnings/phrase.ts';
 import { isLoopback } from '../../net/address.ts';
 import { readableLogLine } from '../../runtime/logger.ts';
-import type { MulticastGroup } from '../../tracker/tracker.ts';
+import type { MulticastGroup } from '../../tracker/base/listen-address.ts';
 import { CommandError } from '../command-error.ts';
 import { formatGroup } from '../options/option-values.ts';
 import { type ChildEnd, howItEnded } from '../processes/child-command.ts';

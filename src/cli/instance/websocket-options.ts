@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from '@commander-js/extra-typings';
-import type { WebSocketSettings } from '../../tracker/front-ends/websocket/websocket-front-end.ts';
+import type { WebSocketSettings } from '../../tracker/base/tracker-options.ts';
 
 const NONE = 'none';
 

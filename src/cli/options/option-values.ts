@@ -14,9 +14,8 @@ import { isMulticast } from '../../net/discovery/multicast-interface.ts';
 import { isNetwork } from '../../net/proxies/network-list.ts';
 import type { LogLevel } from '../../runtime/logger.ts';
 import { visibleText } from '../../runtime/text/visible-text.ts';
-import type { ListenAddress } from '../../tracker/base/listen-address.ts';
+import type { ListenAddress, MulticastGroup } from '../../tracker/base/listen-address.ts';
 import { MOST_SERVE_THREADS } from '../../tracker/threads/thread-count.ts';
-import type { MulticastGroup } from '../../tracker/tracker.ts';
 
 export const LOG_LEVELS: readonly LogLevel[] = ['silent', 'fatal', 'error', 'warn', 'info', 'debug', 'trace'];
 /** Longest name of a cluster or an instance, characters. */

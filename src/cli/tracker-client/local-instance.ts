@@ -3,7 +3,7 @@ import { notedInstances } from '../../api/access/local-token.ts';
 import { SettingsSchema } from '../../api/schemas.ts';
 import { familyOf, isWildcard, withoutZone } from '../../net/address.ts';
 import { addressKind } from '../../net/address-kind.ts';
-import type { MulticastGroup } from '../../tracker/tracker.ts';
+import type { MulticastGroup } from '../../tracker/base/listen-address.ts';
 import { instanceSettings } from '../options/configuration.ts';
 import { DEFAULT_GROUP, formatGroup, type TrackerAddress } from '../options/option-values.ts';
 import { askApi } from './api-client.ts';

@@ -1,6 +1,7 @@
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
 import { NotMasterError, type ReplicatedLog } from '../../cluster/replicated-log.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
+import type { AdmissionChange, AdmissionMode } from '../base/admission.ts';
 import {
   ADMISSION_ALLOW,
   ADMISSION_DENY,
@@ -12,7 +13,6 @@ import {
 } from '../base/log/operations.ts';
 import type { ClusterClock } from '../state/cluster-clock.ts';
 import { type ContentAdmission, MAX_LISTED } from '../state/content-admission.ts';
-import type { AdmissionChange, AdmissionMode } from '../tracker.ts';
 
 /** The admission list is full. */
 export class AdmissionError extends CodedError<'ADMISSION_LIST_FULL'> {

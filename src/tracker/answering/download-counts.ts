@@ -3,11 +3,9 @@ import { NotMasterError, type ReplicatedLog } from '../../cluster/replicated-log
 import { CodedError } from '../../runtime/coded-error.ts';
 import { LEVELS } from '../base/feature-levels.ts';
 import { BatchWriter, MAX_OPERATION_BYTES } from '../base/log/operations.ts';
+import type { DownloadCounts } from '../base/messages/forward-messages.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
 import { DEFAULT_LIMITS } from '../swarms/swarm-table.ts';
-
-/** How often each content was downloaded, as another tracker has counted it. */
-export type DownloadCounts = readonly (readonly [sha1: string, downloads: number])[];
 
 /** Counts of one change. */
 export const MAX_DOWNLOAD_COUNTS = 2_000;

@@ -2,6 +2,7 @@ import { EVENT_COMPLETED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
 import { COUNTER, type Counters } from '../base/counters.ts';
 import { LEVELS } from '../base/feature-levels.ts';
 import { FLAG_COMPLETED, FLAG_IPV6, OP_ANNOUNCE, OP_TOUCH } from '../base/log/operations.ts';
+import { DEFAULT_SOURCE_LIMITS, type SourceLimits } from '../base/tracker-options.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
 import type { PeerStore } from '../swarms/peer-store.ts';
 import { limitsAt, type SwarmTableLimits } from '../swarms/swarm-table.ts';
@@ -12,7 +13,7 @@ import { Newcomers } from './newcomers.ts';
 import { LOG, NOTHING, PeerLookup, TOUCH } from './peer-lookup.ts';
 import { Publications } from './publications.ts';
 import { RecentDownloads } from './recent-downloads.ts';
-import { DEFAULT_SOURCE_LIMITS, type Limit, type SourceLimits, SourceQuota, sourceOf } from './source-quota.ts';
+import { type Limit, SourceQuota, sourceOf } from './source-quota.ts';
 
 /**
  * Processes announces and selects peers for the replies. First `receive` decides whether an announce changes anything. If so,

@@ -4,13 +4,13 @@ import { MemoryLog } from '../../../test/harness/memory-log.ts';
 import { EVENT_NONE, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
 import { newCounters } from '../base/counters.ts';
 import { LEVELS } from '../base/feature-levels.ts';
+import { DEFAULT_SOURCE_LIMITS } from '../base/tracker-options.ts';
 import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
 import { FORGET_AFTER_SECONDS, type SwarmTable, type SwarmTableLimits } from '../swarms/swarm-table.ts';
 import { Announce } from './announce.ts';
 import { LogGroups } from './log-group.ts';
 import { DROP, PeerInfoSender, UNLISTED, WAIT } from './peer-info-sender.ts';
-import { DEFAULT_SOURCE_LIMITS } from './source-quota.ts';
 
 const LIMITS = { peers: 500, peersPerContent: 100 };
 

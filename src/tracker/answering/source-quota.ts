@@ -1,3 +1,4 @@
+import type { SourceLimits } from '../base/tracker-options.ts';
 import { CountingSketch } from '../swarms/counting-sketch.ts';
 import { HalfSipHash } from '../swarms/half-siphash.ts';
 import { HASH_WORDS } from '../swarms/info-hash-index.ts';
@@ -6,19 +7,6 @@ import { siteKey, sourceKey } from '../swarms/source-key.ts';
 import { FORGET_AFTER_SECONDS } from '../swarms/swarm-table.ts';
 import type { Announce } from './announce.ts';
 import { GROUPS, type LogGroups, MAX_BATCH_BYTES } from './log-group.ts';
-
-/** How many peers one source may have in the table. A source is an IPv4 address or an IPv6 /64 network. */
-export interface SourceLimits {
-  /** For all contents together. A source may also bring this many new contents to the tracker in a day. */
-  readonly peers: number;
-  readonly peersPerContent: number;
-}
-
-/**
- * These limits allow for a provider with thousands of customers behind one address, and for a machine that seeds hundreds of
- * thousands of torrents. A source at its limit uses about 16 MB of memory.
- */
-export const DEFAULT_SOURCE_LIMITS: SourceLimits = { peers: 300_000, peersPerContent: 1_000 };
 
 /** Why a peer is not listed. */
 export type Limit = 'peers' | 'contents' | 'peers-per-content' | 'site' | 'room';

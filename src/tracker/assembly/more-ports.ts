@@ -4,9 +4,9 @@ import { type OpenFailure, SocketSet, TOO_MANY } from '../../net/udp/socket-set.
 import { expandWildcards, FOLLOW_MS, isAbsent } from '../../net/wildcard-hosts.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import type { Logger } from '../../runtime/logger.ts';
+import type { HandedConnection } from '../base/connections.ts';
 import { addressOfKey, keyOfAddress, type ListenAddress } from '../base/listen-address.ts';
 import { listenForClients, type TcpListener } from '../front-ends/http/tcp-listener.ts';
-import type { HandedConnection } from '../tracker.ts';
 import { tryTcp, tryUdp } from './check-client-ports.ts';
 
 /** Where an instance serves clients. All hosts may be wildcards. */

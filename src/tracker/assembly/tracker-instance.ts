@@ -7,9 +7,10 @@ import type { Certificate } from '../../net/tls/certificate.ts';
 import type { WildcardWatch } from '../../net/wildcard-hosts.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
-import { DEFAULT_SOURCE_LIMITS, type SourceLimits } from '../answering/source-quota.ts';
-import { ABOUT_CLIENTS, levelProblem } from '../answering/users/required-level.ts';
+import { levelProblem } from '../answering/users/required-level.ts';
+import type { HandedConnection, WebSocketRequest } from '../base/connections.ts';
 import type { Content } from '../base/content.ts';
+import type { ContentsPage } from '../base/content-queries.ts';
 import {
   type Counters,
   GAUGE_CLUSTER_TIME_MS,
@@ -27,26 +28,18 @@ import {
 } from '../base/counters.ts';
 import { LEVELS } from '../base/feature-levels.ts';
 import { findDelay, findObstacle, NOT_PRIVATE, type Obstacle } from '../base/health.ts';
-import type { TrackerOptions } from '../base/tracker-options.ts';
-import type { Backups } from '../db-manager/backup/backups.ts';
+import { DEFAULT_SOURCE_LIMITS, type SourceLimits, type TrackerOptions } from '../base/tracker-options.ts';
+import type { Backup, Backups } from '../db-manager/backup/backups.ts';
 import { DumpCache, DumpThreads } from '../db-manager/dumps/dumps.ts';
 import { ContentsQueries } from '../db-manager/listing/contents-queries.ts';
 import { ListingClient } from '../db-manager/listing/listing-client.ts';
 import type { DatabaseClient } from '../db-manager/tables/database-client.ts';
-import type { PrivateApi } from '../db-manager/users/private-api.ts';
+import { ABOUT_CLIENTS, type PrivateApi } from '../db-manager/users/private-api.ts';
 import type { PageQuery } from '../db-manager/users/private-reader.ts';
 import type { TcpListener } from '../front-ends/http/tcp-listener.ts';
 import { WebSocketFrontEnd } from '../front-ends/websocket/websocket-front-end.ts';
 import type { ServeClient } from '../threads/serve/serve-client.ts';
-import type {
-  Backup,
-  ContentsPage,
-  HandedConnection,
-  InstanceSettings,
-  Tracker,
-  TrackerMetrics,
-  WebSocketRequest,
-} from '../tracker.ts';
+import type { InstanceSettings, Tracker, TrackerMetrics } from '../tracker.ts';
 import { keepHandingOver } from './keep-handing-over.ts';
 import type { MorePorts } from './more-ports.ts';
 

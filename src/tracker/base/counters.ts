@@ -1,5 +1,5 @@
 import { LATENCY_BUCKETS, latencyBucket } from '../../runtime/latency.ts';
-import { COUNTERS, type CounterName } from '../tracker.ts';
+import { COUNTERS, type CounterName } from './counter-names.ts';
 
 /**
  * Counters in shared memory. One thread writes them, and others can read them at any time. Values are float64, so that a counter

@@ -14,3 +14,9 @@ export function addressOfKey(key: string): ListenAddress {
   const [protocol, host, port] = key.split(' ');
   return { protocol: protocol as ListenAddress['protocol'], host, port: Number(port) };
 }
+
+/** The address and port of a multicast group. */
+export interface MulticastGroup {
+  readonly host: string;
+  readonly port: number;
+}

@@ -2,12 +2,10 @@ import type { CommitRule } from '../../cluster/consensus/commit-rule.ts';
 import type { EtcdAccess } from '../../cluster/etcd/etcd.ts';
 import type { MemberKeys } from '../../cluster/transport/member-key.ts';
 import type { MemberNetwork } from '../../cluster/transport/open-transport.ts';
+import type { Certificate } from '../../net/tls/certificate.ts';
+import type { HandshakeCounts } from '../../net/tls/handshake-counts.ts';
 import type { LogSettings } from '../../runtime/logger.ts';
-import type { SourceLimits } from '../answering/source-quota.ts';
-import type { WebSocketSettings } from '../front-ends/websocket/websocket-front-end.ts';
-import type { HttpsOptions } from '../threads/https/https-options.ts';
-import type { MulticastGroup } from '../tracker.ts';
-import type { ListenAddress } from './listen-address.ts';
+import type { ListenAddress, MulticastGroup } from './listen-address.ts';
 
 export interface TrackerOptions extends MemberKeys {
   /** The cluster's name. */
@@ -60,4 +58,33 @@ export interface TrackerOptions extends MemberKeys {
   readonly webSockets?: WebSocketSettings | undefined;
   /** How the threads of the instance log. By default they do not. */
   readonly logging?: LogSettings | undefined;
+}
+
+/** How many peers one source may have in the table. A source is an IPv4 address or an IPv6 /64 network. */
+export interface SourceLimits {
+  /** For all contents together. A source may also bring this many new contents to the tracker in a day. */
+  readonly peers: number;
+  readonly peersPerContent: number;
+}
+
+/**
+ * These limits allow for a provider with thousands of customers behind one address, and for a machine that seeds hundreds of
+ * thousands of torrents. A source at its limit uses about 16 MB of memory.
+ */
+export const DEFAULT_SOURCE_LIMITS: SourceLimits = { peers: 300_000, peersPerContent: 1_000 };
+
+export interface WebSocketSettings {
+  /** The origins whose pages may connect; all by default. An empty list refuses every WebSocket, also those of other programs. */
+  readonly origins?: readonly string[] | undefined;
+  /** For an IPv4 address or an IPv6 /64 network; DEFAULT_SOCKETS_PER_SOURCE by default. */
+  readonly socketsPerSource?: number | undefined;
+}
+
+/** How an instance serves HTTPS. */
+export interface HttpsOptions {
+  readonly certificate: Certificate;
+  /** The most HTTPS threads that may run. */
+  readonly threads: number;
+  /** Where those threads count their handshakes. */
+  readonly handshakes?: HandshakeCounts | undefined;
 }

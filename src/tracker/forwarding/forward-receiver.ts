@@ -2,7 +2,7 @@ import { type MemberId, NotMasterError, type ReplicatedLog } from '../../cluster
 import type { DatagramSlots } from '../../net/udp/datagram-slots.ts';
 import type { StallWatch } from '../../runtime/threads/stall-watch.ts';
 import { isKeptStop } from '../answering/late-announces.ts';
-import { BundleReader } from './datagram-bundle.ts';
+import { BundleReader } from '../base/messages/datagram-bundle.ts';
 import {
   decodeRequest,
   encodeOutcome,
@@ -15,11 +15,11 @@ import {
   KIND_REQUEST,
   type Outcome,
   refused,
-} from './forward-messages.ts';
+  type WayStamp,
+} from '../base/messages/forward-messages.ts';
 import { ForwardedSocket } from './forwarded-socket.ts';
 import type { RequestForwarder } from './request-forwarder.ts';
 import { KEEP_MS } from './unanswered-datagrams.ts';
-import type { WayStamp } from './way-stamp.ts';
 
 /**
  * Receives messages about clients from other instances: forwarded requests if this instance is the master, replies if it is a

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, type TestContext, test } from 'node:test';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { COUNTER } from '../base/counters.ts';
-import type { ForwardedRequest, Outcome } from './forward-messages.ts';
+import type { ForwardedRequest, Outcome } from '../base/messages/forward-messages.ts';
 import { elect, threeInstances } from './testing/test-instances.ts';
 
 describe('requests from a slave to the master', () => {

@@ -2,9 +2,9 @@ import type { MemberId } from '../../cluster/replicated-log.ts';
 import type { AddressFamily } from '../../net/address.ts';
 import { DatagramSlots, ENDPOINT_PORT_MASK, ENDPOINT_WORDS } from '../../net/udp/datagram-slots.ts';
 import { BATCH_SLOTS, RECEIVE_STRIDE, SEND_STRIDE, type UdpSocket } from '../../net/udp/udp-socket.ts';
-import { type BundleReader, BundleWriter } from './datagram-bundle.ts';
-import { KIND_DATAGRAMS, KIND_REPLIES } from './forward-messages.ts';
-import { isSameStamp, type WayStamp } from './way-stamp.ts';
+import { type BundleReader, BundleWriter } from '../base/messages/datagram-bundle.ts';
+import { KIND_DATAGRAMS, KIND_REPLIES, type WayStamp } from '../base/messages/forward-messages.ts';
+import { isSameStamp } from './way-stamp.ts';
 
 /**
  * Presents the clients of slaves to the master as if they used a UDP socket of its own. Datagrams arrive in bundles from the

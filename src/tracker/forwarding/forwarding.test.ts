@@ -7,8 +7,8 @@ import { MAX_MESSAGES_QUEUED_BYTES } from '../../cluster/engine/message-flow.ts'
 import { BATCH_SLOTS } from '../../net/udp/udp-socket.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { COUNTER } from '../base/counters.ts';
-import { bundleCount } from './datagram-bundle.ts';
-import { KIND_DATAGRAMS, KIND_OUTCOME, KIND_REPLIES, KIND_REQUEST } from './forward-messages.ts';
+import { bundleCount } from '../base/messages/datagram-bundle.ts';
+import { KIND_DATAGRAMS, KIND_OUTCOME, KIND_REPLIES, KIND_REQUEST } from '../base/messages/forward-messages.ts';
 import {
   announceRequest,
   answerAtOnce,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { otherMember } from '../../../test/harness/memory-tracker.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
-import { KIND_OUTCOME } from './forward-messages.ts';
+import { KIND_OUTCOME } from '../base/messages/forward-messages.ts';
 import {
   byNumber,
   connectRequest,

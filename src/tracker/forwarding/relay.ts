@@ -3,9 +3,8 @@ import type { AddressFamily } from '../../net/address.ts';
 import { DatagramSlots } from '../../net/udp/datagram-slots.ts';
 import { RECEIVE_STRIDE } from '../../net/udp/udp-socket.ts';
 import type { LateDatagrams } from '../answering/late-announces.ts';
-import { type BundleReader, BundleWriter } from './datagram-bundle.ts';
-import { KIND_DATAGRAMS, KIND_REPLIES } from './forward-messages.ts';
-import type { WayStamp } from './way-stamp.ts';
+import { type BundleReader, BundleWriter } from '../base/messages/datagram-bundle.ts';
+import { KIND_DATAGRAMS, KIND_REPLIES, type WayStamp } from '../base/messages/forward-messages.ts';
 
 /**
  * Relays datagrams to the master for slaves that cannot reach it. To the master they look like datagrams of this instance's

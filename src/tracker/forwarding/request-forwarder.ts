@@ -15,7 +15,7 @@ import {
 import { RECEIVE_STRIDE, SEND_STRIDE, type UdpSocket } from '../../net/udp/udp-socket.ts';
 import type { LateDatagrams } from '../answering/late-announces.ts';
 import { COUNTER, type Counters } from '../base/counters.ts';
-import { type BundleReader, BundleWriter, bundleCount } from './datagram-bundle.ts';
+import { type BundleReader, BundleWriter, bundleCount } from '../base/messages/datagram-bundle.ts';
 import {
   decodeOutcome,
   encodeRequest,
@@ -27,7 +27,7 @@ import {
   type Outcome,
   STATUS_REFUSED,
   stallOf,
-} from './forward-messages.ts';
+} from '../base/messages/forward-messages.ts';
 import { Relay } from './relay.ts';
 import { UnansweredDatagrams } from './unanswered-datagrams.ts';
 import { WayStamps } from './way-stamp.ts';

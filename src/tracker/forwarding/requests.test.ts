@@ -14,8 +14,8 @@ import { NotMasterError, RemovalError, UncertainError } from '../../cluster/repl
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { COUNTER } from '../base/counters.ts';
 import { ADMISSION_ALLOW, ADMISSION_DENY } from '../base/log/operations.ts';
+import type { Outcome } from '../base/messages/forward-messages.ts';
 import { TestInstance } from '../testing/test-cluster.ts';
-import type { Outcome } from './forward-messages.ts';
 
 const IP = [127, 0, 0, 7];
 

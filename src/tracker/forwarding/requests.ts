@@ -4,11 +4,11 @@ import { downloadCountsProblem, raiseDownloadCounts } from '../answering/downloa
 import type { LogGroups } from '../answering/log-group.ts';
 import { PrivateChanges } from '../answering/users/private-changes.ts';
 import { levelOf, levelProblem } from '../answering/users/required-level.ts';
+import { type ForwardedRequest, type Outcome, refused, STATUS_DONE } from '../base/messages/forward-messages.ts';
 import type { ForwardedHttp, HttpClient } from '../front-ends/http/forwarded-http.ts';
 import type { HttpFrontEnd, RespondHttp } from '../front-ends/http/http-front-end.ts';
 import type { AppliedIndex } from '../state/applied-index.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
-import { type ForwardedRequest, type Outcome, refused, STATUS_DONE } from './forward-messages.ts';
 import type { RequestForwarder } from './request-forwarder.ts';
 
 /**

@@ -16,10 +16,9 @@ import {
 } from '../../net/udp/datagram-slots.ts';
 import { RECEIVE_STRIDE } from '../../net/udp/udp-socket.ts';
 import type { LateDatagrams } from '../answering/late-announces.ts';
+import { BundleWriter } from '../base/messages/datagram-bundle.ts';
+import { KIND_DATAGRAMS, type WayStamp } from '../base/messages/forward-messages.ts';
 import { HalfSipHash } from '../swarms/half-siphash.ts';
-import { BundleWriter } from './datagram-bundle.ts';
-import { KIND_DATAGRAMS } from './forward-messages.ts';
-import type { WayStamp } from './way-stamp.ts';
 
 /**
  * Keeps copies of client datagrams that are not answered yet: a slave has forwarded them, or a master waits for its lease. They

@@ -1,25 +1,5 @@
 import { randomInt } from 'node:crypto';
-
-/**
- * Says on which way a slave forwarded a request. When its way to the master changes, the slave sends its unanswered requests again,
- * but their first copies may still be under way: in a connection that is stuck, or at a relay. One that arrived after the client had its
- * reply would undo the client's next announce. Two rules prevent that:
- *
- * - The master ignores a copy for an earlier term, or with a lower `way` than the slave has used since.
- * - The slave accepts only replies with the stamp of its current way.
- *
- * So when a client has its reply, every other copy has been processed already or never will be.
- *
- * Releases up to 0.3.0 send no stamps and ignore them. Messages without a stamp are always accepted.
- */
-export interface WayStamp {
-  /** Random for each process, since `way` starts again with it. */
-  readonly run: number;
-  /** The term of the master that the request is for, modulo 2^32. */
-  readonly term: number;
-  /** Grows with each change of the way. */
-  readonly way: number;
-}
+import type { WayStamp } from '../base/messages/forward-messages.ts';
 
 export function isSameStamp(a: WayStamp | undefined, b: WayStamp | undefined): boolean {
   return a?.run === b?.run && a?.term === b?.term && a?.way === b?.way;

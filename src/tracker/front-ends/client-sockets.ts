@@ -7,8 +7,7 @@ import type { TcpAcceptor } from '../../net/tcp/tcp-acceptor.ts';
 import { openUdpSocket } from '../../net/udp/open-udp-socket.ts';
 import { type Closable, type OpenFailure, SocketSet, SPARE_ADDRESSES } from '../../net/udp/socket-set.ts';
 import { SocketError, type UdpSocket } from '../../net/udp/udp-socket.ts';
-import { addressOfKey } from '../base/listen-address.ts';
-import type { MulticastGroup } from '../tracker.ts';
+import { addressOfKey, type MulticastGroup } from '../base/listen-address.ts';
 
 /** Starts to answer on each kind of socket. The result is closed just before the socket. */
 export interface FrontEnds {

@@ -1,8 +1,8 @@
 import type { TestContext } from 'node:test';
 import { hashPasskey } from '../answering/users/passkeys.ts';
 import { NEWEST_LEVEL } from '../base/feature-levels.ts';
+import { STATUS_DONE } from '../base/messages/forward-messages.ts';
 import type { PrivateChange } from '../base/user-records.ts';
-import { STATUS_DONE } from '../forwarding/forward-messages.ts';
 import { MemoryUsers } from './memory-users.ts';
 import { TestCluster } from './test-cluster.ts';
 

@@ -11,9 +11,9 @@ import {
   type TotalsChange,
   type User,
 } from '../../base/user-records.ts';
-import { PrivateChangeError } from '../../db-manager/users/private-api.ts';
 import type { PrivateState } from '../../state/users/private-state.ts';
 import type { SiteContents } from '../../state/users/site-contents.ts';
+import { PrivateChangeError } from './private-change-error.ts';
 
 /** Returns the users as they are after the change. @throws {PrivateChangeError} */
 export function changedUsers(state: PrivateState, { users = [], removeUsers }: PrivateChange): User[] {

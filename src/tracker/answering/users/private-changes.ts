@@ -9,16 +9,15 @@ import {
   OP_ADMISSION_ADD,
   OP_ADMISSION_REMOVE,
 } from '../../base/log/operations.ts';
-import { encodeChange, KIND_CHANGE, KIND_LEVEL_3_CHANGE } from '../../base/log/private-operations.ts';
+import { encodeChange, KIND_CHANGE, KIND_LEVEL_3_CHANGE, newFeedId } from '../../base/log/private-operations.ts';
 import type { PrivateChange } from '../../base/user-records.ts';
-import { PrivateChangeError } from '../../db-manager/users/private-api.ts';
-import { newFeedId } from '../../db-manager/users/private-tables.ts';
 import { MAX_LISTED } from '../../state/content-admission.ts';
 import type { TrackerState } from '../../state/tracker-state.ts';
 import { AdmissionError } from '../admission-change.ts';
 import type { LogGroups } from '../log-group.ts';
 import { changedContents, changedUsers, checkedPair, checkedTotals, patched } from './changed-records.ts';
 import { Departures } from './departures.ts';
+import { PrivateChangeError } from './private-change-error.ts';
 import { levelOf, levelProblem } from './required-level.ts';
 
 const MAX_WAITING = 64;

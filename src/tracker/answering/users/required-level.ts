@@ -1,14 +1,7 @@
 import { type ClusterStatus, NotMasterError } from '../../../cluster/replicated-log.ts';
 import { LEVELS } from '../../base/feature-levels.ts';
 import type { PrivateChange } from '../../base/user-records.ts';
-import { PrivateChangeError, type PrivateQuestion } from '../../db-manager/users/private-api.ts';
-
-/** Below level 4 these have no true answer. */
-export const ABOUT_CLIENTS: ReadonlySet<PrivateQuestion> = new Set([
-  'clientsOfUser',
-  'clientsOfContent',
-  'clientsFeed',
-]);
+import { PrivateChangeError } from './private-change-error.ts';
 
 /** Returns the feature level that a change needs. Members below it would ignore a part of the change. */
 export function levelOf({ site, users, contents, removalReason, totals, removeClients }: PrivateChange): number {

@@ -3,6 +3,7 @@
  * A change continues with a `LoggedChange` as JSON. reports.ts describes the other kinds.
  */
 
+import { randomBytes } from 'node:crypto';
 import {
   CORRECTABLE,
   NEW_SITE,
@@ -131,3 +132,7 @@ const isChange = recordOf({
   totals: listOf(isTotalsChange),
   feedId: isText,
 });
+
+export function newFeedId(): string {
+  return randomBytes(8).toString('hex');
+}

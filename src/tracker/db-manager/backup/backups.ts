@@ -1,11 +1,11 @@
 import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Readable } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { BACKUP_COPY, SNAPSHOT_FOLDER } from '../../../cluster/engine/snapshot-files.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
 import { LARGE_READS, packed } from '../../../runtime/files/packed-file.ts';
 import { programVersion } from '../../../runtime/program-version.ts';
-import type { Backup } from '../../tracker.ts';
 import type { DatabaseClient } from '../tables/database-client.ts';
 import { BACKUP_VERSION, type BackupHeader, formatBackupHeader } from './backup-header.ts';
 
@@ -97,3 +97,10 @@ export class Backups {
 
 const ATTEMPTS = 10;
 const RETRY_MS = 1_000;
+
+/** A backup on its way to the client who asked for it. */
+export interface Backup {
+  readonly header: BackupHeader;
+  /** The bytes of the file. Read them to the end, or destroy the stream. */
+  readonly content: Readable;
+}

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { type Content, type ContentsSort, contentNumbers } from '../../base/content.ts';
-import type { ContentsOrder } from '../../tracker.ts';
+import type { ContentsOrder } from '../../base/content-queries.ts';
 import { ContentsIndex, type IndexQuery } from './contents-index.ts';
 
 const sha1Of = (n: number) => n.toString(16).padStart(40, '0');

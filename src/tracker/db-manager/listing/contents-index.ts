@@ -1,7 +1,7 @@
 import { formatInfoHash, INFO_HASH_BYTES } from '../../../bittorrent/info-hash.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
 import { type ContentNumber, type ContentsSort, contentNumbers } from '../../base/content.ts';
-import type { ContentsOrder } from '../../tracker.ts';
+import type { ContentsOrder } from '../../base/content-queries.ts';
 import { formatCursor, parseCursor } from './cursor.ts';
 import { FirstRows } from './first-rows.ts';
 

@@ -1,4 +1,4 @@
-import type { ContentDetail, ContentsPage, ContentsQuery, PeersQuery } from '../../tracker.ts';
+import type { ContentDetail, ContentsPage, ContentsQuery, PeersQuery } from '../../base/content-queries.ts';
 import type { DatabaseClient } from '../tables/database-client.ts';
 import type { RowsPage, RowsQuery, TableName } from '../tables/table-rows.ts';
 import type { ListingClient } from './listing-client.ts';

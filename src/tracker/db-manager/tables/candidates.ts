@@ -1,5 +1,6 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { formatInfoHash, parseInfoHash } from '../../../bittorrent/info-hash.ts';
+import type { ContentsQuery } from '../../base/content-queries.ts';
 import {
   OP_CONTENT,
   OP_FORGET,
@@ -10,7 +11,6 @@ import {
   SHARED_PUBLISHED,
   SHARED_TIME,
 } from '../../base/log/operations.ts';
-import type { ContentsQuery } from '../../tracker.ts';
 import { type ContentsByName, MAX_PREFIX_MATCHES } from './contents-by-name.ts';
 import type { IndexedBatch } from './database.ts';
 import { infoHashAt, prefix } from './database-writer.ts';

@@ -1,16 +1,9 @@
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
 import { closeQuietly, storageError } from '../../../runtime/files/sqlite-file.ts';
+import type { AdmissionMode, AdmissionPage, AdmissionQuery } from '../../base/admission.ts';
 import type { Content } from '../../base/content.ts';
+import type { ContentDetail, ContentsPage, ContentsQuery, PeersQuery } from '../../base/content-queries.ts';
 import { ADMISSION_ALLOW, ADMISSION_DENY } from '../../base/log/operations.ts';
-import type {
-  AdmissionMode,
-  AdmissionPage,
-  AdmissionQuery,
-  ContentDetail,
-  ContentsPage,
-  ContentsQuery,
-  PeersQuery,
-} from '../../tracker.ts';
 import { readSite } from '../users/private-tables.ts';
 import { Candidates, type Selection } from './candidates.ts';
 import { ContentsByName, TooManyMatchesError } from './contents-by-name.ts';

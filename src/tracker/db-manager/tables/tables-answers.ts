@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { openSqliteReader } from '../../../runtime/files/sqlite-file.ts';
-import type { ContentsQuery, PeersQuery } from '../../tracker.ts';
+import type { ContentsQuery, PeersQuery } from '../../base/content-queries.ts';
 import type { PrivateQuestion } from '../users/private-api.ts';
 import { PrivateReader } from '../users/private-reader.ts';
 import { ContentsReader } from './contents-reader.ts';

@@ -1,13 +1,5 @@
-import { CodedError } from '../../../runtime/coded-error.ts';
 import type { PrivateChange } from '../../base/user-records.ts';
 import type { PrivateReader } from './private-reader.ts';
-
-/** A change was refused as a whole. */
-export class PrivateChangeError extends CodedError<
-  'NOT_MASTER' | 'OLD_MEMBERS' | 'PASSKEY_TAKEN' | 'HASH_TAKEN' | 'NO_USER' | 'TOO_MANY_USERS' | 'OVERLOADED'
-> {
-  override readonly name = 'PrivateChangeError';
-}
 
 export type PrivateQuestion = Exclude<keyof PrivateReader, 'close'>;
 
@@ -30,3 +22,10 @@ export interface PrivateApi {
     ...parameters: Parameters<PrivateReader[Question]>
   ): Promise<ReturnType<PrivateReader[Question]>>;
 }
+
+/** Below level 4 these have no true answer. */
+export const ABOUT_CLIENTS: ReadonlySet<PrivateQuestion> = new Set([
+  'clientsOfUser',
+  'clientsOfContent',
+  'clientsFeed',
+]);

@@ -1,7 +1,7 @@
-import { randomBytes } from 'node:crypto';
 import type { DatabaseSync } from 'node:sqlite';
 import { requireLevel } from '../../../runtime/files/sqlite-file.ts';
 import { LEVELS } from '../../base/feature-levels.ts';
+import { newFeedId } from '../../base/log/private-operations.ts';
 import { NEW_SITE, type Site, type User } from '../../base/user-records.ts';
 import type { Gap } from './counting/first-report.ts';
 
@@ -128,10 +128,6 @@ export function hasPrivateTables(db: DatabaseSync, schema = 'main'): boolean {
 
 function hasTable(db: DatabaseSync, schema: string, name: string): boolean {
   return db.prepare(`SELECT 1 FROM ${schema}.sqlite_schema WHERE name = ?`).get(name) !== undefined;
-}
-
-export function newFeedId(): string {
-  return randomBytes(8).toString('hex');
 }
 
 /**

@@ -14,7 +14,7 @@ import type { UdpSocket } from '../../../net/udp/udp-socket.ts';
 import { StallWatch } from '../../../runtime/threads/stall-watch.ts';
 import { LateDatagrams } from '../../answering/late-announces.ts';
 import { newCounters } from '../../base/counters.ts';
-import type { ForwardedRequest, Outcome } from '../forward-messages.ts';
+import type { ForwardedRequest, Outcome } from '../../base/messages/forward-messages.ts';
 import { ForwardReceiver } from '../forward-receiver.ts';
 import { RequestForwarder } from '../request-forwarder.ts';
 

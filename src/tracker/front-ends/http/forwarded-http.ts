@@ -2,7 +2,7 @@ import type { ReplicatedLog } from '../../../cluster/replicated-log.ts';
 import type { StallWatch } from '../../../runtime/threads/stall-watch.ts';
 import { DOUBT_MS, isKeptStop, LONGEST_WAIT_MS } from '../../answering/late-announces.ts';
 import type { LocalPeers } from '../../answering/local-peers.ts';
-import { STATUS_REFUSED, stallOf } from '../../forwarding/forward-messages.ts';
+import { STATUS_REFUSED, stallOf } from '../../base/messages/forward-messages.ts';
 import type { RequestForwarder } from '../../forwarding/request-forwarder.ts';
 import type { PrivateState } from '../../state/users/private-state.ts';
 import type { HttpFrontEnd, RespondHttp } from './http-front-end.ts';

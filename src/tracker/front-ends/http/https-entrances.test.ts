@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { MessageChannel } from 'node:worker_threads';
 import { COUNTER, newCounters } from '../../base/counters.ts';
-import { SENT, TAKEN } from '../../threads/https/https-messages.ts';
-import { HttpsEntrances, KEEPS_UP_BELOW, RUN_LENGTH } from './https-entrances.ts';
+import { HttpsEntrances, KEEPS_UP_BELOW, RUN_LENGTH, SENT, TAKEN } from './https-entrances.ts';
 
 /** The threads take nothing unless the test says so. */
 function newEntrances(t: TestContext, threads: number, mostBacklog = 100) {

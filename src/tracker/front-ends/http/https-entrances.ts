@@ -1,6 +1,6 @@
+import type { MessagePort } from 'node:worker_threads';
 import { sourceNetwork } from '../../../net/source-network.ts';
 import { COUNTER, type Counters } from '../../base/counters.ts';
-import { type Arrival, type Entrance, SENT, TAKEN } from '../../threads/https/https-messages.ts';
 
 /** This many connections in a row go to the same thread, if it keeps up. */
 export const RUN_LENGTH = 256;
@@ -72,3 +72,22 @@ export class HttpsEntrances {
 function waitingAt({ backlog }: Entrance): number {
   return (backlog[SENT] - backlog[TAKEN]) | 0;
 }
+
+/** A serve thread's way to one HTTPS thread. */
+export interface Entrance {
+  readonly port: MessagePort;
+  readonly backlog: Backlog;
+  /** See `HttpsLimits.backlog`. */
+  readonly mostBacklog: number;
+}
+
+/** Two shared numbers: the arrivals that were sent to a thread, and those that no longer wait for their handshake to begin. */
+export type Backlog = Int32Array<SharedArrayBuffer>;
+export const SENT = 0;
+export const TAKEN = 1;
+
+/**
+ * A connection before its handshake. The receiver owns the descriptor. `head` is what the client has sent, and `host` is its address.
+ * `isProxied` is true if a header of the PROXY protocol has named that address.
+ */
+export type Arrival = readonly [fd: number, head: string, host: string, isProxied: boolean];

@@ -2,8 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { TrustedProxies } from '../../../net/proxies/trusted-proxies.ts';
 import { type OpenFailure, SocketSet, SPARE_ADDRESSES } from '../../../net/udp/socket-set.ts';
-import { MAX_EARLY_CONNECTIONS } from '../../threads/serve/serve-client.ts';
-import type { HandedConnection } from '../../tracker.ts';
+import { type HandedConnection, MAX_EARLY_CONNECTIONS } from '../../base/connections.ts';
 import { UnfinishedRequests, type UnservedClient } from './unfinished-requests.ts';
 
 /** Accepts TCP connections from clients on systems other than Linux, where the serve thread cannot. */

@@ -8,8 +8,8 @@ import { ANSWER, type PeerInfoSender, REFUSED, UNLISTED, WAIT } from '../../answ
 import { receiveDatagram, SCRAPE_NEEDS_HTTP } from '../../answering/users/private-datagrams.ts';
 import type { PrivateGate } from '../../answering/users/private-gate.ts';
 import { COUNTER, type Counters, countLatency, LATENCY_ANSWER } from '../../base/counters.ts';
-import { BundleReader, BundleWriter } from '../../forwarding/datagram-bundle.ts';
-import { KIND_DATAGRAMS } from '../../forwarding/forward-messages.ts';
+import { BundleReader, BundleWriter } from '../../base/messages/datagram-bundle.ts';
+import { KIND_DATAGRAMS } from '../../base/messages/forward-messages.ts';
 import { KEEP_MS } from '../../forwarding/unanswered-datagrams.ts';
 import type { TrackerState } from '../../state/tracker-state.ts';
 import type { LeaseGate } from './lease-gate.ts';

@@ -1,4 +1,4 @@
-import { KIND_BROWSERS } from '../../forwarding/forward-messages.ts';
+import { KIND_BROWSERS } from '../../base/messages/forward-messages.ts';
 import type { Id, SwarmCounts } from './client-messages.ts';
 import { encodeRecord, type InstanceRecord } from './instance-messages.ts';
 import { EXPIRY_MS, MAX_PEERS } from './websocket-limits.ts';

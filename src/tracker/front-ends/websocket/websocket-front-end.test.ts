@@ -7,13 +7,14 @@ import { type TestContext, test } from 'node:test';
 import { MemoryLog } from '../../../../test/harness/memory-log.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
 import { COUNTER, newCounters } from '../../base/counters.ts';
+import type { WebSocketSettings } from '../../base/tracker-options.ts';
 import type { Judge } from './admission.ts';
 import { PING_MS, SILENCE_MS } from './browser-socket.ts';
 import { MAX_MESSAGE_BYTES } from './client-messages.ts';
 import { Switchboard } from './switchboard.ts';
 import { announceOf, FILM, idOf } from './testing/test-browsers.ts';
 import { TestSocket } from './testing/test-socket.ts';
-import { WebSocketFrontEnd, type WebSocketSettings } from './websocket-front-end.ts';
+import { WebSocketFrontEnd } from './websocket-front-end.ts';
 import { EXPIRY_MS } from './websocket-limits.ts';
 
 /** Serves real sockets with a clock that only `pass` advances. The path of a request names its client. */

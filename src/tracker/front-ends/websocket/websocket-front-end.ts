@@ -4,21 +4,15 @@ import type { WebSocket, WebSocketServer } from 'ws';
 import type { MemberId, ReplicatedLog } from '../../../cluster/replicated-log.ts';
 import { sourceNetwork } from '../../../net/source-network.ts';
 import type { Logger } from '../../../runtime/logger.ts';
+import type { WebSocketRequest } from '../../base/connections.ts';
 import { COUNTER, type Counters } from '../../base/counters.ts';
-import { KIND_BROWSERS } from '../../forwarding/forward-messages.ts';
-import type { WebSocketRequest } from '../../tracker.ts';
+import { KIND_BROWSERS } from '../../base/messages/forward-messages.ts';
+import type { WebSocketSettings } from '../../base/tracker-options.ts';
 import { AdmissionQueue, type Judge } from './admission.ts';
 import { BrowserSocket, CLOSE_GOING_AWAY } from './browser-socket.ts';
 import { ClientMessageError, MAX_MESSAGE_BYTES, parseClientMessage } from './client-messages.ts';
 import { Switchboard } from './switchboard.ts';
 import { Allowance, DEFAULT_SOCKETS_PER_SOURCE, MAX_SOCKETS } from './websocket-limits.ts';
-
-export interface WebSocketSettings {
-  /** The origins whose pages may connect; all by default. An empty list refuses every WebSocket, also those of other programs. */
-  readonly origins?: readonly string[] | undefined;
-  /** For an IPv4 address or an IPv6 /64 network; DEFAULT_SOCKETS_PER_SOURCE by default. */
-  readonly socketsPerSource?: number | undefined;
-}
 
 export interface WebSocketFrontEndOptions extends WebSocketSettings {
   readonly log: Pick<ReplicatedLog, 'status' | 'on' | 'send'> & {

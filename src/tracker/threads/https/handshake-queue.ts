@@ -1,6 +1,6 @@
 import { sourceNetwork } from '../../../net/source-network.ts';
+import type { Arrival } from '../../front-ends/http/https-entrances.ts';
 import { FairQueue } from './fair-queue.ts';
-import type { Arrival } from './https-messages.ts';
 
 /** Each arrival is passed to exactly one of these functions. */
 export interface ArrivalHandlers {

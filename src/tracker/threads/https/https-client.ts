@@ -6,10 +6,11 @@ import { countHandshake, type HandshakeCounts, type HandshakeOutcome } from '../
 import { TlsConnection } from '../../../net/tls/tls-connection.ts';
 import type { TlsSession } from '../../../net/tls/tls-session.ts';
 import type { StallWatch } from '../../../runtime/threads/stall-watch.ts';
+import type { SecureConnection } from '../../base/connections.ts';
 import { replyHead } from '../../front-ends/http/http-reply-head.ts';
 import { mayBeUnfinished, parseRequestHead, type TrackerRequestHead } from '../../front-ends/http/http-request-head.ts';
-import type { SecureConnection } from '../serve/serve-messages.ts';
-import type { Arrival, Request } from './https-messages.ts';
+import type { Arrival } from '../../front-ends/http/https-entrances.ts';
+import type { Request } from './https-messages.ts';
 import type { WaitingClients } from './waiting-clients.ts';
 
 /** What the clients of one thread share. */

@@ -1,7 +1,9 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { HandshakeCounts } from '../../../net/tls/handshake-counts.ts';
 import type { Credentials } from '../../../net/tls/tls-context.ts';
-import type { SecureConnection, ServeOptions } from '../serve/serve-messages.ts';
+import type { SecureConnection } from '../../base/connections.ts';
+import type { Backlog } from '../../front-ends/http/https-entrances.ts';
+import type { ServeOptions } from '../serve/serve-messages.ts';
 
 // The messages of each connection are tuples, and their bytes are strings with one character for each byte. Both are much cheaper to copy
 // between threads than objects and typed arrays.
@@ -33,25 +35,6 @@ export type HttpsNotice =
   | { readonly type: 'connection'; readonly connection: SecureConnection }
   /** How many connections it has closed before their first request since the last notice, because it had too many. */
   | { readonly type: 'refused'; readonly count: number };
-
-/** A serve thread's way to one HTTPS thread. */
-export interface Entrance {
-  readonly port: MessagePort;
-  readonly backlog: Backlog;
-  /** See `HttpsLimits.backlog`. */
-  readonly mostBacklog: number;
-}
-
-/** Two shared numbers: the arrivals that were sent to a thread, and those that no longer wait for their handshake to begin. */
-export type Backlog = Int32Array<SharedArrayBuffer>;
-export const SENT = 0;
-export const TAKEN = 1;
-
-/**
- * A connection before its handshake. The receiver owns the descriptor. `head` is what the client has sent, and `host` is its address.
- * `isProxied` is true if a header of the PROXY protocol has named that address.
- */
-export type Arrival = readonly [fd: number, head: string, host: string, isProxied: boolean];
 
 /** An announce or a scrape. Each gets one `Reply`. `client` is the address behind trusted proxies; for `delayMs` see `HttpClient`. */
 export type Request = readonly [

@@ -8,19 +8,12 @@ import { Logger } from '../../../runtime/logger.ts';
 import { answerCalls, notify } from '../../../runtime/threads/answer-calls.ts';
 import { STALL_TURN_MS, StallWatch } from '../../../runtime/threads/stall-watch.ts';
 import { lowerThreadPriority } from '../../../runtime/threads/thread-priority.ts';
+import { type Arrival, TAKEN } from '../../front-ends/http/https-entrances.ts';
 import { HEAD_MS } from '../../front-ends/http/unfinished-requests.ts';
 import { HandshakeQueue } from './handshake-queue.ts';
 import { type ClientContext, HttpsClient } from './https-client.ts';
 import { httpsLimits, IDLE_MS } from './https-limits.ts';
-import {
-  type Arrival,
-  type HttpsCalls,
-  type HttpsNotice,
-  type HttpsThreadOptions,
-  type Reply,
-  type Request,
-  TAKEN,
-} from './https-messages.ts';
+import type { HttpsCalls, HttpsNotice, HttpsThreadOptions, Reply, Request } from './https-messages.ts';
 import { TurnPace } from './turn-pace.ts';
 import { WaitingClients } from './waiting-clients.ts';
 

@@ -5,21 +5,14 @@ import type { Certificate } from '../../../net/tls/certificate.ts';
 import { type Credentials, TICKET_KEY_BYTES } from '../../../net/tls/tls-context.ts';
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
+import type { SecureConnection } from '../../base/connections.ts';
 import { COUNTER, type Counters } from '../../base/counters.ts';
+import type { HttpsOptions } from '../../base/tracker-options.ts';
 import type { ForwardedHttp } from '../../front-ends/http/forwarded-http.ts';
-import type { SecureConnection, ServeOptions } from '../serve/serve-messages.ts';
+import { type Backlog, type Entrance, SENT } from '../../front-ends/http/https-entrances.ts';
+import type { ServeOptions } from '../serve/serve-messages.ts';
 import { httpsLimits } from './https-limits.ts';
-import {
-  type Backlog,
-  type Entrance,
-  type HttpsCalls,
-  type HttpsNotice,
-  type HttpsThreadOptions,
-  type Reply,
-  type Request,
-  SENT,
-} from './https-messages.ts';
-import type { HttpsOptions } from './https-options.ts';
+import type { HttpsCalls, HttpsNotice, HttpsThreadOptions, Reply, Request } from './https-messages.ts';
 
 export interface HttpsThreadsOptions extends Pick<ServeOptions, 'announceUrls' | 'trustedProxies' | 'logging'> {
   readonly https?: HttpsOptions | undefined;

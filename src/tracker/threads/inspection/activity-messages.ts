@@ -2,7 +2,7 @@
 // Later releases may append fields. Releases up to 0.6.0 ignore both kinds.
 
 import { MalformedError, WireReader, WireWriter } from '../../../cluster/transport/wire.ts';
-import { KIND_ACTIVITY_REPORT } from '../../forwarding/forward-messages.ts';
+import { KIND_ACTIVITY_REPORT } from '../../base/messages/forward-messages.ts';
 import type { Activity } from './activity.ts';
 
 const REPORT_BYTES = 1 + 5 * 8;

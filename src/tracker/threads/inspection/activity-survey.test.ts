@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MemoryLog } from '../../../../test/harness/memory-log.ts';
-import { KIND_ACTIVITY_REPORT } from '../../forwarding/forward-messages.ts';
+import { KIND_ACTIVITY_REPORT } from '../../base/messages/forward-messages.ts';
 import { decodeReport, encodeReport } from './activity-messages.ts';
 import { ActivitySurvey, ROUND_MS } from './activity-survey.ts';
 

@@ -1,7 +1,7 @@
 import type { LogClient } from '../../../cluster/engine/log-client.ts';
 import type { MemberId, ReplicatedLog } from '../../../cluster/replicated-log.ts';
 import { COUNTER, type Counters } from '../../base/counters.ts';
-import { KIND_ACTIVITY_QUESTION, KIND_ACTIVITY_REPORT } from '../../forwarding/forward-messages.ts';
+import { KIND_ACTIVITY_QUESTION, KIND_ACTIVITY_REPORT } from '../../base/messages/forward-messages.ts';
 import type { Activity, MemberActivity } from './activity.ts';
 import { decodeReport, encodeReport } from './activity-messages.ts';
 

@@ -5,8 +5,8 @@ import type { StallWatch } from '../../../runtime/threads/stall-watch.ts';
 import type { Announce } from '../../answering/announce.ts';
 import { ChangesUnderWay } from '../../answering/changes-under-way.ts';
 import { Touches } from '../../answering/reader-touches.ts';
-import { BundleWriter, bundleCount } from '../../forwarding/datagram-bundle.ts';
-import { KIND_DATAGRAMS } from '../../forwarding/forward-messages.ts';
+import { BundleWriter, bundleCount } from '../../base/messages/datagram-bundle.ts';
+import { KIND_DATAGRAMS } from '../../base/messages/forward-messages.ts';
 import { IS_BEHIND, type Passed, type PassedRequests, PROCESSED, type Progress } from './reader-messages.ts';
 
 /**

@@ -3,8 +3,8 @@ import type { MemberId } from '../../../cluster/replicated-log.ts';
 import type { BoundSocket } from '../../../net/bound-socket.ts';
 import type { SharedStall } from '../../../runtime/threads/stall-watch.ts';
 import type { Counters } from '../../base/counters.ts';
+import type { Entrance } from '../../front-ends/http/https-entrances.ts';
 import type { SharedWithReaders } from '../../state/shared-facts.ts';
-import type { Entrance } from '../https/https-messages.ts';
 import type { ServeOptions } from '../serve/serve-messages.ts';
 
 /** Worker data of a reader. */

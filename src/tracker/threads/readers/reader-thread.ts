@@ -12,7 +12,7 @@ import { answerCalls, notify } from '../../../runtime/threads/answer-calls.ts';
 import { STALL_TURN_MS, StallWatch } from '../../../runtime/threads/stall-watch.ts';
 import { LocalPeers } from '../../answering/local-peers.ts';
 import { COUNTER, GAUGE_SERVE_CPU_SECONDS } from '../../base/counters.ts';
-import { BundleReader } from '../../forwarding/datagram-bundle.ts';
+import { BundleReader } from '../../base/messages/datagram-bundle.ts';
 import { ForwardedSocket } from '../../forwarding/forwarded-socket.ts';
 import { NO_MASTER } from '../../front-ends/http/http-replies.ts';
 import { HttpsEntrances } from '../../front-ends/http/https-entrances.ts';

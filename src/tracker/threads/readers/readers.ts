@@ -10,7 +10,7 @@ import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
 import type { ClientService } from '../../front-ends/client-service.ts';
 import type { SocketSharing } from '../../front-ends/client-sockets.ts';
-import type { Entrance } from '../https/https-messages.ts';
+import type { Entrance } from '../../front-ends/http/https-entrances.ts';
 import type { ServeOptions } from '../serve/serve-messages.ts';
 import {
   FINISHED,

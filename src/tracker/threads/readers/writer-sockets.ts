@@ -6,8 +6,8 @@ import type { AddressFamily } from '../../../net/address.ts';
 import type { OnRequest, TcpAcceptor } from '../../../net/tcp/tcp-acceptor.ts';
 import { type DatagramSlots, ENDPOINT_BYTES } from '../../../net/udp/datagram-slots.ts';
 import { BATCH_SLOTS, type UdpSocket } from '../../../net/udp/udp-socket.ts';
-import { BundleReader, BundleWriter } from '../../forwarding/datagram-bundle.ts';
-import { KIND_REPLIES } from '../../forwarding/forward-messages.ts';
+import { BundleReader, BundleWriter } from '../../base/messages/datagram-bundle.ts';
+import { KIND_REPLIES } from '../../base/messages/forward-messages.ts';
 import type { Replies } from './reader-messages.ts';
 
 export interface Senders {

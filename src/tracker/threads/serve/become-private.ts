@@ -1,5 +1,10 @@
 import type { Logger } from '../../../runtime/logger.ts';
-import { type ForwardedRequest, type Outcome, type Problem, STATUS_DONE } from '../../forwarding/forward-messages.ts';
+import {
+  type ForwardedRequest,
+  type Outcome,
+  type Problem,
+  STATUS_DONE,
+} from '../../base/messages/forward-messages.ts';
 import type { PrivateState } from '../../state/users/private-state.ts';
 
 /** In a new cluster the feature level rises a moment after the first election. That is not worth a warning. */

@@ -4,8 +4,8 @@ import { RawConnection } from '../../../../test/harness/raw-connection.ts';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
+import { MAX_EARLY_CONNECTIONS } from '../../base/connections.ts';
 import { startTracker } from '../../start-tracker.ts';
-import { MAX_EARLY_CONNECTIONS } from './serve-client.ts';
 
 const HOST = '127.0.0.1';
 

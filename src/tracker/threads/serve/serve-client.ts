@@ -10,15 +10,26 @@ import { STALL_TURN_MS, StallWatch } from '../../../runtime/threads/stall-watch.
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import type { ThrownError } from '../../../runtime/threads/thread-messages.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
-import type { DownloadCounts } from '../../answering/download-counts.ts';
-import type { SourceLimits } from '../../answering/source-quota.ts';
+import type { AdmissionChange } from '../../base/admission.ts';
+import {
+  type HandedConnection,
+  MAX_EARLY_CONNECTIONS,
+  type SecureConnection,
+  type TrackerHttpReply,
+  type TrackerHttpRequest,
+} from '../../base/connections.ts';
+import {
+  type DownloadCounts,
+  type ForwardedRequest,
+  type Problem,
+  STATUS_DONE,
+} from '../../base/messages/forward-messages.ts';
+import type { SourceLimits } from '../../base/tracker-options.ts';
 import type { PrivateChange } from '../../base/user-records.ts';
-import { type ForwardedRequest, type Problem, STATUS_DONE } from '../../forwarding/forward-messages.ts';
 import type { Verdict } from '../../front-ends/websocket/admission.ts';
-import type { AdmissionChange, HandedConnection, TrackerHttpReply, TrackerHttpRequest } from '../../tracker.ts';
 import type { MemberActivity } from '../inspection/activity.ts';
 import type { MemberAgreement } from '../inspection/agreement.ts';
-import type { SecureConnection, ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
+import type { ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
 
 /** The serve thread failed or refused a request; `code` is the code of the cause, e.g. NOT_MASTER. */
 export class ServeError extends CodedError {
@@ -209,5 +220,3 @@ function serveError(error: ThrownError | undefined): ServeError {
 }
 
 const CLOSE_GRACE_MS = 2_000;
-/** Maximum number of connections that can wait between opening the port and starting the API. */
-export const MAX_EARLY_CONNECTIONS = 1_024;

@@ -1,14 +1,13 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { Certificate } from '../../../net/tls/certificate.ts';
-import type { SessionHandle } from '../../../net/tls/tls-session.ts';
 import type { OpenFailure } from '../../../net/udp/socket-set.ts';
 import type { LogSettings } from '../../../runtime/logger.ts';
-import type { SourceLimits } from '../../answering/source-quota.ts';
+import type { HandedConnection, SecureConnection } from '../../base/connections.ts';
 import type { Counters } from '../../base/counters.ts';
-import type { TrackerOptions } from '../../base/tracker-options.ts';
-import type { ForwardedRequest, Outcome } from '../../forwarding/forward-messages.ts';
+import type { MulticastGroup } from '../../base/listen-address.ts';
+import type { ForwardedRequest, Outcome } from '../../base/messages/forward-messages.ts';
+import type { SourceLimits, TrackerOptions } from '../../base/tracker-options.ts';
 import type { Verdict } from '../../front-ends/websocket/admission.ts';
-import type { HandedConnection, MulticastGroup } from '../../tracker.ts';
 import type { MemberActivity } from '../inspection/activity.ts';
 import type { MemberAgreement } from '../inspection/agreement.ts';
 
@@ -64,12 +63,6 @@ export interface ServeCalls {
   useCertificate(certificate: Certificate): void;
   activity(): MemberActivity[];
   agreement(): MemberAgreement[];
-}
-
-/** A `HandedConnection` after its handshake. `head` is plain text. The receiver owns the descriptor and the session. */
-export interface SecureConnection extends Pick<HandedConnection, 'head' | 'client' | 'host'> {
-  readonly fd: number;
-  readonly session: SessionHandle;
 }
 
 /** An HTTP client whose connection the main thread has. */

@@ -11,6 +11,7 @@ import { Logger } from '../../../runtime/logger.ts';
 import { answerCalls, notify, reportFailure } from '../../../runtime/threads/answer-calls.ts';
 import { EXPIRY_TURN_MS, Expiry } from '../../answering/expiry.ts';
 import { MasterDuties } from '../../answering/master-duties.ts';
+import type { HandedConnection } from '../../base/connections.ts';
 import {
   COUNTER,
   GAUGE_CLUSTER_TIME_MS,
@@ -37,7 +38,6 @@ import { AppliedIndex } from '../../state/applied-index.ts';
 import { ClusterClock } from '../../state/cluster-clock.ts';
 import { IdleMemory } from '../../state/idle-memory.ts';
 import { TrackerState } from '../../state/tracker-state.ts';
-import type { HandedConnection } from '../../tracker.ts';
 import { affordableThreads } from '../https/https-limits.ts';
 import type { HttpsThreads, HttpsThreadsOptions } from '../https/https-threads.ts';
 import { ActivitySurvey, ownActivity } from '../inspection/activity-survey.ts';

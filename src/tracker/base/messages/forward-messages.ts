@@ -15,10 +15,9 @@
  * relayed, so there is at most one relay between a slave and the master. The relay returns REPLIES and OUTCOME the same way.
  * Release 0.1.0 ignores both relay kinds.
  */
-import type { DownloadCounts } from '../answering/download-counts.ts';
-import type { PrivateChange } from '../base/user-records.ts';
-import type { AdmissionChange } from '../tracker.ts';
-import type { WayStamp } from './way-stamp.ts';
+
+import type { AdmissionChange } from '../admission.ts';
+import type { PrivateChange } from '../user-records.ts';
 
 export const KIND_DATAGRAMS = 1;
 export const KIND_REPLIES = 2;
@@ -137,4 +136,28 @@ export function decodeOutcome(message: Uint8Array): { id: number; outcome: Outco
 
 function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}
+
+/** How often each content was downloaded, as another tracker has counted it. */
+export type DownloadCounts = readonly (readonly [sha1: string, downloads: number])[];
+
+/**
+ * Says on which way a slave forwarded a request. When its way to the master changes, the slave sends its unanswered requests again,
+ * but their first copies may still be under way: in a connection that is stuck, or at a relay. One that arrived after the client had its
+ * reply would undo the client's next announce. Two rules prevent that:
+ *
+ * - The master ignores a copy for an earlier term, or with a lower `way` than the slave has used since.
+ * - The slave accepts only replies with the stamp of its current way.
+ *
+ * So when a client has its reply, every other copy has been processed already or never will be.
+ *
+ * Releases up to 0.3.0 send no stamps and ignore them. Messages without a stamp are always accepted.
+ */
+export interface WayStamp {
+  /** Random for each process, since `way` starts again with it. */
+  readonly run: number;
+  /** The term of the master that the request is for, modulo 2^32. */
+  readonly term: number;
+  /** Grows with each change of the way. */
+  readonly way: number;
 }

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import type { AddressFamily } from '../../net/address.ts';
-import { endpointHost, endpointPort, writeEndpoint } from '../../net/linux/socket-address.ts';
-import { DatagramSlots, ENDPOINT_BYTES } from '../../net/udp/datagram-slots.ts';
-import { BATCH_SLOTS, RECEIVE_STRIDE, SEND_STRIDE } from '../../net/udp/udp-socket.ts';
+import type { AddressFamily } from '../../../net/address.ts';
+import { endpointHost, endpointPort, writeEndpoint } from '../../../net/linux/socket-address.ts';
+import { DatagramSlots, ENDPOINT_BYTES } from '../../../net/udp/datagram-slots.ts';
+import { BATCH_SLOTS, RECEIVE_STRIDE, SEND_STRIDE } from '../../../net/udp/udp-socket.ts';
 import { BundleReader, BundleWriter, bundleCount } from './datagram-bundle.ts';
 import { KIND_DATAGRAMS, KIND_REPLIES } from './forward-messages.ts';
 

@@ -1,6 +1,6 @@
-import type { AddressFamily } from '../../net/address.ts';
-import { type DatagramSlots, ENDPOINT_USED_WORDS, ENDPOINT_WORDS } from '../../net/udp/datagram-slots.ts';
-import type { WayStamp } from './way-stamp.ts';
+import type { AddressFamily } from '../../../net/address.ts';
+import { type DatagramSlots, ENDPOINT_USED_WORDS, ENDPOINT_WORDS } from '../../../net/udp/datagram-slots.ts';
+import type { WayStamp } from './forward-messages.ts';
 
 /**
  * Packs client datagrams into one message between instances. All datagrams received by one system call are sent together.

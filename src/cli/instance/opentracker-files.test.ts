@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { settingsOf } from '../../options/configuration.ts';
-import { parseOpentrackerConfig } from '../../options/opentracker-config.ts';
-import { singleInstanceCommand } from '../instance-options.ts';
-import { parseStateDump, problemsOfDump, readStateDump } from '../opentracker-state.ts';
+import { settingsOf } from '../options/configuration.ts';
+import { parseOpentrackerConfig } from '../options/opentracker-config.ts';
+import { singleInstanceCommand } from './instance-options.ts';
+import { parseStateDump, problemsOfDump, readStateDump } from './opentracker-state.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'swarmkeeper-test-'));
 after(() => rmSync(folder, { recursive: true }));

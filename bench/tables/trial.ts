@@ -17,7 +17,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { LogClient } from '../../src/cluster/engine/log-client.ts';
 import { startRaftLog } from '../../src/cluster/raft/raft.ts';
 import { type IndexedBatch, TrackerDatabase } from '../../src/tracker/db-manager/tables/database.ts';
-import { DatabaseClient } from '../../src/tracker/db-manager/tables/database-client.ts';
+import { DbManager } from '../../src/tracker/db-manager/tables/db-manager.ts';
 import { TABLES_FILE } from '../../src/tracker/db-manager/tables/schema.ts';
 import { testNetwork } from '../../test/harness/test-network.ts';
 import { CHANGES_PER_ENTRY } from './population.ts';
@@ -76,7 +76,7 @@ export async function runTrial(
     keepLogBytes: 0,
   });
   cleanup.defer(() => log.close());
-  const tables = await DatabaseClient.start(path, log.connect());
+  const tables = await DbManager.start(path, log.connect());
   cleanup.defer(() => tables.close());
   const client = await LogClient.connect(log.connect());
   // The tables take their first entry once they have been checked.

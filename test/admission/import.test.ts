@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { serve } from '../../src/peer/swarm/web/testing/test-web-seed.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
-import { ANSWER_MS } from '../../src/tracker/db-manager/tables/database-client.ts';
+import { ANSWER_MS } from '../../src/tracker/db-manager/tables/db-manager.ts';
 import { startCluster } from '../harness/start-cluster.ts';
 import { runSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';

@@ -10,8 +10,8 @@ import {
   SECOND_KEY_VARIABLE,
 } from '../../cluster/transport/member-key.ts';
 import { isLoopback } from '../../net/address.ts';
+import type { SourceLimits } from '../../tracker/base/configuration.ts';
 import type { MulticastGroup } from '../../tracker/base/listen-address.ts';
-import type { SourceLimits } from '../../tracker/base/tracker-options.ts';
 import { ADMIN_TOKEN_VARIABLE, VIEWER_TOKEN_VARIABLE } from '../options/access-tokens.ts';
 import { allValuesOf, ownInvocation } from '../options/invocation.ts';
 import {

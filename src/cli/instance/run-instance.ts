@@ -8,7 +8,7 @@ import { loadNative } from '../../net/platform.ts';
 import { newHandshakeCounts } from '../../net/tls/handshake-counts.ts';
 import { expandWildcards, FOLLOW_MS } from '../../net/wildcard-hosts.ts';
 import type { Logger } from '../../runtime/logger.ts';
-import type { HttpsOptions } from '../../tracker/base/tracker-options.ts';
+import type { HttpsOptions } from '../../tracker/base/configuration.ts';
 import { startTracker } from '../../tracker/start-tracker.ts';
 import { defaultHttpsThreads, defaultServeThreads } from '../../tracker/threads/thread-count.ts';
 import type { Tracker } from '../../tracker/tracker.ts';

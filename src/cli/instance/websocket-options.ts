@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from '@commander-js/extra-typings';
-import type { WebSocketSettings } from '../../tracker/base/tracker-options.ts';
+import type { WebSocketSettings } from '../../tracker/base/configuration.ts';
 
 const NONE = 'none';
 

@@ -3,7 +3,7 @@ import { positiveCount } from '../options/option-values.ts';
 import { printError, printJson, printLine } from '../terminal/output.ts';
 import {
   clusterChoice,
-  type TrackerOptions,
+  type TrackerClientOptions,
   trackerClientCommand,
   trackerToAsk,
 } from '../tracker-client/client-options.ts';
@@ -51,7 +51,7 @@ export function contentsCommand() {
 }
 
 /** Asks the machines of this network, and finds the tracker if there is one. @throws as `trackerToAsk` */
-async function survey(options: TrackerOptions) {
+async function survey(options: TrackerClientOptions) {
   const [{ surveyNetwork }, choice] = [await import('../../peer/control/survey-network.ts'), clusterChoice(options)];
   const memory = await trackerMemory(defaultPeerFolder(), options.group);
   const { tracker, warnings, ...nearby } = await surveyNetwork({ ...choice, memory });

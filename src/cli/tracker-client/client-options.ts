@@ -54,17 +54,17 @@ export function trackerClientCommand(name: string) {
 }
 
 /** The parsed options of every command that talks to a tracker. */
-export type TrackerOptions = OptionsOf<typeof trackerClientCommand>;
+export type TrackerClientOptions = OptionsOf<typeof trackerClientCommand>;
 
 /** Returns where to look for the cluster, and what the user chose. */
-export function clusterChoice({ group, cluster, interface: interfaces }: TrackerOptions) {
+export function clusterChoice({ group, cluster, interface: interfaces }: TrackerClientOptions) {
   // A --group that the user typed is another object, even if it names the default group.
   return { group, interfaces, name: cluster, isChosen: group !== DEFAULT_GROUP || interfaces !== undefined };
 }
 
 /** Returns the instance given by `--tracker`, or else the one that answers, or else one on this machine. @throws as `findTracker` */
 export async function trackerToAsk(
-  options: TrackerOptions & { readonly config?: string },
+  options: TrackerClientOptions & { readonly config?: string },
   { isBrief }: { readonly isBrief?: boolean } = {},
 ): Promise<TrackerAddress> {
   const { tracker, group, config } = options;

@@ -1,8 +1,8 @@
 import { EVENT_COMPLETED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
+import { DEFAULT_SOURCE_LIMITS, type SourceLimits } from '../base/configuration.ts';
 import { COUNTER, type Counters } from '../base/counters.ts';
 import { LEVELS } from '../base/feature-levels.ts';
 import { FLAG_COMPLETED, FLAG_IPV6, OP_ANNOUNCE, OP_TOUCH } from '../base/log/operations.ts';
-import { DEFAULT_SOURCE_LIMITS, type SourceLimits } from '../base/tracker-options.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
 import type { PeerStore } from '../swarms/peer-store.ts';
 import { limitsAt, type SwarmTableLimits } from '../swarms/swarm-table.ts';

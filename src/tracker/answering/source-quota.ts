@@ -1,4 +1,4 @@
-import type { SourceLimits } from '../base/tracker-options.ts';
+import type { SourceLimits } from '../base/configuration.ts';
 import { CountingSketch } from '../swarms/counting-sketch.ts';
 import { HalfSipHash } from '../swarms/half-siphash.ts';
 import { HASH_WORDS } from '../swarms/info-hash-index.ts';

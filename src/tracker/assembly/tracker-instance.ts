@@ -8,6 +8,7 @@ import type { WildcardWatch } from '../../net/wildcard-hosts.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
 import { levelProblem } from '../answering/users/required-level.ts';
+import { DEFAULT_SOURCE_LIMITS, type SourceLimits, type TrackerOptions } from '../base/configuration.ts';
 import type { HandedConnection, WebSocketRequest } from '../base/connections.ts';
 import type { Content } from '../base/content.ts';
 import type { ContentsPage } from '../base/content-queries.ts';
@@ -28,12 +29,11 @@ import {
 } from '../base/counters.ts';
 import { LEVELS } from '../base/feature-levels.ts';
 import { findDelay, findObstacle, NOT_PRIVATE, type Obstacle } from '../base/health.ts';
-import { DEFAULT_SOURCE_LIMITS, type SourceLimits, type TrackerOptions } from '../base/tracker-options.ts';
 import type { Backup, Backups } from '../db-manager/backup/backups.ts';
 import { DumpCache, DumpThreads } from '../db-manager/dumps/dumps.ts';
 import { ContentsQueries } from '../db-manager/listing/contents-queries.ts';
 import { ListingClient } from '../db-manager/listing/listing-client.ts';
-import type { DatabaseClient } from '../db-manager/tables/database-client.ts';
+import type { DbManager } from '../db-manager/tables/db-manager.ts';
 import { ABOUT_CLIENTS, type PrivateApi } from '../db-manager/users/private-api.ts';
 import type { PageQuery } from '../db-manager/users/private-reader.ts';
 import type { TcpListener } from '../front-ends/http/tcp-listener.ts';
@@ -65,7 +65,7 @@ interface Parts extends Serving {
   readonly options: TrackerOptions;
   readonly log: RunningLog;
   readonly client: LogClient;
-  readonly database: DatabaseClient;
+  readonly database: DbManager;
   readonly counters: Counters;
   /** Those of the further serve threads. */
   readonly readerCounters: readonly Counters[];
@@ -147,7 +147,7 @@ export class TrackerInstance implements Tracker {
     change: (change) => this.#parts.serve.changePrivate(change),
     ask: async (question, ...parameters) => {
       const { serve, client, database } = this.#parts;
-      await serve.catchUp();
+      await serve.readBarrier();
       const problem = ABOUT_CLIENTS.has(question) && levelProblem(client.status, LEVELS.presentClients);
       if (problem) throw problem;
       const isStale = (parameters.at(-1) as PageQuery | undefined)?.stale === true;
@@ -275,7 +275,7 @@ export class TrackerInstance implements Tracker {
       cluster: options.cluster,
       dataDir: options.dataDir,
       database,
-      catchUp: () => serve.catchUp(),
+      readBarrier: () => serve.readBarrier(),
       commitIndex: () => client.status.commitIndex,
     });
     return this.#backups.make();

@@ -9,13 +9,13 @@ import { PeerInfoSender, type PeerInfoSenderOptions } from '../answering/peer-in
 import { forEachTouch } from '../answering/reader-touches.ts';
 import { PrivateGate } from '../answering/users/private-gate.ts';
 import { countLatency, LATENCY_COMMIT } from '../base/counters.ts';
+import { AdminRequests } from '../forwarding/admin-requests.ts';
 import { ForwardReceiver } from '../forwarding/forward-receiver.ts';
 import { RequestForwarder } from '../forwarding/request-forwarder.ts';
-import { Requests } from '../forwarding/requests.ts';
 import type { AppliedIndex } from '../state/applied-index.ts';
 import { SharedFacts, type SharedWithReaders } from '../state/shared-facts.ts';
-import { ForwardedHttp } from './http/forwarded-http.ts';
-import { HttpFrontEnd } from './http/http-front-end.ts';
+import { HttpHandler } from './http/http-handler.ts';
+import { MasterHttp } from './http/master-http.ts';
 import { groupSocket } from './udp/group-socket.ts';
 import { LeaseGate } from './udp/lease-gate.ts';
 import { UdpFrontEnd, type UdpFrontEndOptions } from './udp/udp-front-end.ts';
@@ -23,8 +23,8 @@ import { UdpFrontEnd, type UdpFrontEndOptions } from './udp/udp-front-end.ts';
 /** Connects the parts that answer, hold and forward the requests of clients. It opens no socket and starts no thread. */
 export class ClientService {
   readonly groups: LogGroups;
-  readonly http: ForwardedHttp;
-  readonly requests: Requests;
+  readonly http: HttpHandler;
+  readonly requests: AdminRequests;
   readonly localPeers: LocalPeers;
   readonly #log: ReplicatedLog;
   readonly #applied: AppliedIndex;
@@ -32,7 +32,7 @@ export class ClientService {
   readonly #receiver: ForwardReceiver;
   /** Undefined while no other thread serves clients. */
   #facts: SharedFacts | undefined;
-  readonly #httpFrontEnd: HttpFrontEnd;
+  readonly #httpFrontEnd: MasterHttp;
   readonly #gate: LeaseGate;
   readonly #touchWaitMs: number;
   readonly #stalls = new StallWatch();
@@ -54,13 +54,13 @@ export class ClientService {
     const sender = new PeerInfoSender({ ...options, groups, localPeers });
     const privateGate = new PrivateGate({ ...options, sender, groups });
     const common = { state, sender, privateGate, groups, counters };
-    const frontEnd = new HttpFrontEnd({ ...common, log });
+    const frontEnd = new MasterHttp({ ...common, log });
     const late = new LateDatagrams(this.#stalls, state.users, counters);
     const forwarder = new RequestForwarder(log, counters, late);
     const receiver = new ForwardReceiver(log, forwarder, this.#stalls, (request) => this.requests.answer(request));
     this.groups = groups;
-    this.http = new ForwardedHttp(log, frontEnd, forwarder, localPeers, state.users, this.#stalls);
-    this.requests = new Requests({ log, state, applied, groups, frontEnd, http: this.http, forwarder });
+    this.http = new HttpHandler(log, frontEnd, forwarder, localPeers, state.users, this.#stalls);
+    this.requests = new AdminRequests({ log, state, applied, groups, frontEnd, http: this.http, forwarder });
     this.#log = log;
     this.#applied = applied;
     this.#forwarder = forwarder;

@@ -10,8 +10,8 @@ import {
   type TrackerReply,
 } from '../../bittorrent/bep15.ts';
 import { NotMasterError, UncertainError } from '../../cluster/replicated-log.ts';
+import type { SourceLimits } from '../base/configuration.ts';
 import { newCounters } from '../base/counters.ts';
-import type { SourceLimits } from '../base/tracker-options.ts';
 import { ClientService } from '../front-ends/client-service.ts';
 import { AppliedIndex } from '../state/applied-index.ts';
 import { ClusterClock } from '../state/cluster-clock.ts';

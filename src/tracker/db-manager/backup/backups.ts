@@ -6,7 +6,7 @@ import { BACKUP_COPY, SNAPSHOT_FOLDER } from '../../../cluster/engine/snapshot-f
 import { CodedError } from '../../../runtime/coded-error.ts';
 import { LARGE_READS, packed } from '../../../runtime/files/packed-file.ts';
 import { programVersion } from '../../../runtime/program-version.ts';
-import type { DatabaseClient } from '../tables/database-client.ts';
+import type { DbManager } from '../tables/db-manager.ts';
 import { BACKUP_VERSION, type BackupHeader, formatBackupHeader } from './backup-header.ts';
 
 /** Another backup of this instance is still in progress. */
@@ -23,12 +23,12 @@ export class BackupRunningError extends CodedError<'BACKUP_RUNNING'> {
 export interface BackupsOptions {
   readonly cluster: string;
   readonly dataDir: string;
-  readonly database: DatabaseClient;
+  readonly database: DbManager;
   /**
    * Resolves once this instance knows of every change that was acknowledged before the call; rejects if there is no
    * master.
    */
-  readonly catchUp: () => Promise<void>;
+  readonly readBarrier: () => Promise<void>;
   readonly commitIndex: () => bigint;
 }
 
@@ -54,7 +54,7 @@ export class Backups {
     const { dataDir, cluster } = this.#options;
     const path = join(dataDir, SNAPSHOT_FOLDER, BACKUP_COPY);
     try {
-      const complete = await this.#options.catchUp().then(
+      const complete = await this.#options.readBarrier().then(
         () => true,
         () => false,
       );

@@ -1,5 +1,5 @@
 import type { ContentDetail, ContentsPage, ContentsQuery, PeersQuery } from '../../base/content-queries.ts';
-import type { DatabaseClient } from '../tables/database-client.ts';
+import type { DbManager } from '../tables/db-manager.ts';
 import type { RowsPage, RowsQuery, TableName } from '../tables/table-rows.ts';
 import type { ListingClient } from './listing-client.ts';
 import { within } from './within.ts';
@@ -12,7 +12,7 @@ const INDEX_PATIENCE_MS = 1_000;
 const MAX_PREVIEWED_PEERS = 10_000;
 
 export interface QuerySources {
-  readonly database: Pick<DatabaseClient, 'ask' | 'catchUp' | 'progress'>;
+  readonly database: Pick<DbManager, 'ask' | 'catchUp' | 'progress'>;
   readonly listing: ListingClient;
   commitIndex(): bigint;
   clusterTimeMs(): number;

@@ -9,15 +9,15 @@ import { ENDPOINT_ADDRESS } from '../../../net/udp/datagram-slots.ts';
 import { isStop } from '../../answering/late-announces.ts';
 import type { HandedConnection } from '../../base/connections.ts';
 import { COUNTER, type Counters } from '../../base/counters.ts';
-import type { ForwardedHttp, HttpClient } from './forwarded-http.ts';
-import type { RespondHttp } from './http-front-end.ts';
+import type { ClientConnection, HttpHandler } from './http-handler.ts';
 import { replyHead } from './http-reply-head.ts';
 import { parseRequestHead, type TrackerRequestHead } from './http-request-head.ts';
 import type { HttpsEntrances } from './https-entrances.ts';
-import { UnfinishedRequests, type UnservedClient } from './unfinished-requests.ts';
+import type { RespondHttp } from './master-http.ts';
+import { UnfinishedRequests, type UnservedConnection } from './unfinished-requests.ts';
 
 export interface FastPathOptions {
-  readonly requests: ForwardedHttp;
+  readonly requests: HttpHandler;
   readonly counters: Counters;
   readonly proxies: TrustedProxies;
   readonly parseTarget: TargetParser;
@@ -39,23 +39,23 @@ export function serveHttp(acceptor: TcpAcceptor, options: FastPathOptions): { cl
   const ask = (
     { path, query }: TrackerRequestHead,
     ip: Uint8Array,
-    waiting: WaitingClient,
+    waiting: WaitingConnection,
     respond: RespondHttp,
   ): void => {
     if (path === '/announce') requests.announce(query, ip, respond, waiting);
     else requests.scrape(query, ip, respond);
   };
   const answerLast = (fd: number, request: TrackerRequestHead, ip: Uint8Array): void => {
-    ask(request, ip, new WaitingClient(acceptor, fd), (status, body) => replyAndClose(acceptor, fd, status, body));
+    ask(request, ip, new WaitingConnection(acceptor, fd), (status, body) => replyAndClose(acceptor, fd, status, body));
   };
   const answerKeepAlive = (
-    connection: DescriptorClient,
+    connection: DescriptorConnection,
     request: TrackerRequestHead,
     ip: Uint8Array,
     reported?: string,
   ): void => {
     const { fd } = connection;
-    const waiting = new WaitingClient(acceptor, fd);
+    const waiting = new WaitingConnection(acceptor, fd);
     ask(request, ip, waiting, (status, body) => {
       waiting.receive();
       if (waiting.rest.length === 0 && !mayBeginPipeline(request)) {
@@ -68,7 +68,7 @@ export function serveHttp(acceptor: TcpAcceptor, options: FastPathOptions): { cl
       }
     });
   };
-  const unfinished = new UnfinishedRequests<DescriptorClient>(proxies, (connection, head, reported) => {
+  const unfinished = new UnfinishedRequests<DescriptorConnection>(proxies, (connection, head, reported) => {
     const { fd, host } = connection;
     const request = parseRequestHead(head, parseTarget);
     const client =
@@ -85,7 +85,7 @@ export function serveHttp(acceptor: TcpAcceptor, options: FastPathOptions): { cl
   });
   acceptor.start((fd, head, endpoint) => {
     const request = parseRequestHead(head, parseTarget);
-    const connection = () => new DescriptorClient(acceptor, fd, endpoint.slice());
+    const connection = () => new DescriptorConnection(acceptor, fd, endpoint.slice());
     if (request?.proxied !== '') unfinished.take(connection(), head);
     else if (request.isKeepAlive) answerKeepAlive(connection(), request, endpoint.subarray(from, to));
     else answerLast(fd, request, endpoint.subarray(from, to));
@@ -101,7 +101,7 @@ export function mayBeginPipeline({ isKeepAlive, query }: TrackerRequestHead): bo
   return isKeepAlive && isStop(query);
 }
 
-class WaitingClient implements HttpClient {
+class WaitingConnection implements ClientConnection {
   readonly delayMs = 0;
   /** What the client has sent after its request. */
   rest: Uint8Array = NOTHING;
@@ -127,7 +127,7 @@ class WaitingClient implements HttpClient {
   }
 }
 
-class DescriptorClient implements UnservedClient {
+class DescriptorConnection implements UnservedConnection {
   readonly fd: number;
   readonly endpoint: Uint8Array;
   readonly #acceptor: TcpAcceptor;

@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import type { TrustedProxies } from '../../../net/proxies/trusted-proxies.ts';
 import { type OpenFailure, SocketSet, SPARE_ADDRESSES } from '../../../net/udp/socket-set.ts';
 import { type HandedConnection, MAX_EARLY_CONNECTIONS } from '../../base/connections.ts';
-import { UnfinishedRequests, type UnservedClient } from './unfinished-requests.ts';
+import { UnfinishedRequests, type UnservedConnection } from './unfinished-requests.ts';
 
 /** Accepts TCP connections from clients on systems other than Linux, where the serve thread cannot. */
 export interface TcpListener {
@@ -64,7 +64,7 @@ export async function listenForClients(
   };
 }
 
-class SocketClient implements UnservedClient {
+class SocketClient implements UnservedConnection {
   readonly host: string;
   readonly socket: Socket;
   #onReadable: (() => void) | undefined;

@@ -8,10 +8,10 @@ import {
   MAX_UNFINISHED,
   MAX_UNFINISHED_PER_SOURCE,
   UnfinishedRequests,
-  type UnservedClient,
+  type UnservedConnection,
 } from './unfinished-requests.ts';
 
-class TestClient implements UnservedClient {
+class TestClient implements UnservedConnection {
   readonly host: string;
   ended: string | undefined;
   #came: Uint8Array | null = new Uint8Array(0);

@@ -14,7 +14,7 @@ export const HEAD_MS = 10_000;
 export const NEXT_HEAD_MS = 3_000;
 
 /** A client's connection before its request is complete. */
-export interface UnservedClient {
+export interface UnservedConnection {
   /** The address at the other end of the connection. */
   readonly host: string;
   /** Returns the data received since the last call, which may be empty; null if the client has closed its side. */
@@ -45,7 +45,7 @@ type OnRequest<Client> = (client: Client, head: Uint8Array, reported: string | u
  * Holds clients that are silent or send their request in small parts, until the request head is complete. Idle clients thus take
  * no place among the connections of the API.
  */
-export class UnfinishedRequests<Client extends UnservedClient> {
+export class UnfinishedRequests<Client extends UnservedConnection> {
   readonly #proxies: TrustedProxies;
   readonly #onRequest: OnRequest<Client>;
   readonly #clients = new Map<Client, { arrived: Arrived; readonly timer: NodeJS.Timeout }>();

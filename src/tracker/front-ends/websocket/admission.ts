@@ -13,7 +13,7 @@ export interface Verdict {
 /** The serve thread, which has the admission lists. */
 export interface Judge {
   /** Resolves once this instance has applied all acknowledged changes. Rejects if there is no master. */
-  catchUp(): Promise<void>;
+  readBarrier(): Promise<void>;
   judge(infoHashes: readonly Id[]): Promise<Verdict>;
 }
 
@@ -86,7 +86,7 @@ export class AdmissionQueue {
     // An instance with empty or old tables would admit too much.
     for (let attempt = 1; ; attempt++) {
       try {
-        if (!this.#hasCaughtUp) await this.#judge.catchUp();
+        if (!this.#hasCaughtUp) await this.#judge.readBarrier();
         this.#hasCaughtUp = true;
         return await this.#judge.judge(infoHashes);
       } catch {

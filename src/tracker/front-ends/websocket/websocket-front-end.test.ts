@@ -6,8 +6,8 @@ import type { AddressInfo, Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { MemoryLog } from '../../../../test/harness/memory-log.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
+import type { WebSocketSettings } from '../../base/configuration.ts';
 import { COUNTER, newCounters } from '../../base/counters.ts';
-import type { WebSocketSettings } from '../../base/tracker-options.ts';
 import type { Judge } from './admission.ts';
 import { PING_MS, SILENCE_MS } from './browser-socket.ts';
 import { MAX_MESSAGE_BYTES } from './client-messages.ts';
@@ -24,7 +24,7 @@ async function serve(t: TestContext, settings: WebSocketSettings = {}) {
   // A mock would record each of the many calls.
   performance.now = () => now;
   t.mock.timers.enable({ apis: ['setInterval'] });
-  const judge: Judge = { catchUp: async () => {}, judge: async () => ({ denied: [] }) };
+  const judge: Judge = { readBarrier: async () => {}, judge: async () => ({ denied: [] }) };
   const counters = newCounters();
   const log = Object.assign(new MemoryLog('one'), { claimMessages() {} });
   const errors: string[] = [];
@@ -175,13 +175,13 @@ test('pongs do not pile up for a client that does not read', async (t) => {
 test('a starting instance answers only when it has caught up, in order, and not for sockets that have closed', async (t) => {
   const { open, judge, frontEnd } = await serve(t);
   const caughtUp = Promise.withResolvers<void>();
-  const catchUp = t.mock.method(judge, 'catchUp', () => caughtUp.promise);
-  catchUp.mock.mockImplementationOnce(() => Promise.reject(new Error('no master')));
+  const readBarrier = t.mock.method(judge, 'readBarrier', () => caughtUp.promise);
+  readBarrier.mock.mockImplementationOnce(() => Promise.reject(new Error('no master')));
   const [leaving, staying] = [await open(), await open()];
   leaving.send(announceOf('leaving'));
   leaving.socket.close();
   for (const event of ['started', 'stopped']) staying.send(announceOf('staying', 0, { event }));
-  await waitFor('the second attempt', () => catchUp.mock.callCount() === 2 && frontEnd.sockets === 1);
+  await waitFor('the second attempt', () => readBarrier.mock.callCount() === 2 && frontEnd.sockets === 1);
   assert.deepEqual(staying.inbox, []);
   caughtUp.resolve();
   assert.equal((await staying.next('interval')).incomplete, 1);

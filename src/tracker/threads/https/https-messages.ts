@@ -26,7 +26,7 @@ export interface HttpsCalls {
   /** Answered once the thread has loaded its native module. */
   started(): void;
   use(credentials: Credentials): void;
-  /** See `HttpClient.isWaiting`. */
+  /** See `ClientConnection.isWaiting`. */
   isWaiting(id: number): boolean;
 }
 
@@ -36,7 +36,7 @@ export type HttpsNotice =
   /** How many connections it has closed before their first request since the last notice, because it had too many. */
   | { readonly type: 'refused'; readonly count: number };
 
-/** An announce or a scrape. Each gets one `Reply`. `client` is the address behind trusted proxies; for `delayMs` see `HttpClient`. */
+/** An announce or a scrape. Each gets one `Reply`. `client` is the address behind trusted proxies; for `delayMs` see `ClientConnection`. */
 export type Request = readonly [
   id: number,
   path: '/announce' | '/scrape',

@@ -11,11 +11,11 @@ import { lowerThreadPriority } from '../../../runtime/threads/thread-priority.ts
 import { type Arrival, TAKEN } from '../../front-ends/http/https-entrances.ts';
 import { HEAD_MS } from '../../front-ends/http/unfinished-requests.ts';
 import { HandshakeQueue } from './handshake-queue.ts';
-import { type ClientContext, HttpsClient } from './https-client.ts';
+import { type ConnectionContext, HttpsConnection } from './https-connection.ts';
 import { httpsLimits, IDLE_MS } from './https-limits.ts';
 import type { HttpsCalls, HttpsNotice, HttpsThreadOptions, Reply, Request } from './https-messages.ts';
 import { TurnPace } from './turn-pace.ts';
-import { WaitingClients } from './waiting-clients.ts';
+import { WaitingConnections } from './waiting-connections.ts';
 
 /** An HTTPS thread does handshakes, and decrypts and encrypts. It knows nothing of swarms. See README.md. */
 function main(options: HttpsThreadOptions): void {
@@ -23,7 +23,7 @@ function main(options: HttpsThreadOptions): void {
   const limits = httpsLimits(options.mostThreads);
   const queue = new HandshakeQueue(limits.queued, { begin, refuse });
   const pace = new TurnPace();
-  const clients = new Map<number, HttpsClient>();
+  const connections = new Map<number, HttpsConnection>();
   let tls = new TlsContext(options.credentials);
   let nextId = 0;
   /** Since the last notice. */
@@ -34,14 +34,14 @@ function main(options: HttpsThreadOptions): void {
   /** Undefined while the thread has no connections. */
   let ticks: NodeJS.Timeout | undefined;
 
-  const context: ClientContext = {
+  const context: ConnectionContext = {
     proxies: new TrustedProxies(options.trustedProxies, (message) => logger.warn(message)),
     parseTarget: targetParser(options.announceUrls),
     stalls: new StallWatch(),
     handshakes: options.handshakes,
-    clients,
-    opening: new WaitingClients(limits.opening, HEAD_MS, () => refused++),
-    idle: new WaitingClients(limits.idle, IDLE_MS),
+    connections,
+    opening: new WaitingConnections(limits.opening, HEAD_MS, () => refused++),
+    idle: new WaitingConnections(limits.idle, IDLE_MS),
     ask(request) {
       requests.push(request);
       finishTurnSoon();
@@ -59,14 +59,14 @@ function main(options: HttpsThreadOptions): void {
         tls.close();
         tls = new TlsContext(credentials);
       },
-      isWaiting: (id) => clients.get(id)?.isWaiting() ?? false,
+      isWaiting: (id) => connections.get(id)?.isWaiting() ?? false,
     },
     () => {
       for (const replies of unread<Reply[]>(options.requests)) sendReplies(replies);
       for (const arrival of options.arrivals.flatMap(unread<Arrival>)) refuse(arrival);
       clearImmediate(endOfTurn);
       queue.close();
-      for (const client of clients.values()) client.close();
+      for (const connection of connections.values()) connection.close();
       tls.close();
     },
   );
@@ -92,7 +92,7 @@ function main(options: HttpsThreadOptions): void {
   function begin(arrival: Arrival): void {
     pace.noteHandshake(performance.now());
     Atomics.add(options.backlog, TAKEN, 1);
-    new HttpsClient(nextId++, arrival, tls.accept(), context).start(arrival);
+    new HttpsConnection(nextId++, arrival, tls.accept(), context).start(arrival);
   }
 
   function refuse([fd]: Arrival): void {
@@ -102,7 +102,7 @@ function main(options: HttpsThreadOptions): void {
   }
 
   function sendReplies(replies: readonly Reply[]): void {
-    for (const [id, status, body] of replies) clients.get(id)?.reply(status, body);
+    for (const [id, status, body] of replies) connections.get(id)?.reply(status, body);
   }
 
   function tick(): void {
@@ -113,7 +113,7 @@ function main(options: HttpsThreadOptions): void {
     if (context.stalls.delayMs() > 0) return;
     context.opening.closeLate();
     context.idle.closeLate();
-    if (clients.size === 0 && queue.isEmpty) sleep();
+    if (connections.size === 0 && queue.isEmpty) sleep();
   }
 
   function wake(): void {

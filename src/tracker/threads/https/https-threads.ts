@@ -5,10 +5,10 @@ import type { Certificate } from '../../../net/tls/certificate.ts';
 import { type Credentials, TICKET_KEY_BYTES } from '../../../net/tls/tls-context.ts';
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
+import type { HttpsOptions } from '../../base/configuration.ts';
 import type { SecureConnection } from '../../base/connections.ts';
 import { COUNTER, type Counters } from '../../base/counters.ts';
-import type { HttpsOptions } from '../../base/tracker-options.ts';
-import type { ForwardedHttp } from '../../front-ends/http/forwarded-http.ts';
+import type { HttpHandler } from '../../front-ends/http/http-handler.ts';
 import { type Backlog, type Entrance, SENT } from '../../front-ends/http/https-entrances.ts';
 import type { ServeOptions } from '../serve/serve-messages.ts';
 import { httpsLimits } from './https-limits.ts';
@@ -19,7 +19,7 @@ export interface HttpsThreadsOptions extends Pick<ServeOptions, 'announceUrls' |
   readonly certificate: Certificate;
   readonly mostThreads: number;
   readonly counters: Counters;
-  readonly requests: ForwardedHttp;
+  readonly requests: HttpHandler;
   /** For each serve thread, a function that tells it of a new HTTPS thread. */
   readonly serveThreads: readonly ((entrance: Entrance) => void)[];
   /** Gives a connection to the general server. */

@@ -11,6 +11,7 @@ import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import type { ThrownError } from '../../../runtime/threads/thread-messages.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
 import type { AdmissionChange } from '../../base/admission.ts';
+import type { SourceLimits } from '../../base/configuration.ts';
 import {
   type HandedConnection,
   MAX_EARLY_CONNECTIONS,
@@ -24,7 +25,6 @@ import {
   type Problem,
   STATUS_DONE,
 } from '../../base/messages/forward-messages.ts';
-import type { SourceLimits } from '../../base/tracker-options.ts';
 import type { PrivateChange } from '../../base/user-records.ts';
 import type { Verdict } from '../../front-ends/websocket/admission.ts';
 import type { MemberActivity } from '../inspection/activity.ts';
@@ -148,7 +148,7 @@ export class ServeClient {
    * not enter the log, but is answered like any other.
    * @throws {ServeError} NOT_MASTER
    */
-  catchUp(): Promise<void> {
+  readBarrier(): Promise<void> {
     return this.changeAdmission({ list: 'allow' });
   }
 

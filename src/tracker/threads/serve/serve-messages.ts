@@ -2,11 +2,11 @@ import type { MessagePort } from 'node:worker_threads';
 import type { Certificate } from '../../../net/tls/certificate.ts';
 import type { OpenFailure } from '../../../net/udp/socket-set.ts';
 import type { LogSettings } from '../../../runtime/logger.ts';
+import type { SourceLimits, TrackerOptions } from '../../base/configuration.ts';
 import type { HandedConnection, SecureConnection } from '../../base/connections.ts';
 import type { Counters } from '../../base/counters.ts';
 import type { MulticastGroup } from '../../base/listen-address.ts';
 import type { ForwardedRequest, Outcome } from '../../base/messages/forward-messages.ts';
-import type { SourceLimits, TrackerOptions } from '../../base/tracker-options.ts';
 import type { Verdict } from '../../front-ends/websocket/admission.ts';
 import type { MemberActivity } from '../inspection/activity.ts';
 import type { MemberAgreement } from '../inspection/agreement.ts';
@@ -55,7 +55,7 @@ export interface ServeCalls {
   /** Changes the limits per client address. Peers that are listed already stay. */
   limit(limits: SourceLimits): void;
   /** Answers a request that did not come from a client socket of this thread. */
-  ask(request: ForwardedRequest, client?: RemoteClient): Outcome;
+  ask(request: ForwardedRequest, client?: RemoteConnection): Outcome;
   /** Answers the notice `is-waiting`. */
   confirm(client: number, isWaiting: boolean): void;
   /** Tells which of these contents browsers may announce. @param infoHashes with one character for each byte */
@@ -66,7 +66,7 @@ export interface ServeCalls {
 }
 
 /** An HTTP client whose connection the main thread has. */
-export interface RemoteClient {
+export interface RemoteConnection {
   readonly id: number;
   /** For how long stalls of the main thread may have delayed its request. */
   readonly delayMs: number;
@@ -79,7 +79,7 @@ export type ServeNotice =
   /** A client whose HTTP request the API must answer. */
   | { readonly type: 'connection'; readonly connection: HandedConnection }
   | { readonly type: 'secure-connection'; readonly connection: SecureConnection }
-  /** Asks whether a `RemoteClient` is still connected. */
+  /** Asks whether a `RemoteConnection` is still connected. */
   | { readonly type: 'is-waiting'; readonly client: number }
   /** Sent from time to time after a change. */
   | { readonly type: 'state'; readonly index: bigint; readonly hash: string };

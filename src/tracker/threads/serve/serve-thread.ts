@@ -29,8 +29,8 @@ import { TablesLag } from '../../db-manager/tables/tables-lag.ts';
 import { upgradeSnapshot } from '../../db-manager/tables/tables-snapshot.ts';
 import { ClientService } from '../../front-ends/client-service.ts';
 import { ClientSockets } from '../../front-ends/client-sockets.ts';
-import type { ForwardedHttp, HttpClient } from '../../front-ends/http/forwarded-http.ts';
 import { serveHttp } from '../../front-ends/http/http-fast-path.ts';
+import type { ClientConnection, HttpHandler } from '../../front-ends/http/http-handler.ts';
 import { HttpsEntrances } from '../../front-ends/http/https-entrances.ts';
 import { GroupGate } from '../../front-ends/udp/group-gate.ts';
 import { verdictOf } from '../../front-ends/websocket/admission.ts';
@@ -45,7 +45,7 @@ import { compareWithMembers } from '../inspection/agreement.ts';
 import { RecentHashes } from '../inspection/recent-hashes.ts';
 import type { Readers } from '../readers/readers.ts';
 import { becomePrivate } from './become-private.ts';
-import type { RemoteClient, ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
+import type { RemoteConnection, ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
 
 /**
  * The serve thread holds the swarm table and answers clients. It never waits for a disk: changes that must be durable go
@@ -211,7 +211,7 @@ async function main(options: ServeOptions): Promise<void> {
     stop,
   );
 
-  function httpClientOf({ id, delayMs }: RemoteClient): HttpClient {
+  function httpClientOf({ id, delayMs }: RemoteConnection): ClientConnection {
     const isWaiting = () =>
       new Promise<boolean>((resolve) => {
         inDoubt.set(id, resolve);
@@ -284,7 +284,7 @@ async function startReaders(
 
 async function startHttps(
   options: ServeOptions,
-  requests: ForwardedHttp,
+  requests: HttpHandler,
   serveThreads: HttpsThreadsOptions['serveThreads'],
 ): Promise<HttpsThreads | undefined> {
   if (options.https === undefined) return undefined;

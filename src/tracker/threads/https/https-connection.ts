@@ -11,20 +11,20 @@ import { replyHead } from '../../front-ends/http/http-reply-head.ts';
 import { mayBeUnfinished, parseRequestHead, type TrackerRequestHead } from '../../front-ends/http/http-request-head.ts';
 import type { Arrival } from '../../front-ends/http/https-entrances.ts';
 import type { Request } from './https-messages.ts';
-import type { WaitingClients } from './waiting-clients.ts';
+import type { WaitingConnections } from './waiting-connections.ts';
 
-/** What the clients of one thread share. */
-export interface ClientContext {
+/** What the connections of one thread share. */
+export interface ConnectionContext {
   readonly proxies: TrustedProxies;
   readonly parseTarget: TargetParser;
-  /** Replaced when the thread goes to sleep, which it does only without clients. */
+  /** Replaced when the thread goes to sleep, which it does only without connections. */
   stalls: StallWatch;
   readonly handshakes: HandshakeCounts | undefined;
-  /** All clients by their id. A client removes itself when it gives up its connection, and must not be used afterwards. */
-  readonly clients: Map<number, HttpsClient>;
+  /** By their IDs. Each removes itself when it closes or is handed over, and must not be used afterwards. */
+  readonly connections: Map<number, HttpsConnection>;
   /** See `HttpsLimits`. */
-  readonly opening: WaitingClients;
-  readonly idle: WaitingClients;
+  readonly opening: WaitingConnections;
+  readonly idle: WaitingConnections;
   ask(request: Request): void;
   handOver(connection: SecureConnection): void;
 }
@@ -33,11 +33,11 @@ export interface ClientContext {
  * A connection from its handshake on. Its announces and scrapes go to the serve thread, one after the other. With the first request of
  * another kind, the connection moves to the general server.
  */
-export class HttpsClient {
+export class HttpsConnection {
   readonly #id: number;
   readonly #host: string;
   readonly #isProxied: boolean;
-  readonly #context: ClientContext;
+  readonly #context: ConnectionContext;
   readonly #connection: TlsConnection;
   /** What has arrived and is not yet part of a request. */
   #received: Buffer = NOTHING;
@@ -48,13 +48,13 @@ export class HttpsClient {
   #hasTicket = false;
   #isInHandshake = true;
 
-  constructor(id: number, [fd, , host, isProxied]: Arrival, session: TlsSession, context: ClientContext) {
+  constructor(id: number, [fd, , host, isProxied]: Arrival, session: TlsSession, context: ConnectionContext) {
     this.#id = id;
     this.#host = host;
     this.#isProxied = isProxied;
     this.#context = context;
     this.#connection = new TlsConnection(fd, session, () => this.#onReadable());
-    context.clients.set(id, this);
+    context.connections.set(id, this);
     context.opening.enter(this, host);
   }
 
@@ -159,7 +159,7 @@ export class HttpsClient {
 
   #leave(): void {
     this.#stopWaiting();
-    this.#context.clients.delete(this.#id);
+    this.#context.connections.delete(this.#id);
   }
 
   #stopWaiting(): void {

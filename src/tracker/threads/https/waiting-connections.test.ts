@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { WaitingClients } from './waiting-clients.ts';
+import { WaitingConnections } from './waiting-connections.ts';
 
 test('closes the clients that wait too long, and counts only those for which there is no room', (t) => {
   let now = 0;
   t.mock.method(performance, 'now', () => now);
   const closed: string[] = [];
   let crowdedOut = 0;
-  const waiting = new WaitingClients({ total: 9, perSource: 1 }, 1_000, () => crowdedOut++);
+  const waiting = new WaitingConnections({ total: 9, perSource: 1 }, 1_000, () => crowdedOut++);
   const enter = (name: string, host: string) => {
     const client = {
       close() {

@@ -21,7 +21,7 @@ export class DatabaseError extends CodedError {
 }
 
 /** Starts the database thread and communicates with it. */
-export class DatabaseClient {
+export class DbManager {
   /** Can be shared with other threads: `new TablesProgress(progress.buffer)`. */
   readonly progress: TablesProgress;
   readonly #thread: ThreadCalls<DatabaseCalls>;
@@ -31,7 +31,7 @@ export class DatabaseClient {
    * @param log from `RunningLog.connect()`
    * @throws {StorageError} if the file cannot be used
    */
-  static async start(path: string, log: MessagePort, logging = SILENT): Promise<DatabaseClient> {
+  static async start(path: string, log: MessagePort, logging = SILENT): Promise<DbManager> {
     const progress = new TablesProgress();
     const thread = new ThreadCalls<DatabaseCalls>(workerUrl('./database-thread', import.meta.url), {
       name: 'tables',
@@ -41,7 +41,7 @@ export class DatabaseClient {
     });
     await thread.call('opened');
     thread.tell('follow');
-    return new DatabaseClient(thread, progress);
+    return new DbManager(thread, progress);
   }
 
   private constructor(thread: ThreadCalls<DatabaseCalls>, progress: TablesProgress) {

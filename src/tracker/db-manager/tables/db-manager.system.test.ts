@@ -14,7 +14,7 @@ import { encodeChange, KIND_CHANGE } from '../../base/log/private-operations.ts'
 import { NEW_SITE } from '../../base/user-records.ts';
 import { ContentsReader } from './contents-reader.ts';
 import { TrackerDatabase } from './database.ts';
-import { DatabaseClient } from './database-client.ts';
+import { DbManager } from './db-manager.ts';
 import { TABLES_FILE } from './schema.ts';
 
 /** Starts the log of a single instance, and its tables, which may be in another folder. */
@@ -34,7 +34,7 @@ async function start(t: TestContext, folder: string, tablesFolder = folder) {
     keepLogBytes: 0,
   });
   t.after(() => log.close());
-  const tables = await DatabaseClient.start(join(tablesFolder, TABLES_FILE), log.connect());
+  const tables = await DbManager.start(join(tablesFolder, TABLES_FILE), log.connect());
   t.after(() => tables.close());
   const client = await LogClient.connect(log.connect());
   await waitFor('a lone master', () => client.mayAnswer());
@@ -61,7 +61,7 @@ function announces(first: number, count: number, hash = infoHash(1), seconds = 5
   return writer.take(seconds * 1_000);
 }
 
-describe('DatabaseClient', () => {
+describe('DbManager', () => {
   it('shows every acknowledged change after a flush', async (t) => {
     const folder = temporaryFolder();
     const { tables, client } = await start(t, folder);
@@ -180,7 +180,7 @@ describe('DatabaseClient', () => {
     await tables.close();
 
     disk.grow('64m');
-    const again = await DatabaseClient.start(path, log.connect());
+    const again = await DbManager.start(path, log.connect());
     t.after(() => again.close());
     await again.flush(index);
     const reader = ContentsReader.open(path, Number);

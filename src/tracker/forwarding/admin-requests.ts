@@ -5,8 +5,8 @@ import type { LogGroups } from '../answering/log-group.ts';
 import { PrivateChanges } from '../answering/users/private-changes.ts';
 import { levelOf, levelProblem } from '../answering/users/required-level.ts';
 import { type ForwardedRequest, type Outcome, refused, STATUS_DONE } from '../base/messages/forward-messages.ts';
-import type { ForwardedHttp, HttpClient } from '../front-ends/http/forwarded-http.ts';
-import type { HttpFrontEnd, RespondHttp } from '../front-ends/http/http-front-end.ts';
+import type { ClientConnection, HttpHandler } from '../front-ends/http/http-handler.ts';
+import type { MasterHttp, RespondHttp } from '../front-ends/http/master-http.ts';
 import type { AppliedIndex } from '../state/applied-index.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
 import type { RequestForwarder } from './request-forwarder.ts';
@@ -15,16 +15,16 @@ import type { RequestForwarder } from './request-forwarder.ts';
  * Handles requests that do not arrive by UDP: HTTP announces and administration. Any instance accepts them, and the master
  * answers.
  */
-export class Requests {
+export class AdminRequests {
   readonly #log: ReplicatedLog;
   readonly #state: TrackerState;
   readonly #applied: AppliedIndex;
-  readonly #frontEnd: HttpFrontEnd;
-  readonly #http: ForwardedHttp;
+  readonly #frontEnd: MasterHttp;
+  readonly #http: HttpHandler;
   readonly #forwarder: RequestForwarder;
   readonly #privateChanges: PrivateChanges;
 
-  constructor({ log, state, applied, groups, frontEnd, http, forwarder }: RequestsOptions) {
+  constructor({ log, state, applied, groups, frontEnd, http, forwarder }: AdminRequestsOptions) {
     this.#log = log;
     this.#state = state;
     this.#applied = applied;
@@ -35,7 +35,7 @@ export class Requests {
   }
 
   /** Returns the master's outcome, whether the master is this instance or another one. Never rejects. */
-  async ask(request: ForwardedRequest, client?: HttpClient): Promise<Outcome> {
+  async ask(request: ForwardedRequest, client?: ClientConnection): Promise<Outcome> {
     if (request.type === 'http') return this.#askByHttp(request, client);
     if (this.#log.mayAnswer() || !this.#forwarder.canForward) return this.answer(request);
     // A master of an earlier release cannot read these requests.
@@ -75,7 +75,7 @@ export class Requests {
     }
   }
 
-  #askByHttp({ path, query, ip }: HttpRequest, client: HttpClient | undefined): Promise<Outcome> {
+  #askByHttp({ path, query, ip }: HttpRequest, client: ClientConnection | undefined): Promise<Outcome> {
     return new Promise((resolve) => {
       if (path === '/announce') this.#http.announce(query, Uint8Array.from(ip), respondTo(resolve), client);
       else this.#http.scrape(query, Uint8Array.from(ip), respondTo(resolve));
@@ -125,15 +125,15 @@ export class Requests {
   }
 }
 
-export interface RequestsOptions {
+export interface AdminRequestsOptions {
   readonly log: ReplicatedLog;
   readonly state: TrackerState;
   readonly applied: AppliedIndex;
   readonly groups: LogGroups;
   /** Answers requests as the master. */
-  readonly frontEnd: HttpFrontEnd;
+  readonly frontEnd: MasterHttp;
   /** Answers requests on any instance, by forwarding them if necessary. */
-  readonly http: ForwardedHttp;
+  readonly http: HttpHandler;
   readonly forwarder: RequestForwarder;
 }
 

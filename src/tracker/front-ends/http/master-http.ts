@@ -21,7 +21,7 @@ import { HttpReplies, NO_MASTER, OVERLOADED } from './http-replies.ts';
 export type RespondHttp = (status: 200 | 503, body: Uint8Array) => void;
 
 /** Answers HTTP announces and scrapes on the master. */
-export class HttpFrontEnd {
+export class MasterHttp {
   readonly #log: ReplicatedLog;
   readonly #state: TrackerState;
   readonly #privateGate: PrivateGate;
@@ -32,7 +32,7 @@ export class HttpFrontEnd {
   /** For each group of the log, the announces whose replies wait for it. */
   readonly #waiting: Waiting[][] = Array.from({ length: GROUPS }, () => []);
 
-  constructor(options: HttpFrontEndOptions) {
+  constructor(options: MasterHttpOptions) {
     this.#log = options.log;
     this.#state = options.state;
     this.#privateGate = options.privateGate;
@@ -168,7 +168,7 @@ export class HttpFrontEnd {
   }
 }
 
-export interface HttpFrontEndOptions {
+export interface MasterHttpOptions {
   readonly log: ReplicatedLog;
   readonly state: TrackerState;
   readonly privateGate: PrivateGate;

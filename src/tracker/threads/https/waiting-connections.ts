@@ -5,7 +5,7 @@ interface Closable {
 }
 
 /** Clients whose turn it is to send. Closes those that wait too long, and those for which there is no room. */
-export class WaitingClients {
+export class WaitingConnections {
   readonly #patienceMs: number;
   readonly #silent: SilentConnections<Closable>;
   /** Since when each one waits, oldest first. One timer for all is much cheaper than one for each. */

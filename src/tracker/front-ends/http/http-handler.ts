@@ -5,10 +5,10 @@ import type { LocalPeers } from '../../answering/local-peers.ts';
 import { STATUS_REFUSED, stallOf } from '../../base/messages/forward-messages.ts';
 import type { RequestForwarder } from '../../forwarding/request-forwarder.ts';
 import type { PrivateState } from '../../state/users/private-state.ts';
-import type { HttpFrontEnd, RespondHttp } from './http-front-end.ts';
+import type { MasterHttp, RespondHttp } from './master-http.ts';
 
 /** The connection on which an announce arrived. */
-export interface HttpClient {
+export interface ClientConnection {
   /** For how long stalls of another thread may have delayed the announce. */
   readonly delayMs: number;
   /** Returns false if the client has closed its side. Never called after the reply, or twice at the same time. */
@@ -23,9 +23,9 @@ export interface HttpClient {
  * The announces of one peer for one content are served one after the other. Otherwise one that is tried again could undo a later one.
  * An announce that a stall has delayed is served only if its client still waits (`../../answering/late-announces.ts`).
  */
-export class ForwardedHttp {
+export class HttpHandler {
   readonly #log: ReplicatedLog;
-  readonly #frontEnd: HttpFrontEnd;
+  readonly #frontEnd: MasterHttp;
   readonly #forwarder: RequestForwarder;
   readonly #localPeers: LocalPeers;
   readonly #users: PrivateState;
@@ -39,7 +39,7 @@ export class ForwardedHttp {
 
   constructor(
     log: ReplicatedLog,
-    frontEnd: HttpFrontEnd,
+    frontEnd: MasterHttp,
     forwarder: RequestForwarder,
     localPeers: LocalPeers,
     users: PrivateState,
@@ -201,7 +201,7 @@ interface Request {
 
 /** Times are milliseconds of `performance.now`. */
 interface Wait {
-  readonly client: HttpClient;
+  readonly client: ClientConnection;
   readonly readAt: number;
   /** The earliest time at which the announce may have arrived. */
   readonly sentAt: number;
@@ -213,7 +213,7 @@ interface Wait {
   isExtended: boolean;
 }
 
-const PATIENT_CLIENT: HttpClient = { delayMs: 0, isWaiting: async () => true };
+const PATIENT_CLIENT: ClientConnection = { delayMs: 0, isWaiting: async () => true };
 
 /** Returns a key for the peer and content of an announce. A client always spells them the same way, so they need no decoding. */
 function subjectOf(request: Request): string {

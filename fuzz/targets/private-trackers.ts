@@ -90,13 +90,9 @@ export const privateRequests: Target = {
     if (target === undefined) {
       socket.arrive({ ...CLIENT, bytes: input });
     } else {
-      service.http[target.path === '/announce' ? 'announce' : 'scrape'](
-        target.query,
-        Uint8Array.of(127, 0, 0, 1),
-        (_, body) => {
-          isServed = !Buffer.from(body).includes('failure reason');
-        },
-      );
+      service.http.handle(target, Uint8Array.of(127, 0, 0, 1), (_, body) => {
+        isServed = !Buffer.from(body).includes('failure reason');
+      });
     }
     do await setImmediate();
     while (service.groups.writer.operations > 0);

@@ -1,5 +1,5 @@
 import { parseInfoHash } from '../../bittorrent/info-hash.ts';
-import { NotMasterError, type ReplicatedLog } from '../../cluster/replicated-log.ts';
+import type { ReplicatedLog } from '../../cluster/replicated-log.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import type { AdmissionChange, AdmissionMode } from '../base/admission.ts';
 import {
@@ -13,6 +13,7 @@ import {
 } from '../base/log/operations.ts';
 import type { ClusterClock } from '../state/cluster-clock.ts';
 import { type ContentAdmission, MAX_LISTED } from '../state/content-admission.ts';
+import { readIndex } from './read-index.ts';
 
 /** The admission list is full. */
 export class AdmissionError extends CodedError<'ADMISSION_LIST_FULL'> {
@@ -51,10 +52,7 @@ export async function changeAdmission(
   const writer = new BatchWriter(MAX_OPERATION_BYTES * 2 + (added.length + removed.length) * BYTES_AN_OPERATION);
   for (const infoHash of added) writer.admission(OP_ADMISSION_ADD, list, infoHash);
   for (const infoHash of removed) writer.admission(OP_ADMISSION_REMOVE, list, infoHash);
-  if (writer.operations > 0) return log.propose(writer.take(clock.now()));
-  // Another master may have committed more by now.
-  if (!log.mayAnswer()) throw new NotMasterError(log.status.master);
-  return log.status.commitIndex;
+  return writer.operations > 0 ? log.propose(writer.take(clock.now())) : readIndex(log);
 }
 
 const BYTES_AN_OPERATION = 22;

@@ -22,7 +22,7 @@ class Scene {
   static async open(t: TestContext): Promise<Scene> {
     const scene = new Scene(t);
     const change = { site: { isPrivate: true }, users: [{ id: 'ann', keyHash: hashPasskey(KEY) }] };
-    void scene.master.service.requests.ask({ type: 'change-private', change });
+    void scene.master.service.admin.ask({ type: 'change-private', change });
     await scene.links.settle();
     return scene;
   }
@@ -58,7 +58,7 @@ class Scene {
       const respond = (status: number) => {
         client.status = status;
       };
-      to.service.http.announce(query, Uint8Array.of(127, 0, 0, 7), respond, client);
+      to.service.http.handle({ path: '/announce', query }, Uint8Array.of(127, 0, 0, 7), respond, client);
     }
     return client;
   }

@@ -144,7 +144,7 @@ export class TrackerInstance implements Tracker {
   }
 
   readonly users: PrivateApi = {
-    change: (change) => this.#parts.serve.changePrivate(change),
+    change: (change) => this.#parts.serve.ask({ type: 'change-private', change }),
     ask: async (question, ...parameters) => {
       const { serve, client, database } = this.#parts;
       await serve.readBarrier();
@@ -255,7 +255,7 @@ export class TrackerInstance implements Tracker {
   }
 
   raiseDownloadCounts(counts: Parameters<Tracker['raiseDownloadCounts']>[0]): Promise<void> {
-    return this.#parts.serve.raiseDownloadCounts(counts);
+    return this.#parts.serve.ask({ type: 'raise-downloads', counts });
   }
 
   admission(query: Parameters<Tracker['admission']>[0]) {
@@ -264,7 +264,7 @@ export class TrackerInstance implements Tracker {
   }
 
   changeAdmission(change: Parameters<Tracker['changeAdmission']>[0]): Promise<void> {
-    return this.#parts.serve.changeAdmission(change);
+    return this.#parts.serve.ask({ type: 'change-admission', change });
   }
 
   async backup(): Promise<Backup> {
@@ -282,11 +282,11 @@ export class TrackerInstance implements Tracker {
   }
 
   stepDown(): Promise<void> {
-    return this.#parts.serve.stepDown();
+    return this.#parts.serve.ask({ type: 'step-down' });
   }
 
   removeMember(member: string): Promise<void> {
-    return this.#parts.serve.removeMember(member);
+    return this.#parts.serve.ask({ type: 'remove-member', member });
   }
 
   limitSources(limits: Partial<SourceLimits>): Promise<void> {

@@ -36,7 +36,7 @@ class Peer {
       let status = 0;
       this.isAcknowledged = () => status === 200;
       const query = announceQuery(INFO_HASH, this.#port, { left });
-      instance.service.http.announce(query, Uint8Array.of(127, 0, 0, 7), (replied) => {
+      instance.service.http.handle({ path: '/announce', query }, Uint8Array.of(127, 0, 0, 7), (replied) => {
         status = replied;
       });
     }

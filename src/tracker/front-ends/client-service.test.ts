@@ -31,7 +31,7 @@ class Client {
       for (const { group } of this.#cluster.instances) group.arrive(datagram);
     } else {
       const query = announceQuery(new Uint8Array(20), port, { event });
-      this.#instance.service.http.announce(query, Uint8Array.of(127, 0, 0, 7), (status) => {
+      this.#instance.service.http.handle({ path: '/announce', query }, Uint8Array.of(127, 0, 0, 7), (status) => {
         this.#httpReplies.push(status === 200 ? id : -status);
       });
     }
@@ -276,7 +276,7 @@ describe('a peer whose address is at a limit', () => {
       );
       const bodies = [3, 1].map((port) => {
         const query = announceQuery(new Uint8Array(20), port);
-        return instance.service.requests.ask({ type: 'http', path: '/announce', query, ip: [127, 0, 0, 7] });
+        return instance.service.http.reply({ type: 'http', path: '/announce', query, ip: [127, 0, 0, 7] });
       });
       await cluster.settle();
       const replies = instance.replies.filter((reply) => reply.action === 'announce');

@@ -15,7 +15,6 @@ import { RequestForwarder } from '../forwarding/request-forwarder.ts';
 import type { AppliedIndex } from '../state/applied-index.ts';
 import { SharedFacts, type SharedWithReaders } from '../state/shared-facts.ts';
 import { HttpHandler } from './http/http-handler.ts';
-import { MasterHttp } from './http/master-http.ts';
 import { groupSocket } from './udp/group-socket.ts';
 import { LeaseGate } from './udp/lease-gate.ts';
 import { UdpFrontEnd, type UdpFrontEndOptions } from './udp/udp-front-end.ts';
@@ -24,7 +23,7 @@ import { UdpFrontEnd, type UdpFrontEndOptions } from './udp/udp-front-end.ts';
 export class ClientService {
   readonly groups: LogGroups;
   readonly http: HttpHandler;
-  readonly requests: AdminRequests;
+  readonly admin: AdminRequests;
   readonly localPeers: LocalPeers;
   readonly #log: ReplicatedLog;
   readonly #applied: AppliedIndex;
@@ -32,7 +31,6 @@ export class ClientService {
   readonly #receiver: ForwardReceiver;
   /** Undefined while no other thread serves clients. */
   #facts: SharedFacts | undefined;
-  readonly #httpFrontEnd: MasterHttp;
   readonly #gate: LeaseGate;
   readonly #touchWaitMs: number;
   readonly #stalls = new StallWatch();
@@ -54,18 +52,18 @@ export class ClientService {
     const sender = new PeerInfoSender({ ...options, groups, localPeers });
     const privateGate = new PrivateGate({ ...options, sender, groups });
     const common = { state, sender, privateGate, groups, counters };
-    const frontEnd = new MasterHttp({ ...common, log });
     const late = new LateDatagrams(this.#stalls, state.users, counters);
     const forwarder = new RequestForwarder(log, counters, late);
-    const receiver = new ForwardReceiver(log, forwarder, this.#stalls, (request) => this.requests.answer(request));
+    const receiver = new ForwardReceiver(log, forwarder, this.#stalls, (request) =>
+      request.type === 'http' ? this.http.replyToSlave(request) : this.admin.answer(request),
+    );
     this.groups = groups;
-    this.http = new HttpHandler(log, frontEnd, forwarder, localPeers, state.users, this.#stalls);
-    this.requests = new AdminRequests({ log, state, applied, groups, frontEnd, http: this.http, forwarder });
+    this.http = new HttpHandler({ ...common, log, forwarder, localPeers, stalls: this.#stalls });
+    this.admin = new AdminRequests({ log, state, applied, groups, forwarder });
     this.#log = log;
     this.#applied = applied;
     this.#forwarder = forwarder;
     this.#receiver = receiver;
-    this.#httpFrontEnd = frontEnd;
     this.#gate = new LeaseGate(log, groups, state, () => receiver.answerHeld());
     this.#udp = { ...common, localPeers, gate: this.#gate, late };
     // These come first, and so hand back first: they also answer this instance's held requests, which are older than all others.
@@ -130,13 +128,13 @@ export class ClientService {
   /** Call this four times a second. From the first call on, a long pause between two counts as a stall. */
   turn(): void {
     this.#stalls.turn();
-    this.#httpFrontEnd.refuseLate();
+    this.http.refuseLate();
     this.#udp.privateGate.turn();
     this.groups.sendOldTouches(this.#touchWaitMs);
     this.#publish();
   }
 
-  // The rest is for further serve threads, see threads/README.md.
+  // The rest is for further serve threads, see ../threads/readers/README.md.
 
   get shared(): SharedWithReaders {
     this.#facts ??= new SharedFacts();

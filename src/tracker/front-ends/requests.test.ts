@@ -14,21 +14,21 @@ import { NotMasterError, RemovalError, UncertainError } from '../../cluster/repl
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { COUNTER } from '../base/counters.ts';
 import { ADMISSION_ALLOW, ADMISSION_DENY } from '../base/log/operations.ts';
-import type { Outcome } from '../base/messages/forward-messages.ts';
+import { decodeRequest, encodeRequest, type Outcome } from '../base/messages/forward-messages.ts';
 import { TestInstance } from '../testing/test-cluster.ts';
 
 const IP = [127, 0, 0, 7];
 
 /** An instance that is asked by HTTP. */
 class Instance extends TestInstance {
-  readonly requests = this.service.requests;
+  readonly requests = this.service.admin;
 
   async announce(infoHash: Uint8Array, port: number): Promise<Outcome> {
-    return this.requests.ask({ type: 'http', path: '/announce', query: announceQuery(infoHash, port), ip: IP });
+    return this.service.http.reply({ type: 'http', path: '/announce', query: announceQuery(infoHash, port), ip: IP });
   }
 
   async scrape(infoHash: Uint8Array): Promise<Outcome> {
-    return this.requests.ask({ type: 'http', path: '/scrape', query: scrapeQuery([infoHash]), ip: IP });
+    return this.service.http.reply({ type: 'http', path: '/scrape', query: scrapeQuery([infoHash]), ip: IP });
   }
 }
 
@@ -159,12 +159,48 @@ describe('an HTTP request', () => {
     const { instances, elect } = cluster();
     const [master, slave] = instances;
     elect(master);
-    const ask = ({ requests }: Instance) =>
-      requests.ask({ type: 'http', path: '/announce', query: 'info_hash=x', ip: IP });
+    const ask = ({ service }: Instance) =>
+      service.http.reply({ type: 'http', path: '/announce', query: 'info_hash=x', ip: IP });
     const outcome = await ask(slave);
     assert.equal(outcome.status, 200);
     assert.ok(failureReason(asReply(outcome)));
     assert.deepEqual(outcome, await ask(master));
+  });
+});
+
+describe('a read barrier', () => {
+  const barrier = { type: 'read-barrier' } as const;
+
+  test('holds a slave until it has applied what the master has committed, and logs nothing', async () => {
+    const { instances, elect } = cluster();
+    const [master, slave] = instances;
+    elect(master);
+    Object.defineProperty(master.log, 'status', { value: { ...master.log.status, commitIndex: 7n } });
+    let isDone = false;
+    const asked = slave.requests.ask(barrier).finally(() => {
+      isDone = true;
+    });
+    await waitFor('the outcome at the master', () => master.log.sent.length > 0);
+    slave.applied.advance(6n);
+    await new Promise((resolve) => setImmediate(resolve));
+    assert.equal(isDone, false);
+    slave.applied.advance(7n);
+    assert.equal((await asked).status, 200);
+    assert.equal((await master.requests.ask(barrier)).status, 200);
+    assert.deepEqual(master.log.proposed, []);
+  });
+
+  test('is refused while the master has no lease', async () => {
+    const { instances, elect } = cluster();
+    const [master, slave] = instances;
+    elect(master);
+    master.log.setMayAnswer(false);
+    for (const { requests } of [master, slave]) assert.equal(problem(await requests.ask(barrier)).code, 'NOT_MASTER');
+  });
+
+  test('travels in the form that masters of earlier releases know', () => {
+    const sent = decodeRequest(encodeRequest(1, barrier));
+    assert.deepEqual(sent.request, { type: 'change-admission', change: { list: 'allow' } });
   });
 });
 

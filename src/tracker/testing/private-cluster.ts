@@ -27,7 +27,7 @@ export async function privateCluster(t: TestContext, level = NEWEST_LEVEL) {
   raiseTo(level);
   const slave = cluster.instances[1];
   const change = async (change: PrivateChange) => {
-    const outcome = slave.service.requests.ask({ type: 'change-private', change });
+    const outcome = slave.service.admin.ask({ type: 'change-private', change });
     await cluster.settle();
     const { status, body } = await outcome;
     if (status !== STATUS_DONE) throw JSON.parse(new TextDecoder().decode(body));
@@ -38,9 +38,13 @@ export async function privateCluster(t: TestContext, level = NEWEST_LEVEL) {
     const query = Object.entries({ ...usual, ...fields }).map(([name, value]) => `${name}=${value}`);
     const network = Number(from) < 100 ? [192, 0, 2] : [0x20, 1, 0x0d, 0xb8, ...new Uint8Array(11)];
     const reply = { text: '' };
-    slave.service.http[path](query.join('&'), Uint8Array.of(...network, Number(from)), (status, body) => {
-      reply.text = `${status} ${Buffer.from(body).toString('latin1')}`;
-    });
+    slave.service.http.handle(
+      { path: `/${path}`, query: query.join('&') },
+      Uint8Array.of(...network, Number(from)),
+      (status, body) => {
+        reply.text = `${status} ${Buffer.from(body).toString('latin1')}`;
+      },
+    );
     return reply;
   };
   const ask = async (...request: Parameters<typeof send>) => {

@@ -16,6 +16,7 @@
  * Release 0.1.0 ignores both relay kinds.
  */
 
+import type { TrackerTarget } from '../../../bittorrent/tracker-target.ts';
 import type { AdmissionChange } from '../admission.ts';
 import type { PrivateChange } from '../user-records.ts';
 
@@ -27,24 +28,50 @@ export const KIND_RELAY_DATAGRAMS = 5;
 export const KIND_RELAY_REQUEST = 6;
 /** Between the main threads of any two instances, see front-ends/websocket/instance-messages.ts. */
 export const KIND_BROWSERS = 7;
-/** Between any two instances, see inspection/activity-messages.ts. */
+/** Between any two instances, see threads/inspection/activity-messages.ts. */
 export const KIND_ACTIVITY_QUESTION = 8;
 export const KIND_ACTIVITY_REPORT = 9;
 
 /** A request that is not a datagram. */
-export type ForwardedRequest =
-  | {
-      readonly type: 'http';
-      readonly path: '/announce' | '/scrape';
-      /** The raw query string, one character per byte. */
-      readonly query: string;
-      /** The client's address, 4 or 16 bytes. */
-      readonly ip: readonly number[];
-      /** Set by the slave that received the request from the client. */
-      readonly stamp?: WayStamp;
-      /** From the last `Problem` that had one. It proves that the request was sent after that stall. */
-      readonly stall?: number | undefined;
-    }
+export type ForwardedRequest = HttpRequest | AdminRequest;
+
+export interface HttpRequest extends TrackerTarget {
+  readonly type: 'http';
+  /** The client's address, 4 or 16 bytes. */
+  readonly ip: readonly number[];
+  /** Set by the slave that received the request from the client. */
+  readonly stamp?: WayStamp;
+  /** From the last `Problem` that had one. It proves that the request was sent after that stall. */
+  readonly stall?: number | undefined;
+}
+
+/**
+ * Says on which way a slave forwarded a request. When its way to the master changes, the slave sends its unanswered requests again,
+ * but their first copies may still be under way: in a connection that is stuck, or at a relay. One that arrived after the client had its
+ * reply would undo the client's next announce. Two rules prevent that:
+ *
+ * - The master ignores a copy for an earlier term, or with a lower `way` than the slave has used since.
+ * - The slave accepts only replies with the stamp of its current way.
+ *
+ * So when a client has its reply, every other copy has been processed already or never will be.
+ *
+ * Releases up to 0.3.0 send no stamps and ignore them. Messages without a stamp are always accepted.
+ */
+export interface WayStamp {
+  /** Random for each process, since `way` starts again with it. */
+  readonly run: number;
+  /** The term of the master that the request is for, modulo 2^32. */
+  readonly term: number;
+  /** Grows with each change of the way. */
+  readonly way: number;
+}
+
+/** How often each content was downloaded, as another tracker has counted it. */
+export type DownloadCounts = readonly (readonly [sha1: string, downloads: number])[];
+
+export type AdminRequest =
+  /** Done once the asking instance has applied every change that was acknowledged before. */
+  | { readonly type: 'read-barrier' }
   | { readonly type: 'change-admission'; readonly change: AdmissionChange }
   /** Only from feature level 3 on. */
   | { readonly type: 'change-private'; readonly change: PrivateChange }
@@ -92,13 +119,15 @@ export function stallOf(body: Uint8Array): number | undefined {
 const HEADER_BYTES = 8;
 const ID = 4;
 const STATUS = 2;
+/** A read barrier travels as an empty change, which the masters of all releases answer with their commit index. */
+const READ_BARRIER: AdminRequest = { type: 'change-admission', change: { list: 'allow' } };
 
 export function encodeRequest(
   id: number,
   request: ForwardedRequest,
   kind: typeof KIND_REQUEST | typeof KIND_RELAY_REQUEST = KIND_REQUEST,
 ): Uint8Array {
-  const json = new TextEncoder().encode(JSON.stringify(request));
+  const json = new TextEncoder().encode(JSON.stringify(request.type === 'read-barrier' ? READ_BARRIER : request));
   const message = new Uint8Array(HEADER_BYTES + json.length);
   message[0] = kind;
   new DataView(message.buffer).setUint32(ID, id, true);
@@ -136,28 +165,4 @@ export function decodeOutcome(message: Uint8Array): { id: number; outcome: Outco
 
 function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}
-
-/** How often each content was downloaded, as another tracker has counted it. */
-export type DownloadCounts = readonly (readonly [sha1: string, downloads: number])[];
-
-/**
- * Says on which way a slave forwarded a request. When its way to the master changes, the slave sends its unanswered requests again,
- * but their first copies may still be under way: in a connection that is stuck, or at a relay. One that arrived after the client had its
- * reply would undo the client's next announce. Two rules prevent that:
- *
- * - The master ignores a copy for an earlier term, or with a lower `way` than the slave has used since.
- * - The slave accepts only replies with the stamp of its current way.
- *
- * So when a client has its reply, every other copy has been processed already or never will be.
- *
- * Releases up to 0.3.0 send no stamps and ignore them. Messages without a stamp are always accepted.
- */
-export interface WayStamp {
-  /** Random for each process, since `way` starts again with it. */
-  readonly run: number;
-  /** The term of the master that the request is for, modulo 2^32. */
-  readonly term: number;
-  /** Grows with each change of the way. */
-  readonly way: number;
 }

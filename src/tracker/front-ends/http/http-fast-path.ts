@@ -17,7 +17,7 @@ import type { RespondHttp } from './master-http.ts';
 import { UnfinishedRequests, type UnservedConnection } from './unfinished-requests.ts';
 
 export interface FastPathOptions {
-  readonly requests: HttpHandler;
+  readonly handler: HttpHandler;
   readonly counters: Counters;
   readonly proxies: TrustedProxies;
   readonly parseTarget: TargetParser;
@@ -33,20 +33,12 @@ export interface FastPathOptions {
  * The reply closes the connection, unless the client has already sent more or `mayBeginPipeline`.
  */
 export function serveHttp(acceptor: TcpAcceptor, options: FastPathOptions): { close(): void } {
-  const { requests, counters, proxies, parseTarget, https, handOver } = options;
+  const { handler, counters, proxies, parseTarget, https, handOver } = options;
   const from = ENDPOINT_ADDRESS[acceptor.family];
   const to = from + (acceptor.family === 4 ? 4 : 16);
-  const ask = (
-    { path, query }: TrackerRequestHead,
-    ip: Uint8Array,
-    waiting: WaitingConnection,
-    respond: RespondHttp,
-  ): void => {
-    if (path === '/announce') requests.announce(query, ip, respond, waiting);
-    else requests.scrape(query, ip, respond);
-  };
   const answerLast = (fd: number, request: TrackerRequestHead, ip: Uint8Array): void => {
-    ask(request, ip, new WaitingConnection(acceptor, fd), (status, body) => replyAndClose(acceptor, fd, status, body));
+    const respond: RespondHttp = (status, body) => replyAndClose(acceptor, fd, status, body);
+    handler.handle(request, ip, respond, new WaitingConnection(acceptor, fd));
   };
   const answerKeepAlive = (
     connection: DescriptorConnection,
@@ -56,17 +48,18 @@ export function serveHttp(acceptor: TcpAcceptor, options: FastPathOptions): { cl
   ): void => {
     const { fd } = connection;
     const waiting = new WaitingConnection(acceptor, fd);
-    ask(request, ip, waiting, (status, body) => {
+    const respond: RespondHttp = (status, body) => {
       waiting.receive();
       if (waiting.rest.length === 0 && !mayBeginPipeline(request)) {
         replyAndClose(acceptor, fd, status, body);
       } else if (acceptor.reply(fd, reply, writeReply(status, body, false))) {
-        // The front end may be in the middle of other replies.
+        // The handler may be in the middle of other replies.
         setImmediate(() => unfinished.takeAgain(connection, waiting.rest, reported));
       } else {
         connection.end('');
       }
-    });
+    };
+    handler.handle(request, ip, respond, waiting);
   };
   const unfinished = new UnfinishedRequests<DescriptorConnection>(proxies, (connection, head, reported) => {
     const { fd, host } = connection;

@@ -1,11 +1,18 @@
-import type { ReplicatedLog } from '../../../cluster/replicated-log.ts';
+import type { TrackerTarget } from '../../../bittorrent/tracker-target.ts';
+import { NotMasterError, type ReplicatedLog } from '../../../cluster/replicated-log.ts';
 import type { StallWatch } from '../../../runtime/threads/stall-watch.ts';
 import { DOUBT_MS, isKeptStop, LONGEST_WAIT_MS } from '../../answering/late-announces.ts';
 import type { LocalPeers } from '../../answering/local-peers.ts';
-import { STATUS_REFUSED, stallOf } from '../../base/messages/forward-messages.ts';
+import {
+  type HttpRequest,
+  type Outcome,
+  refused,
+  STATUS_REFUSED,
+  stallOf,
+} from '../../base/messages/forward-messages.ts';
 import type { RequestForwarder } from '../../forwarding/request-forwarder.ts';
 import type { PrivateState } from '../../state/users/private-state.ts';
-import type { MasterHttp, RespondHttp } from './master-http.ts';
+import { MasterHttp, type MasterHttpOptions, type RespondHttp } from './master-http.ts';
 
 /** The connection on which an announce arrived. */
 export interface ClientConnection {
@@ -15,17 +22,23 @@ export interface ClientConnection {
   isWaiting(): Promise<boolean>;
 }
 
+export interface HttpHandlerParts extends MasterHttpOptions {
+  readonly forwarder: RequestForwarder;
+  readonly localPeers: LocalPeers;
+  readonly stalls: StallWatch;
+}
+
 /**
- * Serves HTTP requests on any instance: the master answers them, a slave forwards them to the master. While there is no master
- * they are held briefly. An election is short, but a refused client may not announce again before its interval is over, and
- * the event that it reported would be lost.
+ * The handler of HTTP announces and scrapes, whichever entrance they took (see the tracker's README). The master answers
+ * them, and a slave forwards them to the master. While there is no master they are held briefly. An election is short, but
+ * a refused client may not announce again before its interval is over, and the event that it reported would be lost.
  *
  * The announces of one peer for one content are served one after the other. Otherwise one that is tried again could undo a later one.
  * An announce that a stall has delayed is served only if its client still waits (`../../answering/late-announces.ts`).
  */
 export class HttpHandler {
   readonly #log: ReplicatedLog;
-  readonly #frontEnd: MasterHttp;
+  readonly #master: MasterHttp;
   readonly #forwarder: RequestForwarder;
   readonly #localPeers: LocalPeers;
   readonly #users: PrivateState;
@@ -37,20 +50,13 @@ export class HttpHandler {
   #isClosed = false;
   #turns: NodeJS.Timeout | undefined;
 
-  constructor(
-    log: ReplicatedLog,
-    frontEnd: MasterHttp,
-    forwarder: RequestForwarder,
-    localPeers: LocalPeers,
-    users: PrivateState,
-    stalls: StallWatch,
-  ) {
-    this.#stalls = stalls;
-    this.#localPeers = localPeers;
-    this.#log = log;
-    this.#frontEnd = frontEnd;
-    this.#forwarder = forwarder;
-    this.#users = users;
+  constructor(parts: HttpHandlerParts) {
+    this.#stalls = parts.stalls;
+    this.#localPeers = parts.localPeers;
+    this.#log = parts.log;
+    this.#master = new MasterHttp(parts);
+    this.#forwarder = parts.forwarder;
+    this.#users = parts.state.users;
   }
 
   /** True while requests wait here that the log does not have yet. */
@@ -58,7 +64,38 @@ export class HttpHandler {
     return this.#held.length + this.#laterCount > 0;
   }
 
-  announce(query: string, sender: Uint8Array, respond: RespondHttp, client = PATIENT_CLIENT): void {
+  /** Serves a client of this instance. @param ip its address, 4 or 16 bytes */
+  handle({ path, query }: TrackerTarget, ip: Uint8Array, respond: RespondHttp, client = PATIENT_CLIENT): void {
+    if (path === '/announce') this.#announce(query, ip, respond, client);
+    else this.#serve({ path, query, ip: ip.slice(), respond, until: performance.now() + HOLD_MS });
+  }
+
+  /** Does the same for a caller on another thread. */
+  reply(request: HttpRequest, client?: ClientConnection): Promise<Outcome> {
+    return new Promise((resolve) => this.handle(request, Uint8Array.from(request.ip), respondTo(resolve), client));
+  }
+
+  /** Answers the handler of a slave. That one has put the request in order, and holds it if this instance refuses. */
+  replyToSlave(request: HttpRequest): Promise<Outcome> {
+    return new Promise((resolve) => {
+      const onNoMaster = () => resolve(refused(new NotMasterError(undefined)));
+      this.#master.answer(request, Uint8Array.from(request.ip), respondTo(resolve), onNoMaster);
+    });
+  }
+
+  /** See `MasterHttp.refuseLate`. */
+  refuseLate(): void {
+    this.#master.refuseLate();
+  }
+
+  /** Refuses all held requests, because this instance stops. */
+  close(): void {
+    this.#isClosed = true;
+    clearInterval(this.#turns);
+    for (const { respond } of this.#held.splice(0)) this.#master.refuse(respond);
+  }
+
+  #announce(query: string, sender: Uint8Array, respond: RespondHttp, client: ClientConnection): void {
     const ip = this.#localPeers.listedAs(sender);
     const now = performance.now();
     const sentAt = now - Math.max(client.delayMs, this.#stalls.delayMs());
@@ -68,22 +105,11 @@ export class HttpHandler {
     if (later === undefined) {
       if (!this.#serveInTurn(request)) this.#later.set(subjectOf(request), []);
     } else if (this.#laterCount === MOST_HELD) {
-      this.#frontEnd.refuse(respond);
+      this.#master.refuse(respond);
     } else {
       later.push(request);
       this.#laterCount++;
     }
-  }
-
-  scrape(query: string, ip: Uint8Array, respond: RespondHttp): void {
-    this.#serve({ path: '/scrape', query, ip: ip.slice(), respond, until: performance.now() + HOLD_MS });
-  }
-
-  /** Refuses all held requests, because this instance stops. */
-  close(): void {
-    this.#isClosed = true;
-    clearInterval(this.#turns);
-    for (const { respond } of this.#held.splice(0)) this.#frontEnd.refuse(respond);
   }
 
   /** Serves an announce. Returns true if it has its reply already. Otherwise `#serveLater` follows the reply. */
@@ -93,7 +119,7 @@ export class HttpHandler {
     const respond: RespondHttp = (status, body) => {
       request.respond(status, body);
       hasReply = true;
-      // The front end may be in the middle of other replies.
+      // The master may be in the middle of other replies.
       if (hasReturned) queueMicrotask(() => this.#serveLater(subjectOf(request)));
     };
     this.#serve({ ...request, respond });
@@ -105,7 +131,7 @@ export class HttpHandler {
     const later = this.#later.get(subject) ?? [];
     for (let next = later.shift(); next !== undefined; next = later.shift()) {
       this.#laterCount--;
-      if (performance.now() >= next.until) this.#frontEnd.refuse(next.respond);
+      if (performance.now() >= next.until) this.#master.refuse(next.respond);
       else if (!this.#serveInTurn(next)) return;
     }
     this.#later.delete(subject);
@@ -119,7 +145,7 @@ export class HttpHandler {
       this.#hold(request);
     } else if (this.#log.mayAnswer()) {
       // A master that hands over accepts no more changes, a moment before its successor does.
-      this.#frontEnd[path === '/announce' ? 'announce' : 'scrape'](query, ip, respond, () => this.#hold(request));
+      this.#master.answer(request, ip, respond, () => this.#hold(request));
     } else if (this.#forwarder.canForward) {
       this.#forwarder.ask({ type: 'http', path, query, ip: [...ip], stall: wait?.stall }).then(
         ({ status, body }) => {
@@ -144,7 +170,7 @@ export class HttpHandler {
   async #confirm(request: Request, wait: Wait): Promise<void> {
     wait.confirmedAt = performance.now();
     if (wait.confirmedAt - wait.sentAt <= LONGEST_WAIT_MS && (await wait.client.isWaiting())) this.#serve(request);
-    else this.#frontEnd.refuseAbandoned(request.respond);
+    else this.#master.refuseAbandoned(request.respond);
   }
 
   /**
@@ -168,7 +194,7 @@ export class HttpHandler {
 
   #hold(request: Request): void {
     if (this.#isClosed || performance.now() >= request.until || this.#held.length === MOST_HELD) {
-      this.#frontEnd.refuse(request.respond);
+      this.#master.refuse(request.respond);
       return;
     }
     this.#held.push(request);
@@ -186,9 +212,7 @@ export class HttpHandler {
   }
 }
 
-interface Request {
-  readonly path: '/announce' | '/scrape';
-  readonly query: string;
+interface Request extends TrackerTarget {
   readonly ip: Uint8Array;
   readonly respond: RespondHttp;
   /** When to stop holding the request, in milliseconds of `performance.now`. */
@@ -214,6 +238,10 @@ interface Wait {
 }
 
 const PATIENT_CLIENT: ClientConnection = { delayMs: 0, isWaiting: async () => true };
+
+function respondTo(resolve: (outcome: Outcome) => void): RespondHttp {
+  return (status, body) => resolve({ status, body: body.slice() });
+}
 
 /** Returns a key for the peer and content of an announce. A client always spells them the same way, so they need no decoding. */
 function subjectOf(request: Request): string {

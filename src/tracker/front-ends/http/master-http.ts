@@ -4,6 +4,7 @@ import {
   parseScrapeQuery,
   TrackerRequestError,
 } from '../../../bittorrent/http-query.ts';
+import type { TrackerTarget } from '../../../bittorrent/tracker-target.ts';
 import type { ReplicatedLog } from '../../../cluster/replicated-log.ts';
 import { GROUPS, type LogGroups } from '../../answering/log-group.ts';
 import { ANSWER, DROP, type PeerInfoSender, REFUSED, UNLISTED } from '../../answering/peer-info-sender.ts';
@@ -20,7 +21,7 @@ import { HttpReplies, NO_MASTER, OVERLOADED } from './http-replies.ts';
  */
 export type RespondHttp = (status: 200 | 503, body: Uint8Array) => void;
 
-/** Answers HTTP announces and scrapes on the master. */
+/** The part of `HttpHandler` that runs on the master: it parses a request, asks the Peer Info Sender, and replies. */
 export class MasterHttp {
   readonly #log: ReplicatedLog;
   readonly #state: TrackerState;
@@ -44,25 +45,29 @@ export class MasterHttp {
   }
 
   /**
-   * @param query the raw query string without the question mark, one character per byte
    * @param ip the client's address, 4 or 16 bytes; copied if needed later
    * @param onNoMaster called instead of `respond` if this instance is no longer the master, so that the next one can answer
    */
-  announce(query: string, ip: Uint8Array, respond: RespondHttp, onNoMaster: () => void): void {
+  answer({ path, query }: TrackerTarget, ip: Uint8Array, respond: RespondHttp, onNoMaster: () => void): void {
     if (!this.#log.mayAnswer()) {
       onNoMaster();
       return;
     }
     const user = this.#userOf(query, respond);
     if (user === undefined) return;
-    let request: AnnounceQuery;
+    let request: AnnounceQuery | Uint8Array[];
     try {
-      request = parseAnnounceQuery(query);
+      request = path === '/announce' ? parseAnnounceQuery(query) : parseScrapeQuery(query);
     } catch (error) {
       if (!(error instanceof TrackerRequestError)) throw error;
       this.#fail(respond, error.message);
       return;
     }
+    if (Array.isArray(request)) this.#scrape(request, respond, onNoMaster);
+    else this.#announce(request, user, ip, respond, onNoMaster);
+  }
+
+  #announce(request: AnnounceQuery, user: User | null, ip: Uint8Array, respond: RespondHttp, onNoMaster: () => void) {
     const at = performance.now();
     this.#replies.read(request, ip);
     const now = Math.floor(this.#state.clock.now() / 1000);
@@ -70,9 +75,9 @@ export class MasterHttp {
       ? this.#privateGate.receive(user, this.#replies.announce, request, now)
       : this.#sender.receive(this.#replies.announce, now);
     if (verdict === ANSWER) {
-      if (!this.#answer(request, respond, at)) onNoMaster();
+      if (!this.#reply(request, respond, at)) onNoMaster();
     } else if (verdict === UNLISTED) {
-      if (this.#answer(request, respond, at, this.#sender.warning)) this.#counters[COUNTER.peersNotListed]++;
+      if (this.#reply(request, respond, at, this.#sender.warning)) this.#counters[COUNTER.peersNotListed]++;
       else onNoMaster();
     } else if (verdict === REFUSED) {
       this.#fail(respond, user ? this.#privateGate.refusal : 'this tracker does not serve that content');
@@ -85,20 +90,7 @@ export class MasterHttp {
     else this.#groups.send();
   }
 
-  scrape(query: string, _ip: Uint8Array, respond: RespondHttp, onNoMaster: () => void): void {
-    if (!this.#log.mayAnswer()) {
-      onNoMaster();
-      return;
-    }
-    if (this.#userOf(query, respond) === undefined) return;
-    let hashes: Uint8Array[];
-    try {
-      hashes = parseScrapeQuery(query);
-    } catch (error) {
-      if (!(error instanceof TrackerRequestError)) throw error;
-      this.#fail(respond, error.message);
-      return;
-    }
+  #scrape(hashes: Uint8Array[], respond: RespondHttp, onNoMaster: () => void): void {
     if (this.#send(respond, this.#replies.scrape(hashes)!)) this.#counters[COUNTER.httpScrapes]++;
     else onNoMaster();
   }
@@ -134,7 +126,7 @@ export class MasterHttp {
   }
 
   /** Replies to the announce that the sender received or located last, and that arrived at `at`. Returns false like `#send`. */
-  #answer(request: AnnounceQuery, respond: RespondHttp, at: number, warning?: string): boolean {
+  #reply(request: AnnounceQuery, respond: RespondHttp, at: number, warning?: string): boolean {
     if (!this.#send(respond, this.#replies.answer(request.compact, warning)!)) return false;
     this.#counters[COUNTER.httpAnnounces]++;
     countLatency(this.#counters, LATENCY_HTTP, performance.now() - at, 1);
@@ -157,7 +149,7 @@ export class MasterHttp {
       } else {
         this.#replies.read(request, ip);
         this.#sender.locate(this.#replies.announce);
-        if (!this.#answer(request, respond, at)) onNoMaster();
+        if (!this.#reply(request, respond, at)) onNoMaster();
       }
     }
   }

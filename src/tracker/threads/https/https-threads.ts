@@ -19,7 +19,7 @@ export interface HttpsThreadsOptions extends Pick<ServeOptions, 'announceUrls' |
   readonly certificate: Certificate;
   readonly mostThreads: number;
   readonly counters: Counters;
-  readonly requests: HttpHandler;
+  readonly handler: HttpHandler;
   /** For each serve thread, a function that tells it of a new HTTPS thread. */
   readonly serveThreads: readonly ((entrance: Entrance) => void)[];
   /** Gives a connection to the general server. */
@@ -124,15 +124,13 @@ export class HttpsThreads {
   }
 
   #answer(thread: HttpsThread, [id, path, query, client, delayMs]: Request): void {
-    const { requests } = this.#options;
     const respond = (status: 200 | 503, body: Uint8Array) => {
       const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString('latin1');
       if (thread.replies.push([id, status, text]) === 1) setImmediate(sendReplies, thread);
     };
     // The call fails only if the thread has ended, and its connections with it.
     const isWaiting = () => thread.calls.call('isWaiting', id).catch(() => false);
-    if (path === '/announce') requests.announce(query, parseIp(client)!, respond, { delayMs, isWaiting });
-    else requests.scrape(query, parseIp(client)!, respond);
+    this.#options.handler.handle({ path, query }, parseIp(client)!, respond, { delayMs, isWaiting });
   }
 }
 

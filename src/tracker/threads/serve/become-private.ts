@@ -1,10 +1,5 @@
 import type { Logger } from '../../../runtime/logger.ts';
-import {
-  type ForwardedRequest,
-  type Outcome,
-  type Problem,
-  STATUS_DONE,
-} from '../../base/messages/forward-messages.ts';
+import { type AdminRequest, type Outcome, type Problem, STATUS_DONE } from '../../base/messages/forward-messages.ts';
 import type { PrivateState } from '../../state/users/private-state.ts';
 
 /** In a new cluster the feature level rises a moment after the first election. That is not worth a warning. */
@@ -13,7 +8,7 @@ const QUIET_MS = 3_000;
 /** Makes the cluster private for an instance that must not serve an open one. @returns a function to call several times a second */
 export function becomePrivate(
   users: PrivateState,
-  ask: (request: ForwardedRequest) => Promise<Outcome>,
+  ask: (request: AdminRequest) => Promise<Outcome>,
   logger: Logger,
 ): () => Promise<void> {
   let isAsking = false;

@@ -10,7 +10,6 @@ import { STALL_TURN_MS, StallWatch } from '../../../runtime/threads/stall-watch.
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import type { ThrownError } from '../../../runtime/threads/thread-messages.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
-import type { AdmissionChange } from '../../base/admission.ts';
 import type { SourceLimits } from '../../base/configuration.ts';
 import {
   type HandedConnection,
@@ -19,13 +18,7 @@ import {
   type TrackerHttpReply,
   type TrackerHttpRequest,
 } from '../../base/connections.ts';
-import {
-  type DownloadCounts,
-  type ForwardedRequest,
-  type Problem,
-  STATUS_DONE,
-} from '../../base/messages/forward-messages.ts';
-import type { PrivateChange } from '../../base/user-records.ts';
+import { type AdminRequest, type Problem, STATUS_DONE } from '../../base/messages/forward-messages.ts';
 import type { Verdict } from '../../front-ends/websocket/admission.ts';
 import type { MemberActivity } from '../inspection/activity.ts';
 import type { MemberAgreement } from '../inspection/agreement.ts';
@@ -102,24 +95,20 @@ export class ServeClient {
     const client = { id: this.#nextClient++, delayMs: this.#stalls.delayMs() };
     this.#clients.set(client.id, isWaiting);
     try {
-      return await this.#thread.call('ask', { type: 'http', path, query, ip: [...ip] }, client);
+      return await this.#thread.call('answerHttp', { type: 'http', path, query, ip: [...ip] }, client);
     } finally {
       this.#clients.delete(client.id);
     }
   }
 
-  /** @throws {ServeError} if the master refuses the change; `code` is the master's */
-  changeAdmission(change: AdmissionChange): Promise<void> {
-    return this.#askToDo({ type: 'change-admission', change });
+  /** Has the master carry out a request. @throws {ServeError} if it refuses; `code` is the master's */
+  async ask(request: AdminRequest): Promise<void> {
+    const { status, body } = await this.#thread.call('ask', request);
+    if (status !== STATUS_DONE) throw new ServeError(JSON.parse(new TextDecoder().decode(body)) as Problem);
   }
 
   judge(infoHashes: readonly string[]): Promise<Verdict> {
     return this.#thread.call('judge', infoHashes);
-  }
-
-  /** @throws {ServeError} if the master refuses the change; `code` is the master's */
-  changePrivate(change: PrivateChange): Promise<void> {
-    return this.#askToDo({ type: 'change-private', change });
   }
 
   follow(hosts: readonly string[]): Promise<OpenFailure[]> {
@@ -130,11 +119,6 @@ export class ServeClient {
     return this.#thread.call('listenAt', keys);
   }
 
-  /** @throws {ServeError} if the master refuses the change; `code` is the master's */
-  raiseDownloadCounts(counts: DownloadCounts): Promise<void> {
-    return this.#askToDo({ type: 'raise-downloads', counts });
-  }
-
   useCertificate(certificate: Certificate): void {
     this.#thread.tell('useCertificate', certificate);
   }
@@ -143,13 +127,9 @@ export class ServeClient {
     return this.#thread.call('limit', limits);
   }
 
-  /**
-   * Resolves once this instance has applied every change that was acknowledged before the call. An empty change does
-   * not enter the log, but is answered like any other.
-   * @throws {ServeError} NOT_MASTER
-   */
+  /** Resolves once this instance has applied every change that was acknowledged before. @throws {ServeError} NOT_MASTER */
   readBarrier(): Promise<void> {
-    return this.changeAdmission({ list: 'allow' });
+    return this.ask({ type: 'read-barrier' });
   }
 
   activity(): Promise<MemberActivity[]> {
@@ -158,16 +138,6 @@ export class ServeClient {
 
   agreement(): Promise<MemberAgreement[]> {
     return this.#thread.call('agreement');
-  }
-
-  /** @throws {ServeError} NOT_MASTER, HANDOVER_FAILED */
-  stepDown(): Promise<void> {
-    return this.#askToDo({ type: 'step-down' });
-  }
-
-  /** @throws {ServeError} NOT_MASTER, NO_MEMBER, MEMBER_ALIVE, MEMBER_NEEDED, UNCERTAIN */
-  removeMember(member: string): Promise<void> {
-    return this.#askToDo({ type: 'remove-member', member });
   }
 
   onConnection(listener: (connection: HandedConnection) => void): void {
@@ -181,11 +151,6 @@ export class ServeClient {
     // Stopping the thread while it loads its native module would crash the process.
     await Promise.race([this.#loaded.promise, this.#thread.failed]);
     await this.#thread.end(CLOSE_GRACE_MS);
-  }
-
-  async #askToDo(request: ForwardedRequest): Promise<void> {
-    const { status, body } = await this.#thread.call('ask', request);
-    if (status !== STATUS_DONE) throw new ServeError(JSON.parse(new TextDecoder().decode(body)) as Problem);
   }
 
   async #confirm(client: number): Promise<void> {

@@ -6,7 +6,7 @@ import type { SourceLimits, TrackerOptions } from '../../base/configuration.ts';
 import type { HandedConnection, SecureConnection } from '../../base/connections.ts';
 import type { Counters } from '../../base/counters.ts';
 import type { MulticastGroup } from '../../base/listen-address.ts';
-import type { ForwardedRequest, Outcome } from '../../base/messages/forward-messages.ts';
+import type { AdminRequest, HttpRequest, Outcome } from '../../base/messages/forward-messages.ts';
 import type { Verdict } from '../../front-ends/websocket/admission.ts';
 import type { MemberActivity } from '../inspection/activity.ts';
 import type { MemberAgreement } from '../inspection/agreement.ts';
@@ -54,8 +54,9 @@ export interface ServeCalls {
   listenAt(keys: readonly string[]): OpenFailure[];
   /** Changes the limits per client address. Peers that are listed already stay. */
   limit(limits: SourceLimits): void;
-  /** Answers a request that did not come from a client socket of this thread. */
-  ask(request: ForwardedRequest, client?: RemoteConnection): Outcome;
+  /** Answers a request that the general HTTP server has read. */
+  answerHttp(request: HttpRequest, client: RemoteConnection): Outcome;
+  ask(request: AdminRequest): Outcome;
   /** Answers the notice `is-waiting`. */
   confirm(client: number, isWaiting: boolean): void;
   /** Tells which of these contents browsers may announce. @param infoHashes with one character for each byte */

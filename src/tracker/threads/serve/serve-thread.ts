@@ -103,9 +103,9 @@ async function main(options: ServeOptions): Promise<void> {
     parseTarget,
     tablesAreBehind: () => lag.isTooLarge,
   });
-  const { groups, http, requests } = service;
+  const { groups, http, admin } = service;
   const duties = new MasterDuties(log, state, new Expiry(state.table, groups, counters, intervalSeconds));
-  const askForPrivacy = becomePrivate(users, (request) => requests.ask(request), logger);
+  const askForPrivacy = becomePrivate(users, (request) => admin.ask(request), logger);
   const survey = new ActivitySurvey(log, () => ownActivity(counters, log));
   const hashes = new RecentHashes(applied.value, state.stateHash);
 
@@ -157,7 +157,7 @@ async function main(options: ServeOptions): Promise<void> {
     {
       udp: (socket) => service.serve(socket),
       group: (group, own) => service.serveGroup(group, own, () => groupGate.isOpen),
-      tcp: (acceptor) => serveHttp(acceptor, { requests: http, counters, proxies, parseTarget, https, handOver }),
+      tcp: (acceptor) => serveHttp(acceptor, { handler: http, counters, proxies, parseTarget, https, handOver }),
     },
     readers,
   );
@@ -198,7 +198,8 @@ async function main(options: ServeOptions): Promise<void> {
         return sockets.listenAt(keys);
       },
       limit: (limits) => void Object.assign(sourceLimits, limits),
-      ask: (request, client) => requests.ask(request, client && httpClientOf(client)),
+      answerHttp: (request, client) => http.reply(request, httpClientOf(client)),
+      ask: (request) => admin.ask(request),
       confirm(client, isWaiting) {
         inDoubt.get(client)?.(isWaiting);
         inDoubt.delete(client);
@@ -284,7 +285,7 @@ async function startReaders(
 
 async function startHttps(
   options: ServeOptions,
-  requests: HttpHandler,
+  handler: HttpHandler,
   serveThreads: HttpsThreadsOptions['serveThreads'],
 ): Promise<HttpsThreads | undefined> {
   if (options.https === undefined) return undefined;
@@ -293,7 +294,7 @@ async function startHttps(
     ...options,
     certificate: options.https.certificate,
     mostThreads: affordableThreads(options.https.threads),
-    requests,
+    handler,
     serveThreads,
     handOver: (connection) => notify<ServeNotice>({ type: 'secure-connection', connection }),
   });

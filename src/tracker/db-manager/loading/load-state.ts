@@ -1,6 +1,7 @@
 import type { TrackerState } from '../../state/tracker-state.ts';
 import { nameDigest } from '../../swarms/swarm-table.ts';
 import { loadTablesInPages } from '../tables/table-loader.ts';
+import { loadUsers } from './load-users.ts';
 
 /**
  * Fills an empty state from the SQLite tables, or from a snapshot of them.
@@ -47,7 +48,7 @@ function* loadPages(path: string, state: TrackerState): Generator<void, bigint> 
       admission.mode = meta.admissionMode;
       if (meta.secret) state.setSecret(meta.secret);
     },
-    users: (db) => state.users.load(db, now),
+    users: (db) => loadUsers(db, state.users, now),
     admission: (list, infoHash) => admission.add(list, infoHash),
     swarm(infoHash, completed, name, size) {
       const swarm = table.open(infoHash, 0, now);

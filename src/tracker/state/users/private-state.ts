@@ -1,4 +1,3 @@
-import type { DatabaseSync } from 'node:sqlite';
 import {
   isOfLevel3,
   KIND,
@@ -10,19 +9,7 @@ import {
 } from '../../base/log/private-operations.ts';
 import { readClientKey, readReport, textOfHex } from '../../base/log/reports.ts';
 import { NEW_SITE, type Site, type User } from '../../base/user-records.ts';
-import { loadClients } from '../../db-manager/loading/load-clients.ts';
-import { prepareNumbered } from '../../db-manager/sql/numbered-parameters.ts';
-import {
-  HAS_NOTES,
-  hasLevel4,
-  hasPrivateTables,
-  OF_USER,
-  readSite,
-  TOTALS_WITH_SHA1,
-  userOf,
-} from '../../db-manager/users/private-tables.ts';
 import { DIGEST_SEED, mix, StateHash } from '../../swarms/state-hash.ts';
-import { isRunning, unpackBaselines } from './baseline.ts';
 import { LimitedClients } from './limited-clients.ts';
 import { PresentClients } from './present-clients.ts';
 import { type ContentNotes, SiteContents } from './site-contents.ts';
@@ -101,15 +88,6 @@ export class PrivateState {
     }
   }
 
-  /** Fills an empty state from the tables, with a pause after each page of rows. @param now seconds of cluster time */
-  *load(db: DatabaseSync, now: number): Generator<void, void> {
-    this.#setSite(readSite(db));
-    if (!hasPrivateTables(db)) return;
-    this.hasLevel4 = hasLevel4(db);
-    let rows = 0;
-    for (const _ of this.#loadRows(db, now)) if (++rows % PAGE_ROWS === 0) yield;
-  }
-
   clear(): void {
     this.#site = NEW_SITE;
     this.#byId.clear();
@@ -126,39 +104,20 @@ export class PrivateState {
     return this.#site.peersPerContent > 0 || this.#hasUserLimits;
   }
 
-  *#loadRows(db: DatabaseSync, now: number): Generator<void, void> {
-    const totals = prepareNumbered(db, `SELECT sha1, baselines FROM ${TOTALS_WITH_SHA1} WHERE ${OF_USER}`);
-    const ids = new Map<number, string>();
-    for (const row of db.prepare('SELECT * FROM USERS').iterate()) {
-      const user = userOf(row);
-      ids.set(row.number as number, user.id);
-      yield this.#put(user);
-      if (this.hasLevel4 || this.limitOf(user) === 0) continue;
-      for (const { sha1, baselines } of totals.iterate(row.number)) {
-        const running = unpackBaselines(baselines as Uint8Array).filter((baseline) => isRunning(baseline, now));
-        if (running.length > 0) this.limitedClients.load(user.id, textOfHex(sha1 as string), running);
-        yield;
-      }
-    }
-    if (!this.hasLevel4) return;
-    const contents = `SELECT sha1, second_hash AS secondHash, removal_reason AS removalReason FROM SITE_CONTENTS
-      WHERE ${HAS_NOTES}`;
-    for (const content of db.prepare(contents).iterate()) yield this.#putContent(content as unknown as ContentNotes);
-    yield* loadClients(db, ids, this.clients);
-  }
-
   #change({ site, removeUsers, users, contents }: LoggedChange): void {
-    this.#setSite(site);
+    this.setSite(site);
     this.clients.forget(removeUsers);
     for (const id of removeUsers) {
       this.#remove(id);
       this.limitedClients.forget(id);
     }
-    for (const user of users) this.#put(user);
-    for (const content of contents) this.#putContent(content);
+    for (const user of users) this.putUser(user);
+    for (const content of contents) this.putContent(content);
   }
 
-  #putContent({ sha1, secondHash, removalReason }: ContentNotes): void {
+  // Only `apply` and the loading of the tables may call these three.
+
+  putContent({ sha1, secondHash, removalReason }: ContentNotes): void {
     const toggle = (sign: 1 | -1) => {
       const notes = this.contents.get(textOfHex(sha1));
       if (notes !== undefined) this.hash.toggle(digest([sha1, notes.secondHash, notes.removalReason]), sign);
@@ -168,14 +127,14 @@ export class PrivateState {
     toggle(1);
   }
 
-  #setSite(site: Site): void {
+  setSite(site: Site): void {
     this.hash.toggle(digestOfSite(this.#site), -1);
     this.#site = Object.fromEntries(Object.keys(NEW_SITE).map((name) => [name, site[name as keyof Site]])) as never;
     this.hash.toggle(digestOfSite(this.#site), 1);
     this.onSite();
   }
 
-  #put(user: User): void {
+  putUser(user: User): void {
     this.#remove(user.id);
     this.#byId.set(user.id, user);
     if (user.keyHash !== null) this.#byKeyHash.set(user.keyHash, user);
@@ -192,9 +151,6 @@ export class PrivateState {
     this.hash.toggle(digestOfUser(user), -1);
   }
 }
-
-/** About ten milliseconds of loading. */
-const PAGE_ROWS = 2_048;
 
 // Members of release 0.3.0 compare their hashes with ours, so the fields of level 4 count only if they are set.
 function digestOfSite(site: Site): number {

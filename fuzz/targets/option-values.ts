@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { InvalidArgumentError } from 'commander';
-import { websocketOrigins } from '../../src/cli/instance/websocket-options.ts';
 import * as values from '../../src/cli/options/option-values.ts';
+import { websocketOrigins } from '../../src/cli/options/websocket-origins.ts';
 import { trackerUrls } from '../../src/cli/peer/peer-options.ts';
 import { visibleText } from '../../src/runtime/text/visible-text.ts';
 import { anyHost, anyNumber, anyText } from '../odd-values.ts';

@@ -48,8 +48,8 @@ import {
   webAddress,
 } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
+import { websocketOrigins } from '../options/websocket-origins.ts';
 import { ETCD_LOGIN_VARIABLE } from './etcd-access.ts';
-import { websocketOrigins } from './websocket-options.ts';
 
 /** Creates a command that runs instances, with the options that all of them have. */
 export function instanceCommand(name: string) {

@@ -14,6 +14,7 @@ import { defaultHttpsThreads, defaultServeThreads } from '../../tracker/threads/
 import type { Tracker } from '../../tracker/tracker.ts';
 import { CommandError, EXIT_DONE, EXIT_FAILED } from '../command-error.ts';
 import { exitNow, guardExit } from '../exit-now.ts';
+import { webSocketSettingsOf } from '../options/websocket-origins.ts';
 import { stopSignal } from '../stop-signal.ts';
 import { openLog } from '../terminal/log.ts';
 import { accessOf, checkOptions } from './checked-options.ts';
@@ -31,7 +32,6 @@ import { OperatorFiles } from './operator-files.ts';
 import { publishInstance } from './publish-instance.ts';
 import { Reload } from './reload.ts';
 import { reportInstance } from './service-report.ts';
-import { webSocketSettingsOf } from './websocket-options.ts';
 
 /** A running instance, for the command that shows it. */
 export interface RunningInstance {

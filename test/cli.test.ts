@@ -7,6 +7,7 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ClusterSchema, ContentSchema, MAX_PAGE } from '../src/api/schemas.ts';
+import { API_DEFAULTS } from '../src/api/tracker/api-settings.ts';
 import { buildApp } from '../src/api/tracker/app.ts';
 import { Logger, SILENT } from '../src/runtime/logger.ts';
 import { waitFor } from '../src/runtime/testing/wait-for.ts';
@@ -29,7 +30,7 @@ const sha1Of = (n: number) => n.toString(16).padStart(40, '0');
 
 /** Serves the API with a tracker in memory, for tests that need only its replies. Returns HOST:PORT. */
 async function serveMemory(t: TestContext, tracker: MemoryTracker): Promise<string> {
-  const app = await buildApp(tracker, { logger: new Logger(SILENT) });
+  const app = await buildApp(tracker, { ...API_DEFAULTS, logger: new Logger(SILENT) });
   t.after(() => app.close());
   const url = new URL(await app.listen({ host: '127.0.0.1', port: 0 }));
   return url.host;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { FastifyInstance } from 'fastify';
+import { API_DEFAULTS } from '../../src/api/tracker/api-settings.ts';
 import { buildApp } from '../../src/api/tracker/app.ts';
 import { Logger, SILENT } from '../../src/runtime/logger.ts';
 import { MemoryTracker } from '../../test/harness/memory-tracker.ts';
@@ -53,7 +54,7 @@ export const apiRequests: Target = {
     return Buffer.from(`${random.pick(METHODS)} ${random.pick(PATHS)}?${query}\n${body}`);
   },
   async check(input) {
-    app ??= buildApp(new MemoryTracker(), { logger: new Logger(SILENT) });
+    app ??= buildApp(new MemoryTracker(), { ...API_DEFAULTS, logger: new Logger(SILENT) });
     const text = Buffer.from(input).toString('latin1');
     const line = text.split('\n', 1)[0];
     const [method, ...address] = line.split(' ');

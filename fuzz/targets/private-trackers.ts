@@ -7,6 +7,7 @@ import { parsePasskeyList } from '../../src/cli/admin/private/passkey-list.ts';
 import { CommandError } from '../../src/cli/command-error.ts';
 import type { Random } from '../../src/runtime/testing/random.ts';
 import { hashPasskey } from '../../src/tracker/answering/users/passkeys.ts';
+import { DEFAULTS } from '../../src/tracker/base/configuration.ts';
 import { newCounters } from '../../src/tracker/base/counters.ts';
 import { BatchError, BatchWriter } from '../../src/tracker/base/log/operations.ts';
 import { encodeChange, KIND_CHANGE, KIND_LEVEL_3_CHANGE } from '../../src/tracker/base/log/private-operations.ts';
@@ -33,7 +34,7 @@ async function startMaster() {
     site: { isPrivate: true, peersPerContent: 2 },
     users: [{ id: 'ann', keyHash: hashPasskey(KEY) }],
   });
-  const options = { log, state, applied: new AppliedIndex(0n), counters: newCounters(), intervalSeconds: 1_800 };
+  const options = { log, state, applied: new AppliedIndex(0n), counters: newCounters(), serving: DEFAULTS.serving };
   const service = new ClientService({ ...options, tablesAreBehind: () => false });
   const socket = new MemorySocket(4);
   service.serve(socket);

@@ -6,6 +6,7 @@ import {
   encodeScrapeRequest,
   parseReply,
 } from '../../src/bittorrent/bep15.ts';
+import { DEFAULTS } from '../../src/tracker/base/configuration.ts';
 import { newCounters } from '../../src/tracker/base/counters.ts';
 import { ClientService } from '../../src/tracker/front-ends/client-service.ts';
 import { AppliedIndex } from '../../src/tracker/state/applied-index.ts';
@@ -30,7 +31,7 @@ class Master {
     log.setMaster('a');
     log.decide = async () => state.apply(BigInt(log.proposed.length), log.proposed[log.proposed.length - 1]);
     const applied = new AppliedIndex(0n);
-    const options = { log, state, applied, counters: newCounters(), intervalSeconds: 1_800 };
+    const options = { log, state, applied, counters: newCounters(), serving: DEFAULTS.serving };
     new ClientService({ ...options, tablesAreBehind: () => false }).serve(this.socket);
     const [reply] = this.ask(encodeConnectRequest(1));
     assert.equal(reply.action, 'connect');

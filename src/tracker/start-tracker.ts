@@ -8,11 +8,11 @@ import { hasNativeSockets, hasNativeTls } from '../net/platform.ts';
 import { TrustedProxies } from '../net/proxies/trusted-proxies.ts';
 import { WildcardWatch } from '../net/wildcard-hosts.ts';
 import { keepCompiledCode } from '../runtime/compiled-code.ts';
-import { Logger, SILENT } from '../runtime/logger.ts';
+import { Logger } from '../runtime/logger.ts';
 import { checkClientPorts } from './assembly/check-client-ports.ts';
 import { checkMorePorts, MorePorts } from './assembly/more-ports.ts';
 import { type Serving, TrackerInstance } from './assembly/tracker-instance.ts';
-import { DEFAULT_SOURCE_LIMITS, type TrackerOptions } from './base/configuration.ts';
+import type { Configuration } from './base/configuration.ts';
 import { newCounters } from './base/counters.ts';
 import { NEWEST_LEVEL } from './base/feature-levels.ts';
 import { DbManager } from './db-manager/tables/db-manager.ts';
@@ -27,44 +27,37 @@ import type { Tracker } from './tracker.ts';
  * @throws {StorageError} if the data folder cannot be used
  * @throws {Error} if it cannot listen on an address; `code` is the system's error code
  */
-export async function startTracker(options: TrackerOptions): Promise<Tracker> {
+export async function startTracker(configuration: Configuration): Promise<Tracker> {
   const opened: { close(): Promise<void> | void }[] = [];
   try {
-    const { port, dataDir, intervalSeconds, expect, group, trustedProxies = [], logging = SILENT } = options;
+    const { member, listening, serving, logging } = configuration;
+    const logger = new Logger(logging, 'serve');
     // Node's thread pool inherits the priority of the first thread that uses it. Use it here, before the log thread does, since
     // that thread runs at a higher priority.
-    await stat(dataDir).catch(() => {});
-    const hosts = await checkClientPorts(options.hosts, port);
-    await checkMorePorts(options);
-    const log = await startLog(options);
+    await stat(member.folder).catch(() => {});
+    const hosts = await checkClientPorts(listening.hosts, listening.port);
+    await checkMorePorts(listening);
+    const log = await startLog(configuration);
     opened.unshift(log);
     const client = await LogClient.connect(log.connect());
     opened.unshift(client);
-    const tables = join(dataDir, 'tracker.db');
+    const tables = join(member.folder, 'tracker.db');
     const database = await DbManager.start(tables, log.connect(), logging);
     opened.unshift(database);
     const counters = newCounters();
-    const serveThreads = (await hasNativeSockets()) ? (options.serveThreads ?? 1) : 1;
-    const https = options.https && (await hasNativeTls()) ? options.https : undefined;
+    const serveThreads = (await hasNativeSockets()) ? listening.serveThreads : 1;
+    const https = configuration.https && (await hasNativeTls()) ? configuration.https : undefined;
     const readerCounters = Array.from({ length: serveThreads - 1 }, newCounters);
     const progress = database.progress.buffer;
-    const proxies = new TrustedProxies(trustedProxies, (message) => new Logger(logging, 'serve').warn(message));
-    const { serve, servers } = await startServing(hosts, port, proxies, (freePort) => {
+    const proxies = new TrustedProxies(serving.trustedProxies, (message) => logger.warn(message));
+    const { serve, servers } = await startServing(hosts, listening.port, proxies, (port) => {
       const logPort = log.connect();
       const readers = readerCounters.map((own) => ({ log: log.connect(), counters: own }));
       // An instance that founds a cluster with others must listen before they have started.
-      const patienceMs = expect === 1 ? PATIENCE_MS : 0;
-      const serving = {
-        hosts,
-        port: freePort,
-        hasMoreAddresses: options.moreAddresses !== undefined,
-        group,
-        intervalSeconds,
-        sourceLimits: { ...DEFAULT_SOURCE_LIMITS, ...options.sourceLimits },
-        publicAddresses: options.publicAddresses,
-        trustedProxies,
-        isPrivate: options.isPrivate,
-        announceUrls: options.announceUrls,
+      const patienceMs = member.expect === 1 ? PATIENCE_MS : 0;
+      const options = {
+        listening: { ...listening, hosts, port },
+        serving,
         https,
         patienceMs,
         tables,
@@ -75,29 +68,28 @@ export async function startTracker(options: TrackerOptions): Promise<Tracker> {
         logging,
       };
       // The database thread checks the whole file, so it may find damage first.
-      return ServeClient.start(serving, [logPort, ...readers.map((reader) => reader.log)], database.failed);
+      return ServeClient.start(options, [logPort, ...readers.map((reader) => reader.log)], database.failed);
     });
     opened.unshift(serve, ...servers);
     const morePorts = await MorePorts.open({
-      hosts: options.hosts,
+      ...listening,
       port: serve.port,
-      moreAddresses: options.moreAddresses,
       listen: (keys) => serve.listenAt(keys),
       proxies: servers.length === 0 ? undefined : proxies,
-      logger: new Logger(logging, 'serve'),
+      logger,
     });
     opened.unshift(morePorts);
     log.describe(serve.port);
     keepCompiledCode();
     const addresses = new WildcardWatch({
-      given: options.hosts,
+      given: listening.hosts,
       hosts,
       port: serve.port,
       listen: async (next) => (await Promise.all([serve, ...servers].map((part) => part.follow(next)))).flat(),
-      logger: new Logger(logging, 'serve'),
+      logger,
     });
     return new TrackerInstance({
-      options,
+      configuration,
       log,
       client,
       database,
@@ -115,29 +107,16 @@ export async function startTracker(options: TrackerOptions): Promise<Tracker> {
   }
 }
 
-/** Starts the log with the engine that the options ask for. */
-function startLog({ etcd, expect, commit, ...options }: TrackerOptions): Promise<RunningLog> {
+/** Starts the log with the engine that the configuration asks for. */
+function startLog({ member, keys, listening, logging }: Configuration): Promise<RunningLog> {
+  const { etcd, commit } = member;
   if (etcd !== undefined && commit === 'all') {
     throw new RangeError(
       'the commit rule "all" does not work with etcd, which commits by a majority of its own members',
     );
   }
-  const common = {
-    folder: options.dataDir,
-    cluster: options.cluster,
-    name: options.name,
-    launch: options.launch,
-    network: options.network,
-    clientPort: options.port,
-    key: options.key,
-    secondKey: options.secondKey,
-    featureLevel: NEWEST_LEVEL,
-    logging: options.logging ?? SILENT,
-    ...(options.keepLogBytes !== undefined && { keepLogBytes: options.keepLogBytes }),
-    ...(options.electionTimeoutMs !== undefined && { electionTimeoutMs: options.electionTimeoutMs }),
-    ...(options.replaceAfterMs !== undefined && { replaceAfterMs: options.replaceAfterMs }),
-  };
-  return etcd === undefined ? startRaftLog({ ...common, expect, commit }) : startEtcdLog({ ...common, etcd });
+  const options = { ...member, ...keys, logging, clientPort: listening.port, featureLevel: NEWEST_LEVEL };
+  return etcd === undefined ? startRaftLog(options) : startEtcdLog({ ...options, etcd });
 }
 
 /** How long a starting instance waits for a master. */

@@ -1,15 +1,12 @@
 import type { ClusterEvent } from '../cluster/cluster-event.ts';
-import type { EtcdAccess } from '../cluster/etcd/etcd.ts';
 import type { ClusterStatus } from '../cluster/replicated-log.ts';
-import type { MemberNetwork } from '../cluster/transport/open-transport.ts';
 import type { Certificate } from '../net/tls/certificate.ts';
 import type { AdmissionChange, AdmissionPage, AdmissionQuery } from './base/admission.ts';
-import type { SourceLimits } from './base/configuration.ts';
+import type { Configuration, SourceLimits } from './base/configuration.ts';
 import type { HandedConnection, TrackerHttpReply, TrackerHttpRequest, WebSocketRequest } from './base/connections.ts';
 import type { ContentDetail, ContentsPage, ContentsQuery, PeersQuery } from './base/content-queries.ts';
 import type { CounterName } from './base/counter-names.ts';
 import type { Obstacle } from './base/health.ts';
-import type { MulticastGroup } from './base/listen-address.ts';
 import type { DownloadCounts } from './base/messages/forward-messages.ts';
 import type { Backup } from './db-manager/backup/backups.ts';
 import type { DumpFormat } from './db-manager/dumps/dump-formats.ts';
@@ -98,14 +95,14 @@ export interface Tracker {
    * removed; or with UNCERTAIN if the outcome is unknown.
    */
   removeMember(member: string): Promise<void>;
-  /** Changes the limits per client address; those that are missing return to DEFAULT_SOURCE_LIMITS. */
-  limitSources(limits: Partial<SourceLimits>): Promise<void>;
+  /** Changes the limits per client address. */
+  limitSources(limits: SourceLimits): Promise<void>;
   /**
    * Answers `GET /announce` or `/scrape` for the general HTTP server.
    * @param isWaiting tells whether the client is still connected. It is called only if an announce was delayed
    */
   answerHttp(request: TrackerHttpRequest, isWaiting?: () => Promise<boolean>): Promise<TrackerHttpReply>;
-  /** Replaces `TrackerOptions.https.certificate` for new connections. */
+  /** Replaces `HttpsSettings.certificate` for new connections. */
   useCertificate(certificate: Certificate): void;
   /** Passes on connections that the fast path for announces leaves to the general HTTP server. */
   onConnection(listener: (connection: HandedConnection) => void): void;
@@ -117,30 +114,10 @@ export interface Tracker {
   close(): Promise<void>;
 }
 
-/** The settings of an instance. `network` and `etcd` may contain passwords, which must not reach clients. */
-export interface InstanceSettings {
-  /** The cluster's name. */
-  readonly cluster: string;
-  /** The name by which users know this instance. */
-  readonly name: string;
-  /** The group for multicast requests from peers; undefined if there is none. */
-  readonly group: MulticastGroup | undefined;
-  /** How the members reach each other. */
-  readonly network: MemberNetwork;
+/** The configuration without its keys. */
+export interface InstanceSettings extends Omit<Configuration, 'keys' | 'https'> {
   /** True if members authenticate each other with a key. */
   readonly hasKey: boolean;
-  /** How to reach etcd, if it keeps the log; undefined if the instances do. */
-  readonly etcd?: EtcdAccess | undefined;
-  /** How many instances must be present to found a cluster. */
-  readonly expect: number;
-  /** How often peers are asked to announce. */
-  readonly intervalSeconds: number;
-  /** How long a voter must be dead before it is replaced, in milliseconds; undefined for the default. */
-  readonly replaceAfterMs: number | undefined;
-  /** A stall that is shorter than this causes no election, in milliseconds; undefined for the default. */
-  readonly electionTimeoutMs?: number | undefined;
-  /** See `TrackerOptions.announceUrls`. */
-  readonly announceUrls?: readonly string[] | undefined;
 }
 
 /** Counters only grow; gauges are current values. */

@@ -9,6 +9,7 @@ import type {
   AdmissionPage,
   AdmissionQuery,
 } from '../../src/tracker/base/admission.ts';
+import { DEFAULTS } from '../../src/tracker/base/configuration.ts';
 import type { HandedConnection, TrackerHttpReply, TrackerHttpRequest } from '../../src/tracker/base/connections.ts';
 import { contentNumbers } from '../../src/tracker/base/content.ts';
 import type {
@@ -68,14 +69,22 @@ export class MemoryTracker implements Tracker {
   readonly clientHosts: readonly string[];
   readonly memberPort = 7969;
   readonly settings: InstanceSettings = {
-    cluster: 'test',
-    name: 'one',
-    group: { host: '239.255.77.69', port: 6969 },
-    network: { transport: 'lan', host: '127.0.0.1', port: 0 },
+    ...DEFAULTS,
+    member: {
+      ...DEFAULTS.member,
+      cluster: 'test',
+      name: 'one',
+      folder: '/data',
+      expect: 3,
+      network: { transport: 'lan', host: '127.0.0.1', port: 0 },
+    },
+    listening: {
+      ...DEFAULTS.listening,
+      hosts: ['127.0.0.1'],
+      port: 6969,
+      group: { host: '239.255.77.69', port: 6969 },
+    },
     hasKey: false,
-    expect: 3,
-    intervalSeconds: 1_800,
-    replaceAfterMs: undefined,
   };
   readonly stopped: Promise<Error | undefined>;
   mayAnswer = true;

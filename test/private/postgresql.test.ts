@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { chmod } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import { API_DEFAULTS } from '../../src/api/tracker/api-settings.ts';
 import { buildApp } from '../../src/api/tracker/app.ts';
 import { EVENT_COMPLETED, EVENT_STOPPED } from '../../src/bittorrent/bep15.ts';
 import { Logger, SILENT } from '../../src/runtime/logger.ts';
@@ -50,7 +51,12 @@ test('the example copies both feeds into PostgreSQL, and continues where it stop
   await server.until('PostgreSQL answers', () => select('SELECT 1'));
 
   const tracker = new MemoryTracker();
-  const app = await buildApp(tracker, { logger: new Logger(SILENT), viewerToken: TOKEN, adminToken: ADMIN_TOKEN });
+  const app = await buildApp(tracker, {
+    ...API_DEFAULTS,
+    logger: new Logger(SILENT),
+    viewerToken: TOKEN,
+    adminToken: ADMIN_TOKEN,
+  });
   t.after(() => app.close());
   const url = await app.listen({ host: '127.0.0.1', port: 0 });
   const copy = (...urls: string[]) => run([SCRIPT, ...urls], { SWARMKEEPER_VIEWER_TOKEN: TOKEN });

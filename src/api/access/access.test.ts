@@ -8,6 +8,7 @@ import { MemoryTracker, otherMember } from '../../../test/harness/memory-tracker
 import { Logger, SILENT } from '../../runtime/logger.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { ErrorSchema } from '../schemas.ts';
+import { API_DEFAULTS } from '../tracker/api-settings.ts';
 import { type AppOptions, buildApp } from '../tracker/app.ts';
 import { MAX_WRONG_TRIES } from './wrong-tries.ts';
 
@@ -26,7 +27,7 @@ async function startApp(
   options: Partial<AppOptions> = {},
   tracker: MemoryTracker = new HandingOverTracker(),
 ) {
-  const app = await buildApp(tracker, { logger: new Logger(SILENT), ...options });
+  const app = await buildApp(tracker, { ...API_DEFAULTS, logger: new Logger(SILENT), ...options });
   t.after(() => app.close());
   const ask = async (method: 'GET' | 'PUT' | 'POST' | 'DELETE', url: string, headers: Headers = {}, more = {}) => {
     const reply = await app.inject({ method, url, headers: { host: '127.0.0.1:6969', ...headers }, ...more });

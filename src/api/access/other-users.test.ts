@@ -7,6 +7,7 @@ import { otherUserMissing, runAsNobody } from '../../../test/harness/other-user.
 import { systemShowsOwners } from '../../net/tcp/connection-owner.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
 import { TestPeerApi } from '../peer/testing/test-peer-api.ts';
+import { API_DEFAULTS } from '../tracker/api-settings.ts';
 import { buildApp } from '../tracker/app.ts';
 
 const skip = otherUserMissing || (!systemShowsOwners && 'this system does not reveal which user owns a connection');
@@ -88,7 +89,7 @@ test('refuses changes of an instance by other users of the machine', { skip }, a
 });
 
 async function serve(t: TestContext, tracker: MemoryTracker): Promise<number> {
-  const app = await buildApp(tracker, { logger: new Logger(SILENT) });
+  const app = await buildApp(tracker, { ...API_DEFAULTS, logger: new Logger(SILENT) });
   t.after(() => app.close());
   return Number(new URL(await app.listen({ host: '127.0.0.1', port: 0 })).port);
 }

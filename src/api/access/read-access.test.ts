@@ -3,6 +3,7 @@ import { type TestContext, test } from 'node:test';
 import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
 import { ContentDetailSchema } from '../schemas.ts';
+import { API_DEFAULTS } from '../tracker/api-settings.ts';
 import { type AppOptions, buildApp } from '../tracker/app.ts';
 
 const SHA1 = 'ab'.repeat(20);
@@ -14,7 +15,12 @@ const STRANGER = '198.51.100.1';
 async function startApp(t: TestContext, options: Partial<AppOptions>) {
   const tracker = new MemoryTracker();
   tracker.add(SHA1, { peers: [{ host: '192.0.2.1', port: 1, left: 0, lastSeen: 0 }] });
-  const app = await buildApp(tracker, { logger: new Logger(SILENT), adminToken: 'the-admin-token-1', ...options });
+  const app = await buildApp(tracker, {
+    ...API_DEFAULTS,
+    logger: new Logger(SILENT),
+    adminToken: 'the-admin-token-1',
+    ...options,
+  });
   t.after(() => app.close());
   return (url: string, remoteAddress: string, headers: Record<string, string> = {}) =>
     app.inject({ url, remoteAddress, headers: { host: '192.0.2.9:6969', ...headers } });
@@ -79,7 +85,7 @@ test('only the chosen may read if the operator chose some, but everyone can anno
 
 test('the viewer token allows no changes', async (t) => {
   const tracker = new MemoryTracker();
-  const app = await buildApp(tracker, { logger: new Logger(SILENT), viewerToken: 'the-viewer-token' });
+  const app = await buildApp(tracker, { ...API_DEFAULTS, logger: new Logger(SILENT), viewerToken: 'the-viewer-token' });
   t.after(() => app.close());
   const url = '/api/v1/admission/mode';
   const change = { method: 'PUT', url, headers: VIEWER, payload: { mode: 'deny' } } as const;

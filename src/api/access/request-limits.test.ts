@@ -7,6 +7,7 @@ import { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { EventStreams, MAX_STREAMS, MAX_STREAMS_PER_SOURCE } from '../event-streams.ts';
+import { API_DEFAULTS } from '../tracker/api-settings.ts';
 import { buildApp } from '../tracker/app.ts';
 import { limitIdleConnections, MAX_REQUESTS_PER_SOURCE } from './request-limits.ts';
 
@@ -45,7 +46,7 @@ test('limits concurrent requests per address', async (t) => {
   const answers: (() => void)[] = [];
   tracker.answer = () =>
     new Promise((resolve) => answers.push(() => resolve({ status: 200, body: Buffer.from('de') })));
-  const app = await buildApp(tracker, { logger: new Logger(SILENT) });
+  const app = await buildApp(tracker, { ...API_DEFAULTS, logger: new Logger(SILENT) });
   t.after(() => app.close());
   const ask = async (url: string, remoteAddress: string) => (await app.inject({ url, remoteAddress })).statusCode;
   const slow = Array.from({ length: MAX_REQUESTS_PER_SOURCE }, (_, i) => ask('/scrape', `2001:db8::${i}`));

@@ -1,9 +1,10 @@
 import type { MemoryTracker } from '../../../test/harness/memory-tracker.ts';
 import { Logger, SILENT } from '../../runtime/logger.ts';
+import { API_DEFAULTS } from '../tracker/api-settings.ts';
 import { type AppOptions, buildApp } from '../tracker/app.ts';
 
 /** Serves the API of a tracker in memory, without a socket. */
-export async function appOf(tracker: MemoryTracker, options: Omit<AppOptions, 'logger'> = {}) {
-  const app = await buildApp(tracker, { logger: new Logger(SILENT), ...options });
+export async function appOf(tracker: MemoryTracker, options: Partial<AppOptions> = {}) {
+  const app = await buildApp(tracker, { ...API_DEFAULTS, logger: new Logger(SILENT), ...options });
   return Object.assign(app, { [Symbol.asyncDispose]: () => app.close() });
 }

@@ -32,18 +32,6 @@ import { statsRoute } from './stats/stats-route.ts';
 export interface AppOptions extends AccessSettings, EarlyPartsOptions {
   /** Accepted like the admin token, for programs and pages of the same user (`local-token.ts`). */
   readonly localToken?: string | undefined;
-  /** URL of the pages of a peer on this machine, with a slash at the end. */
-  readonly peerPages?: string | undefined;
-  /** See `TrackerOptions.announceUrls`. */
-  readonly announceUrls?: readonly string[] | undefined;
-  /** Whether everybody may have a list of all contents by a scrape without an info-hash. */
-  readonly hasFullScrape?: boolean | undefined;
-  /** Where opentracker's statistics are; `/stats` by default. */
-  readonly statsPath?: string | undefined;
-  /** When the lists of all contents at that path are compressed. Default: always. */
-  readonly statsGzip?: 'always' | 'on-request' | undefined;
-  /** Where `/` leads instead of to the pages. */
-  readonly redirectUrl?: string | undefined;
   /** Folder with the built pages, for tests. */
   readonly pages?: string | undefined;
 }
@@ -143,10 +131,10 @@ export async function buildApp(
     const isMember = client !== '' && tracker.status().members.some(({ address }) => address === client);
     return isNear || isMember || (await readers.isTrusted(request));
   };
-  const { hasFullScrape = false, statsPath = '/stats' } = options;
+  const { hasFullScrape, statsPath } = options;
   const dumps = new DumpSender(tracker, addressOf, readers);
   await app.register(announceRoutes(tracker, proxies, hasFullScrape ? dumps : undefined));
-  const isAlwaysGzipped = options.statsGzip !== 'on-request';
+  const isAlwaysGzipped = options.statsGzip === 'always';
   await app.register(statsRoute(tracker, { path: statsPath, hasFullScrape, isAlwaysGzipped, dumps, readers, mayRead }));
   await app.register(healthRoute(tracker));
   await app.register(identityRoute(tracker));

@@ -2,13 +2,12 @@ import type { FastifyBaseLogger } from 'fastify';
 import { TrustedProxies } from '../../net/proxies/trusted-proxies.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import type { HttpsHealth } from '../tls/https-health.ts';
+import type { ApiSettings } from './api-settings.ts';
 import { InstanceEvents } from './instance-events.ts';
 
-export interface EarlyPartsOptions {
+export interface EarlyPartsOptions extends ApiSettings {
   /** Receives starts, stops and faults, but no requests. */
   readonly logger: FastifyBaseLogger;
-  /** Addresses and networks (CIDR) of reverse proxies that may name the clients of requests. */
-  readonly trustedProxies?: readonly string[] | undefined;
 }
 
 /** The parts of the API that work before its routes are loaded. */
@@ -23,7 +22,7 @@ export interface EarlyParts {
 
 export function earlyParts(
   tracker: Tracker,
-  { logger, trustedProxies = [] }: EarlyPartsOptions,
+  { logger, trustedProxies }: EarlyPartsOptions,
   https?: HttpsHealth,
 ): EarlyParts {
   const proxies = new TrustedProxies(trustedProxies, (message) => logger.warn(message));

@@ -12,6 +12,7 @@ import { ANNOUNCES_PER_SOURCE } from '../access/announce-queues.ts';
 import { MAX_PIPELINED } from '../access/request-limits.ts';
 import { createHttpServer, type TIMEOUTS } from '../http-server.ts';
 import { ErrorSchema } from '../schemas.ts';
+import { API_DEFAULTS } from './api-settings.ts';
 import { buildApp } from './app.ts';
 import { type HandedConnections, handedConnections } from './handed-connections.ts';
 
@@ -34,7 +35,7 @@ async function stage(
   const tracker = new MemoryTracker();
   tracker.answer = ({ query }) => ({ status: 200, body: Buffer.from(`<${query}>`) });
   const errors: unknown[] = [];
-  const app = await buildApp(tracker, { logger: new Logger(SILENT) });
+  const app = await buildApp(tracker, { ...API_DEFAULTS, logger: new Logger(SILENT) });
   const server = createHttpServer(options.timeouts).on('request', app.routing);
   const { maxConnections } = options;
   const connections = handedConnections(server, {

@@ -29,7 +29,8 @@ export function identityRoute(tracker: Tracker): FastifyPluginAsyncZod {
         response: { 200: IdentitySchema },
       },
       handler: async () => {
-        const { cluster, group } = tracker.settings;
+        const { cluster } = tracker.settings.member;
+        const { group } = tracker.settings.listening;
         const clusterId = tracker.status().clusterId ?? null;
         return { cluster, clusterId, group: group === undefined ? null : authority(group.host, group.port) };
       },

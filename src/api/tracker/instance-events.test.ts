@@ -10,12 +10,13 @@ import { EVENT_SCHEMAS, type EventName, type Snapshot, type TimelineEvent } from
 import { EventStreams, MAX_STREAMS, streamText } from '../event-streams.ts';
 import { ErrorSchema } from '../schemas.ts';
 import { launchOf } from '../testing/launches.ts';
+import { API_DEFAULTS } from './api-settings.ts';
 import { type AppOptions, buildApp } from './app.ts';
 
 const logger = new Logger(SILENT);
 
 async function serverOf(tracker: MemoryTracker, access: Partial<AppOptions> = {}) {
-  const app = await buildApp(tracker, { logger, ...access });
+  const app = await buildApp(tracker, { ...API_DEFAULTS, logger, ...access });
   await app.listen({ host: '127.0.0.1', port: 0 });
   const { port } = app.server.address() as AddressInfo;
   return {

@@ -1,43 +1,44 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { DEFAULTS } from '../../tracker/base/configuration.ts';
 import { type JoinOptions, joinCommand } from './join-command.ts';
 
-const LOCAL: JoinOptions = {
-  cluster: 'films',
-  group: { host: '239.255.77.69', port: 6969 },
-  network: { transport: 'lan', host: '127.0.0.1', port: 0 },
-  member: { host: '127.0.0.1', port: 6968 },
-  hosts: ['127.0.0.1', '::1'],
-  key: false,
-  etcd: undefined,
-  expect: 3,
-  replaceAfterSeconds: undefined,
-  intervalSeconds: 1_800,
-};
+const NETWORK = { transport: 'lan', host: '127.0.0.1', port: 0 } as const;
+
+/** Returns an instance on loopback, with these settings. */
+function local(member = {}, others = {}): JoinOptions {
+  const hosts = ['127.0.0.1', '::1'];
+  const settings = {
+    ...DEFAULTS,
+    member: { ...DEFAULTS.member, cluster: 'films', name: 'one', folder: '/d', network: NETWORK, expect: 3, ...member },
+    listening: { ...DEFAULTS.listening, hosts, port: 6969, group: { host: '239.255.77.69', port: 6969 } },
+    hasKey: false,
+    ...others,
+  };
+  return { settings, hosts, member: { host: '127.0.0.1', port: 6968 } };
+}
 
 test('gives a command for this machine that can be run as it is', () => {
   assert.equal(
-    joinCommand(LOCAL, 4),
+    joinCommand(local(), 4),
     'bin/swarmkeeper tracker --cluster films --name films-4 --port 0 --data ./films-4 --group 239.255.77.69:6969 --expect 3 --interval 1800',
   );
 });
 
 test('leaves the address and the key file open for other machines', () => {
-  const network = { ...LOCAL.network, group: { host: '239.1.2.3', port: 7000 } };
+  const network = { ...NETWORK, group: { host: '239.1.2.3', port: 7000 } };
   const member = { host: '192.0.2.1', port: 6968 };
-  const options = { ...LOCAL, member, hosts: ['192.0.2.1'], key: true, expect: 1, network, replaceAfterSeconds: 30 };
+  const others = { hasKey: true, sharedFlags: [['--replace-after', '30']] };
+  const options = { ...local({ expect: 1, network }, others), member, hosts: ['192.0.2.1'] };
   assert.equal(
     joinCommand(options, 2),
     'bin/swarmkeeper tracker --cluster films --name films-2 --host ADDRESS --key-file FILE --group 239.255.77.69:6969 --member-group 239.1.2.3:7000 --member 192.0.2.1:6968 --replace-after 30 --interval 1800',
   );
 });
 
-test('repeats the shapes of announce URL, but not the other fields of a pasted one', () => {
-  const announceUrls = ['/sq/KEY/announce', 'https://example.org/announce.php?authkey=secret&pid=KEY'];
-  assert.match(
-    joinCommand({ ...LOCAL, announceUrls }, 4),
-    / --announce-url "\/sq\/KEY\/announce" --announce-url "\/announce.php\?pid=KEY" /,
-  );
+test('repeats any other flag that all instances share, and quotes its value', () => {
+  const sharedFlags = [['--cluster', 'films'], ['--motto', '$HOME is best'], ['--polite']];
+  assert.match(joinCommand(local({}, { sharedFlags }), 4), / --expect 3 --polite --motto '\$HOME is best' --interval /);
 });
 
 test('names the brokers, but never their password', () => {
@@ -48,7 +49,7 @@ test('names the brokers, but never their password', () => {
     login: { user: 'films', password: 'secret' },
   } as const;
   assert.match(
-    joinCommand({ ...LOCAL, network }, 4),
+    joinCommand(local({ network }), 4),
     / --broker amqp:\/\/127\.0\.0\.1:5672 --broker-login-file FILE --expect 3 /,
   );
 });
@@ -56,7 +57,7 @@ test('names the brokers, but never their password', () => {
 test('names the nodes of etcd if that keeps the log', () => {
   const urls = ['https://192.0.2.8:2379', 'https://192.0.2.9:2379'];
   assert.match(
-    joinCommand({ ...LOCAL, etcd: { urls } }, 2),
+    joinCommand(local({ etcd: { urls } }), 2),
     / --engine etcd --etcd https:\/\/192\.0\.2\.8:2379,https:\/\/192\.0\.2\.9:2379 --group /,
   );
 });
@@ -65,7 +66,7 @@ test('asks for the login and the certificates that etcd requires, and never cont
   const login = { user: 'films', password: 'secret' };
   const etcd = { urls: ['https://192.0.2.8:2379'], login, ca: 'authority', cert: 'certificate', key: 'private' };
   assert.match(
-    joinCommand({ ...LOCAL, etcd }, 2),
+    joinCommand(local({ etcd }), 2),
     /:2379 --etcd-login-file FILE --etcd-ca FILE --etcd-cert FILE --etcd-key FILE --group /,
   );
 });

@@ -1,56 +1,28 @@
-import { formatAnnounceShape, parseAnnounceShape } from '../../bittorrent/announce-shapes.ts';
-import type { CommitRule } from '../../cluster/consensus/commit-rule.ts';
 import type { EtcdAccess } from '../../cluster/etcd/etcd.ts';
 import type { MemberNetwork } from '../../cluster/transport/open-transport.ts';
 import { authority, isLoopback } from '../../net/address.ts';
 import { shellCommand } from '../../runtime/text/shell-command.ts';
-import type { Tracker } from '../../tracker/tracker.ts';
+import type { InstanceSettings, Tracker } from '../../tracker/tracker.ts';
 import type { Launch } from '../launch-schemas.ts';
 import { parseLaunch } from '../parse-launch.ts';
 import { upCommandToJoin } from '../warnings/launch-commands.ts';
 
-/** Settings that all instances of the cluster share. */
+/** The instance that creates the command. */
 export interface JoinOptions {
-  readonly cluster: string;
-  readonly group: Group | undefined;
-  /** How the instances reach each other. */
-  readonly network: MemberNetwork;
-  /** Where the other instances reach the one that creates the command; undefined if a broker connects them. */
-  readonly member: Group | undefined;
-  /** Addresses of the instance that creates the command. */
+  readonly settings: InstanceSettings;
+  /** Where the other instances reach it; undefined if a broker connects them. */
+  readonly member: { readonly host: string; readonly port: number } | undefined;
   readonly hosts: readonly string[];
-  readonly key: boolean;
-  /** How to reach etcd, if it keeps the log. */
-  readonly etcd: EtcdAccess | undefined;
-  readonly expect: number;
-  readonly replaceAfterSeconds: number | undefined;
-  readonly electionTimeoutMs?: number | undefined;
-  readonly commit?: CommitRule | undefined;
-  readonly intervalSeconds: number;
-  readonly announceUrls?: readonly string[] | undefined;
-  /** How the instance that creates the command was started. */
+  /** How it was started. */
   readonly launch?: Launch | null;
-}
-
-interface Group {
-  readonly host: string;
-  readonly port: number;
 }
 
 /** Returns `joinCommand` for the cluster of a running instance. */
 export function joinCommandOf(tracker: Tracker): string {
   const { settings, clientHosts: hosts } = tracker;
-  const { cluster, group, network, etcd, expect, intervalSeconds, electionTimeoutMs, announceUrls } = settings;
   const { self, members } = tracker.status();
   const own = members.find(({ id }) => id === self);
-  const options = {
-    ...{ cluster, group, network, etcd, expect, intervalSeconds, electionTimeoutMs, announceUrls, hosts },
-    key: settings.hasKey,
-    replaceAfterSeconds: settings.replaceAfterMs === undefined ? undefined : settings.replaceAfterMs / 1_000,
-    member: memberAddress(tracker),
-    launch: parseLaunch(own?.launch),
-    commit: own?.commit,
-  };
+  const options = { settings, hosts, member: memberAddress(tracker), launch: parseLaunch(own?.launch) };
   return joinCommand(options, members.length + 1);
 }
 
@@ -60,9 +32,9 @@ export function joinCommandOf(tracker: Tracker): string {
  * `--expect`, so that an instance that does not find the cluster waits instead of forming a new one.
  * @param number makes the name and folder of the instance unique
  */
-export function joinCommand(options: JoinOptions, number: number): string {
-  const { cluster, group, network, member, hosts, key, etcd, expect, replaceAfterSeconds, intervalSeconds } = options;
-  const { launch } = options;
+export function joinCommand({ settings, member, hosts, launch }: JoinOptions, number: number): string {
+  const { cluster, network, etcd, expect } = settings.member;
+  const { group } = settings.listening;
   if (launch?.up?.invitation && member !== undefined) {
     const words = upCommandToJoin(
       authority(member.host, member.port),
@@ -77,7 +49,7 @@ export function joinCommand(options: JoinOptions, number: number): string {
   const words = [program, 'tracker', '--cluster', cluster, '--name', name];
   if (hosts.every(isLoopback)) words.push('--port', '0', '--data', `./${name}`);
   else words.push('--host', 'ADDRESS');
-  if (key) words.push('--key-file', 'FILE');
+  if (settings.hasKey) words.push('--key-file', 'FILE');
   if (etcd !== undefined) words.push(...etcdWords(etcd));
   if (group !== undefined) words.push('--group', authority(group.host, group.port));
   words.push(...networkWords(network));
@@ -85,20 +57,24 @@ export function joinCommand(options: JoinOptions, number: number): string {
   const isDistant = network.transport === 'lan' && (!hosts.every(isLoopback) || network.members !== undefined);
   if (member !== undefined && isDistant) words.push('--member', authority(member.host, member.port));
   if (expect > 1) words.push('--expect', String(expect));
-  if (replaceAfterSeconds !== undefined) words.push('--replace-after', String(replaceAfterSeconds));
-  if (options.electionTimeoutMs !== undefined) words.push('--election-timeout', String(options.electionTimeoutMs));
-  if (options.commit === 'all') words.push('--commit', 'all');
-  for (const url of options.announceUrls ?? []) {
-    // Every shell understands double quotes, and a shape has no character that is special inside them.
-    words.push('--announce-url', `"${formatAnnounceShape(parseAnnounceShape(url))}"`);
-  }
-  words.push('--interval', String(intervalSeconds));
+  // The order is that of all releases: from --replace-after back to --announce-url.
+  const others = settings.sharedFlags.toSorted(([a], [b]) => Number(a < b) - Number(a > b));
+  words.push(...others.flatMap((flag) => sharedWords(flag, launch?.isWindows ?? false)));
+  words.push('--interval', String(settings.serving.intervalSeconds));
   return words.join(' ');
+}
+
+function sharedWords(words: readonly string[], isWindows: boolean): string[] {
+  const [flag, value] = words;
+  const hasOwnPlace = ['--cluster', '--group', '--member-group', '--interval'].includes(flag);
+  if (hasOwnPlace || (flag === '--commit' && value === 'majority')) return [];
+  // Every shell understands double quotes, and a shape has no character that is special inside them.
+  return flag === '--announce-url' ? [flag, `"${value}"`] : [shellCommand(words, isWindows)];
 }
 
 /** Returns where the other instances reach this one; undefined if they are connected through a broker. */
 function memberAddress(tracker: Tracker): { host: string; port: number } | undefined {
-  const { network } = tracker.settings;
+  const { network } = tracker.settings.member;
   if (network.transport !== 'lan') return undefined;
   const { self, members } = tracker.status();
   const host = network.advertise?.host ?? members.find(({ id }) => id === self)?.address ?? network.host;

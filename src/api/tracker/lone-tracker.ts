@@ -4,14 +4,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Logger, SILENT } from '../../runtime/logger.ts';
+import { DEFAULTS } from '../../tracker/base/configuration.ts';
 import { startTracker } from '../../tracker/start-tracker.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
+import { API_DEFAULTS } from './api-settings.ts';
 import { type Api, startApi } from './server.ts';
 
 const HOST = '127.0.0.1';
 /** Not the usual port, so that real clusters on this machine do not report these instances as strangers. */
 const MEMBER_GROUP = { host: '239.255.77.70', port: 6972 };
-const INTERVAL_SECONDS = 1_800;
 const LOOK_MS = 20;
 
 export interface LoneTracker extends AsyncDisposable {
@@ -42,18 +43,18 @@ export async function startLoneTracker(port: number): Promise<LoneTracker> {
   const close = () => (closed ??= stop());
   try {
     tracker = await startTracker({
-      // Instances join only a cluster of their own name.
-      cluster: `lone-${randomBytes(8).toString('hex')}`,
-      name: 'lone',
-      hosts: [HOST],
-      port,
-      network: { transport: 'lan', host: HOST, port: 0, group: MEMBER_GROUP },
-      expect: 1,
-      key: null,
-      dataDir,
-      intervalSeconds: INTERVAL_SECONDS,
+      ...DEFAULTS,
+      member: {
+        ...DEFAULTS.member,
+        // Instances join only a cluster of their own name.
+        cluster: `lone-${randomBytes(8).toString('hex')}`,
+        name: 'lone',
+        folder: dataDir,
+        network: { transport: 'lan', host: HOST, port: 0, group: MEMBER_GROUP },
+      },
+      listening: { ...DEFAULTS.listening, hosts: [HOST], port },
     });
-    api = await startApi(tracker, { logger: new Logger(SILENT) });
+    api = await startApi(tracker, { ...API_DEFAULTS, logger: new Logger(SILENT) });
     while (tracker.obstacle()) {
       const failure = await Promise.race([tracker.stopped, sleep(LOOK_MS)]);
       if (failure) throw failure;

@@ -10,6 +10,7 @@ import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
 import { SAMPLE_MS } from '../event-limits.ts';
 import { ClusterSchema } from '../schemas.ts';
+import { API_DEFAULTS } from './api-settings.ts';
 import { startApi } from './server.ts';
 
 const linuxOnly = { skip: process.platform !== 'linux' && 'descriptors are handed over on Linux only' };
@@ -21,7 +22,7 @@ test(
     const log = join(temporaryFolder(), 'log');
     const logger = new Logger({ level: 'trace', format: 'json', fd: openSync(log, 'a') });
     const tracker = new MemoryTracker();
-    const api = await startApi(tracker, { logger });
+    const api = await startApi(tracker, { ...API_DEFAULTS, logger });
     await using listener = await acceptDescriptors((connection) => tracker.hand(connection));
     const base = `http://127.0.0.1:${listener.port}`;
     for (let n = 0; n < 3; n++) {
@@ -48,7 +49,7 @@ test(
 
 /** Starts an API whose routes are not loaded yet. `onHanded` runs when it has got a connection. */
 async function freshApi(t, tracker, options = {}, onHanded = () => {}) {
-  const api = await startApi(tracker, { logger: new Logger(SILENT), ...options });
+  const api = await startApi(tracker, { ...API_DEFAULTS, logger: new Logger(SILENT), ...options });
   const listener = await acceptDescriptors((connection) => {
     tracker.hand(connection);
     onHanded();

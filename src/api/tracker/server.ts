@@ -18,7 +18,7 @@ import { passWebSockets } from './websocket-upgrades.ts';
 export interface ApiOptions extends Omit<AppOptions, 'pages'> {
   /** Enables HTTPS on the client port, next to HTTP. */
   readonly certificate?: CertificateFiles | undefined;
-  /** The same as in `HttpsOptions`, so that the API reports the handshakes of all threads. */
+  /** The same as in `HttpsSettings`, so that the API reports the handshakes of all threads. */
   readonly handshakes?: HandshakeCounts | undefined;
 }
 

@@ -1,6 +1,6 @@
 import type { FastifyRequest } from 'fastify';
 import type { FastifyPluginAsyncZod } from 'fastify-type-provider-zod';
-import { DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_LIMITS, DEFAULT_TIMING } from '../../cluster/consensus/config.ts';
+import { DEFAULT_LIMITS } from '../../cluster/consensus/config.ts';
 import { authority } from '../../net/address.ts';
 import { programVersion } from '../../runtime/program-version.ts';
 import type { MulticastGroup } from '../../tracker/base/listen-address.ts';
@@ -37,10 +37,8 @@ export function settingsRoutes(
         response: { 200: SettingsSchema },
       },
       handler: async (request) => {
-        const { settings, clientHosts: hosts } = tracker;
-        const { name, cluster, group, network, etcd, expect, intervalSeconds, replaceAfterMs, hasKey: key } = settings;
-        const replaceAfterSeconds = replaceAfterMs === undefined ? undefined : replaceAfterMs / 1_000;
-        const { electionTimeoutMs } = settings;
+        const { member, listening, serving, hasKey: key } = tracker.settings;
+        const { name, cluster, network, etcd, expect, replaceAfterMs, electionTimeoutMs } = member;
         return {
           cluster,
           name,
@@ -48,18 +46,18 @@ export function settingsRoutes(
           node: process.version,
           pid: process.pid,
           startedAt,
-          hosts: [...hosts],
+          hosts: [...tracker.clientHosts],
           clientPort: tracker.clientPort,
           memberPort: tracker.memberPort,
-          group: formatGroup(group),
+          group: formatGroup(listening.group),
           memberGroup: network.transport === 'lan' ? formatGroup(network.group ?? (await defaultMemberGroup())) : null,
           engine: etcd === undefined ? ('raft' as const) : ('etcd' as const),
           transport: network.transport,
           key,
           expect,
-          intervalSeconds,
-          replaceAfterSeconds: replaceAfterSeconds ?? DEFAULT_TIMING.replaceAfterMs / 1_000,
-          electionTimeoutMs: electionTimeoutMs ?? DEFAULT_ELECTION_TIMEOUT_MS,
+          intervalSeconds: serving.intervalSeconds,
+          replaceAfterSeconds: replaceAfterMs / 1_000,
+          electionTimeoutMs,
           limits: { voters: DEFAULT_LIMITS.voters, learners: DEFAULT_LIMITS.learners },
           joinCommand: joinCommandOf(tracker),
           mayWrite: await mayWrite(request).then(

@@ -3,8 +3,9 @@ import { dirname } from 'node:path';
 import { Command } from '@commander-js/extra-typings';
 import { localTime } from '../../runtime/text/local-time.ts';
 import { folderOfTracker } from '../instance/instance-folders.ts';
-import { dataFolderOf, instanceCommand } from '../instance/instance-options.ts';
+import { dataFolderOf } from '../instance/instance-options.ts';
 import { type InstanceSettings, instanceSettings } from '../options/configuration.ts';
+import { INSTANCE_FLAGS } from '../options/instance-flags.ts';
 import { clusterName } from '../options/option-values.ts';
 import { formatCommand } from '../terminal/format-command.ts';
 import { printError, printJson, printLine } from '../terminal/output.ts';
@@ -30,7 +31,7 @@ export function restoreCommand() {
       const { header } = await readBackupHeader(file);
       const instance = await instanceSettings(command.getOptionValue('config') as string | undefined);
       // An instance accepts only a folder of its own cluster, and has the default name if its table gives none.
-      const cluster = name ?? (instance === undefined ? header.cluster : instanceCommand('').opts().cluster);
+      const cluster = name ?? (instance === undefined ? header.cluster : INSTANCE_FLAGS['--cluster <name>'].default);
       const named = dataFolderOf({ ...(data !== undefined && { data }), cluster });
       const folder = data === undefined && instance?.command === 'tracker' ? folderOfTracker(named) : named;
       await restoreBackup(file, { folder, cluster });

@@ -1,5 +1,4 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
-import type { AccessSettings } from '../../api/access/api-access.ts';
 import type { CertificateFiles } from '../../api/tls/certificate-files.ts';
 import type { EtcdAccess } from '../../cluster/etcd/etcd.ts';
 import type { MemberKeys } from '../../cluster/transport/member-key.ts';
@@ -21,16 +20,6 @@ export interface CheckedFiles extends MemberKeys {
   readonly network: MemberNetwork;
   /** With the login and the certificates for etcd, if the log is there. */
   readonly etcd: EtcdAccess | undefined;
-}
-
-/** Returns who may use the API, from checked options. */
-export function accessOf(
-  { viewer, allowHost, opentrackerConfig }: SingleInstanceOptions,
-  { adminToken, viewerToken }: CheckedFiles,
-): AccessSettings {
-  // Debian's opentracker shows its statistics to nobody unless it is told to, and switching must not open them.
-  const isClosed = opentrackerConfig !== undefined;
-  return { adminToken, viewerToken, viewers: viewer, isClosed, allowHosts: allowHost };
 }
 
 /**

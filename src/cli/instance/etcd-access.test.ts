@@ -3,7 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
-import { checkEtcd, ETCD_LOGIN_VARIABLE, etcdAccessOf } from './etcd-access.ts';
+import { ETCD_LOGIN_VARIABLE } from '../options/instance-flags.ts';
+import { checkEtcd, etcdAccessOf } from './etcd-access.ts';
 import { singleInstanceCommand } from './instance-options.ts';
 
 /** Returns how an instance with these arguments reaches etcd. @throws {CommanderError} for wrong usage */

@@ -3,26 +3,14 @@ import type { EtcdAccess, EtcdLogin } from '../../cluster/etcd/etcd.ts';
 import { fileProblem } from '../../runtime/files/file-problem.ts';
 import { readUserText } from '../../runtime/files/user-text.ts';
 import { CommandError } from '../command-error.ts';
-
-export const ETCD_LOGIN_VARIABLE = 'SWARMKEEPER_ETCD_LOGIN';
-
-/** The options of an instance that concern etcd. */
-interface EtcdOptions {
-  readonly engine: string;
-  readonly commit?: string | undefined;
-  readonly etcd?: readonly string[] | undefined;
-  readonly etcdCa?: string | undefined;
-  readonly etcdCert?: string | undefined;
-  readonly etcdKey?: string | undefined;
-  readonly etcdLoginFile?: string | undefined;
-  readonly etcdCompact?: number | undefined;
-}
+import { ETCD_LOGIN_VARIABLE } from '../options/instance-flags.ts';
+import type { InstanceOptions } from './instance-options.ts';
 
 /**
  * Returns how to reach etcd, or undefined if the instances keep the log themselves.
  * @throws {CommandError} if a file cannot be read or has another content
  */
-export function etcdAccessOf(options: EtcdOptions): EtcdAccess | undefined {
+export function etcdAccessOf(options: InstanceOptions): EtcdAccess | undefined {
   if (options.engine !== 'etcd') return undefined;
   const { etcd: urls = [], etcdCa, etcdCert, etcdKey, etcdLoginFile } = options;
   return {
@@ -36,7 +24,7 @@ export function etcdAccessOf(options: EtcdOptions): EtcdAccess | undefined {
 }
 
 /** Checks that the options about etcd fit together. @throws {CommanderError} for wrong usage */
-export function checkEtcd(options: EtcdOptions, command: CommandUnknownOpts): void {
+export function checkEtcd(options: InstanceOptions, command: CommandUnknownOpts): void {
   const { engine, etcd, etcdCa, etcdCert, etcdKey, etcdLoginFile, etcdCompact } = options;
   const given = [etcd, etcdCa, etcdCert, etcdKey, etcdLoginFile, etcdCompact].some((value) => value !== undefined);
   if (engine !== 'etcd' && given) command.error('error: the options --etcd... need --engine etcd');

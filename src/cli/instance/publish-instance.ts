@@ -20,7 +20,7 @@ export async function publishInstance(
   logger: Logger,
 ): Promise<Closable> {
   const { clientPort: port, settings } = tracker;
-  const service = { type: TRACKER_SERVICE, name: settings.name, port, text: [groupText(group)] };
+  const service = { type: TRACKER_SERVICE, name: settings.member.name, port, text: [groupText(group)] };
   const tokens = new SocketSet((host) => {
     const withdrawToken = publishToken(token, [host], port);
     const withdrawNote = noteInstance(formatGroup(group), host, port);

@@ -5,10 +5,13 @@ import type { MemberKeys } from '../../cluster/transport/member-key.ts';
 import { changeLevel, type Logger } from '../../runtime/logger.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { allArguments, withConfigOption } from '../options/configuration.ts';
+import { type Flag, flagOf } from '../options/flags.ts';
 import { withHomePaths } from '../options/home-paths.ts';
+import { TRACKER_FLAGS } from '../options/instance-flags.ts';
 import { START_ENVIRONMENT } from '../start-environment.ts';
-import { accessOf, type CheckedFiles, checkOptions } from './checked-options.ts';
-import { type SingleInstanceOptions, singleInstanceCommand, sourceLimitsOf } from './instance-options.ts';
+import { type CheckedFiles, checkOptions } from './checked-options.ts';
+import { type SingleInstanceOptions, singleInstanceCommand } from './instance-options.ts';
+import { reloadableOf } from './resolve-configuration.ts';
 
 /** The parts of a running instance whose settings can change. */
 export interface ChangeableParts {
@@ -20,22 +23,6 @@ export interface ChangeableParts {
 
 type Tokens = Pick<CheckedFiles, 'adminToken' | 'viewerToken'>;
 type OptionName = keyof SingleInstanceOptions;
-
-/**
- * The options that can change while an instance runs. All others are part of what the instances have agreed on, or of how the threads were
- * started. Restarting an instance costs clients a few milliseconds, so it is not worth making more of them changeable.
- */
-const CHANGEABLE: ReadonlySet<OptionName> = new Set([
-  'logLevel',
-  'adminTokenFile',
-  'viewerTokenFile',
-  'viewer',
-  'allowHost',
-  'addressPeers',
-  'addressPeersPerContent',
-]);
-/** Options that only concern the start. */
-const IGNORED: ReadonlySet<OptionName> = new Set(['check', 'json']);
 
 /** Reads the configuration of a running instance again, and applies what can change. */
 export class Reload {
@@ -87,17 +74,18 @@ export class Reload {
       const inForce = this.#options;
       const changed = command.options.filter((option) => {
         const name = nameOf(option);
-        return !IGNORED.has(name) && !isDeepStrictEqual(options[name], inForce[name]);
+        return onReloadOf(option) !== 'ignored' && !isDeepStrictEqual(options[name], inForce[name]);
       });
-      const applied = changed.filter((option) => CHANGEABLE.has(nameOf(option)));
+      const applied = changed.filter((option) => onReloadOf(option) === 'applied');
       const others = changed.filter((option) => !applied.includes(option));
       const news = applied.map((option) => `${option.long} is now ${shown(options[nameOf(option)])}`);
       if (files.adminToken !== this.#tokens?.adminToken) news.push('the admin token has changed');
       if (files.viewerToken !== this.#tokens?.viewerToken) news.push('the viewer token has changed');
 
-      await tracker.limitSources(sourceLimitsOf(options));
-      api.changeAccess(accessOf(options, files));
-      changeLevel(logger.settings, options.logLevel);
+      const { sourceLimits, access, logLevel } = reloadableOf(options, files);
+      await tracker.limitSources(sourceLimits);
+      api.changeAccess(access);
+      changeLevel(logger.settings, logLevel);
       this.#tokens = files;
       const names = applied.map(nameOf);
       this.#options = { ...inForce, ...Object.fromEntries(names.map((name) => [name, options[name]])) };
@@ -125,6 +113,10 @@ async function currentOptions(): Promise<{ options: SingleInstanceOptions; comma
   const [, , , ...args] = process.argv;
   command.parse([...(await allArguments(command, args, START_ENVIRONMENT))], { from: 'user' });
   return { options: command.opts(), command };
+}
+
+function onReloadOf(option: Option): Flag['onReload'] {
+  return flagOf(option, TRACKER_FLAGS)?.onReload;
 }
 
 function nameOf(option: Option): OptionName {

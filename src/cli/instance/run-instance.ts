@@ -5,32 +5,21 @@ import type { CertificateFiles } from '../../api/tls/certificate-files.ts';
 import type { Api, ApiOptions } from '../../api/tracker/server.ts';
 import { isLoopback, isWildcard } from '../../net/address.ts';
 import { loadNative } from '../../net/platform.ts';
-import { newHandshakeCounts } from '../../net/tls/handshake-counts.ts';
 import { expandWildcards, FOLLOW_MS } from '../../net/wildcard-hosts.ts';
 import type { Logger } from '../../runtime/logger.ts';
-import type { HttpsOptions } from '../../tracker/base/configuration.ts';
 import { startTracker } from '../../tracker/start-tracker.ts';
-import { defaultHttpsThreads, defaultServeThreads } from '../../tracker/threads/thread-count.ts';
 import type { Tracker } from '../../tracker/tracker.ts';
 import { CommandError, EXIT_DONE, EXIT_FAILED } from '../command-error.ts';
 import { exitNow, guardExit } from '../exit-now.ts';
-import { webSocketSettingsOf } from '../options/websocket-origins.ts';
 import { stopSignal } from '../stop-signal.ts';
 import { openLog } from '../terminal/log.ts';
-import { accessOf, checkOptions } from './checked-options.ts';
+import { checkOptions } from './checked-options.ts';
 import { folderOfTracker } from './instance-folders.ts';
-import {
-  dataFolderOf,
-  hostsOf,
-  instanceNameOf,
-  memberPortOf,
-  type SingleInstanceOptions,
-  sourceLimitsOf,
-} from './instance-options.ts';
-import { launchOfInstance } from './launch/instance-launch.ts';
+import { dataFolderOf, hostsOf, memberPortOf, type SingleInstanceOptions } from './instance-options.ts';
 import { OperatorFiles } from './operator-files.ts';
 import { publishInstance } from './publish-instance.ts';
 import { Reload } from './reload.ts';
+import { resolveConfiguration } from './resolve-configuration.ts';
 import { reportInstance } from './service-report.ts';
 
 /** A running instance, for the command that shows it. */
@@ -43,8 +32,6 @@ export interface RunningInstance {
   readonly certificate: CertificateFiles | undefined;
   readonly options: Pick<SingleInstanceOptions, 'listen' | 'redirectUrl'>;
 }
-
-const BYTES_PER_MIB = 1 << 20;
 
 /**
  * Runs one instance in this process until SIGINT or SIGTERM, or until the IPC channel to the parent process closes.
@@ -68,73 +55,31 @@ export async function runInstance(
     if (!serves) void exitNow(EXIT_DONE);
   });
   const logger = openLog(options.logLevel, 'instance');
-  const cluster = options.cluster;
-  const name = instanceNameOf(options);
   const dataDir = options.data === undefined ? folderOfTracker(dataFolderOf(options)) : dataFolderOf(options);
-  const { group, expect, replaceAfter, keepLog } = options;
-  const hosts = hostsOf(options);
-  const memberPort = memberPortOf(options);
   const files = await checkOptions(options, command);
   operatorFiles = new OperatorFiles(options);
   for (const warning of operatorFiles.warnings) logger.warn(warning);
   await waitForNetwork(options, logger);
-  const { key, secondKey, certificate, network, etcd } = files;
+  const start = { command, files, folder: dataDir, logging: logger.settings };
+  const { configuration, api: apiSettings } = resolveConfiguration(options, start);
+  const { cluster, name } = configuration.member;
+  const { certificate } = files;
   (await loadNative(() => import('../../net/linux/malloc-thresholds.ts')))?.fixMallocThresholds();
   await guardExit();
   logger.info(`starting ${name} of cluster ${cluster} with its data in ${dataDir}`);
-  const https: HttpsOptions | undefined = certificate && {
-    certificate: certificate.certificate,
-    threads: options.serveThreads ?? defaultHttpsThreads(),
-    handshakes: newHandshakeCounts(),
-  };
-  const tracker = await startTracker({
-    cluster,
-    name,
-    launch: launchOfInstance(command, { cluster, data: dataDir }),
-    hosts,
-    port: options.port,
-    moreAddresses: options.listen,
-    network,
-    expect,
-    group,
-    key,
-    secondKey,
-    etcd,
-    commit: options.commit,
-    electionTimeoutMs: options.electionTimeout,
-    replaceAfterMs: replaceAfter === undefined ? undefined : replaceAfter * 1_000,
-    keepLogBytes: keepLog === undefined ? undefined : keepLog * BYTES_PER_MIB,
-    dataDir,
-    intervalSeconds: options.interval,
-    serveThreads: options.serveThreads ?? defaultServeThreads(),
-    https,
-    isPrivate: options.private,
-    announceUrls: options.announceUrl,
-    sourceLimits: sourceLimitsOf(options),
-    publicAddresses: options.publicAddress,
-    trustedProxies: options.trustedProxy,
-    webSockets: webSocketSettingsOf(options),
-    logging: logger.settings,
-  }).catch((error: unknown) => {
-    throw startError(error as NodeJS.ErrnoException, { hosts, port: options.port, memberPort, dataDir });
+  const tracker = await startTracker(configuration).catch((error: unknown) => {
+    throw startError(error as NodeJS.ErrnoException, options, dataDir);
   });
   const localToken = newToken();
   const api = await startApiOrClose(tracker, {
+    ...apiSettings,
     logger: logger.scoped('api'),
-    ...accessOf(options, files),
     localToken,
-    peerPages: options.peerPages,
-    announceUrls: options.announceUrl,
-    hasFullScrape: options.fullScrape,
-    statsPath: options.statsPath,
-    statsGzip: options.statsGzip,
-    redirectUrl: options.redirectUrl,
     certificate,
-    handshakes: https?.handshakes,
-    trustedProxies: options.trustedProxy,
+    handshakes: configuration.https?.handshakes,
   });
   await operatorFiles.begin(tracker, logger);
-  const published = await publishInstance(tracker, group, localToken, logger);
+  const published = await publishInstance(tracker, options.group, localToken, logger);
   serves = true;
   reload.begin({ logger, tracker, api, certificate }, files);
   show({ tracker, cluster, name, dataDir, certificate, options });
@@ -177,16 +122,9 @@ async function startApiOrClose(tracker: Tracker, options: ApiOptions): Promise<A
   }
 }
 
-/** The addresses, ports and folder that an instance was given. */
-interface InstanceSettings {
-  readonly hosts: readonly string[];
-  readonly port: number;
-  readonly memberPort: number;
-  readonly dataDir: string;
-}
-
 /** Adds to an error which option to change: the parts of an instance do not know the options. */
-function startError(error: NodeJS.ErrnoException, { hosts, port, memberPort, dataDir }: InstanceSettings): Error {
+function startError(error: NodeJS.ErrnoException, options: SingleInstanceOptions, dataDir: string): Error {
+  const { port } = options;
   if (error.name === 'ListenError') return error;
   if (error.code === 'EACCES' && error.path === undefined && port > 0 && port < 1_024) {
     return new CommandError(
@@ -196,7 +134,8 @@ function startError(error: NodeJS.ErrnoException, { hosts, port, memberPort, dat
     );
   }
   if (error.code === 'EADDRINUSE') {
-    const [option, taken] = error.name === 'TransportError' ? ['--member-port', memberPort] : ['--port', port];
+    const [option, taken] =
+      error.name === 'TransportError' ? ['--member-port', memberPortOf(options)] : ['--port', port];
     return new CommandError(
       'EADDRINUSE',
       `port ${taken} is already in use by another program or instance; choose another with ${option} (0 picks a free one), or stop that program`,
@@ -206,7 +145,7 @@ function startError(error: NodeJS.ErrnoException, { hosts, port, memberPort, dat
   if (error.code === 'EADDRNOTAVAIL') {
     return new CommandError(
       'EADDRNOTAVAIL',
-      `this machine does not have all of these addresses: ${hosts.join(', ')}; give only its own with --host`,
+      `this machine does not have all of these addresses: ${hostsOf(options).join(', ')}; give only its own with --host`,
       { cause: error },
     );
   }

@@ -5,7 +5,9 @@ import type { Launch } from '../../api/launch-schemas.ts';
 import { KEY_VARIABLE } from '../../cluster/transport/member-key.ts';
 import { authority, isLoopback } from '../../net/address.ts';
 import { allArguments, withConfigOption } from '../options/configuration.ts';
+import { commandWith } from '../options/flags.ts';
 import { withHomePaths } from '../options/home-paths.ts';
+import { INSTANCE_FLAGS } from '../options/instance-flags.ts';
 import { type Invocation, ownInvocation } from '../options/invocation.ts';
 import { DEFAULT_API_PORT, formatGroup, instanceCount, memberAddresses, port } from '../options/option-values.ts';
 import type { OptionsOf } from '../options/options-of.ts';
@@ -16,12 +18,11 @@ import { checkEtcd } from './etcd-access.ts';
 import { holdsPeer, instanceFolders, instancesIn } from './instance-folders.ts';
 import {
   dataFolderOf,
-  givenArguments,
   hostsOf,
-  type InstanceOptions,
-  instanceCommand,
   instanceNameOf,
+  passedOnArguments,
   requiredKey,
+  sharedFlagsOf,
 } from './instance-options.ts';
 import { freeMemberPort, type Invitation, lanHost, ownKeyFile } from './lan-cluster.ts';
 import { launchToRepeat } from './launch/last-up.ts';
@@ -29,16 +30,12 @@ import { ownLaunch } from './launch/own-launch.ts';
 import { checkAddresses, checkBrokers } from './member-network.ts';
 import { type ClusterPlan, type PeerPlan, runCluster } from './run-cluster.ts';
 
-/** Options of `up` that `tracker` does not have, or that differ for each instance. */
-const NOT_PASSED_ON = ['name', 'port', 'data', 'instances', 'lan', 'member', 'peer', 'peerPort', 'json', 'config'];
-/** Options that another machine needs too, to join the cluster. */
-const SAME_EVERYWHERE = ['cluster', 'group', 'memberGroup', 'interval', 'electionTimeout', 'replaceAfter', 'commit'];
 const HIGHEST_PORT = 65_535;
 /** The highest value of `tracker --expect`. */
 const MOST_FOUNDERS = 7;
 
 function declare() {
-  return instanceCommand('up')
+  return commandWith('up', INSTANCE_FLAGS)
     .description('Run a tracker for your network, or a whole cluster on this machine, and watch it')
     .option(
       '--lan',
@@ -74,7 +71,7 @@ function declare() {
     );
 }
 
-type UpOptions = OptionsOf<typeof declare> & InstanceOptions;
+type UpOptions = OptionsOf<typeof declare>;
 
 export function upCommand() {
   return declare().action(async (_, own) => {
@@ -145,7 +142,7 @@ async function planOf(options: UpOptions, invocation: Invocation): Promise<Clust
       `error: ${count} instances starting at port ${options.port} need ports above ${HIGHEST_PORT}; choose a lower --port`,
     );
   }
-  const common = givenArguments(command, NOT_PASSED_ON);
+  const common = passedOnArguments(command);
   const [host] = hostsOf(options);
   const firstPort = lan && options.transport === 'lan' ? await freeMemberPort(host) : 0;
   // If the named machine is new too, it takes three machines to found a cluster.
@@ -180,9 +177,8 @@ async function planOf(options: UpOptions, invocation: Invocation): Promise<Clust
 }
 
 function invitationOf({ keyFile, transport, engine }: UpOptions, command: CommandUnknownOpts): Invitation {
-  const others = command.options.map((each) => each.attributeName()).filter((name) => !SAME_EVERYWHERE.includes(name));
   const isDirect = transport === 'lan' && engine === 'raft';
-  return { keyFile: keyFile && resolve(keyFile), args: isDirect ? givenArguments(command, others) : undefined };
+  return { keyFile: keyFile && resolve(keyFile), args: isDirect ? sharedFlagsOf(command).flat() : undefined };
 }
 
 /** Makes the peer search only on the instances' own interfaces: another cluster on the network may use the same group. */

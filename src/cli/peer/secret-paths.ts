@@ -1,15 +1,16 @@
 import { resolve } from 'node:path';
 import { variableFor } from '../options/configuration.ts';
 import { readConfigurationFile } from '../options/configuration-file.ts';
+import type { Flag } from '../options/flags.ts';
 import { expandHome } from '../options/home-paths.ts';
+import { TRACKER_FLAGS } from '../options/instance-flags.ts';
 import { START_ENVIRONMENT } from '../start-environment.ts';
 import { configurationPath, type WhichPeer } from './running/peer-data.ts';
 
-/** The options, of any command, that name a data folder or a file with a secret. */
-const SECRET_OPTIONS = [
-  ...['data', 'key-file', 'second-key-file', 'tls-key', 'etcd-key'],
-  ...['admin-token-file', 'viewer-token-file', 'broker-login-file', 'etcd-login-file'],
-];
+/** The options that name a data folder or a file with a secret. Other commands use the same names as `tracker`. */
+const SECRET_OPTIONS = Object.entries<Flag>(TRACKER_FLAGS)
+  .filter(([, flag]) => flag.secret)
+  .map(([usage]) => usage.slice('--'.length, usage.indexOf(' ')));
 
 export interface SecretOptions extends WhichPeer {
   readonly keyFile?: string | undefined;

@@ -27,7 +27,7 @@ keepCompiledCode();
 await run(workerData as EtcdLogOptions);
 
 async function run(options: EtcdLogOptions): Promise<void> {
-  const { etcd, folder, cluster, name, clientPort, key = null, logging = SILENT } = options;
+  const { etcd, folder, cluster, key = null, logging = SILENT } = options;
   const { featureLevel: level = FIRST_LEVEL, electionTimeoutMs = DEFAULT_ELECTION_TIMEOUT_MS } = options;
   const logger = new Logger(logging, 'cluster');
   const file = MemberFile.open(folder, cluster, level);
@@ -46,11 +46,7 @@ async function run(options: EtcdLogOptions): Promise<void> {
     warn: (message) => logger.warn(message),
   });
   const engine = new EtcdEngine({
-    cluster,
-    name,
-    folder,
-    launch: options.launch,
-    clientPort,
+    ...options,
     level,
     keepLogBytes: options.keepLogBytes ?? DEFAULT_LIMITS.keepLogBytes,
     replaceAfterMs: options.replaceAfterMs ?? DEFAULT_TIMING.replaceAfterMs,

@@ -20,7 +20,7 @@ keepCompiledCode();
 await run(workerData as RaftLogOptions);
 
 async function run(options: RaftLogOptions): Promise<void> {
-  const { folder, cluster, name, clientPort, expect, keepLogBytes, replaceAfterMs, key = null } = options;
+  const { folder, cluster, key = null } = options;
   const level = options.featureLevel ?? FIRST_LEVEL;
   const { logging = SILENT } = options;
   const logger = new Logger(logging, 'cluster');
@@ -38,15 +38,8 @@ async function run(options: RaftLogOptions): Promise<void> {
   });
   const snapshots = new SnapshotFiles(folder, base.index);
   const engine = new RaftEngine({
-    cluster,
-    name,
-    folder,
-    launch: options.launch,
-    clientPort,
-    expect,
+    ...options,
     level,
-    electionTimeoutMs: options.electionTimeoutMs,
-    commit: options.commit,
     disk,
     snapshots,
     transport,
@@ -55,8 +48,6 @@ async function run(options: RaftLogOptions): Promise<void> {
       takePrecedence();
       void disk.change('takePrecedence');
     },
-    ...(keepLogBytes !== undefined && { keepLogBytes }),
-    ...(replaceAfterMs !== undefined && { replaceAfterMs }),
   });
   const server = new LogServer(engine, engine.status(), latencies);
   engine.start(server);

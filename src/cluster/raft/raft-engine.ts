@@ -1,7 +1,6 @@
 import type { Logger } from '../../runtime/logger.ts';
 import type { ClusterEvent } from '../cluster-event.ts';
 import { encodeMessage } from '../consensus/codec.ts';
-import type { CommitRule } from '../consensus/commit-rule.ts';
 import { BUSY_TICK_MS, DEFAULT_LIMITS, DEFAULT_TIMING, graceOf } from '../consensus/config.ts';
 import { Core } from '../consensus/core.ts';
 import type { Effect, Persist } from '../consensus/effects.ts';
@@ -33,26 +32,15 @@ import { Founding, ownCluster } from './founding.ts';
 import { LevelGuard } from './level-guard.ts';
 import { OwnHealth } from './own-health.ts';
 import { OwnStatus } from './own-status.ts';
+import type { RaftLogOptions } from './raft.ts';
 import type { RaftDisk } from './raft-disk.ts';
 import { Removals } from './removals.ts';
 import { SnapshotTransfers } from './snapshot-transfers.ts';
 import { formatMembership, levelOf, parseMembership } from './stored-entry.ts';
 
-export interface RaftEngineOptions {
-  readonly cluster: string;
-  readonly name: string;
-  /** The data folder. */
-  readonly folder: string;
-  /** See `MemberStatus.launch`. */
-  readonly launch?: string | undefined;
-  readonly clientPort: number;
-  readonly expect: number;
+export interface RaftEngineOptions extends RaftLogOptions {
   /** The highest feature level that this program supports. */
   readonly level: number;
-  readonly keepLogBytes?: number;
-  readonly replaceAfterMs?: number;
-  readonly electionTimeoutMs?: number | undefined;
-  readonly commit?: CommitRule | undefined;
   readonly disk: RaftDisk;
   readonly snapshots: SnapshotFiles;
   readonly transport: MemberTransport;

@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { MemoryLog } from '../../../test/harness/memory-log.ts';
 import { EVENT_COMPLETED, EVENT_NONE, EVENT_STARTED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
 import { UncertainError } from '../../cluster/replicated-log.ts';
+import { DEFAULTS } from '../base/configuration.ts';
 import { newCounters } from '../base/counters.ts';
 import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
@@ -95,7 +96,11 @@ class Master {
       );
     this.#groups = new LogGroups(this.#log, STATE.clock);
     const common = { state: STATE, groups: this.#groups, counters: newCounters() };
-    this.#sender = new PeerInfoSender({ ...common, intervalSeconds: INTERVAL_SECONDS, tablesAreBehind: () => false });
+    this.#sender = new PeerInfoSender({
+      ...common,
+      serving: { ...DEFAULTS.serving, intervalSeconds: INTERVAL_SECONDS },
+      tablesAreBehind: () => false,
+    });
     this.#expiry = new Expiry(STATE.table, this.#groups, common.counters, INTERVAL_SECONDS);
   }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { MemoryLog } from '../../../test/harness/memory-log.ts';
 import { EVENT_COMPLETED, EVENT_NONE, EVENT_STARTED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
+import { DEFAULTS } from '../base/configuration.ts';
 import { newCounters } from '../base/counters.ts';
 import { LEVELS, NEWEST_LEVEL } from '../base/feature-levels.ts';
 import {
@@ -60,7 +61,7 @@ class Swarm {
       state,
       groups,
       counters: newCounters(),
-      intervalSeconds: 1_800,
+      serving: DEFAULTS.serving,
       tablesAreBehind: () => false,
     });
   }

@@ -1,5 +1,5 @@
 import { EVENT_COMPLETED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
-import { DEFAULT_SOURCE_LIMITS, type SourceLimits } from '../base/configuration.ts';
+import type { ServingSettings } from '../base/configuration.ts';
 import { COUNTER, type Counters } from '../base/counters.ts';
 import { LEVELS } from '../base/feature-levels.ts';
 import { FLAG_COMPLETED, FLAG_IPV6, OP_ANNOUNCE, OP_TOUCH } from '../base/log/operations.ts';
@@ -34,12 +34,12 @@ export class PeerInfoSender extends PeerLookup {
   #limit: Limit = 'peers';
 
   constructor(options: PeerInfoSenderOptions) {
-    super(options.state, options.localPeers ?? new LocalPeers(), options.intervalSeconds);
+    super(options.state, options.localPeers ?? new LocalPeers(), options.serving);
     this.#state = options.state;
     this.#groups = options.groups;
     this.#counters = options.counters;
     this.#fixedLimits = options.limits;
-    this.#quota = new SourceQuota(options.groups, options.sourceLimits ?? DEFAULT_SOURCE_LIMITS);
+    this.#quota = new SourceQuota(options.groups, options.serving.sourceLimits);
     this.#tablesAreBehind = options.tablesAreBehind;
   }
 
@@ -196,11 +196,9 @@ export interface PeerInfoSenderOptions {
   readonly state: TrackerState;
   readonly groups: LogGroups;
   readonly counters: Counters;
-  /** Seconds between a peer's announces. */
-  readonly intervalSeconds: number;
+  readonly serving: ServingSettings;
   readonly localPeers?: LocalPeers;
   readonly limits?: SwarmTableLimits;
-  readonly sourceLimits?: SourceLimits | undefined;
   /** Returns true if the SQLite tables are so far behind the log that new peers must wait. */
   readonly tablesAreBehind: () => boolean;
 }

@@ -5,6 +5,7 @@ import { encodeAnnounceRequest, parseReply } from '../../bittorrent/bep15.ts';
 import { parseAnnounceQuery } from '../../bittorrent/http-query.ts';
 import { parseAnnounceReply } from '../../bittorrent/http-tracker-client.ts';
 import { type AddressFamily, parseIp } from '../../net/address.ts';
+import { DEFAULTS } from '../base/configuration.ts';
 import { newCounters } from '../base/counters.ts';
 import { HttpReplies } from '../front-ends/http/http-replies.ts';
 import { UdpReplies } from '../front-ends/udp/udp-replies.ts';
@@ -63,7 +64,7 @@ function statesOf(crowd: Crowd, family: AddressFamily): Record<'writer' | 'reade
 function askByUdp(state: ServedState, family: AddressFamily) {
   const socket = new MemorySocket(family);
   const localPeers = new LocalPeers();
-  const lookup = new PeerLookup(state, localPeers, 600);
+  const lookup = new PeerLookup(state, localPeers, DEFAULTS.serving);
   const replies = new UdpReplies({ socket, state, lookup, localPeers, counters: newCounters() });
   const ids = { connectionId: 0n, transactionId: 0, infoHash: new Uint8Array(20), peerId: new Uint8Array(20) };
   const bytes = encodeAnnounceRequest({ ...ids, port: 0, left: 1n, downloaded: 0n, uploaded: 0n });
@@ -76,7 +77,7 @@ function askByUdp(state: ServedState, family: AddressFamily) {
 }
 
 function askByHttp(state: ServedState, family: AddressFamily) {
-  const lookup = new PeerLookup(state, new LocalPeers(), 600);
+  const lookup = new PeerLookup(state, new LocalPeers(), DEFAULTS.serving);
   const replies = new HttpReplies(state, lookup);
   replies.read(parseAnnounceQuery(`info_hash=${'%00'.repeat(20)}&left=1`), parseIp(HOSTS[family])!);
   lookup.locate(replies.announce);

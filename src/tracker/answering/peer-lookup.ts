@@ -1,4 +1,5 @@
 import { EVENT_STARTED, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
+import type { ServingSettings } from '../base/configuration.ts';
 import type { ServedState } from '../state/served-state.ts';
 import type { PeerStore } from '../swarms/peer-store.ts';
 import type { Announce } from './announce.ts';
@@ -11,8 +12,7 @@ export class PeerLookup {
   swarm = -1;
   /** The slot of the announcing peer in it, or -1. */
   slot = -1;
-  /** Seconds between a peer's announces. */
-  readonly intervalSeconds: number;
+  readonly serving: ServingSettings;
 
   readonly #state: ServedState;
   readonly #localPeers: LocalPeers;
@@ -22,10 +22,11 @@ export class PeerLookup {
   readonly #confirmAfterSeconds: number;
   readonly #sampler = new PeerSampler();
 
-  constructor(state: ServedState, localPeers: LocalPeers, intervalSeconds: number) {
+  constructor(state: ServedState, localPeers: LocalPeers, serving: ServingSettings) {
+    const { intervalSeconds } = serving;
     this.#state = state;
     this.#localPeers = localPeers;
-    this.intervalSeconds = intervalSeconds;
+    this.serving = serving;
     this.#spreadSeconds = Math.floor(intervalSeconds * SPREAD_SHARE_OF_INTERVAL);
     this.#touchAfterSeconds = intervalSeconds * TOUCH_SHARE_OF_INTERVAL;
     this.#confirmAfterSeconds = intervalSeconds * CONFIRM_SHARE_OF_INTERVAL;
@@ -86,7 +87,7 @@ export class PeerLookup {
     const port = family === 4 ? 2 : 8;
     const mixed = Math.imul(infoHashWords[4] ^ (addressWords[port - 1] << 16) ^ addressWords[port], 0x9e37_79b1);
     const spread = this.#spreadSeconds;
-    return this.intervalSeconds - spread + (((mixed >>> 16) * (2 * spread + 1)) >>> 16);
+    return this.serving.intervalSeconds - spread + (((mixed >>> 16) * (2 * spread + 1)) >>> 16);
   }
 
   /** Returns how many peers the client asks for, up to `limit`. */

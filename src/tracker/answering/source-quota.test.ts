@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryLog } from '../../../test/harness/memory-log.ts';
 import { EVENT_NONE, EVENT_STOPPED } from '../../bittorrent/bep15.ts';
-import { DEFAULT_SOURCE_LIMITS } from '../base/configuration.ts';
+import { DEFAULTS } from '../base/configuration.ts';
 import { newCounters } from '../base/counters.ts';
 import { LEVELS } from '../base/feature-levels.ts';
 import { ClusterClock } from '../state/cluster-clock.ts';
@@ -34,8 +34,7 @@ class Master {
       state,
       groups: this.groups,
       counters,
-      intervalSeconds: 1_800,
-      sourceLimits,
+      serving: { ...DEFAULTS.serving, sourceLimits },
       ...(limits && { limits }),
       tablesAreBehind: () => false,
     });
@@ -166,7 +165,7 @@ for (const [version, home, elsewhere] of [
   [6, Array.from({ length: 16 }, () => 0x20), Array.from({ length: 16 }, () => 0x21)],
 ] as const) {
   test(`an IPv${version} address gets all of the documented limit`, async () => {
-    const master = new Master(DEFAULT_SOURCE_LIMITS);
+    const master = new Master(DEFAULTS.serving.sourceLimits);
     await master.fill(home, 300_000);
     assert.equal(master.state.table.peers, 300_000);
     assert.equal(master.announce(home, 2, 1), UNLISTED);
@@ -196,7 +195,7 @@ test('a new master counts the peers that the former one logged', async () => {
 });
 
 test('one address cannot fill a slow log', async () => {
-  const master = new Master(DEFAULT_SOURCE_LIMITS);
+  const master = new Master(DEFAULTS.serving.sourceLimits);
   master.log.decide = () => new Promise(() => {});
   let content = 0;
   const fill = () => {

@@ -7,6 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { testNetwork } from '../../../test/harness/test-network.ts';
 import { temporaryFolder } from '../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../runtime/testing/wait-for.ts';
+import { DEFAULTS } from '../base/configuration.ts';
 import { startTracker } from '../start-tracker.ts';
 
 const HOST = '127.0.0.1';
@@ -26,17 +27,17 @@ test('an instance that cannot listen never becomes visible to the other members'
   const { cluster, group, memberGroup } = testNetwork();
   const start = async (name: string, { hosts = [HOST], port = 0, memberPort = 0 }) => {
     const tracker = await startTracker({
-      cluster,
-      name,
-      hosts,
-      port,
-      network: { transport: 'lan', host: HOST, port: memberPort, group: memberGroup },
-      // The others would found clusters of their own if they did not hear of the first one immediately.
-      expect: name === 'first' ? 1 : 2,
-      group,
-      key: null,
-      dataDir: join(folder, name),
-      intervalSeconds: 900,
+      ...DEFAULTS,
+      member: {
+        ...DEFAULTS.member,
+        cluster,
+        name,
+        folder: join(folder, name),
+        network: { transport: 'lan', host: HOST, port: memberPort, group: memberGroup },
+        // The others would found clusters of their own if they did not hear of the first one immediately.
+        expect: name === 'first' ? 1 : 2,
+      },
+      listening: { ...DEFAULTS.listening, hosts, port, group },
     });
     t.after(() => tracker.close());
     return tracker;

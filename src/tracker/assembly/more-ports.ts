@@ -4,18 +4,11 @@ import { type OpenFailure, SocketSet, TOO_MANY } from '../../net/udp/socket-set.
 import { expandWildcards, FOLLOW_MS, isAbsent } from '../../net/wildcard-hosts.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
 import type { Logger } from '../../runtime/logger.ts';
+import type { ListenSettings } from '../base/configuration.ts';
 import type { HandedConnection } from '../base/connections.ts';
-import { addressOfKey, keyOfAddress, type ListenAddress } from '../base/listen-address.ts';
+import { addressOfKey, keyOfAddress } from '../base/listen-address.ts';
 import { listenForClients, type TcpListener } from '../front-ends/http/tcp-listener.ts';
 import { tryTcp, tryUdp } from './check-client-ports.ts';
-
-/** Where an instance serves clients. All hosts may be wildcards. */
-export interface ListenSettings {
-  /** The addresses of the client port. */
-  readonly hosts: readonly string[];
-  readonly port: number;
-  readonly moreAddresses?: readonly ListenAddress[] | undefined;
-}
 
 export interface MorePortsOptions extends ListenSettings {
   /** Makes the serve thread listen at these addresses. Calls never overlap. */
@@ -65,7 +58,7 @@ export class MorePorts {
       ports.close();
       throw problem;
     }
-    if (options.moreAddresses?.some(({ host }) => isWildcard(host))) ports.#lookLater();
+    if (options.moreAddresses.some(({ host }) => isWildcard(host))) ports.#lookLater();
     return ports;
   }
 
@@ -116,7 +109,7 @@ export class MorePorts {
 }
 
 /** Returns a key for each socket that is needed now, beside those of the client port. */
-function keysOf({ hosts, port, moreAddresses = [] }: ListenSettings): string[] {
+function keysOf({ hosts, port, moreAddresses }: ListenSettings): string[] {
   if (moreAddresses.length === 0) return [];
   const own = expandWildcards(hosts);
   const all = moreAddresses.flatMap((address) => expandWildcards([address.host]).map((host) => ({ ...address, host })));
@@ -124,7 +117,7 @@ function keysOf({ hosts, port, moreAddresses = [] }: ListenSettings): string[] {
 }
 
 /** An address for which a wildcard stands may not be usable yet. */
-function isProblem({ moreAddresses = [] }: ListenSettings, { key, code }: OpenFailure): boolean {
+function isProblem({ moreAddresses }: ListenSettings, { key, code }: OpenFailure): boolean {
   return !isAbsent(code) || moreAddresses.some((address) => keyOfAddress(address) === key);
 }
 

@@ -6,9 +6,9 @@ import type { ClusterStatus } from '../../cluster/replicated-log.ts';
 import type { Certificate } from '../../net/tls/certificate.ts';
 import type { WildcardWatch } from '../../net/wildcard-hosts.ts';
 import { CodedError } from '../../runtime/coded-error.ts';
-import { Logger, SILENT } from '../../runtime/logger.ts';
+import { Logger } from '../../runtime/logger.ts';
 import { levelProblem } from '../answering/users/required-level.ts';
-import { DEFAULT_SOURCE_LIMITS, type SourceLimits, type TrackerOptions } from '../base/configuration.ts';
+import type { Configuration, SourceLimits } from '../base/configuration.ts';
 import type { HandedConnection, WebSocketRequest } from '../base/connections.ts';
 import type { Content } from '../base/content.ts';
 import type { ContentsPage } from '../base/content-queries.ts';
@@ -62,7 +62,7 @@ export interface Serving {
 }
 
 interface Parts extends Serving {
-  readonly options: TrackerOptions;
+  readonly configuration: Configuration;
   readonly log: RunningLog;
   readonly client: LogClient;
   readonly database: DbManager;
@@ -101,32 +101,26 @@ export class TrackerInstance implements Tracker {
     this.#parts = parts;
     this.clientPort = parts.serve.port;
     this.memberPort = parts.log.memberPort;
-    const { cluster, name, group, network, key, etcd, expect, intervalSeconds, replaceAfterMs } = parts.options;
-    this.settings = {
-      cluster,
-      name,
-      group,
-      network,
-      hasKey: key !== null,
-      etcd,
-      expect,
-      intervalSeconds,
-      replaceAfterMs,
-      electionTimeoutMs: parts.options.electionTimeoutMs,
-      announceUrls: parts.options.announceUrls,
-    };
+    const { keys, https: _, ...settings } = parts.configuration;
+    this.settings = { ...settings, hasKey: keys.key !== null };
     this.#dumpThreads = new DumpThreads(parts.tables);
-    this.#listing = new ListingClient(parts.tables, { logging: parts.options.logging });
+    this.#listing = new ListingClient(parts.tables, { logging: parts.configuration.logging });
     const { log, client, database, serve } = parts;
-    const { options, counters } = parts;
+    const { configuration, counters } = parts;
     this.#queries = new ContentsQueries({
       database,
       listing: this.#listing,
       commitIndex: () => client.status.commitIndex,
       clusterTimeMs: () => counters[GAUGE_CLUSTER_TIME_MS],
     });
-    const logger = new Logger(options.logging ?? SILENT, 'websocket');
-    this.#webSockets = new WebSocketFrontEnd({ ...options.webSockets, log: client, judge: serve, counters, logger });
+    const logger = new Logger(configuration.logging, 'websocket');
+    this.#webSockets = new WebSocketFrontEnd({
+      ...configuration.webSockets,
+      log: client,
+      judge: serve,
+      counters,
+      logger,
+    });
     this.stopped = Promise.race([this.#closed.promise, log.failed, client.failed, database.failed, serve.failed]);
   }
 
@@ -135,12 +129,12 @@ export class TrackerInstance implements Tracker {
   }
 
   get isPrivate(): boolean {
-    const { options, counters, database, serve } = this.#parts;
+    const { configuration, counters, database, serve } = this.#parts;
     // While an instance catches up, its tables can be ahead of the serve thread.
     const showedPrivate = [database.progress, this.#listing].some(
       ({ privateIndex }) => privateIndex > serve.state.index,
     );
-    return options.isPrivate === true || counters[GAUGE_PRIVATE] === 1 || showedPrivate;
+    return configuration.serving.isPrivate || counters[GAUGE_PRIVATE] === 1 || showedPrivate;
   }
 
   readonly users: PrivateApi = {
@@ -199,8 +193,8 @@ export class TrackerInstance implements Tracker {
   }
 
   #missingPrivacy(): Obstacle | undefined {
-    const { options, counters } = this.#parts;
-    return options.isPrivate && counters[GAUGE_PRIVATE] === 0 ? NOT_PRIVATE : undefined;
+    const { configuration, counters } = this.#parts;
+    return configuration.serving.isPrivate && counters[GAUGE_PRIVATE] === 0 ? NOT_PRIVATE : undefined;
   }
 
   metrics(): TrackerMetrics {
@@ -268,12 +262,12 @@ export class TrackerInstance implements Tracker {
   }
 
   async backup(): Promise<Backup> {
-    const { client, database, serve, options } = this.#parts;
+    const { client, database, serve, configuration } = this.#parts;
     // Loaded here, because a starting instance has more urgent work.
     const { Backups } = await import('../db-manager/backup/backups.ts');
     this.#backups ??= new Backups({
-      cluster: options.cluster,
-      dataDir: options.dataDir,
+      cluster: configuration.member.cluster,
+      dataDir: configuration.member.folder,
       database,
       readBarrier: () => serve.readBarrier(),
       commitIndex: () => client.status.commitIndex,
@@ -289,8 +283,8 @@ export class TrackerInstance implements Tracker {
     return this.#parts.serve.ask({ type: 'remove-member', member });
   }
 
-  limitSources(limits: Partial<SourceLimits>): Promise<void> {
-    return this.#parts.serve.limit({ ...DEFAULT_SOURCE_LIMITS, ...limits });
+  limitSources(limits: SourceLimits): Promise<void> {
+    return this.#parts.serve.limit(limits);
   }
 
   answerHttp(...parameters: Parameters<Tracker['answerHttp']>) {
@@ -349,7 +343,7 @@ export class TrackerInstance implements Tracker {
     // The log notifies the other members before it waits for its disk.
     const logEnded = await this.#ends(log.close());
     this.#closed.resolve(undefined);
-    if (!tablesEnded || !logEnded) throw new DiskHangsError(this.#parts.options.dataDir);
+    if (!tablesEnded || !logEnded) throw new DiskHangsError(this.#parts.configuration.member.folder);
   }
 
   /** Waits a limited time for threads that write to the disk. @returns true if they have ended */

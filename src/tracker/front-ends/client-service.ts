@@ -1,4 +1,3 @@
-import type { TargetParser } from '../../bittorrent/tracker-target.ts';
 import type { MemberId, ReplicatedLog } from '../../cluster/replicated-log.ts';
 import type { UdpSocket } from '../../net/udp/udp-socket.ts';
 import { type SharedStall, StallWatch } from '../../runtime/threads/stall-watch.ts';
@@ -42,10 +41,10 @@ export class ClientService {
     groups.onSettled((group, error) => {
       if (!error) countLatency(counters, LATENCY_COMMIT, performance.now() - groups.proposedAt(group), 1);
     });
-    this.#touchWaitMs = Math.min(LONGEST_TOUCH_WAIT_MS, options.intervalSeconds * 1000 * TOUCH_WAIT_SHARE);
+    this.#touchWaitMs = Math.min(LONGEST_TOUCH_WAIT_MS, options.serving.intervalSeconds * 1000 * TOUCH_WAIT_SHARE);
     // Touches must not wait for a later mastership. The log refuses them now.
     log.on('role', () => groups.sendOldTouches(0));
-    const localPeers = new LocalPeers(options.publicAddresses);
+    const localPeers = new LocalPeers(options.serving.publicAddresses);
     localPeers.follow(log.status);
     log.on('members', (status) => localPeers.follow(status));
     this.localPeers = localPeers;
@@ -175,13 +174,11 @@ export class ClientService {
 }
 
 export interface ClientServiceOptions extends Omit<PeerInfoSenderOptions, 'groups' | 'localPeers'> {
-  readonly publicAddresses?: readonly string[] | undefined;
-  readonly parseTarget?: TargetParser;
   readonly log: ReplicatedLog;
   readonly applied: AppliedIndex;
 }
 
 /** How long a touch waits for a change to share a sync with: this share of the announce interval, up to a limit. */
 const TOUCH_WAIT_SHARE = 0.01;
-/** Must stay below QUIET_MS of tables/pace.ts. Otherwise every batch of touches would cause a write of the tables. */
+/** Must stay below QUIET_MS of db-manager/tables/pace.ts. Otherwise every batch of touches would cause a write of the tables. */
 const LONGEST_TOUCH_WAIT_MS = 1_000;

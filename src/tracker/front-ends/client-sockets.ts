@@ -7,6 +7,7 @@ import type { TcpAcceptor } from '../../net/tcp/tcp-acceptor.ts';
 import { openUdpSocket } from '../../net/udp/open-udp-socket.ts';
 import { type Closable, type OpenFailure, SocketSet, SPARE_ADDRESSES } from '../../net/udp/socket-set.ts';
 import { SocketError, type UdpSocket } from '../../net/udp/udp-socket.ts';
+import type { ListenSettings } from '../base/configuration.ts';
 import { addressOfKey, type MulticastGroup } from '../base/listen-address.ts';
 
 /** Starts to answer on each kind of socket. The result is closed just before the socket. */
@@ -53,15 +54,15 @@ export class ClientSockets {
   #unsentByClosed = 0;
 
   /**
-   * Binds the same UDP and TCP port on all hosts. Port 0 selects a port that is free on all of them.
+   * Binds the same UDP and TCP port on all hosts. Port 0 selects a port that is free on all of them. Hosts must not be wildcards.
    * @throws {SocketError} if a socket cannot be opened
    */
   static async open(
-    { hosts, port, group, hasMoreAddresses = false }: ClientSocketsOptions,
+    { hosts, port, group, moreAddresses }: ListenSettings,
     frontEnds: FrontEnds,
     sharing?: SocketSharing,
   ): Promise<ClientSockets> {
-    const most = MOST_ADDRESSES - (hasMoreAddresses ? MOST_MORE : 0);
+    const most = MOST_ADDRESSES - (moreAddresses.length > 0 ? MOST_MORE : 0);
     for (let attempt = 1; ; attempt++) {
       const sockets = new ClientSockets(port, group, frontEnds, sharing, most);
       try {
@@ -207,13 +208,6 @@ export class ClientSockets {
       },
     };
   }
-}
-
-interface ClientSocketsOptions {
-  readonly hosts: readonly string[];
-  readonly port: number;
-  readonly group: MulticastGroup | undefined;
-  readonly hasMoreAddresses?: boolean;
 }
 
 interface ServedUdp extends Closable {

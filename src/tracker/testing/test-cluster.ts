@@ -10,7 +10,7 @@ import {
   type TrackerReply,
 } from '../../bittorrent/bep15.ts';
 import { NotMasterError, UncertainError } from '../../cluster/replicated-log.ts';
-import type { SourceLimits } from '../base/configuration.ts';
+import { DEFAULTS, type SourceLimits } from '../base/configuration.ts';
 import { newCounters } from '../base/counters.ts';
 import { ClientService } from '../front-ends/client-service.ts';
 import { AppliedIndex } from '../state/applied-index.ts';
@@ -31,11 +31,12 @@ export class TestInstance {
   readonly group = new MemorySocket(4);
   readonly service: ClientService;
 
-  constructor(log: MemoryLog, sourceLimits?: SourceLimits) {
+  constructor(log: MemoryLog, sourceLimits = DEFAULTS.serving.sourceLimits) {
     this.log = log;
     const { state, applied, counters } = this;
     state.setSecret(new Uint8Array(16));
-    const options = { log, state, applied, counters, sourceLimits, intervalSeconds: 600 };
+    const serving = { ...DEFAULTS.serving, sourceLimits, intervalSeconds: 600 };
+    const options = { log, state, applied, counters, serving };
     this.service = new ClientService({ ...options, tablesAreBehind: () => false });
     this.service.serve(this.socket);
     this.service.serveGroup(this.group, this.socket, () => true);

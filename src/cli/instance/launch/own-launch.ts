@@ -2,12 +2,10 @@ import { realpathSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { isSea } from 'node:sea';
 import type { Launch } from '../../../api/launch-schemas.ts';
-import { LOGIN_VARIABLE } from '../../../cluster/transport/jms/broker-address.ts';
-import { KEY_VARIABLE, SECOND_KEY_VARIABLE } from '../../../cluster/transport/member-key.ts';
-import { ADMIN_TOKEN_VARIABLE, VIEWER_TOKEN_VARIABLE } from '../../options/access-tokens.ts';
+import { type Flag, SECRET_KINDS } from '../../options/flags.ts';
+import { TRACKER_FLAGS } from '../../options/instance-flags.ts';
 import type { Invocation } from '../../options/invocation.ts';
 import { LAUNCHER } from '../../own-program.ts';
-import { ETCD_LOGIN_VARIABLE } from '../etcd-access.ts';
 import { ownManager } from './own-manager.ts';
 import { startOptions } from './start-options.ts';
 
@@ -40,14 +38,9 @@ export function programName(): string {
   return first !== undefined && first === realPathOf(LAUNCHER) ? 'swarmkeeper' : LAUNCHER;
 }
 
-const SECRET_VARIABLES = [
-  KEY_VARIABLE,
-  SECOND_KEY_VARIABLE,
-  ADMIN_TOKEN_VARIABLE,
-  VIEWER_TOKEN_VARIABLE,
-  LOGIN_VARIABLE,
-  ETCD_LOGIN_VARIABLE,
-];
+const SECRET_VARIABLES = SECRET_KINDS.flatMap((kind) =>
+  Object.values<Flag>(TRACKER_FLAGS).flatMap(({ secret }) => (secret?.kind === kind && secret.variable) || []),
+);
 
 function realPathOf(path: string): string | undefined {
   try {

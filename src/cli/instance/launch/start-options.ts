@@ -1,8 +1,9 @@
 import { isAbsolute, resolve } from 'node:path';
 import type { Option } from '@commander-js/extra-typings';
-import { formatAnnounceShape, parseAnnounceShape } from '../../../bittorrent/announce-shapes.ts';
 import { CONFIG_OPTION, CONFIG_VARIABLE, variableOf } from '../../options/configuration.ts';
+import { flagOf } from '../../options/flags.ts';
 import { expandHome, takesPath } from '../../options/home-paths.ts';
+import { TRACKER_FLAGS } from '../../options/instance-flags.ts';
 import { type GivenOption, type Invocation, optionsIn } from '../../options/invocation.ts';
 import { START_ENVIRONMENT } from '../../start-environment.ts';
 
@@ -29,15 +30,5 @@ function wordsOf({ option, value }: GivenOption): string[] {
   const flag = option.long!;
   if (value === undefined) return [flag];
   if (takesPath(option)) return [flag, resolve(expandHome(value))];
-  return [flag, WITHOUT_SECRET[flag]?.(value) ?? value];
+  return [flag, flagOf(option, TRACKER_FLAGS)?.withoutSecret?.(value) ?? value];
 }
-
-/** The options whose values can contain a secret. The URLs of brokers and etcd cannot: their parsers refuse passwords. */
-const WITHOUT_SECRET: Readonly<Record<string, ((value: string) => string) | undefined>> = {
-  // A pasted URL may have a user's keys. Its shape has the same effect.
-  '--announce-url': (url) => formatAnnounceShape(parseAnnounceShape(url)),
-  // Operators choose a path that nobody can guess.
-  '--stats-path': () => 'STATS-PATH',
-  '--redirect-url': (url) => (/[@?#]/.test(url) ? 'URL' : url),
-  '--peer-pages': (url) => new URL(url).origin,
-};

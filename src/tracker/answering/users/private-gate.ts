@@ -1,6 +1,8 @@
+import { targetParser } from '../../../bittorrent/announce-shapes.ts';
 import { EVENT_STOPPED } from '../../../bittorrent/bep15.ts';
-import { parseTrackerTarget, type TargetParser } from '../../../bittorrent/tracker-target.ts';
+import type { TargetParser } from '../../../bittorrent/tracker-target.ts';
 import type { ReplicatedLog } from '../../../cluster/replicated-log.ts';
+import type { ServingSettings } from '../../base/configuration.ts';
 import { COUNTER, type Counters } from '../../base/counters.ts';
 import { LEVELS } from '../../base/feature-levels.ts';
 import { ADDRESS_BYTES_4, ADDRESS_BYTES_6 } from '../../base/log/operations.ts';
@@ -31,9 +33,8 @@ export interface PrivateGateOptions {
   readonly sender: PeerInfoSender;
   readonly groups: LogGroups;
   readonly counters: Counters;
-  readonly intervalSeconds: number;
+  readonly serving: ServingSettings;
   readonly tablesAreBehind: () => boolean;
-  readonly parseTarget?: TargetParser;
 }
 
 /** Reports of one user in one group of the log. This leaves four fifths of the group to others. */
@@ -59,7 +60,7 @@ export class PrivateGate {
   constructor(options: PrivateGateOptions) {
     this.#options = options;
     this.#departures = new Departures(options.groups, options.state.users.clients);
-    this.parseTarget = options.parseTarget ?? parseTrackerTarget;
+    this.parseTarget = targetParser(options.serving.announceUrls);
   }
 
   /** Returns the owner of a passkey that is valid now. Otherwise sets `refusal`. Call this before any other work on a request. */
@@ -127,7 +128,7 @@ export class PrivateGate {
     report.uploaded = uploaded;
     report.downloaded = downloaded;
     report.time = now;
-    report.until = now + 2 * this.#options.intervalSeconds;
+    report.until = now + 2 * this.#options.serving.intervalSeconds;
     report.unixTime = Math.floor(Date.now() / 1000);
     report.term = Number(this.#options.log.status.term) & 0xffff;
     return report;

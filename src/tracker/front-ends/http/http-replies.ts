@@ -68,7 +68,7 @@ export class HttpReplies {
         : this.#peerBytes.subarray(2 * OTHER_FAMILY, 2 * OTHER_FAMILY + others * (isIpv4 ? 18 : 6));
     const reply: AnnounceReply = {
       intervalSeconds: lookup.intervalFor(announce),
-      minIntervalSeconds: Math.max(1, Math.floor(lookup.intervalSeconds * MIN_SHARE_OF_INTERVAL)),
+      minIntervalSeconds: Math.max(1, Math.floor(lookup.serving.intervalSeconds * MIN_SHARE_OF_INTERVAL)),
       complete: lookup.seeders,
       incomplete: lookup.leechers,
       downloaded: lookup.completed,

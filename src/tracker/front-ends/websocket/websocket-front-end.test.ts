@@ -6,7 +6,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { MemoryLog } from '../../../../test/harness/memory-log.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
-import type { WebSocketSettings } from '../../base/configuration.ts';
+import { DEFAULTS, type WebSocketSettings } from '../../base/configuration.ts';
 import { COUNTER, newCounters } from '../../base/counters.ts';
 import type { Judge } from './admission.ts';
 import { PING_MS, SILENCE_MS } from './browser-socket.ts';
@@ -18,7 +18,7 @@ import { WebSocketFrontEnd } from './websocket-front-end.ts';
 import { EXPIRY_MS } from './websocket-limits.ts';
 
 /** Serves real sockets with a clock that only `pass` advances. The path of a request names its client. */
-async function serve(t: TestContext, settings: WebSocketSettings = {}) {
+async function serve(t: TestContext, settings: Partial<WebSocketSettings> = {}) {
   const realNow = performance.now;
   let now = 0;
   // A mock would record each of the many calls.
@@ -29,7 +29,7 @@ async function serve(t: TestContext, settings: WebSocketSettings = {}) {
   const log = Object.assign(new MemoryLog('one'), { claimMessages() {} });
   const errors: string[] = [];
   const logger = { error: (message: unknown) => void errors.push(String(message)) };
-  const frontEnd = new WebSocketFrontEnd({ ...settings, log, judge, counters, logger });
+  const frontEnd = new WebSocketFrontEnd({ ...DEFAULTS.webSockets, ...settings, log, judge, counters, logger });
   const accepted: Socket[] = [];
   const server = createServer().on('upgrade', (request, _socket, head) => {
     const { socket, url } = request;

@@ -12,7 +12,7 @@ import { AdmissionQueue, type Judge } from './admission.ts';
 import { BrowserSocket, CLOSE_GOING_AWAY } from './browser-socket.ts';
 import { ClientMessageError, MAX_MESSAGE_BYTES, parseClientMessage } from './client-messages.ts';
 import { Switchboard } from './switchboard.ts';
-import { Allowance, DEFAULT_SOCKETS_PER_SOURCE, MAX_SOCKETS } from './websocket-limits.ts';
+import { Allowance, MAX_SOCKETS } from './websocket-limits.ts';
 
 export interface WebSocketFrontEndOptions extends WebSocketSettings {
   readonly log: Pick<ReplicatedLog, 'status' | 'on' | 'send'> & {
@@ -45,7 +45,7 @@ export class WebSocketFrontEnd {
 
   constructor({ log, judge, counters, logger, origins, socketsPerSource }: WebSocketFrontEndOptions) {
     this.#origins = origins;
-    this.#socketsPerSource = socketsPerSource ?? DEFAULT_SOCKETS_PER_SOURCE;
+    this.#socketsPerSource = socketsPerSource;
     this.#counters = counters;
     this.#logger = logger;
     const switchboard = new Switchboard((to, message) => log.send(to, message), counters);

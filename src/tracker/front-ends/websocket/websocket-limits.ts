@@ -10,8 +10,7 @@ export const MAX_PEERS_PER_SOCKET_AND_CONTENT = 4;
 /** A peer is dropped, and a socket is closed, after it has sent no message for this long. */
 export const EXPIRY_MS = 3 * INTERVAL_SECONDS * 1_000;
 
-/** The default of `--address-sockets`. The other limits of a source are multiples of this option. */
-export const DEFAULT_SOCKETS_PER_SOURCE = 256;
+/** The limits of a source are multiples of `--address-sockets`. */
 const PEERS_PER_SOCKET = 32;
 const UNITS_PER_SOCKET_AND_SECOND = 4;
 /** A source may use the units of this many seconds together. */

@@ -1,15 +1,15 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { HandshakeCounts } from '../../../net/tls/handshake-counts.ts';
 import type { Credentials } from '../../../net/tls/tls-context.ts';
+import type { Configuration } from '../../base/configuration.ts';
 import type { SecureConnection } from '../../base/connections.ts';
 import type { Backlog } from '../../front-ends/http/https-entrances.ts';
-import type { ServeOptions } from '../serve/serve-messages.ts';
 
 // The messages of each connection are tuples, and their bytes are strings with one character for each byte. Both are much cheaper to copy
 // between threads than objects and typed arrays.
 
 /** Worker data of an HTTPS thread. */
-export interface HttpsThreadOptions extends Pick<ServeOptions, 'announceUrls' | 'trustedProxies' | 'logging'> {
+export interface HttpsThreadOptions extends Pick<Configuration, 'serving' | 'logging'> {
   readonly credentials: Credentials;
   readonly handshakes: HandshakeCounts | undefined;
   /** How many of these threads may run. They share the limit on open files. */

@@ -35,8 +35,8 @@ function main(options: HttpsThreadOptions): void {
   let ticks: NodeJS.Timeout | undefined;
 
   const context: ConnectionContext = {
-    proxies: new TrustedProxies(options.trustedProxies, (message) => logger.warn(message)),
-    parseTarget: targetParser(options.announceUrls),
+    proxies: new TrustedProxies(options.serving.trustedProxies, (message) => logger.warn(message)),
+    parseTarget: targetParser(options.serving.announceUrls),
     stalls: new StallWatch(),
     handshakes: options.handshakes,
     connections,

@@ -5,19 +5,16 @@ import type { Certificate } from '../../../net/tls/certificate.ts';
 import { type Credentials, TICKET_KEY_BYTES } from '../../../net/tls/tls-context.ts';
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
-import type { HttpsOptions } from '../../base/configuration.ts';
+import type { Configuration, HttpsSettings } from '../../base/configuration.ts';
 import type { SecureConnection } from '../../base/connections.ts';
 import { COUNTER, type Counters } from '../../base/counters.ts';
 import type { HttpHandler } from '../../front-ends/http/http-handler.ts';
 import { type Backlog, type Entrance, SENT } from '../../front-ends/http/https-entrances.ts';
-import type { ServeOptions } from '../serve/serve-messages.ts';
-import { httpsLimits } from './https-limits.ts';
+import { affordableThreads, httpsLimits } from './https-limits.ts';
 import type { HttpsCalls, HttpsNotice, HttpsThreadOptions, Reply, Request } from './https-messages.ts';
 
-export interface HttpsThreadsOptions extends Pick<ServeOptions, 'announceUrls' | 'trustedProxies' | 'logging'> {
-  readonly https?: HttpsOptions | undefined;
-  readonly certificate: Certificate;
-  readonly mostThreads: number;
+export interface HttpsThreadsOptions extends Pick<Configuration, 'serving' | 'logging'> {
+  readonly https: HttpsSettings;
   readonly counters: Counters;
   readonly handler: HttpHandler;
   /** For each serve thread, a function that tells it of a new HTTPS thread. */
@@ -38,6 +35,7 @@ interface HttpsThread {
 /** The HTTPS threads, as the first serve thread sees them. It starts them, and answers their requests. See README.md. */
 export class HttpsThreads {
   readonly #options: HttpsThreadsOptions;
+  readonly #mostThreads: number;
   readonly #failed = Promise.withResolvers<Error>();
   readonly #threads: HttpsThread[] = [];
   /** Undefined unless the last thread is still starting. */
@@ -48,7 +46,8 @@ export class HttpsThreads {
 
   constructor(options: HttpsThreadsOptions) {
     this.#options = options;
-    this.#credentials = credentialsOf(options.certificate);
+    this.#mostThreads = affordableThreads(options.https.threads);
+    this.#credentials = credentialsOf(options.https.certificate);
     this.#startThread();
   }
 
@@ -68,7 +67,7 @@ export class HttpsThreads {
     const arrivals = threads.reduce((sum, { backlog }) => (sum + backlog[SENT]) | 0, 0);
     const isBusy = ((arrivals - this.#arrivals) | 0) > BUSY_ARRIVALS * threads.length;
     this.#arrivals = arrivals;
-    if (isBusy && this.#starting === undefined && threads.length < this.#options.mostThreads) this.#startThread();
+    if (isBusy && this.#starting === undefined && threads.length < this.#mostThreads) this.#startThread();
   }
 
   /** Uses another certificate for new connections. Open ones continue. */
@@ -85,12 +84,13 @@ export class HttpsThreads {
   }
 
   #startThread(): void {
-    const { announceUrls, trustedProxies, logging, mostThreads, serveThreads, https } = this.#options;
+    const { serving, logging, serveThreads, https } = this.#options;
+    const mostThreads = this.#mostThreads;
     const backlog = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
     const channels = serveThreads.map(() => new MessageChannel());
     const arrivals = channels.map(({ port2 }) => port2);
     const { port1: port, port2: requests } = new MessageChannel();
-    const settings = { announceUrls, trustedProxies, logging, mostThreads, handshakes: https?.handshakes };
+    const settings = { serving, logging, mostThreads, handshakes: https.handshakes };
     const workerData: HttpsThreadOptions = { ...settings, credentials: this.#credentials, backlog, arrivals, requests };
     const calls = new ThreadCalls<HttpsCalls, HttpsNotice>(workerUrl('./https-thread', import.meta.url), {
       name: `https-${this.#threads.length + 1}`,

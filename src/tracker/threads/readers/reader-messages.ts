@@ -2,14 +2,18 @@ import type { MessagePort } from 'node:worker_threads';
 import type { MemberId } from '../../../cluster/replicated-log.ts';
 import type { BoundSocket } from '../../../net/bound-socket.ts';
 import type { SharedStall } from '../../../runtime/threads/stall-watch.ts';
+import type { Configuration } from '../../base/configuration.ts';
 import type { Counters } from '../../base/counters.ts';
 import type { Entrance } from '../../front-ends/http/https-entrances.ts';
 import type { SharedWithReaders } from '../../state/shared-facts.ts';
-import type { ServeOptions } from '../serve/serve-messages.ts';
+
+/** What the writer needs to start the readers. */
+export interface ReadersOptions extends Pick<Configuration, 'serving' | 'logging'> {
+  readonly readers: readonly Pick<ReaderOptions, 'log' | 'counters'>[];
+}
 
 /** Worker data of a reader. */
-export interface ReaderOptions
-  extends Pick<ServeOptions, 'intervalSeconds' | 'publicAddresses' | 'announceUrls' | 'trustedProxies' | 'logging'> {
+export interface ReaderOptions extends Pick<Configuration, 'serving' | 'logging'> {
   readonly log: MessagePort;
   readonly counters: Counters;
   readonly shared: SharedWithReaders;

@@ -27,15 +27,15 @@ async function main(options: ReaderOptions): Promise<void> {
   const { counters, progress } = options;
   const log = await LogClient.connect(options.log);
   const logger = new Logger(options.logging, 'serve');
-  const localPeers = new LocalPeers(options.publicAddresses);
+  const localPeers = new LocalPeers(options.serving.publicAddresses);
   localPeers.follow(log.status);
   log.on('members', (status) => localPeers.follow(status));
   const stalls = new StallWatch();
   const passing = new Passing(progress, stalls, (passed) => notify<Passed>(passed));
   const reader = new Reader({ ...options, log, localPeers, passing, stalls });
-  const proxies = new TrustedProxies(options.trustedProxies, (message) => logger.warn(message));
+  const proxies = new TrustedProxies(options.serving.trustedProxies, (message) => logger.warn(message));
   const https = new HttpsEntrances(counters);
-  const http = new ReaderHttp(reader, proxies, targetParser(options.announceUrls), https);
+  const http = new ReaderHttp(reader, proxies, targetParser(options.serving.announceUrls), https);
   const sockets = new Map<number, UdpSocket>();
   const acceptors = new Map<number, TcpAcceptor>();
   /** Replies that were lost, except those that an open socket counts. */

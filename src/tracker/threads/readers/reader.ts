@@ -5,6 +5,7 @@ import type { Announce } from '../../answering/announce.ts';
 import { ChangesUnderWay } from '../../answering/changes-under-way.ts';
 import type { LocalPeers } from '../../answering/local-peers.ts';
 import { LOG, type Need, NOTHING, PeerLookup, TOUCH } from '../../answering/peer-lookup.ts';
+import type { ServingSettings } from '../../base/configuration.ts';
 import type { Counters } from '../../base/counters.ts';
 import { ServedState } from '../../state/served-state.ts';
 import { SharedFacts, type SharedWithReaders } from '../../state/shared-facts.ts';
@@ -17,7 +18,7 @@ export interface ReaderParts {
   readonly log: Pick<LogClient, 'answerUntil'>;
   readonly shared: SharedWithReaders;
   readonly limits?: SwarmTableLimits;
-  readonly intervalSeconds: number;
+  readonly serving: ServingSettings;
   readonly localPeers: LocalPeers;
   readonly counters: Counters;
   readonly passing: Passing;
@@ -38,12 +39,12 @@ export class Reader {
   readonly #underWay: ChangesUnderWay;
   #position = 0n;
 
-  constructor({ log, shared, limits, intervalSeconds, localPeers, counters, passing, stalls }: ReaderParts) {
+  constructor({ log, shared, limits, serving, localPeers, counters, passing, stalls }: ReaderParts) {
     const memory = new TableMemory(shared.table);
     this.state = new ServedState(new SwarmTable(limits, memory));
     this.stamps = memory.stamps;
     this.facts = new SharedFacts(shared.facts);
-    this.lookup = new PeerLookup(this.state, localPeers, intervalSeconds);
+    this.lookup = new PeerLookup(this.state, localPeers, serving);
     this.localPeers = localPeers;
     this.counters = counters;
     this.passing = passing;

@@ -11,7 +11,6 @@ import { workerUrl } from '../../../runtime/threads/worker-url.ts';
 import type { ClientService } from '../../front-ends/client-service.ts';
 import type { SocketSharing } from '../../front-ends/client-sockets.ts';
 import type { Entrance } from '../../front-ends/http/https-entrances.ts';
-import type { ServeOptions } from '../serve/serve-messages.ts';
 import {
   FINISHED,
   IS_BEHIND,
@@ -22,6 +21,7 @@ import {
   type Protocol,
   type ReaderCalls,
   type ReaderOptions,
+  type ReadersOptions,
   type Replies,
   TURNS,
 } from './reader-messages.ts';
@@ -56,7 +56,7 @@ export class Readers implements SocketSharing, Senders {
   #isClosing = false;
   released: Promise<unknown> = Promise.resolve();
 
-  constructor(options: ServeOptions, service: ClientService, log: LogClient, logger: Logger) {
+  constructor(options: ReadersOptions, service: ClientService, log: LogClient, logger: Logger) {
     this.#service = service;
     this.#log = log;
     this.#logger = logger;
@@ -135,15 +135,13 @@ export class Readers implements SocketSharing, Senders {
     this.#taking.takeAll();
   }
 
-  #start(name: string, options: ServeOptions, { log, counters }: ServeOptions['readers'][number]): ReaderThread {
-    const { intervalSeconds, publicAddresses, announceUrls, trustedProxies, logging } = options;
+  #start(name: string, { serving, logging }: ReadersOptions, own: ReadersOptions['readers'][number]): ReaderThread {
     const progress = newProgress();
-    const settings = { intervalSeconds, publicAddresses, announceUrls, trustedProxies, logging };
-    const workerData: ReaderOptions = { ...settings, log, counters, progress, shared: this.#service.shared };
+    const workerData: ReaderOptions = { ...own, serving, logging, progress, shared: this.#service.shared };
     const calls = new ThreadCalls<ReaderCalls, Passed>(workerUrl('./reader-thread', import.meta.url), {
       name,
       workerData,
-      transfer: [log],
+      transfer: [own.log],
       toError: (error) => error ?? new Error('a serve thread ended'),
       onNotice: (passed) => this.#taking.add(progress, passed),
     });

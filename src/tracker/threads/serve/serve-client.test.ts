@@ -4,6 +4,7 @@ import { RawConnection } from '../../../../test/harness/raw-connection.ts';
 import { testNetwork } from '../../../../test/harness/test-network.ts';
 import { temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
 import { waitFor } from '../../../runtime/testing/wait-for.ts';
+import { DEFAULTS } from '../../base/configuration.ts';
 import { MAX_EARLY_CONNECTIONS } from '../../base/connections.ts';
 import { startTracker } from '../../start-tracker.ts';
 
@@ -13,15 +14,15 @@ test('connections that arrive before the API starts are closed if there are too 
   const folder = temporaryFolder();
   const { cluster, memberGroup } = testNetwork();
   const tracker = await startTracker({
-    cluster,
-    name: 'one',
-    hosts: [HOST],
-    port: 0,
-    network: { transport: 'lan', host: HOST, port: 0, group: memberGroup },
-    expect: 1,
-    key: null,
-    dataDir: join(folder, 'data'),
-    intervalSeconds: 900,
+    ...DEFAULTS,
+    member: {
+      ...DEFAULTS.member,
+      cluster,
+      name: 'one',
+      folder: join(folder, 'data'),
+      network: { transport: 'lan', host: HOST, port: 0, group: memberGroup },
+    },
+    listening: { ...DEFAULTS.listening, hosts: [HOST], port: 0 },
   });
   t.after(() => tracker.close());
   await using stack = new AsyncDisposableStack();

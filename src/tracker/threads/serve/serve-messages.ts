@@ -1,36 +1,17 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { Certificate } from '../../../net/tls/certificate.ts';
 import type { OpenFailure } from '../../../net/udp/socket-set.ts';
-import type { LogSettings } from '../../../runtime/logger.ts';
-import type { SourceLimits, TrackerOptions } from '../../base/configuration.ts';
+import type { Configuration, SourceLimits } from '../../base/configuration.ts';
 import type { HandedConnection, SecureConnection } from '../../base/connections.ts';
 import type { Counters } from '../../base/counters.ts';
-import type { MulticastGroup } from '../../base/listen-address.ts';
 import type { AdminRequest, HttpRequest, Outcome } from '../../base/messages/forward-messages.ts';
 import type { Verdict } from '../../front-ends/websocket/admission.ts';
 import type { MemberActivity } from '../inspection/activity.ts';
 import type { MemberAgreement } from '../inspection/agreement.ts';
+import type { ReadersOptions } from '../readers/reader-messages.ts';
 
-/** Worker data of the serve thread. */
-export interface ServeOptions {
-  readonly hosts: readonly string[];
-  readonly port: number;
-  /** Whether `listenAt` will be called. */
-  readonly hasMoreAddresses?: boolean;
-  /** The group for multicast requests from peers. */
-  readonly group: MulticastGroup | undefined;
-  readonly intervalSeconds: number;
-  readonly sourceLimits: SourceLimits;
-  /** Where the internet reaches the peers in the tracker's own network. */
-  readonly publicAddresses?: readonly string[] | undefined;
-  /** See `TrackerOptions.isPrivate`. */
-  readonly isPrivate?: boolean | undefined;
-  /** See `TrackerOptions.announceUrls`. */
-  readonly announceUrls?: readonly string[] | undefined;
-  /** See `TrackerOptions.https`. */
-  readonly https?: TrackerOptions['https'];
-  /** Addresses and networks (CIDR) of reverse proxies. */
-  readonly trustedProxies: readonly string[];
+/** Worker data of the serve thread. `listening.hosts` has no wildcards. */
+export interface ServeOptions extends Pick<Configuration, 'listening' | 'https'>, ReadersOptions {
   /** How long to wait for a master before reporting that this instance is listening, in milliseconds. */
   readonly patienceMs: number;
   /** Path of the SQLite tables from which memory is filled. */
@@ -39,9 +20,6 @@ export interface ServeOptions {
   readonly progress: SharedArrayBuffer;
   readonly log: MessagePort;
   readonly counters: Counters;
-  /** The same for each further serve thread. */
-  readonly readers: readonly { readonly log: MessagePort; readonly counters: Counters }[];
-  readonly logging: LogSettings;
 }
 
 /** What the serve thread offers to the main thread. */

@@ -38,7 +38,6 @@ import { AppliedIndex } from '../../state/applied-index.ts';
 import { ClusterClock } from '../../state/cluster-clock.ts';
 import { IdleMemory } from '../../state/idle-memory.ts';
 import { TrackerState } from '../../state/tracker-state.ts';
-import { affordableThreads } from '../https/https-limits.ts';
 import type { HttpsThreads, HttpsThreadsOptions } from '../https/https-threads.ts';
 import { ActivitySurvey, ownActivity } from '../inspection/activity-survey.ts';
 import { compareWithMembers } from '../inspection/agreement.ts';
@@ -52,13 +51,11 @@ import type { RemoteConnection, ServeCalls, ServeNotice, ServeOptions } from './
  * through the log, which runs on another thread.
  */
 async function main(options: ServeOptions): Promise<void> {
-  const { counters, intervalSeconds } = options;
-  // `limit` changes it.
-  const sourceLimits = { ...options.sourceLimits };
+  const { counters, serving, listening } = options;
   const logger = new Logger(options.logging, 'serve');
   const state = new TrackerState(new ClusterClock());
   const { users } = state;
-  users.isRequired = options.isPrivate ?? false;
+  users.isRequired = serving.isPrivate;
   users.onSite = () => {
     counters[GAUGE_PRIVATE] = Number(users.site.isPrivate);
   };
@@ -90,21 +87,18 @@ async function main(options: ServeOptions): Promise<void> {
   let publishedIndex = -1n;
   let publishedAt = performance.now();
 
-  const parseTarget = targetParser(options.announceUrls);
+  const parseTarget = targetParser(serving.announceUrls);
   // From here to the subscription, nothing may wait. The service would answer slaves from a state that lacks the end of the log.
   const service = new ClientService({
     log,
     state,
     applied,
     counters,
-    intervalSeconds,
-    sourceLimits,
-    publicAddresses: options.publicAddresses,
-    parseTarget,
+    serving,
     tablesAreBehind: () => lag.isTooLarge,
   });
   const { groups, http, admin } = service;
-  const duties = new MasterDuties(log, state, new Expiry(state.table, groups, counters, intervalSeconds));
+  const duties = new MasterDuties(log, state, new Expiry(state.table, groups, counters, serving.intervalSeconds));
   const askForPrivacy = becomePrivate(users, (request) => admin.ask(request), logger);
   const survey = new ActivitySurvey(log, () => ownActivity(counters, log));
   const hashes = new RecentHashes(applied.value, state.stateHash);
@@ -138,14 +132,14 @@ async function main(options: ServeOptions): Promise<void> {
 
   const readers = await startReaders(options, service, log, logger);
   /** The addresses of the client port, and those of other ports. */
-  const addresses = { own: options.hosts, more: [] as readonly string[] };
+  const addresses = { own: listening.hosts, more: [] as readonly string[] };
   const useAddresses = (changed: Partial<typeof addresses>) => {
     const { own, more } = Object.assign(addresses, changed);
     service.localPeers.hosts = [...own, ...more];
     readers?.useHosts([...own, ...more]);
   };
   useAddresses({});
-  const proxies = new TrustedProxies(options.trustedProxies, (message) => logger.warn(message));
+  const proxies = new TrustedProxies(serving.trustedProxies, (message) => logger.warn(message));
   const https = new HttpsEntrances(counters);
   const httpsThreads = await startHttps(options, http, [
     (entrance) => https.add(entrance),
@@ -153,7 +147,7 @@ async function main(options: ServeOptions): Promise<void> {
   ]);
   const handOver = (connection: HandedConnection) => notify<ServeNotice>({ type: 'connection', connection });
   const sockets = await ClientSockets.open(
-    options,
+    listening,
     {
       udp: (socket) => service.serve(socket),
       group: (group, own) => service.serveGroup(group, own, () => groupGate.isOpen),
@@ -186,7 +180,7 @@ async function main(options: ServeOptions): Promise<void> {
       async listening() {
         await ready;
         publish();
-        logger.info(`listening for clients on port ${sockets.port} of ${options.hosts.join(', ')}`);
+        logger.info(`listening for clients on port ${sockets.port} of ${listening.hosts.join(', ')}`);
         return sockets.port;
       },
       follow(hosts) {
@@ -197,7 +191,7 @@ async function main(options: ServeOptions): Promise<void> {
         useAddresses({ more: keys.map((key) => addressOfKey(key).host) });
         return sockets.listenAt(keys);
       },
-      limit: (limits) => void Object.assign(sourceLimits, limits),
+      limit: (limits) => void Object.assign(serving.sourceLimits, limits),
       answerHttp: (request, client) => http.reply(request, httpClientOf(client)),
       ask: (request) => admin.ask(request),
       confirm(client, isWaiting) {
@@ -292,8 +286,7 @@ async function startHttps(
   const { HttpsThreads } = await import('../https/https-threads.ts');
   const https = new HttpsThreads({
     ...options,
-    certificate: options.https.certificate,
-    mostThreads: affordableThreads(options.https.threads),
+    https: options.https,
     handler,
     serveThreads,
     handOver: (connection) => notify<ServeNotice>({ type: 'secure-connection', connection }),

@@ -1,8 +1,10 @@
 /** A table that never stops changing, and a check of what a reader finds in it. Each peer's address names its swarm. */
+
 import { Random } from '../../../../runtime/testing/random.ts';
 import { Announce } from '../../../answering/announce.ts';
 import { LocalPeers } from '../../../answering/local-peers.ts';
 import { PeerLookup } from '../../../answering/peer-lookup.ts';
+import { DEFAULTS } from '../../../base/configuration.ts';
 import { ServedState } from '../../../state/served-state.ts';
 import { SwarmTable } from '../../../swarms/swarm-table.ts';
 import { TableMemory } from '../../../swarms/table-memory.ts';
@@ -61,7 +63,7 @@ export class ChurnReader {
   constructor(buffers: SharedArrayBuffer[], seed: number) {
     this.state = new ServedState(new SwarmTable(LIMITS, new TableMemory(buffers)));
     this.#random = new Random(seed);
-    this.#lookup = new PeerLookup(this.state, new LocalPeers(), 600);
+    this.#lookup = new PeerLookup(this.state, new LocalPeers(), DEFAULTS.serving);
   }
 
   /** Makes one reply. @param isProtected false uses it without a look at the stamps */

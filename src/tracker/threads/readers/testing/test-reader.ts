@@ -3,6 +3,7 @@ import { parseReply, type TrackerReply } from '../../../../bittorrent/bep15.ts';
 import { ANSWER_FOREVER } from '../../../../cluster/engine/log-messages.ts';
 import { StallWatch } from '../../../../runtime/threads/stall-watch.ts';
 import { LocalPeers } from '../../../answering/local-peers.ts';
+import { DEFAULTS } from '../../../base/configuration.ts';
 import { newCounters } from '../../../base/counters.ts';
 import { TEST_LIMITS, type TestInstance } from '../../../testing/test-cluster.ts';
 import { Passing } from '../passing.ts';
@@ -34,7 +35,7 @@ export class TestReader {
       log: { answerUntil: () => (log.mayAnswer() ? ANSWER_FOREVER : 0n) },
       shared: service.shared,
       limits: TEST_LIMITS,
-      intervalSeconds: 600,
+      serving: { ...DEFAULTS.serving, intervalSeconds: 600 },
       localPeers: new LocalPeers(),
       counters,
       passing: this.#passing,

@@ -1,0 +1,112 @@
+import type { CommandUnknownOpts } from '@commander-js/extra-typings';
+import type { AccessSettings } from '../../api/access/api-access.ts';
+import { API_DEFAULTS, type ApiSettings } from '../../api/tracker/api-settings.ts';
+import { newHandshakeCounts } from '../../net/tls/handshake-counts.ts';
+import type { LogLevel, LogSettings } from '../../runtime/logger.ts';
+import {
+  type Configuration,
+  DEFAULTS,
+  type ServingSettings,
+  type SourceLimits,
+} from '../../tracker/base/configuration.ts';
+import { defaultHttpsThreads, defaultServeThreads } from '../../tracker/threads/thread-count.ts';
+import { NO_ORIGIN } from '../options/websocket-origins.ts';
+import type { CheckedFiles } from './checked-options.ts';
+import { hostsOf, instanceNameOf, type SingleInstanceOptions, sharedFlagsOf } from './instance-options.ts';
+import { launchOfInstance } from './launch/instance-launch.ts';
+
+/** What a starting instance has found out beside its options. */
+export interface Start {
+  readonly command: CommandUnknownOpts;
+  readonly files: CheckedFiles;
+  readonly folder: string;
+  readonly logging: LogSettings;
+}
+
+/** Adds the defaults to the options, which the command line, the environment and the file have set together. */
+export function resolveConfiguration(
+  options: SingleInstanceOptions,
+  { command, files, folder, logging }: Start,
+): { configuration: Configuration; api: ApiSettings & AccessSettings } {
+  const { cluster, replaceAfter, keepLog } = options;
+  const { sourceLimits, access } = reloadableOf(options, files);
+  const serving: ServingSettings = {
+    intervalSeconds: options.interval,
+    isPrivate: options.private ?? DEFAULTS.serving.isPrivate,
+    announceUrls: options.announceUrl ?? DEFAULTS.serving.announceUrls,
+    sourceLimits,
+    publicAddresses: options.publicAddress ?? DEFAULTS.serving.publicAddresses,
+    trustedProxies: options.trustedProxy ?? DEFAULTS.serving.trustedProxies,
+  };
+  const configuration: Configuration = {
+    member: {
+      cluster,
+      name: instanceNameOf(options),
+      folder,
+      launch: launchOfInstance(command, { cluster, data: folder }),
+      network: files.network,
+      etcd: files.etcd,
+      expect: options.expect,
+      commit: options.commit ?? DEFAULTS.member.commit,
+      electionTimeoutMs: options.electionTimeout ?? DEFAULTS.member.electionTimeoutMs,
+      replaceAfterMs: replaceAfter === undefined ? DEFAULTS.member.replaceAfterMs : replaceAfter * 1_000,
+      keepLogBytes: keepLog === undefined ? DEFAULTS.member.keepLogBytes : keepLog * BYTES_PER_MIB,
+    },
+    listening: {
+      hosts: hostsOf(options),
+      port: options.port,
+      moreAddresses: options.listen ?? DEFAULTS.listening.moreAddresses,
+      group: options.group,
+      serveThreads: options.serveThreads ?? defaultServeThreads(),
+    },
+    serving,
+    webSockets: {
+      origins: options.websocketOrigin?.filter((origin) => origin !== NO_ORIGIN),
+      socketsPerSource: options.addressSockets ?? DEFAULTS.webSockets.socketsPerSource,
+    },
+    keys: { key: files.key, secondKey: files.secondKey },
+    https: files.certificate && {
+      certificate: files.certificate.certificate,
+      threads: options.serveThreads ?? defaultHttpsThreads(),
+      handshakes: newHandshakeCounts(),
+    },
+    logging,
+    sharedFlags: sharedFlagsOf(command),
+  };
+  const api: ApiSettings = {
+    ...serving,
+    peerPages: options.peerPages,
+    hasFullScrape: options.fullScrape ?? API_DEFAULTS.hasFullScrape,
+    statsPath: options.statsPath ?? API_DEFAULTS.statsPath,
+    statsGzip: options.statsGzip ?? API_DEFAULTS.statsGzip,
+    redirectUrl: options.redirectUrl,
+  };
+  return { configuration, api: { ...api, ...access } };
+}
+
+/**
+ * Returns the settings that can change while an instance runs. The others are part of what the instances have agreed on,
+ * or of how the threads were started. A restart costs clients only a few milliseconds.
+ */
+export function reloadableOf(
+  options: SingleInstanceOptions,
+  files: CheckedFiles,
+): { logLevel: LogLevel; sourceLimits: SourceLimits; access: Required<AccessSettings> } {
+  return {
+    logLevel: options.logLevel,
+    sourceLimits: {
+      peers: options.addressPeers ?? DEFAULTS.serving.sourceLimits.peers,
+      peersPerContent: options.addressPeersPerContent ?? DEFAULTS.serving.sourceLimits.peersPerContent,
+    },
+    access: {
+      adminToken: files.adminToken,
+      viewerToken: files.viewerToken,
+      viewers: options.viewer,
+      allowHosts: options.allowHost,
+      // Debian's opentracker shows its statistics to nobody unless it is told to, and switching must not open them.
+      isClosed: options.opentrackerConfig !== undefined,
+    },
+  };
+}
+
+const BYTES_PER_MIB = 1 << 20;

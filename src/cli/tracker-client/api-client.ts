@@ -4,6 +4,7 @@ import { ErrorSchema } from '../../api/schemas.ts';
 import { authority } from '../../net/address.ts';
 import { type HttpReply, type HttpRequest, httpRequest } from '../../net/http/http-client.ts';
 import { readBody } from '../../net/http/reply-body.ts';
+import { readEvents } from '../../net/http/server-sent-events.ts';
 import { withTimeLimits } from '../../net/http/time-limits.ts';
 import { codeOf } from '../../runtime/coded-error.ts';
 import { Scope } from '../../runtime/scope.ts';
@@ -71,16 +72,9 @@ export async function askText(address: TrackerAddress, path: string, options: As
  */
 export async function* askEvents(address: TrackerAddress): AsyncGenerator<{ event: string; data: unknown }> {
   const response = await openStream(address, '/api/v1/events', { accept: 'text/event-stream' });
-  let text = '';
   try {
-    for await (const piece of response.setEncoding('utf8')) {
-      const messages = (text + piece).split('\n\n');
-      text = messages.pop()!;
-      for (const message of messages) {
-        const [, event, data] = /^event: (.*)\ndata: (.*)$/.exec(message) ?? [];
-        if (event !== undefined) yield { event, data: parseJson(data) };
-      }
-    }
+    for await (const { event, json } of readEvents(response.setEncoding('utf8')))
+      yield { event, data: parseJson(json) };
   } catch (error) {
     // The instance died. Errors of the caller do not arrive here.
     if ((error as NodeJS.ErrnoException).code !== 'ECONNRESET') throw error;

@@ -1,6 +1,7 @@
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { pipeline, type Readable } from 'node:stream';
 import type { z } from 'zod';
+import { EventTooLongError, readEvents, type ServerSentEvent } from '../../../net/http/server-sent-events.ts';
 import { closedError, PeerError } from '../../../peer/control/peer-error.ts';
 import { ErrorSchema } from '../../schemas.ts';
 
@@ -57,22 +58,10 @@ export class PeerConnection {
   }
 
   /** Yields server-sent events until the peer ends the stream. */
-  async *events(path: string, stop: AbortSignal): AsyncGenerator<{ event: string; json: string }> {
-    let text = '';
+  async *events(path: string, stop: AbortSignal): AsyncGenerator<ServerSentEvent> {
     try {
       const reply = await this.#open('GET', path, {}, this.#signal(stop));
-      for await (const piece of reply.setEncoding('utf8')) {
-        text += piece;
-        if (text.length > MAX_REPLY_BYTES) throw badReply();
-        // A snapshot arrives in many pieces, so search all of it only when its end may be there.
-        if (!piece.includes('\n')) continue;
-        const messages = text.split('\n\n');
-        text = messages.pop()!;
-        for (const message of messages) {
-          const [, event, json] = /^event: (\w+)\ndata: (.*)$/s.exec(message) ?? [];
-          if (event !== undefined) yield { event, json };
-        }
-      }
+      yield* readEvents(reply.setEncoding('utf8'), MAX_REPLY_BYTES);
     } catch (error) {
       throw explained(error);
     }
@@ -143,7 +132,7 @@ async function whole(reply: IncomingMessage): Promise<Buffer> {
 
 function explained(error: unknown): unknown {
   const { code = '' } = error as NodeJS.ErrnoException;
-  if (code.startsWith('HPE_')) return badReply(error);
+  if (code.startsWith('HPE_') || error instanceof EventTooLongError) return badReply(error);
   return ['ECONNREFUSED', 'ECONNRESET', 'EPIPE'].includes(code) ? closedError() : error;
 }
 

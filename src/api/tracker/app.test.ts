@@ -1,3 +1,5 @@
+// Needs its own process: the OpenAPI document lists every schema that the process has loaded.
+
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

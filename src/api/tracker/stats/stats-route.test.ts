@@ -45,7 +45,7 @@ test('lists of all contents are compressed always, or only on request', async ()
     ['statedump', /^(?:61){20}:\d+:3\n$/],
   ]);
   for (const statsGzip of [undefined, 'always', 'on-request'] as const) {
-    await using app = await start({ statsGzip });
+    await using app = await start(statsGzip ? { statsGzip } : {});
     for (const [mode, expected] of lists) {
       for (const asked of [undefined, 'identity', 'deflate, gzip']) {
         const reply = await app.ask(`/stats?mode=${mode}`, '127.0.0.1', asked ? { 'accept-encoding': asked } : {});

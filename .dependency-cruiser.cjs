@@ -31,23 +31,35 @@ const forbid = (from, to) => ({
   to: { path: to.map(layer), pathNot: ADDRESS },
 });
 
-/** The layers of src/peer/, from the bottom up. Each imports only those before it. */
-const PEER_LAYERS = ['base', 'disk', 'store', 'swarm', 'discovery', 'content', 'urls', 'paths', 'sending', 'control'];
-const layersAbove = (name) => PEER_LAYERS.slice(PEER_LAYERS.indexOf(name) + 1).map((each) => layer(`peer/${each}`));
-const peerRules = [
-  ...PEER_LAYERS.slice(0, -1).map((name) => ({
-    name: `peer-${name}-imports-no-higher-layer`,
+/**
+ * The layers of these folders, from the bottom up. Each imports only those before it, types included.
+ * Layers in one entry, such as 'a|b', do not import each other.
+ */
+const LAYERS = {
+  tracker: ['base', 'swarms', 'state', 'answering', 'forwarding', 'front-ends', 'db-manager', 'threads', 'assembly'],
+  'tracker/db-manager': ['sql', 'users', 'tables', 'loading|listing|dumps|backup'],
+  'tracker/threads': ['inspection|https|readers', 'serve'],
+  peer: ['base', 'disk', 'store', 'swarm', 'discovery', 'content', 'urls', 'paths', 'sending', 'control'],
+  cli: ['terminal', 'options', 'tracker-client|processes', 'instance|peer', 'admin|service'],
+};
+
+function layerRules([folder, layers]) {
+  return layers.map((names, at) => ({
+    name: `${folder}/${names}-imports-only-lower-layers`,
     severity: 'error',
-    from: { path: layer(`peer/${name}`) },
-    to: { path: layersAbove(name) },
-  })),
-  {
-    name: 'peer-files-lie-in-a-layer',
-    severity: 'error',
-    from: {},
-    to: { path: layer('peer'), pathNot: PEER_LAYERS.map((name) => layer(`peer/${name}`)) },
-  },
-];
+    from: { path: layer(`${folder}/(${names})`) },
+    to: { path: layer(`${folder}/(${layers.slice(at).join('|')})`), pathNot: layer(`${folder}/$1`) },
+  }));
+}
+
+const allInLayers = (folder, ...entryPoints) => ({
+  name: `${folder}-files-lie-in-a-layer`,
+  severity: 'error',
+  from: {},
+  to: { path: layer(folder), pathNot: [layer(`${folder}/(${LAYERS[folder].join('|')})`), ...entryPoints] },
+});
+
+const TRACKER_ENTRY_POINTS = '^src/tracker/(tracker|start-tracker)\\.ts$';
 
 module.exports = {
   forbidden: [
@@ -98,7 +110,17 @@ module.exports = {
       from: { path: '^src/', pathNot: layer('peer') },
       to: { path: '^src/peer/control/peer\\.ts$' },
     },
-    ...peerRules,
+    ...Object.entries(LAYERS).flatMap(layerRules),
+    allInLayers('peer'),
+    allInLayers('tracker', TRACKER_ENTRY_POINTS),
+    // The DB Manager stands beside the way of an announce.
+    forbid('tracker/db-manager', ['tracker/answering', 'tracker/forwarding', 'tracker/front-ends']),
+    {
+      name: 'tracker-layers-do-not-import-its-entry-points',
+      severity: 'error',
+      from: { path: layer('tracker/[^/]+'), pathNot: layer('tracker/assembly') },
+      to: { path: TRACKER_ENTRY_POINTS },
+    },
     {
       name: 'programs-do-not-import-pages',
       severity: 'error',
@@ -126,11 +148,11 @@ module.exports = {
     forbid('api', ['cli']),
   ],
   options: {
-    // swc cannot parse `using`. Only tests use it, and they may import anything.
+    // swc also sees the imports of types; test/smoke/import-rules.test.ts plants some.
+    // It cannot parse `using`. Only tests use it, and they may import anything.
     parser: 'swc',
     exclude: { path: '\\.(test|conformance)\\.ts$|/testing/' },
     doNotFollow: { path: 'node_modules' },
-    tsPreCompilationDeps: true,
     enhancedResolveOptions: { extensions: ['.ts', '.tsx', '.js'] },
   },
 };

@@ -1,6 +1,7 @@
 // Not built on `fetch`, which refuses some port numbers and sends more headers than some trackers accept.
 
 import type { LookupAddress } from 'node:dns';
+import type * as Http from 'node:http';
 import type { Agent, IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders, RequestOptions } from 'node:http';
 import { isIP, type Socket, type TcpSocketConnectOpts } from 'node:net';
 import { CodedError, codeOf } from '../../runtime/coded-error.ts';
@@ -105,7 +106,7 @@ export async function httpRequest(first: HttpTarget, request: HttpRequest): Prom
 }
 
 /** Importing these modules takes 20 ms, because that also loads `fetch`. Most runs need neither. */
-export function httpModule({ protocol }: URL): Pick<typeof import('node:http'), 'Agent' | 'request'> {
+export function httpModule({ protocol }: URL): Pick<typeof Http, 'Agent' | 'request'> {
   return process.getBuiltinModule(protocol === 'https:' ? 'node:https' : 'node:http');
 }
 

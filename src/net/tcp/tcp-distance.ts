@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Clock } from '../../runtime/clock.ts';
 import { unmapped } from '../address.ts';
+import type * as StreamCalls from '../linux/stream-calls.ts';
 import { isOnLink, NEARBY_MS } from '../nearby.ts';
 import { loadNative } from '../platform.ts';
 import { descriptorOf } from './socket-handle.ts';
@@ -8,7 +9,7 @@ import { descriptorOf } from './socket-handle.ts';
 /** Queues may have delayed all packets so far. So ask the kernel again after this time. */
 const RECHECK_MS = 1_000;
 
-let calls: typeof import('../linux/stream-calls.ts') | undefined;
+let calls: typeof StreamCalls | undefined;
 
 /** Lets `TcpDistance` ask the kernel, on systems that allow it. */
 export async function loadKernelRoundTrips(): Promise<void> {

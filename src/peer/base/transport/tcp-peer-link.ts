@@ -1,5 +1,6 @@
 import { Socket, type SocketConstructorOpts } from 'node:net';
 import { formatEndpoint, type PeerEndpoint } from '../../../bittorrent/magnet.ts';
+import type * as StreamCalls from '../../../net/linux/stream-calls.ts';
 import { hasBatchedCalls } from '../../../net/platform.ts';
 import { descriptorOf, withOptions } from '../../../net/tcp/socket-handle.ts';
 import { TcpDistance } from '../../../net/tcp/tcp-distance.ts';
@@ -34,7 +35,7 @@ const MOST_PARTS = 4;
 /** Load the native calls (about 15 ms) only after a link has moved this much data. */
 const CALLS_FROM_BYTES = 1024 * 1024;
 
-type LinkCalls = typeof import('../../../net/linux/stream-calls.ts');
+type LinkCalls = typeof StreamCalls;
 
 /** Loaded for the first link that moves much data. Undefined if the system does not support these calls. */
 let calls: LinkCalls | undefined;

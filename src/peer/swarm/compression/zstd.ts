@@ -1,3 +1,4 @@
+import type * as Zlib from 'node:zlib';
 import { CompressionError } from '../../../bittorrent/compression-messages.ts';
 import { MAX_BLOCK_BYTES } from '../../../bittorrent/peer-wire-parser.ts';
 
@@ -5,7 +6,7 @@ import { MAX_BLOCK_BYTES } from '../../../bittorrent/peer-wire-parser.ts';
 const MOST_WINDOW_LOG = Math.log2(MAX_BLOCK_BYTES);
 
 /** Most peers never compress anything, so they should not load zlib. */
-function zlib(): typeof import('node:zlib') {
+function zlib(): typeof Zlib {
   return process.getBuiltinModule('node:zlib');
 }
 

@@ -7,7 +7,7 @@ import { majority } from './quorum.ts';
 import type { Roles, State } from './state.ts';
 
 /**
- * Elects a new master (Raft §5.2, §5.4.1, thesis §9.6).
+ * The Master Election System: elects a new master (Raft §5.2, §5.4.1, thesis §9.6).
  *
  * A voter that no longer hears its master first asks whether it would be elected (pre-vote). That changes nothing anywhere, so
  * an isolated member cannot disturb the others when it returns (rule 9). If a quorum agrees, it enters a new term and votes for

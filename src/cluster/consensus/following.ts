@@ -2,7 +2,7 @@ import { invariant } from './invariant.ts';
 import type { Append, SnapshotMeta } from './messages.ts';
 import type { State } from './state.ts';
 
-/** The receiving end of replication (Raft §5.3): how a slave or learner handles its master's entries. */
+/** The Slave Consensus System: how a slave or learner handles its master's entries (Raft §5.3). */
 export class Following {
   protected readonly state: State;
   /** Up to here, the log is known to equal that of the current term's master. Starts at 0 under every master. */

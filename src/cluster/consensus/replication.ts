@@ -10,8 +10,8 @@ import type { SnapshotSender } from './snapshot-sender.ts';
 import type { State } from './state.ts';
 
 /**
- * The sending end of replication (Raft §5.3), at the master. Entries are sent as soon as they are in the log, without waiting
- * for the master's own disk. That disk counts like any other voter's, once it has the entries.
+ * The Master Consensus System: the sending end of replication (Raft §5.3). Entries are sent as soon as they are in the log,
+ * without waiting for the master's own disk. That disk counts like any other voter's, once it has the entries.
  */
 export class Replication {
   protected readonly state: State;

@@ -16,9 +16,9 @@ import { RecentDownloads } from './recent-downloads.ts';
 import { type Limit, SourceQuota, sourceOf } from './source-quota.ts';
 
 /**
- * Processes announces and selects peers for the replies. First `receive` decides whether an announce changes anything. If so,
- * the operation goes into the open group of the log and the reply waits for it. Then `locate` finds the swarm, and `copyPeers`
- * selects the peers to return.
+ * The Peer Info Sender: processes announces and selects peers for the replies. First `receive` decides whether an announce
+ * changes anything. If so, the operation goes into the open group of the log and the reply waits for it. Then `locate` finds
+ * the swarm, and `copyPeers` selects the peers to return.
  */
 export class PeerInfoSender extends PeerLookup {
   readonly #state: TrackerState;

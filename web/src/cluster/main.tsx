@@ -5,6 +5,7 @@ import { showOnlyVisibleText } from '../visible-text.ts';
 import { ClusterApp } from './cluster-app.tsx';
 import { startPeerPages } from './peer-pages.tsx';
 
+// The graphical interface of the cluster starts here.
 showOnlyVisibleText();
 startRouting();
 startLive();

@@ -5,6 +5,7 @@ import { startPeerLive } from './live/peer-live.ts';
 import { PeerApp } from './peer-app.tsx';
 import { acceptDrops } from './share/uploads.ts';
 
+// The graphical interface of a peer starts here.
 showOnlyVisibleText();
 startRouting();
 startPeerLive();

@@ -20,7 +20,7 @@
  * SECRET           key 16                                           the key of connection IDs
  * SHARED           info-hash 20, flags 1,                           the date of the content, and the place where it
  *                  then if published: place 32, time 8              is shared (tables/sharing-dates.ts)
- * PRIVATE          kind 1, length 4, the rest                       users and traffic (users/private-operations.ts)
+ * PRIVATE          kind 1, length 4, the rest                       users and traffic (private-operations.ts)
  * ```
  *
  * Release 0.1.0 stops when it reads SHARED or an operation that is not in this list. Write a new one only from a new

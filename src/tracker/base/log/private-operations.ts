@@ -1,5 +1,5 @@
 /**
- * The operation PRIVATE of the log (state/operations.ts). After its code come a kind 1 and the length of the whole operation 4.
+ * The operation PRIVATE of the log (operations.ts). After its code come a kind 1 and the length of the whole operation 4.
  * A change continues with a `LoggedChange` as JSON. reports.ts describes the other kinds.
  */
 

@@ -6,7 +6,7 @@ import { DatabaseWriter } from './database-writer.ts';
 import { TABLES_FORMAT } from './schema.ts';
 import { fromHex, HASHES, PEERS } from './testing/test-tables.ts';
 
-// ../database.system.test.ts compares the results with a model. These tests count the work.
+// database.system.test.ts compares the results with a model. These tests count the work.
 
 function emptyTables(): DatabaseSync {
   const db = new DatabaseSync(':memory:');

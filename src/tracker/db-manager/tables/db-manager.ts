@@ -20,7 +20,7 @@ export class DatabaseError extends CodedError {
   }
 }
 
-/** Starts the database thread and communicates with it. */
+/** The DB Manager, as the main thread sees it: starts the database thread and communicates with it. */
 export class DbManager {
   /** Can be shared with other threads: `new TablesProgress(progress.buffer)`. */
   readonly progress: TablesProgress;

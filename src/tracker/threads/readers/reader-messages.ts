@@ -54,7 +54,7 @@ export interface Passed {
   readonly work: number;
   /** A stall of the reader that may have delayed the requests. */
   readonly stall: SharedStall | undefined;
-  /** See touches.ts. Their announces are earlier than any of the same peer in `requests`. */
+  /** See reader-touches.ts. Their announces are earlier than any of the same peer in `requests`. */
   readonly touches: Uint8Array | undefined;
   /** In order of arrival. */
   readonly requests: readonly PassedRequests[];

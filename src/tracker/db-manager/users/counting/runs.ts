@@ -1,7 +1,7 @@
 /**
  * Decides whether a report belongs to the current run of its client, or begins a new one whose counters started at zero. A `started`
  * can mean either: it may be a late copy, its twin by another channel, or come from a client that has only moved. And a new run's first
- * report may arrive late, with any counters. README.md lists the cases that the protocol leaves undecidable.
+ * report may arrive late, with any counters. state/users/README.md lists the cases that the protocol leaves undecidable.
  */
 
 import type { Report } from '../../../base/log/reports.ts';

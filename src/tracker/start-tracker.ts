@@ -74,7 +74,7 @@ export async function startTracker(configuration: Configuration): Promise<Tracke
     const morePorts = await MorePorts.open({
       ...listening,
       port: serve.port,
-      listen: (keys) => serve.listenAt(keys),
+      listen: (keys) => serve.thread.call('listenAt', keys),
       proxies: servers.length === 0 ? undefined : proxies,
       logger,
     });
@@ -85,7 +85,10 @@ export async function startTracker(configuration: Configuration): Promise<Tracke
       given: listening.hosts,
       hosts,
       port: serve.port,
-      listen: async (next) => (await Promise.all([serve, ...servers].map((part) => part.follow(next)))).flat(),
+      async listen(next) {
+        const failures = [serve.thread.call('follow', next), ...servers.map((server) => server.follow(next))];
+        return (await Promise.all(failures)).flat();
+      },
       logger,
     });
     return new TrackerInstance({

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import type { CertificateFiles } from '../../api/tls/certificate-files.ts';
 import { expandHome } from './home-paths.ts';
+import { allValuesOf, ownInvocation } from './invocation.ts';
 
 interface TlsOptions {
   readonly tlsCert?: string | undefined;
@@ -23,7 +24,6 @@ export async function certificateOf(
   }
   // This loads Node's TLS, which most starts do not need.
   const { CertificateFiles } = await import('../../api/tls/certificate-files.ts');
-  const { allValuesOf, ownInvocation } = await import('./invocation.ts');
   const given = allValuesOf('--tls-cert', ownInvocation(command));
   const unusedFiles = given.filter((file) => resolve(expandHome(file)) !== resolve(certFile));
   return await CertificateFiles.open({ certFile, keyFile, unusedFiles });

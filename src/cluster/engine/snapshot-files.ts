@@ -54,11 +54,6 @@ export class SnapshotFiles {
     return this.#restored;
   }
 
-  /** Index of the last entry in the snapshot that can be read; undefined if none was made. */
-  get madeIndex(): number | undefined {
-    return this.#made?.index;
-  }
-
   /**
    * Leaves nothing behind if it fails. Attempts are repeated, and would fill the disk that the log needs.
    * @param write writes the state machine's file and returns the index of the last entry included

@@ -7,6 +7,7 @@ import { logEvent } from '../engine/event-log.ts';
 import { EventRecorder } from '../engine/event-recorder.ts';
 import type { LogEngine, Proposal, RestoredSnapshot } from '../engine/log-engine.ts';
 import type { Refusal } from '../engine/log-messages.ts';
+import type { LogOptions } from '../engine/log-options.ts';
 import type { LogServer } from '../engine/log-server.ts';
 import { MemberHealth } from '../engine/member-health.ts';
 import { MemberWatch } from '../engine/member-watch.ts';
@@ -36,14 +37,7 @@ import { entriesOf, type LogHead, type LogRecord, lastOf, NO_LOG } from './recor
 import { type Registration, Roster } from './roster.ts';
 import { Space } from './space.ts';
 
-export interface EtcdEngineOptions {
-  readonly cluster: string;
-  readonly name: string;
-  /** The data folder. */
-  readonly folder: string;
-  /** See `MemberStatus.launch`. */
-  readonly launch?: string | undefined;
-  readonly clientPort: number;
+export interface EtcdEngineOptions extends LogOptions {
   /** The highest feature level that this program supports. */
   readonly level: number;
   readonly keepLogBytes: number;

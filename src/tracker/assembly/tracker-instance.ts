@@ -222,11 +222,11 @@ export class TrackerInstance implements Tracker {
   }
 
   activity() {
-    return this.#parts.serve.activity();
+    return this.#parts.serve.thread.call('activity');
   }
 
   agreement() {
-    return this.#parts.serve.agreement();
+    return this.#parts.serve.thread.call('agreement');
   }
 
   rows(...parameters: Parameters<Tracker['rows']>) {
@@ -284,7 +284,7 @@ export class TrackerInstance implements Tracker {
   }
 
   limitSources(limits: SourceLimits): Promise<void> {
-    return this.#parts.serve.limit(limits);
+    return this.#parts.serve.thread.call('limit', limits);
   }
 
   answerHttp(...parameters: Parameters<Tracker['answerHttp']>) {
@@ -292,7 +292,7 @@ export class TrackerInstance implements Tracker {
   }
 
   useCertificate(certificate: Certificate): void {
-    this.#parts.serve.useCertificate(certificate);
+    this.#parts.serve.thread.tell('useCertificate', certificate);
   }
 
   onConnection(listener: (connection: HandedConnection) => void): void {

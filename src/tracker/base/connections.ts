@@ -1,11 +1,9 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import type { TrackerTarget } from '../../bittorrent/tracker-target.ts';
 import type { SessionHandle } from '../../net/tls/tls-session.ts';
 
-export interface TrackerHttpRequest {
-  readonly path: '/announce' | '/scrape';
-  /** Raw query string, without the question mark. */
-  readonly query: string;
+export interface TrackerHttpRequest extends TrackerTarget {
   /** Address of the client in text form. */
   readonly remoteAddress: string;
 }

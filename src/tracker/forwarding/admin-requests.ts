@@ -52,47 +52,28 @@ export class AdminRequests {
   async answer(request: AdminRequest): Promise<Outcome> {
     switch (request.type) {
       case 'read-barrier':
-        return this.#withIndex(readIndex(this.#log));
+        return readIndex(this.#log).then(doneAt, refused);
       case 'change-admission':
-        return this.#withIndex(changeAdmission(request.change, this.#state.admission, this.#log, this.#state.clock));
+        return changeAdmission(request.change, this.#state.admission, this.#log, this.#state.clock).then(
+          doneAt,
+          refused,
+        );
       case 'change-private':
-        return this.#withIndex(this.#privateChanges.make(request.change));
+        return this.#privateChanges.make(request.change).then(doneAt, refused);
       case 'raise-downloads':
-        return this.#withIndex(raiseDownloadCounts(request.counts, this.#state, this.#log));
+        return raiseDownloadCounts(request.counts, this.#state, this.#log).then(doneAt, refused);
       case 'step-down':
         return this.#stepDown();
       case 'remove-member':
-        return this.#removeMember(request.member);
-    }
-  }
-
-  async #withIndex(pending: Promise<bigint>): Promise<Outcome> {
-    try {
-      const index = await pending;
-      return { status: STATUS_DONE, body: new TextEncoder().encode(JSON.stringify({ index: String(index) })) };
-    } catch (error) {
-      return refused(error as Error);
+        return this.#log.removeMember(request.member).then(done, refused);
     }
   }
 
   async #stepDown(): Promise<Outcome> {
     const { role, master } = this.#log.status;
     if (role !== 'master') return refused(new NotMasterError(master));
-    try {
-      await this.#log.transferMastership();
-      return { status: STATUS_DONE, body: new Uint8Array(0) };
-    } catch (error) {
-      return refused(Object.assign(error as Error, { code: 'HANDOVER_FAILED' }));
-    }
-  }
-
-  async #removeMember(member: string): Promise<Outcome> {
-    try {
-      await this.#log.removeMember(member);
-      return { status: STATUS_DONE, body: new Uint8Array(0) };
-    } catch (error) {
-      return refused(error as Error);
-    }
+    const failed = (error: Error) => refused(Object.assign(error, { code: 'HANDOVER_FAILED' }));
+    return this.#log.transferMastership().then(done, failed);
   }
 }
 
@@ -102,4 +83,12 @@ export interface AdminRequestsOptions {
   readonly applied: AppliedIndex;
   readonly groups: LogGroups;
   readonly forwarder: RequestForwarder;
+}
+
+function done(): Outcome {
+  return { status: STATUS_DONE, body: new Uint8Array(0) };
+}
+
+function doneAt(index: bigint): Outcome {
+  return { status: STATUS_DONE, body: new TextEncoder().encode(JSON.stringify({ index: String(index) })) };
 }

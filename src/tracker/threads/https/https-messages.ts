@@ -11,7 +11,7 @@ import type { Backlog } from '../../front-ends/http/https-entrances.ts';
 /** Worker data of an HTTPS thread. */
 export interface HttpsThreadOptions extends Pick<Configuration, 'serving' | 'logging'> {
   readonly credentials: Credentials;
-  readonly handshakes: HandshakeCounts | undefined;
+  readonly handshakes: HandshakeCounts;
   /** How many of these threads may run. They share the limit on open files. */
   readonly mostThreads: number;
   readonly backlog: Backlog;

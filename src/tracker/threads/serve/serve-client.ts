@@ -2,15 +2,12 @@ import { closeSync } from 'node:fs';
 import type { MessagePort } from 'node:worker_threads';
 import { parseIp } from '../../../net/address.ts';
 import { loadNative } from '../../../net/platform.ts';
-import type { Certificate } from '../../../net/tls/certificate.ts';
 import { DecryptedSocket } from '../../../net/tls/decrypted-socket.ts';
-import type { OpenFailure } from '../../../net/udp/socket-set.ts';
 import { CodedError } from '../../../runtime/coded-error.ts';
 import { STALL_TURN_MS, StallWatch } from '../../../runtime/threads/stall-watch.ts';
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import type { ThrownError } from '../../../runtime/threads/thread-messages.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
-import type { SourceLimits } from '../../base/configuration.ts';
 import {
   type HandedConnection,
   MAX_EARLY_CONNECTIONS,
@@ -20,8 +17,6 @@ import {
 } from '../../base/connections.ts';
 import { type AdminRequest, type Problem, STATUS_DONE } from '../../base/messages/forward-messages.ts';
 import type { Verdict } from '../../front-ends/websocket/admission.ts';
-import type { MemberActivity } from '../inspection/activity.ts';
-import type { MemberAgreement } from '../inspection/agreement.ts';
 import type { ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
 
 /** The serve thread failed or refused a request; `code` is the code of the cause, e.g. NOT_MASTER. */
@@ -37,7 +32,8 @@ export class ServeClient {
   /** The last reported state hash, and the log index it belongs to. */
   state: { readonly index: bigint; readonly hash: string } = { index: 0n, hash: '' };
   port = 0;
-  readonly #thread: ThreadCalls<ServeCalls, ServeNotice>;
+  /** For the calls that need nothing of this class. */
+  readonly thread: ThreadCalls<ServeCalls, ServeNotice>;
   readonly #loaded = Promise.withResolvers<void>();
   #onConnection: ((connection: HandedConnection) => void) | undefined;
   /** Connections that arrived before `onConnection` was called; at most MAX_EARLY_CONNECTIONS. */
@@ -60,7 +56,7 @@ export class ServeClient {
     const client = new ServeClient(options, transfer);
     try {
       client.port = await Promise.race([
-        client.#thread.call('listening'),
+        client.thread.call('listening'),
         unless.then((reason) => Promise.reject(reason)),
       ]);
     } catch (error) {
@@ -71,7 +67,7 @@ export class ServeClient {
   }
 
   private constructor(options: ServeOptions, transfer: MessagePort[]) {
-    this.#thread = new ThreadCalls(workerUrl('./serve-thread', import.meta.url), {
+    this.thread = new ThreadCalls(workerUrl('./serve-thread', import.meta.url), {
       name: 'serve-1',
       workerData: options,
       transfer,
@@ -83,7 +79,7 @@ export class ServeClient {
 
   /** Resolves when the thread can no longer serve; the instance must stop. */
   get failed(): Promise<Error> {
-    return this.#thread.failed;
+    return this.thread.failed;
   }
 
   async answerHttp(
@@ -95,7 +91,7 @@ export class ServeClient {
     const client = { id: this.#nextClient++, delayMs: this.#stalls.delayMs() };
     this.#clients.set(client.id, isWaiting);
     try {
-      return await this.#thread.call('answerHttp', { type: 'http', path, query, ip: [...ip] }, client);
+      return await this.thread.call('answerHttp', { type: 'http', path, query, ip: [...ip] }, client);
     } finally {
       this.#clients.delete(client.id);
     }
@@ -103,41 +99,17 @@ export class ServeClient {
 
   /** Has the master carry out a request. @throws {ServeError} if it refuses; `code` is the master's */
   async ask(request: AdminRequest): Promise<void> {
-    const { status, body } = await this.#thread.call('ask', request);
+    const { status, body } = await this.thread.call('ask', request);
     if (status !== STATUS_DONE) throw new ServeError(JSON.parse(new TextDecoder().decode(body)) as Problem);
   }
 
   judge(infoHashes: readonly string[]): Promise<Verdict> {
-    return this.#thread.call('judge', infoHashes);
-  }
-
-  follow(hosts: readonly string[]): Promise<OpenFailure[]> {
-    return this.#thread.call('follow', hosts);
-  }
-
-  listenAt(keys: readonly string[]): Promise<OpenFailure[]> {
-    return this.#thread.call('listenAt', keys);
-  }
-
-  useCertificate(certificate: Certificate): void {
-    this.#thread.tell('useCertificate', certificate);
-  }
-
-  limit(limits: SourceLimits): Promise<void> {
-    return this.#thread.call('limit', limits);
+    return this.thread.call('judge', infoHashes);
   }
 
   /** Resolves once this instance has applied every change that was acknowledged before. @throws {ServeError} NOT_MASTER */
   readBarrier(): Promise<void> {
     return this.ask({ type: 'read-barrier' });
-  }
-
-  activity(): Promise<MemberActivity[]> {
-    return this.#thread.call('activity');
-  }
-
-  agreement(): Promise<MemberAgreement[]> {
-    return this.#thread.call('agreement');
   }
 
   onConnection(listener: (connection: HandedConnection) => void): void {
@@ -149,12 +121,12 @@ export class ServeClient {
   async close(): Promise<void> {
     clearInterval(this.#turns);
     // Stopping the thread while it loads its native module would crash the process.
-    await Promise.race([this.#loaded.promise, this.#thread.failed]);
-    await this.#thread.end(CLOSE_GRACE_MS);
+    await Promise.race([this.#loaded.promise, this.thread.failed]);
+    await this.thread.end(CLOSE_GRACE_MS);
   }
 
   async #confirm(client: number): Promise<void> {
-    this.#thread.tell('confirm', client, (await this.#clients.get(client)?.()) ?? false);
+    this.thread.tell('confirm', client, (await this.#clients.get(client)?.()) ?? false);
   }
 
   #receive(notice: ServeNotice): void {

@@ -14,13 +14,13 @@ export const LEVELS = {
   sharingDates: 2,
   /** Release 0.3.0: the import of download counts, with the operation DOWNLOADS. */
   downloadCounts: 3,
-  /** Release 0.3.0: private trackers, with their operations and tables (users/README.md). */
+  /** Release 0.3.0: private trackers, with their operations and tables (state/users/README.md). */
   privateTracker: 3,
   /** Release 0.3.0: messages about browsers, which go only to members that support this level (front-ends/websocket/README.md). */
   browsers: 3,
   /** Release 0.3.0: more contents and peers than the tables of earlier releases can hold (`limitsAt`). */
   largeTable: 3,
-  /** Release 0.4.0: a private tracker knows its clients by peer ID, lists them, and has further rules (users/README.md). */
+  /** Release 0.4.0: a private tracker knows its clients by peer ID, lists them, and has further rules (state/users/README.md). */
   presentClients: 4,
 } as const;
 

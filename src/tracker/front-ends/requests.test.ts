@@ -21,7 +21,7 @@ const IP = [127, 0, 0, 7];
 
 /** An instance that is asked by HTTP. */
 class Instance extends TestInstance {
-  readonly requests = this.service.admin;
+  readonly admin = this.service.admin;
 
   async announce(infoHash: Uint8Array, port: number): Promise<Outcome> {
     return this.service.http.reply({ type: 'http', path: '/announce', query: announceQuery(infoHash, port), ip: IP });
@@ -177,7 +177,7 @@ describe('a read barrier', () => {
     elect(master);
     Object.defineProperty(master.log, 'status', { value: { ...master.log.status, commitIndex: 7n } });
     let isDone = false;
-    const asked = slave.requests.ask(barrier).finally(() => {
+    const asked = slave.admin.ask(barrier).finally(() => {
       isDone = true;
     });
     await waitFor('the outcome at the master', () => master.log.sent.length > 0);
@@ -186,7 +186,7 @@ describe('a read barrier', () => {
     assert.equal(isDone, false);
     slave.applied.advance(7n);
     assert.equal((await asked).status, 200);
-    assert.equal((await master.requests.ask(barrier)).status, 200);
+    assert.equal((await master.admin.ask(barrier)).status, 200);
     assert.deepEqual(master.log.proposed, []);
   });
 
@@ -195,7 +195,7 @@ describe('a read barrier', () => {
     const [master, slave] = instances;
     elect(master);
     master.log.setMayAnswer(false);
-    for (const { requests } of [master, slave]) assert.equal(problem(await requests.ask(barrier)).code, 'NOT_MASTER');
+    for (const { admin } of [master, slave]) assert.equal(problem(await admin.ask(barrier)).code, 'NOT_MASTER');
   });
 
   test('travels in the form that masters of earlier releases know', () => {
@@ -218,7 +218,7 @@ describe('a change of the admission lists', () => {
     const apply = slave.apply.bind(slave);
     slave.apply = (index, batch) => late.push(() => apply(index, batch));
     let isDone = false;
-    const asked = slave.requests.ask(mode).then((outcome) => {
+    const asked = slave.admin.ask(mode).then((outcome) => {
       isDone = true;
       return outcome;
     });
@@ -234,8 +234,8 @@ describe('a change of the admission lists', () => {
     const { instances, elect } = cluster();
     const [master, slave] = instances;
     elect(master);
-    assert.equal((await slave.requests.ask(change)).status, 200);
-    assert.equal((await slave.requests.ask(mode)).status, 200);
+    assert.equal((await slave.admin.ask(change)).status, 200);
+    assert.equal((await slave.admin.ask(mode)).status, 200);
     for (const instance of instances) {
       assert.match(failureReason(asReply(await instance.announce(denied, 1))) ?? '', /does not serve that content/);
     }
@@ -260,10 +260,10 @@ describe('a change of the admission lists', () => {
     const { instances, elect } = cluster();
     const [master, slave] = instances;
     slave.log.decide = () => Promise.reject(new NotMasterError(undefined));
-    assert.equal(problem(await slave.requests.ask(change)).code, 'NOT_MASTER');
+    assert.equal(problem(await slave.admin.ask(change)).code, 'NOT_MASTER');
     elect(master);
     master.log.decide = () => new Promise(() => {});
-    const asked = slave.requests.ask(change);
+    const asked = slave.admin.ask(change);
     elect(undefined);
     assert.deepEqual([(await asked).status, problem(await asked).code], [409, 'UNCERTAIN']);
   });
@@ -273,8 +273,8 @@ describe('a change of the admission lists', () => {
     const [master, slave] = instances;
     elect(master);
     master.log.decide = () => Promise.reject(new UncertainError('the disk is slow'));
-    for (const { requests } of [master, slave]) {
-      const outcome = await requests.ask(change);
+    for (const { admin } of [master, slave]) {
+      const outcome = await admin.ask(change);
       assert.equal(outcome.status, 409);
       assert.deepEqual(problem(outcome), {
         code: 'UNCERTAIN',
@@ -289,7 +289,7 @@ describe('the removal of a member', () => {
     for (const asked of [0, 1]) {
       const { instances, elect } = cluster();
       elect(instances[0]);
-      assert.equal((await instances[asked].requests.ask({ type: 'remove-member', member: 'gone' })).status, 200);
+      assert.equal((await instances[asked].admin.ask({ type: 'remove-member', member: 'gone' })).status, 200);
       assert.deepEqual(instances[0].log.removals, ['gone']);
     }
   });
@@ -298,8 +298,8 @@ describe('the removal of a member', () => {
     const { instances, elect } = cluster();
     elect(instances[0]);
     instances[0].log.remove = (member) => Promise.reject(new RemovalError('MEMBER_ALIVE', member));
-    for (const { requests } of instances.slice(0, 2)) {
-      const outcome = await requests.ask({ type: 'remove-member', member: 'b' });
+    for (const { admin } of instances.slice(0, 2)) {
+      const outcome = await admin.ask({ type: 'remove-member', member: 'b' });
       assert.equal(outcome.status, 409);
       assert.equal(problem(outcome).code, 'MEMBER_ALIVE');
       assert.match(problem(outcome).message, /^b is alive .*: stop it first$/);
@@ -318,14 +318,14 @@ describe('a handover', () => {
         handovers++;
         elect(next);
       };
-      assert.equal((await instances[asked].requests.ask({ type: 'step-down' })).status, 200);
+      assert.equal((await instances[asked].admin.ask({ type: 'step-down' })).status, 200);
       assert.equal(handovers, 1);
     }
   });
 
   test('is refused if there is no master', async () => {
     const { instances } = cluster();
-    const outcome = await instances[0].requests.ask({ type: 'step-down' });
+    const outcome = await instances[0].admin.ask({ type: 'step-down' });
     assert.deepEqual([outcome.status, problem(outcome).code], [409, 'NOT_MASTER']);
   });
 
@@ -334,8 +334,8 @@ describe('a handover', () => {
     const [master, slave] = instances;
     elect(master);
     master.log.handOver = () => Promise.reject(new Error('nobody has caught up'));
-    for (const { requests } of [master, slave]) {
-      const outcome = await requests.ask({ type: 'step-down' });
+    for (const { admin } of [master, slave]) {
+      const outcome = await admin.ask({ type: 'step-down' });
       assert.deepEqual(problem(outcome), { code: 'HANDOVER_FAILED', message: 'nobody has caught up' });
     }
   });

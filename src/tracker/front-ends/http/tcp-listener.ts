@@ -26,14 +26,14 @@ export async function listenForClients(
   let take: ((connection: HandedConnection) => void) | undefined;
   /** Connections that arrived before `onConnection` was called. */
   const early: (HandedConnection & { readonly socket: Socket })[] = [];
-  const unfinished = new UnfinishedRequests<SocketClient>(proxies, ({ socket }, head, client) => {
+  const unfinished = new UnfinishedRequests<SocketConnection>(proxies, ({ socket }, head, client) => {
     if (take !== undefined) take({ socket, head, client });
     else if (early.length < MAX_EARLY_CONNECTIONS) early.push({ socket, head, client });
     else socket.destroy();
   });
   const listen = async (host: string) => {
     const server = createServer({ allowHalfOpen: true }, (socket) => {
-      unfinished.take(new SocketClient(socket), new Uint8Array(0));
+      unfinished.take(new SocketConnection(socket), new Uint8Array(0));
     });
     await once(server.listen({ host, port, ipv6Only: true }), 'listening');
     // From now on, an error only means that one connection could not be accepted.
@@ -64,7 +64,7 @@ export async function listenForClients(
   };
 }
 
-class SocketClient implements UnservedConnection {
+class SocketConnection implements UnservedConnection {
   readonly host: string;
   readonly socket: Socket;
   #onReadable: (() => void) | undefined;

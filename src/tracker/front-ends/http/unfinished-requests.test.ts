@@ -11,7 +11,7 @@ import {
   type UnservedConnection,
 } from './unfinished-requests.ts';
 
-class TestClient implements UnservedConnection {
+class TestConnection implements UnservedConnection {
   readonly host: string;
   ended: string | undefined;
   #came: Uint8Array | null = new Uint8Array(0);
@@ -54,11 +54,11 @@ const proxies = new TrustedProxies(['198.51.100.1']);
 
 function waitingRoom() {
   const served: string[] = [];
-  const unfinished = new UnfinishedRequests<TestClient>(proxies, ({ host }, head, reported = host) =>
+  const unfinished = new UnfinishedRequests<TestConnection>(proxies, ({ host }, head, reported = host) =>
     served.push(`${reported} ${Buffer.from(head).toString('latin1')}`),
   );
   const enter = (host?: string, head = '') => {
-    const client = new TestClient(host);
+    const client = new TestConnection(host);
     unfinished.take(client, Buffer.from(head, 'latin1'));
     return client;
   };
@@ -136,12 +136,12 @@ test('a trusted proxy names the client before the request, in any number of part
 test('a trusted proxy that does not name the client is reported itself, so that nobody counts as a program on its machine', () => {
   for (const version of [1, 2] as const) {
     const reports: unknown[] = [];
-    const unfinished = new UnfinishedRequests<TestClient>(proxies, (_client, _head, reported) =>
+    const unfinished = new UnfinishedRequests<TestConnection>(proxies, (_client, _head, reported) =>
       reports.push(reported),
     );
     const request = Buffer.from('GET / HTTP/1.1\r\n\r\n');
-    unfinished.take(new TestClient('198.51.100.1'), Buffer.concat([encodeProxyHeader(version), request]));
-    unfinished.take(new TestClient('198.51.100.1'), request);
+    unfinished.take(new TestConnection('198.51.100.1'), Buffer.concat([encodeProxyHeader(version), request]));
+    unfinished.take(new TestConnection('198.51.100.1'), request);
     assert.deepEqual(reports, ['198.51.100.1', undefined]);
   }
 });

@@ -39,24 +39,24 @@ interface Arrived {
 /**
  * @param reported see `Arrived`. The header of the proxy is not part of `head`
  */
-type OnRequest<Client> = (client: Client, head: Uint8Array, reported: string | undefined) => void;
+type OnRequest<Connection> = (client: Connection, head: Uint8Array, reported: string | undefined) => void;
 
 /**
  * Holds clients that are silent or send their request in small parts, until the request head is complete. Idle clients thus take
  * no place among the connections of the API.
  */
-export class UnfinishedRequests<Client extends UnservedConnection> {
+export class UnfinishedRequests<Connection extends UnservedConnection> {
   readonly #proxies: TrustedProxies;
-  readonly #onRequest: OnRequest<Client>;
-  readonly #clients = new Map<Client, { arrived: Arrived; readonly timer: NodeJS.Timeout }>();
-  readonly #silent = new SilentConnections<Client>(
+  readonly #onRequest: OnRequest<Connection>;
+  readonly #clients = new Map<Connection, { arrived: Arrived; readonly timer: NodeJS.Timeout }>();
+  readonly #silent = new SilentConnections<Connection>(
     { total: MAX_UNFINISHED, perSource: MAX_UNFINISHED_PER_SOURCE },
     (client) => this.#end(client, ''),
   );
   #isClosed = false;
 
   /** @param onRequest called with a client and all its data once the head is complete, or cannot become one */
-  constructor(proxies: TrustedProxies, onRequest: OnRequest<Client>) {
+  constructor(proxies: TrustedProxies, onRequest: OnRequest<Connection>) {
     this.#proxies = proxies;
     this.#onRequest = onRequest;
   }
@@ -69,13 +69,13 @@ export class UnfinishedRequests<Client extends UnservedConnection> {
    * Passes the client on immediately if its request head is complete, and otherwise holds it.
    * @param head the data already received; copied if it is needed later
    */
-  take(client: Client, head: Uint8Array): void {
+  take(client: Connection, head: Uint8Array): void {
     const arrived = this.#read(client, { head, reported: undefined, isFirst: true });
     this.#await(client, arrived, HEAD_MS, TIMED_OUT);
   }
 
   /** Does the same for a client that has had a reply, and may send another request. @param reported as with its last request */
-  takeAgain(client: Client, head: Uint8Array, reported: string | undefined): void {
+  takeAgain(client: Connection, head: Uint8Array, reported: string | undefined): void {
     if (this.#isClosed) client.end('');
     else this.#await(client, { head, reported, isFirst: false }, NEXT_HEAD_MS, '');
   }
@@ -86,7 +86,7 @@ export class UnfinishedRequests<Client extends UnservedConnection> {
     for (const client of [...this.#clients.keys()]) this.#end(client, '');
   }
 
-  #await(client: Client, arrived: Arrived, timeoutMs: number, timeoutReply: string): void {
+  #await(client: Connection, arrived: Arrived, timeoutMs: number, timeoutReply: string): void {
     if (!isUnfinished(arrived)) {
       this.#onRequest(client, arrived.head, arrived.reported);
       return;
@@ -97,7 +97,7 @@ export class UnfinishedRequests<Client extends UnservedConnection> {
     client.watch(() => this.#receive(client));
   }
 
-  #receive(client: Client): void {
+  #receive(client: Connection): void {
     const held = this.#clients.get(client);
     if (held === undefined) return;
     const bytes = client.receive();
@@ -114,7 +114,7 @@ export class UnfinishedRequests<Client extends UnservedConnection> {
   }
 
   /** Removes the header of the PROXY protocol, once it is complete. */
-  #read(client: Client, arrived: Arrived): Arrived {
+  #read(client: Connection, arrived: Arrived): Arrived {
     if (!arrived.isFirst) return arrived;
     const header = decodeProxyHeader(arrived.head);
     if (header === 'unfinished') return arrived;
@@ -127,12 +127,12 @@ export class UnfinishedRequests<Client extends UnservedConnection> {
     return { ...arrived, isFirst: false };
   }
 
-  #end(client: Client, reply: string): void {
+  #end(client: Connection, reply: string): void {
     this.#release(client);
     client.end(reply);
   }
 
-  #release(client: Client): void {
+  #release(client: Connection): void {
     clearTimeout(this.#clients.get(client)?.timer);
     this.#clients.delete(client);
     this.#silent.leave(client);

@@ -76,6 +76,8 @@ export interface Tracker {
    * `ReplicatedLog.propose`, OLD_MEMBERS and TABLE_FULL.
    */
   raiseDownloadCounts(counts: DownloadCounts): Promise<void>;
+  /** Resolves once this instance has applied every change that was acknowledged before. Rejects with the code NOT_MASTER. */
+  readBarrier(): Promise<void>;
   admission(query: AdmissionQuery): Promise<AdmissionPage>;
   /** Replicates the change and resolves once it is durable. Rejects with the codes of `ReplicatedLog.propose`. */
   changeAdmission(change: AdmissionChange): Promise<void>;

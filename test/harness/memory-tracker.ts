@@ -315,6 +315,10 @@ export class MemoryTracker implements Tracker {
     return { mode: this.#mode, sha1s: items, next };
   }
 
+  async readBarrier(): Promise<void> {
+    if (this.failChangesWith !== undefined) throw this.failChangesWith;
+  }
+
   async changeAdmission(change: AdmissionChange): Promise<void> {
     if (this.failChangesWith !== undefined) throw this.failChangesWith;
     this.#index++;

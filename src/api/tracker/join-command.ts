@@ -57,8 +57,11 @@ export function joinCommand({ settings, member, hosts, launch }: JoinOptions, nu
   const isDistant = network.transport === 'lan' && (!hosts.every(isLoopback) || network.members !== undefined);
   if (member !== undefined && isDistant) words.push('--member', authority(member.host, member.port));
   if (expect > 1) words.push('--expect', String(expect));
-  // The order is that of all releases: from --replace-after back to --announce-url.
-  const others = settings.sharedFlags.toSorted(([a], [b]) => Number(a < b) - Number(a > b));
+  const withOwnPlace = [...words, '--member-group', '--interval'];
+  // Scripts may compare the command, so keep its order: from --replace-after back to --announce-url.
+  const others = settings.sharedFlags
+    .filter(([flag]) => !withOwnPlace.includes(flag))
+    .toSorted(([a], [b]) => Number(a < b) - Number(a > b));
   words.push(...others.flatMap((flag) => sharedWords(flag, launch?.isWindows ?? false)));
   words.push('--interval', String(settings.serving.intervalSeconds));
   return words.join(' ');
@@ -66,8 +69,7 @@ export function joinCommand({ settings, member, hosts, launch }: JoinOptions, nu
 
 function sharedWords(words: readonly string[], isWindows: boolean): string[] {
   const [flag, value] = words;
-  const hasOwnPlace = ['--cluster', '--group', '--member-group', '--interval'].includes(flag);
-  if (hasOwnPlace || (flag === '--commit' && value === 'majority')) return [];
+  if (flag === '--commit' && value === 'majority') return [];
   // Every shell understands double quotes, and a shape has no character that is special inside them.
   return flag === '--announce-url' ? [flag, `"${value}"`] : [shellCommand(words, isWindows)];
 }

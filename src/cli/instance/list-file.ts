@@ -57,7 +57,7 @@ export function problemsOfList(file: ListFile): string[] {
   return [`${path} has no info-hashes, so no content is served unless a program is still writing it`];
 }
 
-export type ListKeeper = Pick<Tracker, 'admission' | 'changeAdmission'>;
+export type ListKeeper = Pick<Tracker, 'readBarrier' | 'admission' | 'changeAdmission'>;
 
 /**
  * Makes a list of the cluster equal to a file, and the mode that of the list: at the start, on request, and when the file changes. It does
@@ -161,8 +161,7 @@ export class ListFollower {
     const tracker = this.#tracker;
     try {
       this.#awaited = 'the master';
-      // After an empty change, this instance has all earlier ones.
-      await tracker.changeAdmission({ list });
+      await tracker.readBarrier();
       const present = new Set<string>();
       this.#awaited = 'the tables of this instance';
       let page = await tracker.admission({ list, limit: HASHES_A_PAGE });

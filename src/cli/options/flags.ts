@@ -66,7 +66,7 @@ export function flagOf(option: Option, flags: Flags): Flag | undefined {
   return flags[option.flags];
 }
 
-/** Returns a parsed value as a user would type it. */
+/** Returns a parsed value as a user would type it. The only objects that it knows are addresses with a port. */
 export function formatValue(value: unknown): string {
   return typeof value === 'object' ? formatGroup(value as MulticastGroup) : String(value);
 }

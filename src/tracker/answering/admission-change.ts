@@ -26,7 +26,7 @@ export class AdmissionError extends CodedError<'ADMISSION_LIST_FULL'> {
 
 /**
  * Writes a change of the admission mode or lists to the log. Resolves with its log index once it is durable and
- * applied. An empty change is not written; it resolves with an index that includes everything acknowledged before.
+ * applied. An empty change is not written. It must resolve with `readIndex`, because slaves send it as their read barrier.
  * @throws {NotMasterError}
  * @throws {InfoHashError} if a sha1 is invalid
  * @throws {AdmissionError} if the list would exceed MAX_LISTED

@@ -252,6 +252,10 @@ export class TrackerInstance implements Tracker {
     return this.#parts.serve.ask({ type: 'raise-downloads', counts });
   }
 
+  readBarrier(): Promise<void> {
+    return this.#parts.serve.readBarrier();
+  }
+
   admission(query: Parameters<Tracker['admission']>[0]) {
     const { client, database } = this.#parts;
     return database.ask(client.status.commitIndex, 'admission', query);

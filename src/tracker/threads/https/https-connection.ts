@@ -19,7 +19,7 @@ export interface ConnectionContext {
   readonly parseTarget: TargetParser;
   /** Replaced when the thread goes to sleep, which it does only without connections. */
   stalls: StallWatch;
-  readonly handshakes: HandshakeCounts | undefined;
+  readonly handshakes: HandshakeCounts;
   /** By their IDs. Each removes itself when it closes or is handed over, and must not be used afterwards. */
   readonly connections: Map<number, HttpsConnection>;
   /** See `HttpsLimits`. */

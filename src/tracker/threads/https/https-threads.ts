@@ -13,7 +13,7 @@ import { type Backlog, type Entrance, SENT } from '../../front-ends/http/https-e
 import { affordableThreads, httpsLimits } from './https-limits.ts';
 import type { HttpsCalls, HttpsNotice, HttpsThreadOptions, Reply, Request } from './https-messages.ts';
 
-export interface HttpsThreadsOptions extends Pick<Configuration, 'serving' | 'logging'> {
+interface HttpsThreadsOptions extends Pick<Configuration, 'serving' | 'logging'> {
   readonly https: HttpsSettings;
   readonly counters: Counters;
   readonly handler: HttpHandler;

@@ -107,7 +107,6 @@ export class ServeClient {
     return this.thread.call('judge', infoHashes);
   }
 
-  /** Resolves once this instance has applied every change that was acknowledged before. @throws {ServeError} NOT_MASTER */
   readBarrier(): Promise<void> {
     return this.ask({ type: 'read-barrier' });
   }

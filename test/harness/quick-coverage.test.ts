@@ -12,7 +12,10 @@ const REAL_PROCESSES = 'test/smoke/failover.test.ts';
 
 const COMPONENTS = {
   'Peer Info Sender': ['src/tracker/answering/peer-info-sender.test.ts'],
-  'DB Manager (tracker)': ['src/tracker/tables/database-writer.test.ts', 'src/tracker/tables/tables-answers.test.ts'],
+  'DB Manager (tracker)': [
+    'src/tracker/db-manager/tables/database-writer.test.ts',
+    'src/tracker/db-manager/tables/tables-answers.test.ts',
+  ],
   'Master Consensus System': [TRANSCRIPTS],
   'Slave Consensus System': [TRANSCRIPTS],
   'Master Election System': [TRANSCRIPTS],

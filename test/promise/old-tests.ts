@@ -19,7 +19,7 @@ const NOT_PROMISES = [
   // These build the packages from the source of the release.
   /^test\/package\/(?!library\.)/,
   // These read or run the source of the release.
-  /^test\/smoke\/(?:docs|events-page|loaded-modules)\./,
+  /^test\/smoke\/(?:component-names|docs|events-page|import-rules|loaded-modules)\./,
   // This one counts calls by patching the source, so it fails with any built program.
   /^test\/network\/crowd\/folder-costs\./,
   // Today's tests of upgrades include the release.

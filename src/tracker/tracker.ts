@@ -3,11 +3,11 @@ import type { ClusterStatus } from '../cluster/replicated-log.ts';
 import type { Certificate } from '../net/tls/certificate.ts';
 import type { AdmissionChange, AdmissionPage, AdmissionQuery } from './base/admission.ts';
 import type { Configuration, SourceLimits } from './base/configuration.ts';
-import type { HandedConnection, TrackerHttpReply, TrackerHttpRequest, WebSocketRequest } from './base/connections.ts';
+import type { HandedConnection, TrackerHttpRequest, WebSocketRequest } from './base/connections.ts';
 import type { ContentDetail, ContentsPage, ContentsQuery, PeersQuery } from './base/content-queries.ts';
 import type { CounterName } from './base/counter-names.ts';
 import type { Obstacle } from './base/health.ts';
-import type { DownloadCounts } from './base/messages/forward-messages.ts';
+import type { DownloadCounts, Outcome } from './base/messages/forward-messages.ts';
 import type { Backup } from './db-manager/backup/backups.ts';
 import type { DumpFormat } from './db-manager/dumps/dump-formats.ts';
 import type { Gzipped } from './db-manager/dumps/gzip-parts.ts';
@@ -103,7 +103,7 @@ export interface Tracker {
    * Answers `GET /announce` or `/scrape` for the general HTTP server.
    * @param isWaiting tells whether the client is still connected. It is called only if an announce was delayed
    */
-  answerHttp(request: TrackerHttpRequest, isWaiting?: () => Promise<boolean>): Promise<TrackerHttpReply>;
+  answerHttp(request: TrackerHttpRequest, isWaiting?: () => Promise<boolean>): Promise<Outcome>;
   /** Replaces `HttpsSettings.certificate` for new connections. */
   useCertificate(certificate: Certificate): void;
   /** Passes on connections that the fast path for announces leaves to the general HTTP server. */

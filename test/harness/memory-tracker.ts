@@ -10,7 +10,7 @@ import type {
   AdmissionQuery,
 } from '../../src/tracker/base/admission.ts';
 import { DEFAULTS } from '../../src/tracker/base/configuration.ts';
-import type { HandedConnection, TrackerHttpReply, TrackerHttpRequest } from '../../src/tracker/base/connections.ts';
+import type { HandedConnection, TrackerHttpRequest } from '../../src/tracker/base/connections.ts';
 import { contentNumbers } from '../../src/tracker/base/content.ts';
 import type {
   ContentDetail,
@@ -22,7 +22,7 @@ import type {
 import { COUNTERS, type CounterName } from '../../src/tracker/base/counter-names.ts';
 import { NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
 import { findDelay, findObstacle, type Obstacle } from '../../src/tracker/base/health.ts';
-import type { DownloadCounts } from '../../src/tracker/base/messages/forward-messages.ts';
+import type { DownloadCounts, Outcome } from '../../src/tracker/base/messages/forward-messages.ts';
 import { formatBackupHeader } from '../../src/tracker/db-manager/backup/backup-header.ts';
 import type { Backup } from '../../src/tracker/db-manager/backup/backups.ts';
 import { type DumpFormat, formatDump } from '../../src/tracker/db-manager/dumps/dump-formats.ts';
@@ -111,7 +111,7 @@ export class MemoryTracker implements Tracker {
   #stop!: (reason: Error | undefined) => void;
   /** If set, every change fails with this error, as it would if the log could not accept it. */
   failChangesWith: Error | undefined;
-  answer: (request: TrackerHttpRequest) => TrackerHttpReply | Promise<TrackerHttpReply> = () => ({
+  answer: (request: TrackerHttpRequest) => Outcome | Promise<Outcome> = () => ({
     status: 200,
     body: Buffer.from('d8:intervali1800ee'),
   });
@@ -330,7 +330,7 @@ export class MemoryTracker implements Tracker {
     for (const sha1 of change.remove ?? []) this.#lists[change.list].delete(sha1);
   }
 
-  async answerHttp(request: TrackerHttpRequest): Promise<TrackerHttpReply> {
+  async answerHttp(request: TrackerHttpRequest): Promise<Outcome> {
     this.asked.push(request);
     return this.answer(request);
   }

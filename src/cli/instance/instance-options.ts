@@ -76,6 +76,7 @@ export function sharedFlagsOf(command: CommandUnknownOpts): string[][] {
   });
 }
 
+/** Values from the environment and the file count as given too: `allArguments` has turned them into arguments. */
 function givenWords(command: CommandUnknownOpts, option: Option, shown = (value: string) => value): string[][] {
   const name = option.attributeName();
   if (command.getOptionValueSource(name) !== 'cli') return [];

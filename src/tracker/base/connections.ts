@@ -8,11 +8,6 @@ export interface TrackerHttpRequest extends TrackerTarget {
   readonly remoteAddress: string;
 }
 
-export interface TrackerHttpReply {
-  readonly status: number;
-  readonly body: Uint8Array;
-}
-
 /** A client's TCP connection, as a descriptor or a socket, and the data already read from it. */
 export type HandedConnection = {
   readonly head: Uint8Array;

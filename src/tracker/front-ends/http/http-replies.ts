@@ -10,6 +10,7 @@ import {
 } from '../../../bittorrent/http-reply.ts';
 import { Announce } from '../../answering/announce.ts';
 import type { PeerLookup } from '../../answering/peer-lookup.ts';
+import { COUNTER, type Counters, countLatency, LATENCY_HTTP } from '../../base/counters.ts';
 import { UNKNOWN_SIZE } from '../../base/log/operations.ts';
 import type { ServedState } from '../../state/served-state.ts';
 import type { ChangeStamps } from '../../swarms/change-stamps.ts';
@@ -79,6 +80,12 @@ export class HttpReplies {
     };
     if (this.#stamps?.isIntact(announce.infoHashWords[0]) === false) return undefined;
     return this.#body.subarray(0, encodeAnnounceReply(this.#body, 0, reply, isCompact));
+  }
+
+  /** Counts the last `answer`, once it may leave. @param arrivedAt milliseconds of `performance.now` */
+  countAnswer(counters: Counters, arrivedAt: number): void {
+    counters[COUNTER.httpAnnounces]++;
+    countLatency(counters, LATENCY_HTTP, performance.now() - arrivedAt, 1);
   }
 
   /** Returns the reply to a scrape, or undefined like `answer`. */

@@ -10,7 +10,7 @@ import { GROUPS, type LogGroups } from '../../answering/log-group.ts';
 import { ANSWER, DROP, type PeerInfoSender, REFUSED, UNLISTED } from '../../answering/peer-info-sender.ts';
 import { passkeyInQuery } from '../../answering/users/passkeys.ts';
 import type { PrivateGate } from '../../answering/users/private-gate.ts';
-import { COUNTER, type Counters, countLatency, LATENCY_HTTP } from '../../base/counters.ts';
+import { COUNTER, type Counters } from '../../base/counters.ts';
 import type { User } from '../../base/user-records.ts';
 import type { TrackerState } from '../../state/tracker-state.ts';
 import { HttpReplies, NO_MASTER, OVERLOADED } from './http-replies.ts';
@@ -128,8 +128,7 @@ export class MasterHttp {
   /** Replies to the announce that the sender received or located last, and that arrived at `at`. Returns false like `#send`. */
   #reply(request: AnnounceQuery, respond: RespondHttp, at: number, warning?: string): boolean {
     if (!this.#send(respond, this.#replies.answer(request.compact, warning)!)) return false;
-    this.#counters[COUNTER.httpAnnounces]++;
-    countLatency(this.#counters, LATENCY_HTTP, performance.now() - at, 1);
+    this.#replies.countAnswer(this.#counters, at);
     return true;
   }
 

@@ -9,7 +9,7 @@ import type { TcpAcceptor } from '../../../net/tcp/tcp-acceptor.ts';
 import { wantsTls } from '../../../net/tls/wants-tls.ts';
 import { ENDPOINT_ADDRESS } from '../../../net/udp/datagram-slots.ts';
 import { LOG, TOUCH } from '../../answering/peer-lookup.ts';
-import { COUNTER, countLatency, LATENCY_HTTP } from '../../base/counters.ts';
+import { COUNTER } from '../../base/counters.ts';
 import { mayBeginPipeline, replyAndClose } from '../../front-ends/http/http-fast-path.ts';
 import { HttpReplies, OVERLOADED } from '../../front-ends/http/http-replies.ts';
 import { parseRequestHead, type TrackerRequestHead } from '../../front-ends/http/http-request-head.ts';
@@ -91,8 +91,7 @@ export class ReaderHttp {
       return undefined;
     }
     if (need === TOUCH) reader.passing.touch(announce);
-    reader.counters[COUNTER.httpAnnounces]++;
-    countLatency(reader.counters, LATENCY_HTTP, performance.now() - began, 1);
+    this.#replies.countAnswer(reader.counters, began);
     return body;
   }
 

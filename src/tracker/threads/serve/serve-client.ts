@@ -12,10 +12,9 @@ import {
   type HandedConnection,
   MAX_EARLY_CONNECTIONS,
   type SecureConnection,
-  type TrackerHttpReply,
   type TrackerHttpRequest,
 } from '../../base/connections.ts';
-import { type AdminRequest, type Problem, STATUS_DONE } from '../../base/messages/forward-messages.ts';
+import { type AdminRequest, type Outcome, type Problem, STATUS_DONE } from '../../base/messages/forward-messages.ts';
 import type { Verdict } from '../../front-ends/websocket/admission.ts';
 import type { ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
 
@@ -82,10 +81,7 @@ export class ServeClient {
     return this.thread.failed;
   }
 
-  async answerHttp(
-    { path, query, remoteAddress }: TrackerHttpRequest,
-    isWaiting = async () => true,
-  ): Promise<TrackerHttpReply> {
+  async answerHttp({ path, query, remoteAddress }: TrackerHttpRequest, isWaiting = async () => true): Promise<Outcome> {
     const ip = parseIp(remoteAddress.replace(/%.*$/, ''));
     if (ip === undefined) return { status: 400, body: new TextEncoder().encode(`not an IP address: ${remoteAddress}`) };
     const client = { id: this.#nextClient++, delayMs: this.#stalls.delayMs() };

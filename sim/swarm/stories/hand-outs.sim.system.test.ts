@@ -1,6 +1,7 @@
 // Hand-outs and their answers, through corrections, restarts and new classes.
 
 import assert from 'node:assert/strict';
+import { scaled } from '../../../src/runtime/testing/variants.ts';
 import { DAY_MS, EXAM, Exam, NOTICED_MS, offersOf } from './exam.ts';
 import { simulate } from './simulate.ts';
 
@@ -54,7 +55,12 @@ simulate('a hand-out outlasts a restart, a correction and a night, but not its e
     return anna.contents[0].handOut;
   };
   const first = await idAfter();
+  await exam.restart(NOTICED_MS);
+  // A day of an idle peer costs more than all other stories here.
+  const isPupilOff = scaled({ usual: true, soak: false });
+  if (isPupilOff) await anna.stop();
   await exam.restart(DAY_MS);
+  if (isPupilOff) await anna.start();
   lab.write(teacher, `${SOURCE}/questions`, 'Corrected questions');
   assert.equal(await idAfter(), first);
   for (const end of [(peer, { sha1 }) => peer.deliveries.withdraw(sha1), (peer, { id }) => peer.remove(id)]) {

@@ -1,17 +1,17 @@
-import { existsSync, rmSync } from 'node:fs';
-import { isMainThread, workerData } from 'node:worker_threads';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { threadName, workerData } from 'node:worker_threads';
 
 // Loaded with `--import` into every thread of an instance. While the file SWARMKEEPER_TEST_STALL exists, the thread that answers
 // clients is blocked. All other threads keep running. It removes the file SWARMKEEPER_TEST_END when that appears, and
-// then throws an error or, with SWARMKEEPER_TEST_HANGS, hangs forever. With SWARMKEEPER_TEST_READER, all this happens to the further serve
-// threads instead. While the file SWARMKEEPER_TEST_SLOW exists, the thread applies log entries more slowly than they arrive.
+// then throws an error or, with SWARMKEEPER_TEST_HANGS, hangs forever. With SWARMKEEPER_TEST_READER, all this happens to the second serve
+// thread instead. While the file SWARMKEEPER_TEST_SLOW exists, the thread applies log entries more slowly than they arrive. It proves
+// that with a second file, whose name ends in `.slowed`.
 
 const LOOK_MS = 20;
 const SLOW_MS = 150;
 
 const { SWARMKEEPER_TEST_STALL: file, SWARMKEEPER_TEST_END: end, SWARMKEEPER_TEST_HANGS: hangs } = process.env;
-const own = process.env.SWARMKEEPER_TEST_READER === undefined ? 'hosts' : 'shared';
-const answersClients = !isMainThread && workerData?.[own] !== undefined && workerData.intervalSeconds !== undefined;
+const answersClients = threadName === (process.env.SWARMKEEPER_TEST_READER === undefined ? 'sk-serve-1' : 'sk-serve-2');
 if (answersClients && file !== undefined) {
   setInterval(() => {
     while (existsSync(file)) block(LOOK_MS);
@@ -32,7 +32,9 @@ if (answersClients && slow !== undefined) {
     if (!existsSync(slow)) return;
     clearInterval(looks);
     workerData.log.on('message', ({ type }: { type: string }) => {
-      if (type === 'published' && existsSync(slow)) block(SLOW_MS);
+      if (type !== 'published' || !existsSync(slow)) return;
+      writeFileSync(`${slow}.slowed`, '');
+      block(SLOW_MS);
     });
   }, LOOK_MS).unref();
 }

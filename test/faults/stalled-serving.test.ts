@@ -89,6 +89,7 @@ test('a slave that is busy catching up is not reported as hanging', async (t) =>
     const slave = await stage.slave();
     const before = slave.instance.process.stderr.length;
     writeFileSync(join(folder, slave.name), '');
+    await waitFor('the slave to slow down', () => existsSync(join(folder, `${slave.name}.slowed`)));
     await sleep(3 * STALLED_MS);
     rmSync(join(folder, slave.name));
     assert.doesNotMatch(slave.instance.process.stderr.slice(before), /serving thread hangs/);

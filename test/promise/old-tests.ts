@@ -8,6 +8,9 @@ import { type Release, sourceOf } from '../upgrades/releases.ts';
 /** What a package consists of, apart from its manual. The old examples must keep working too. */
 const PROGRAM = ['bin', 'dist', 'package.json'];
 
+/** Tests load this module into the threads of the program, to make them fail. It knows their inside, which is no promise. */
+const FAULT_INJECTOR = 'test/faults/stall-serving.ts';
+
 const LIBRARIES = ['node_modules', 'bench/rivals/node_modules'];
 
 /** The tests in `test/` that are about something else than what commands, routes and the library do. */
@@ -46,6 +49,7 @@ export async function testsWithProgram(release: Release, installed: string): Pro
     await rm(join(root, part), { recursive: true, force: true });
     await cp(join(installed, part), join(root, part), { recursive: true });
   }
+  if (installed === ROOT) await cp(join(ROOT, FAULT_INJECTOR), join(root, FAULT_INJECTOR));
   // No test can start the old program by accident.
   await rm(join(root, 'src/cli/main.ts'));
   await writeFile(join(root, 'src/index.ts'), "export * from '../dist/index.js';\n");

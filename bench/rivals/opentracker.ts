@@ -44,14 +44,18 @@ export async function startOpentracker(
 
 /** Waits for the whitelist, which a separate thread reads after the server listens. The last hash shows that it is complete. */
 async function untilWhitelisted(port: number, hash: string): Promise<number> {
+  // opentracker answers `stopped` for any hash, so only `started` proves something.
+  while (!(await isAnswered(port, hash, 'started'))) await delay(PROBE_EVERY_MS);
+  if (!(await isAnswered(port, hash, 'stopped'))) throw new Error('opentracker did not remove the probing peer');
+  return port;
+}
+
+async function isAnswered(port: number, hash: string, event: 'started' | 'stopped'): Promise<boolean> {
   const escaped = hash.replace(/../g, '%$&');
-  const url = `http://127.0.0.1:${port}/announce?info_hash=${escaped}&peer_id=-SB0001-000000000000&port=1&left=1&event=stopped`;
-  for (;;) {
-    const reply = await fetch(url).then(
-      (response) => response.text(),
-      () => 'not listening yet',
-    );
-    if (reply.includes('8:interval')) return port;
-    await delay(PROBE_EVERY_MS);
-  }
+  const url = `http://127.0.0.1:${port}/announce?info_hash=${escaped}&peer_id=-SB0001-000000000000&port=1&left=1&event=${event}`;
+  const reply = await fetch(url).then(
+    (response) => response.text(),
+    () => 'not listening yet',
+  );
+  return reply.includes('8:interval');
 }

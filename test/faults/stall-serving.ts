@@ -4,8 +4,8 @@ import { threadName, workerData } from 'node:worker_threads';
 // Loaded with `--import` into every thread of an instance. While the file SWARMKEEPER_TEST_STALL exists, the thread that answers
 // clients is blocked. All other threads keep running. It removes the file SWARMKEEPER_TEST_END when that appears, and
 // then throws an error or, with SWARMKEEPER_TEST_HANGS, hangs forever. With SWARMKEEPER_TEST_READER, all this happens to the second serve
-// thread instead. While the file SWARMKEEPER_TEST_SLOW exists, the thread applies log entries more slowly than they arrive. It proves
-// that with a second file, whose name ends in `.slowed`.
+// thread instead. While the file SWARMKEEPER_TEST_SLOW exists, the thread applies log entries more slowly than they arrive. Once it has
+// delayed an entry, it creates a file with the same name plus `.slowed`.
 
 const LOOK_MS = 20;
 const SLOW_MS = 150;

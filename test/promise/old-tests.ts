@@ -8,7 +8,7 @@ import { type Release, sourceOf } from '../upgrades/releases.ts';
 /** What a package consists of, apart from its manual. The old examples must keep working too. */
 const PROGRAM = ['bin', 'dist', 'package.json'];
 
-/** Tests load this module into the threads of the program, to make them fail. It knows their inside, which is no promise. */
+/** Tests load this module into the serve threads to make them fail. It depends on internals, so it must match the program. */
 const FAULT_INJECTOR = 'test/faults/stall-serving.ts';
 
 const LIBRARIES = ['node_modules', 'bench/rivals/node_modules'];

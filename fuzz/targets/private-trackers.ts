@@ -6,6 +6,7 @@ import { parseTrackerTarget } from '../../src/bittorrent/tracker-target.ts';
 import { parsePasskeyList } from '../../src/cli/admin/private/passkey-list.ts';
 import { CommandError } from '../../src/cli/command-error.ts';
 import type { Random } from '../../src/runtime/testing/random.ts';
+import { NO_SHORTAGES } from '../../src/tracker/answering/table-room.ts';
 import { hashPasskey } from '../../src/tracker/answering/users/passkeys.ts';
 import { DEFAULTS } from '../../src/tracker/base/configuration.ts';
 import { newCounters } from '../../src/tracker/base/counters.ts';
@@ -35,7 +36,7 @@ async function startMaster() {
     users: [{ id: 'ann', keyHash: hashPasskey(KEY) }],
   });
   const options = { log, state, applied: new AppliedIndex(0n), counters: newCounters(), serving: DEFAULTS.serving };
-  const service = new ClientService({ ...options, tablesAreBehind: () => false });
+  const service = new ClientService({ ...options, shortages: NO_SHORTAGES });
   const socket = new MemorySocket(4);
   service.serve(socket);
   socket.arrive({ ...CLIENT, bytes: encodeConnectRequest(1) });

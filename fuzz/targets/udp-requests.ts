@@ -6,6 +6,7 @@ import {
   encodeScrapeRequest,
   parseReply,
 } from '../../src/bittorrent/bep15.ts';
+import { NO_SHORTAGES } from '../../src/tracker/answering/table-room.ts';
 import { DEFAULTS } from '../../src/tracker/base/configuration.ts';
 import { newCounters } from '../../src/tracker/base/counters.ts';
 import { ClientService } from '../../src/tracker/front-ends/client-service.ts';
@@ -32,7 +33,7 @@ class Master {
     log.decide = async () => state.apply(BigInt(log.proposed.length), log.proposed[log.proposed.length - 1]);
     const applied = new AppliedIndex(0n);
     const options = { log, state, applied, counters: newCounters(), serving: DEFAULTS.serving };
-    new ClientService({ ...options, tablesAreBehind: () => false }).serve(this.socket);
+    new ClientService({ ...options, shortages: NO_SHORTAGES }).serve(this.socket);
     const [reply] = this.ask(encodeConnectRequest(1));
     assert.equal(reply.action, 'connect');
     this.connectionId = reply.connectionId;

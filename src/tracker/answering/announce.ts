@@ -27,4 +27,13 @@ export class Announce {
   size = 0;
   /** The peer's publication of the content, if it sent one. The signature is not checked yet. */
   publication: Uint8Array | undefined = undefined;
+
+  /** A number below LOTS that looks random, and is always the same for this peer of this content. */
+  get lot(): number {
+    const { infoHashWords, addressWords } = this;
+    const port = this.family === 4 ? 2 : 8;
+    return Math.imul(infoHashWords[4] ^ (addressWords[port - 1] << 16) ^ addressWords[port], 0x9e37_79b1) >>> 16;
+  }
 }
+
+export const LOTS = 1 << 16;

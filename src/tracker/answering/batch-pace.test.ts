@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { Random } from '../../runtime/testing/random.ts';
 import {
-  BACKLOG_GATHER_MS,
   BACKLOG_LASTS_MS,
-  BACKLOG_OPERATIONS,
   BatchPace,
   ENOUGH_OPERATIONS,
   GATHER_MS,
+  LONG_GATHER_MS,
+  LONG_GATHER_OPERATIONS,
   UNPACED_BATCHES,
 } from './batch-pace.ts';
 
@@ -24,7 +25,7 @@ function run(
   t.mock.timers.enable({ apis: ['setTimeout'] });
   let now = 0;
   t.mock.method(performance, 'now', () => now);
-  const result = { batches: 0, operations: 0, longestWaitMs: 0 };
+  const result = { batches: 0, operations: 0, longestWaitMs: 0, waits: new Array(MS) };
   let open = 0;
   let openedAt = 0;
   let committed = 0;
@@ -33,6 +34,7 @@ function run(
     result.batches++;
     result.operations += open;
     result.longestWaitMs = Math.max(result.longestWaitMs, now - openedAt);
+    result.waits[openedAt] = now - openedAt;
     committed += open;
     open = 0;
   };
@@ -49,10 +51,19 @@ function run(
   return result;
 }
 
-test('a steady stream of changes shares few batches, and none waits long', (t) => {
-  const { batches, longestWaitMs } = run(t, () => 5);
-  assert.ok(batches <= UNPACED_BATCHES + MS / GATHER_MS, `${batches} batches`);
-  assert.ok(longestWaitMs <= GATHER_MS);
+test('1,500 changes per second at random times share about 40 batches per second', (t) => {
+  const random = new Random(1);
+  const { waits, longestWaitMs } = run(t, () => [1, 2, 3, 4, 5, 6].filter(() => random.chance(0.25)).length);
+  const inLastSecond = waits.slice(-1_000).filter((ms) => ms !== undefined).length;
+  assert.ok(inLastSecond <= 1_000 / LONG_GATHER_MS + 1, `${inLastSecond} batches`);
+  assert.ok(longestWaitMs <= LONG_GATHER_MS);
+});
+
+test('a script that follows a steady load waits no longer than on a quiet tracker', (t) => {
+  const script = (committed, now) => (now === 1_100 ? 1 : committed);
+  const { waits } = run(t, (committed, now) => (now < 1_000 ? 2 : now < 1_100 ? 0 : script(committed, now)));
+  assert.equal(Math.max(...waits.slice(0, 1_000).flat()), LONG_GATHER_MS);
+  assert.ok(Math.max(...waits.slice(1_100).flat()) < GATHER_MS);
 });
 
 test('a batch with enough operations does not wait', (t) => {
@@ -65,7 +76,8 @@ test('rare changes do not wait', (t) => {
 
 for (const clients of [1, 16]) {
   test(`${clients} clients that wait for their replies are hardly slowed down`, (t) => {
-    const { operations } = run(t, (committed, now) => (now === 0 ? clients : committed));
+    const { operations, longestWaitMs } = run(t, (committed, now) => (now === 0 ? clients : committed));
+    assert.ok(longestWaitMs < GATHER_MS);
     assert.ok(operations > 0.95 * clients * MS, `${operations} operations`);
   });
 }
@@ -74,12 +86,12 @@ const always = () => true;
 
 test('changes share fewer batches during a backlog, but an endless one does not hold them', (t) => {
   const { batches, longestWaitMs } = run(t, () => 5, always);
-  assert.ok(batches <= 1 + MS / BACKLOG_GATHER_MS, `${batches} batches`);
-  assert.ok(longestWaitMs <= BACKLOG_GATHER_MS);
+  assert.ok(batches <= 1 + MS / LONG_GATHER_MS, `${batches} batches`);
+  assert.ok(longestWaitMs <= LONG_GATHER_MS);
 });
 
 test('a large batch does not wait for a backlog', (t) => {
-  assert.equal(run(t, () => BACKLOG_OPERATIONS, always).longestWaitMs, 0);
+  assert.equal(run(t, () => LONG_GATHER_OPERATIONS, always).longestWaitMs, 0);
 });
 
 test('a batch stops waiting when the backlog is over', (t) => {

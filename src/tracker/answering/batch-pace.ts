@@ -2,23 +2,26 @@
 export const GATHER_MS = 5;
 /** A batch with this many operations does not wait. */
 export const ENOUGH_OPERATIONS = 64;
-/** The same two limits while the thread has a backlog of other requests. */
-export const BACKLOG_GATHER_MS = 25;
-export const BACKLOG_OPERATIONS = 256;
+/** The same two limits while many clients bring changes, or the thread has a backlog of other requests. */
+export const LONG_GATHER_MS = 25;
+export const LONG_GATHER_OPERATIONS = 256;
 /** A backlog is over if it was not noted for this long. */
 export const BACKLOG_LASTS_MS = 2;
 /** If no operation arrived in this last part of a wait, the clients are probably waiting for the batch themselves. */
-const QUIET_MS = 2;
+const QUIET_MS = { short: 2, long: 5 } as const;
 /** The number of batches that do not wait after that. */
 export const UNPACED_BATCHES = 100;
+/** After a long wait in vain, this many batches pass before the next one. */
+export const SHORT_BATCHES = 200;
 
 /**
  * Lets small batches gather more operations. A batch costs each member about half a millisecond of CPU time, however small it
  * is, and a fast disk takes thousands a second.
  *
  * Waiting pays only while operations keep arriving. A few clients that send one change after the other would merely be slowed down.
+ * So batches first do not wait, and then try a short wait. If several operations arrive in it, up to its end, they wait long.
  *
- * Batches gather longer while other requests queue up. The thread has work meanwhile, and the time that it saves shortens their queue.
+ * Batches also gather long while other requests queue up. The thread has work meanwhile, and the time that it saves shortens their queue.
  */
 export class BatchPace {
   readonly #send: () => void;
@@ -28,7 +31,10 @@ export class BatchPace {
   #backlogUntil = Number.NEGATIVE_INFINITY;
   #grewAt = 0;
   #operations = 0;
+  #gathersLong = false;
+  /** How many more batches do not wait, and how many do not wait long. */
   #unpaced = UNPACED_BATCHES;
+  #short = 0;
   #timer: NodeJS.Timeout | undefined;
 
   /** @param send called when a batch that had to wait is due */
@@ -43,26 +49,31 @@ export class BatchPace {
 
   /** Returns true if the open batch may be proposed now, which the caller must then do. Call it whenever the batch has grown. */
   admits(operations: number, now: number): boolean {
+    if (operations > this.#operations) this.#grewAt = now;
+    this.#operations = operations;
+    // The load has ended.
+    if (now > this.#proposedAt + 2 * LONG_GATHER_MS) this.#gathersLong = false;
     const waitMs = this.#gatherUntil(operations) - now;
     if (waitMs > 0) {
-      if (operations > this.#operations) this.#grewAt = now;
-      this.#operations = operations;
       this.#timer ??= setTimeout(() => this.#endWait(), waitMs);
       return false;
     }
+    // Under load, an operation often comes before the timer.
+    if (this.#timer !== undefined && now >= this.#dueAt) this.#judgeWait(now);
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#operations = 0;
     this.#proposedAt = now;
-    this.#dueAt = now + GATHER_MS;
+    this.#dueAt = now + (this.#gathersLong ? LONG_GATHER_MS : GATHER_MS);
     if (this.#unpaced > 0) this.#unpaced--;
+    if (this.#short > 0) this.#short--;
     return true;
   }
 
   #gatherUntil(operations: number): number {
-    if (operations >= BACKLOG_OPERATIONS) return Number.NEGATIVE_INFINITY;
-    const forBacklog = Math.min(this.#backlogUntil, this.#proposedAt + BACKLOG_GATHER_MS);
-    const isPaced = operations < ENOUGH_OPERATIONS && this.#unpaced === 0;
+    if (operations >= LONG_GATHER_OPERATIONS) return Number.NEGATIVE_INFINITY;
+    const forBacklog = Math.min(this.#backlogUntil, this.#proposedAt + LONG_GATHER_MS);
+    const isPaced = this.#gathersLong || (operations < ENOUGH_OPERATIONS && this.#unpaced === 0);
     return isPaced ? Math.max(this.#dueAt, forBacklog) : forBacklog;
   }
 
@@ -70,7 +81,18 @@ export class BatchPace {
     this.#timer = undefined;
     // A timer may fire a little early.
     this.#dueAt = Number.NEGATIVE_INFINITY;
-    if (performance.now() - this.#grewAt >= QUIET_MS) this.#unpaced = UNPACED_BATCHES;
+    this.#judgeWait(performance.now());
     this.#send();
   }
+
+  /** Chooses the next wait at the end of one. */
+  #judgeWait(now: number): void {
+    const wasInVain = now - this.#grewAt >= (this.#gathersLong ? QUIET_MS.long : QUIET_MS.short);
+    if (wasInVain) this.#unpaced = UNPACED_BATCHES;
+    if (wasInVain && this.#gathersLong) this.#short = SHORT_BATCHES;
+    this.#gathersLong = !wasInVain && this.#operations >= SEVERAL_OPERATIONS && this.#unpaced + this.#short === 0;
+  }
 }
+
+/** More than one announce writes. */
+const SEVERAL_OPERATIONS = 4;

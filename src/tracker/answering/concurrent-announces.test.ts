@@ -7,13 +7,17 @@ import { EVENT_COMPLETED, EVENT_NONE, EVENT_STARTED, EVENT_STOPPED } from '../..
 import { UncertainError } from '../../cluster/replicated-log.ts';
 import { DEFAULTS } from '../base/configuration.ts';
 import { newCounters } from '../base/counters.ts';
+import { LEVELS, NEWEST_LEVEL } from '../base/feature-levels.ts';
 import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
 import { FORGET_AFTER_SECONDS } from '../swarms/swarm-table.ts';
 import { Announce } from './announce.ts';
 import { Expiry } from './expiry.ts';
+import { Lifetimes } from './lifetimes.ts';
 import { LogGroups } from './log-group.ts';
 import { ANSWER, PeerInfoSender, WAIT } from './peer-info-sender.ts';
+import { RenewalFeed } from './renewal-feed.ts';
+import { NO_SHORTAGES, TableRoom } from './table-room.ts';
 
 const INTERVAL_SECONDS = 1_800;
 const TIME = { ms: 0 };
@@ -86,8 +90,9 @@ class Master {
   /** All announces per content, in order of arrival. */
   readonly #told: Told[][] = Array.from({ length: CONTENTS }, () => []);
 
-  constructor() {
+  constructor(featureLevel = NEWEST_LEVEL) {
     STATE.reset();
+    STATE.featureLevel = featureLevel;
     // The clock never goes back after the first batch.
     STATE.clock.advanceTo(0);
     this.#log.decide = () =>
@@ -95,13 +100,19 @@ class Master {
         this.#underWay.push({ batch: this.#log.proposed[this.#log.proposed.length - 1], resolve, reject }),
       );
     this.#groups = new LogGroups(this.#log, STATE.clock);
-    const common = { state: STATE, groups: this.#groups, counters: newCounters() };
+    const common = {
+      state: STATE,
+      groups: this.#groups,
+      counters: newCounters(),
+      room: new TableRoom(STATE, NO_SHORTAGES),
+    };
     this.#sender = new PeerInfoSender({
       ...common,
       serving: { ...DEFAULTS.serving, intervalSeconds: INTERVAL_SECONDS },
-      tablesAreBehind: () => false,
+      feed: new RenewalFeed(this.#log, STATE),
     });
-    this.#expiry = new Expiry(STATE.table, this.#groups, common.counters, INTERVAL_SECONDS);
+    const lifetimes = new Lifetimes({ ...common, log: this.#log, intervalSeconds: INTERVAL_SECONDS });
+    this.#expiry = new Expiry({ ...common, lifetimes, intervalSeconds: INTERVAL_SECONDS });
   }
 
   async do(step: Step): Promise<void> {
@@ -206,8 +217,8 @@ function announceOf(step: Partial<AnnounceStep>): Announce {
 
 test('acknowledged announces take effect, however many changes of a peer are in flight', async () => {
   await fc.assert(
-    fc.asyncProperty(STEPS, async (steps) => {
-      const master = new Master();
+    fc.asyncProperty(STEPS, fc.constantFrom(LEVELS.first, NEWEST_LEVEL), async (steps, featureLevel) => {
+      const master = new Master(featureLevel);
       for (const step of steps) await master.do(step);
       await master.settleAll();
       master.check();

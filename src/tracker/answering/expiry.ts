@@ -1,32 +1,50 @@
 import { COUNTER, type Counters } from '../base/counters.ts';
 import { FLAG_IPV6 } from '../base/log/operations.ts';
+import { MANY_CONTENTS } from '../base/sizes.ts';
+import type { TrackerState } from '../state/tracker-state.ts';
 import type { PeerStore } from '../swarms/peer-store.ts';
 import { RECORD_BYTES, RECORD_WORDS } from '../swarms/swarm-record.ts';
 import { FORGET_AFTER_SECONDS, type SwarmTable } from '../swarms/swarm-table.ts';
-import type { LogGroups } from './log-group.ts';
+import type { Lifetimes } from './lifetimes.ts';
+import { type LogGroups, MAX_BATCH_BYTES } from './log-group.ts';
+import type { TableRoom } from './table-room.ts';
+
+export interface ExpiryOptions {
+  readonly state: TrackerState;
+  readonly groups: LogGroups;
+  readonly counters: Counters;
+  readonly lifetimes: Lifetimes;
+  readonly room: TableRoom;
+  readonly intervalSeconds: number;
+}
 
 /**
- * Proposes the removal of peers that have been silent for two intervals, and of swarms that have been empty for a day. Only the
- * master does this; replicas apply its decisions. It visits the swarms in parts, and all of them at least once in a quarter of
- * the interval.
+ * Proposes the removal of silent peers and empty swarms. Only the master does this; replicas apply its decisions. It visits the swarms
+ * in parts, and all of them at least once in a quarter of the interval.
  */
 export class Expiry {
+  readonly #state: TrackerState;
   readonly #table: SwarmTable;
   readonly #groups: LogGroups;
   readonly #counters: Counters;
-  readonly #lifetimeSeconds: number;
-  /** The number of turns for one pass over all swarms. */
-  readonly #turns: number;
+  readonly #lifetimes: Lifetimes;
+  readonly #room: TableRoom;
+  readonly #passSeconds: number;
   #next = 0;
+  /** The takeover of the last turn, and how many swarms have not been visited since. */
+  #takeover = 0;
+  #unvisited = 0;
   /** The earliest time at which a peer of the visited swarm was last seen, in seconds of cluster time. */
   #oldest = 0;
 
-  constructor(table: SwarmTable, groups: LogGroups, counters: Counters, intervalSeconds: number) {
-    this.#table = table;
+  constructor({ state, groups, counters, lifetimes, room, intervalSeconds }: ExpiryOptions) {
+    this.#state = state;
+    this.#table = state.table;
     this.#groups = groups;
     this.#counters = counters;
-    this.#lifetimeSeconds = 2 * intervalSeconds;
-    this.#turns = Math.max(1, Math.floor((intervalSeconds * 1000) / 4 / EXPIRY_TURN_MS));
+    this.#lifetimes = lifetimes;
+    this.#room = room;
+    this.#passSeconds = intervalSeconds / 4;
   }
 
   /**
@@ -34,29 +52,36 @@ export class Expiry {
    * @param now in seconds of cluster time
    */
   turn(now: number): void {
+    const lifetimes = this.#lifetimes;
     const { swarms } = this.#table;
-    const visits = Math.ceil(swarms.limit / this.#turns);
+    lifetimes.turn(now);
+    if (lifetimes.takeover !== this.#takeover) this.#unvisited = swarms.limit;
+    this.#takeover = lifetimes.takeover;
+    const cutoff = lifetimes.cutoff(now);
+    const needsRoom = this.#room.isRunningOut;
+    // The next takeover may come before a pass at the usual pace has ended.
+    const visits = this.#visitsPerTurn(this.#unvisited > 0 || needsRoom);
     for (let visit = 0; visit < visits; visit++) {
       if (this.#next >= swarms.limit) this.#next = 0;
       // If the batch has no room for all expired peers of a swarm, visit the swarm again in the next turn.
-      if (!this.#visit(this.#next, now)) break;
+      if (!this.#visit(this.#next, now, cutoff, needsRoom)) break;
       this.#next++;
+      if (this.#unvisited > 0) this.#unvisited--;
     }
     this.#groups.send();
   }
 
-  #visit(swarm: number, now: number): boolean {
+  #visitsPerTurn(isUrgent: boolean): number {
+    const { limit } = this.#table.swarms;
+    const turns = Math.max(1, Math.floor((this.#passSeconds * 1000) / EXPIRY_TURN_MS));
+    const usual = Math.ceil(limit / turns);
+    return isUrgent ? Math.max(usual, Math.min(limit, URGENT_VISITS)) : usual;
+  }
+
+  #visit(swarm: number, now: number, cutoff: number, needsRoom: boolean): boolean {
     const table = this.#table;
     if (!table.swarms.has(swarm)) return true;
-    if (table.isEmpty(swarm)) {
-      if (now - table.emptySince(swarm) < FORGET_AFTER_SECONDS) return true;
-      // A peer is about to join the swarm.
-      if (this.#groups.underWay.hasSwarm(table.swarms.records, swarm * RECORD_WORDS)) return true;
-      if (!this.#groups.hasRoom) return false;
-      this.#groups.writer.forget(table.swarms.bytes, swarm * RECORD_BYTES);
-      return true;
-    }
-    const cutoff = now - this.#lifetimeSeconds - 1;
+    if (table.isEmpty(swarm)) return needsRoom || this.#isAbandoned(swarm, now) ? this.#forget(swarm) : true;
     if (table.oldestOf(swarm) > cutoff) return true;
     this.#oldest = now;
     const done = this.#expire(swarm, table.peers4, 0, cutoff) && this.#expire(swarm, table.peers6, FLAG_IPV6, cutoff);
@@ -64,22 +89,61 @@ export class Expiry {
     return done;
   }
 
+  #isAbandoned(swarm: number, now: number): boolean {
+    const table = this.#table;
+    const emptySeconds = now - table.emptySince(swarm);
+    if (emptySeconds >= FORGET_AFTER_SECONDS) return true;
+    const isBlank = !table.isNamed(swarm) && table.completedOf(swarm) === 0;
+    return isBlank && table.swarms.size > MANY_CONTENTS && emptySeconds >= this.#passSeconds;
+  }
+
+  /** Returns false if the batch has no room. */
+  #forget(swarm: number): boolean {
+    const { swarms } = this.#table;
+    // A peer is about to join the swarm.
+    if (this.#groups.underWay.hasSwarm(swarms.records, swarm * RECORD_WORDS)) return true;
+    if (!this.#makeRoom()) return false;
+    this.#groups.writer.forget(swarms.bytes, swarm * RECORD_BYTES);
+    return true;
+  }
+
   /** Proposes the removal of peers not seen after `cutoff`. Returns false if the batch has no room for all of them. */
   #expire(swarm: number, store: PeerStore, flags: number, cutoff: number): boolean {
+    const hashes = this.#table.swarms.bytes;
+    const hashAt = swarm * RECORD_BYTES;
     const start = store.startOf(swarm);
     const end = start + store.countOf(swarm);
     for (let position = start; position < end; position++) {
       const seen = store.seen[position];
       if (seen < this.#oldest) this.#oldest = seen;
-      if (seen > cutoff) continue;
-      if (!this.#groups.hasRoom) return false;
-      const address = position * store.stride * 2;
-      this.#groups.writer.expire(flags, this.#table.swarms.bytes, swarm * RECORD_BYTES, store.bytes, address, cutoff);
+      if (seen > cutoff || this.#mayHaveAnnounced(swarm, store, position)) continue;
+      if (!this.#makeRoom()) return false;
+      const { writer } = this.#groups;
+      const addressAt = position * store.stride * 2;
+      // EXPIRE compares a time that the instances no longer share.
+      if (this.#state.renewsInMemory) writer.stop(flags, hashes, hashAt, store.bytes, addressAt);
+      else writer.expire(flags, hashes, hashAt, store.bytes, addressAt, cutoff);
       this.#counters[COUNTER.peersExpired]++;
     }
     return true;
+  }
+
+  /** Whether an announce of the peer may be in flight. A removal would follow it in the log, and undo it. */
+  #mayHaveAnnounced(swarm: number, store: PeerStore, position: number): boolean {
+    const { underWay } = this.#groups;
+    if (!underWay.hasPeer(store.words, position * store.stride, store.stride)) return false;
+    return underWay.hasSwarm(this.#table.swarms.records, swarm * RECORD_WORDS);
+  }
+
+  /** Returns false if the open group is half full, and cannot be sent yet. The other half is for announces. */
+  #makeRoom(): boolean {
+    const groups = this.#groups;
+    if (groups.writer.bytes >= MAX_BATCH_BYTES / 2) groups.send();
+    return groups.writer.bytes < MAX_BATCH_BYTES / 2;
   }
 }
 
 /** How often to call `turn`, in milliseconds. */
 export const EXPIRY_TURN_MS = 250;
+/** About a millisecond of work. */
+const URGENT_VISITS = 50_000;

@@ -25,7 +25,7 @@ export class LogGroups {
   readonly #everyGroup = new Set<GroupSettled>();
   readonly #writers: BatchWriter[] = [];
   readonly #listeners: Settled[][] = [];
-  readonly #pace = new BatchPace(() => this.send());
+  readonly #pace: Pace;
   readonly #free: number[] = [];
   /** The groups in flight, oldest first. */
   readonly #inFlight: number[] = [];
@@ -42,7 +42,9 @@ export class LogGroups {
   /** Batches proposed since the start. */
   proposed = 0;
 
-  constructor(log: ReplicatedLog, clock: ClusterClock) {
+  /** @param pace for a simulation, which has no timers */
+  constructor(log: ReplicatedLog, clock: ClusterClock, pace?: Pace) {
+    this.#pace = pace ?? new BatchPace(() => this.send());
     this.#log = log;
     this.#clock = clock;
     for (let group = 0; group < GROUPS; group++) {
@@ -170,6 +172,8 @@ export class LogGroups {
     if (!this.#willSend) this.send();
   }
 }
+
+type Pace = Pick<BatchPace, 'admits' | 'noteBacklog'>;
 
 /** Maximum number of batches in flight. */
 export const MAX_BATCHES_UNDER_WAY = 2;

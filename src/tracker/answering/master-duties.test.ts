@@ -8,8 +8,10 @@ import { BATCH_HEADER_BYTES, BatchWriter, OP_ANNOUNCE, OP_EXPIRE, OP_SECRET } fr
 import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
 import { Expiry } from './expiry.ts';
+import { Lifetimes } from './lifetimes.ts';
 import { LogGroups } from './log-group.ts';
 import { MasterDuties } from './master-duties.ts';
+import { NO_SHORTAGES, TableRoom } from './table-room.ts';
 
 const INTERVAL_SECONDS = 10;
 const SECRET_OPERATION_BYTES = 17;
@@ -18,7 +20,9 @@ function setUp() {
   const time = { ms: 0 };
   const log = new MemoryLog('one');
   const state = new TrackerState(new ClusterClock(() => time.ms));
-  const expiry = new Expiry(state.table, new LogGroups(log, state.clock), newCounters(), INTERVAL_SECONDS);
+  const common = { log, state, groups: new LogGroups(log, state.clock), intervalSeconds: INTERVAL_SECONDS };
+  const room = new TableRoom(state, NO_SHORTAGES);
+  const expiry = new Expiry({ ...common, counters: newCounters(), lifetimes: new Lifetimes(common), room });
   return { time, log, state, duties: new MasterDuties(log, state, expiry) };
 }
 

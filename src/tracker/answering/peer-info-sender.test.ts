@@ -18,6 +18,8 @@ import { TrackerState } from '../state/tracker-state.ts';
 import { Announce } from './announce.ts';
 import { LogGroups } from './log-group.ts';
 import { ANSWER, PeerInfoSender, WAIT } from './peer-info-sender.ts';
+import { RenewalFeed } from './renewal-feed.ts';
+import { NO_SHORTAGES, TableRoom } from './table-room.ts';
 import { publicationOf } from './testing/test-publication.ts';
 
 const EVENTS = { none: EVENT_NONE, completed: EVENT_COMPLETED, started: EVENT_STARTED, stopped: EVENT_STOPPED };
@@ -62,7 +64,8 @@ class Swarm {
       groups,
       counters: newCounters(),
       serving: DEFAULTS.serving,
-      tablesAreBehind: () => false,
+      room: new TableRoom(state, NO_SHORTAGES),
+      feed: new RenewalFeed(log, state),
     });
   }
 

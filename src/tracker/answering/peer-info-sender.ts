@@ -3,17 +3,19 @@ import type { ServingSettings } from '../base/configuration.ts';
 import { COUNTER, type Counters } from '../base/counters.ts';
 import { LEVELS } from '../base/feature-levels.ts';
 import { FLAG_COMPLETED, FLAG_IPV6, OP_ANNOUNCE, OP_TOUCH } from '../base/log/operations.ts';
+import { MANY_PEERS } from '../base/sizes.ts';
 import type { TrackerState } from '../state/tracker-state.ts';
 import type { PeerStore } from '../swarms/peer-store.ts';
-import { limitsAt, type SwarmTableLimits } from '../swarms/swarm-table.ts';
-import type { Announce } from './announce.ts';
+import { type Announce, LOTS } from './announce.ts';
 import { LocalPeers } from './local-peers.ts';
 import type { LogGroups } from './log-group.ts';
 import { Newcomers } from './newcomers.ts';
-import { LOG, NOTHING, PeerLookup, TOUCH } from './peer-lookup.ts';
+import { LOG, PeerLookup, TOUCH } from './peer-lookup.ts';
 import { Publications } from './publications.ts';
 import { RecentDownloads } from './recent-downloads.ts';
+import type { RenewalFeed } from './renewal-feed.ts';
 import { type Limit, SourceQuota, sourceOf } from './source-quota.ts';
+import type { TableRoom } from './table-room.ts';
 
 /**
  * The Peer Info Sender: processes announces and selects peers for the replies. First `receive` decides whether an announce
@@ -24,12 +26,12 @@ export class PeerInfoSender extends PeerLookup {
   readonly #state: TrackerState;
   readonly #groups: LogGroups;
   readonly #counters: Counters;
-  readonly #fixedLimits: SwarmTableLimits | undefined;
+  readonly #room: TableRoom;
+  readonly #feed: RenewalFeed;
   readonly #quota: SourceQuota;
   readonly #downloads = new RecentDownloads();
   readonly #publications = new Publications();
   readonly #newcomers = new Newcomers();
-  readonly #tablesAreBehind: () => boolean;
   /** The reason for the last verdict UNLISTED. */
   #limit: Limit = 'peers';
 
@@ -38,9 +40,9 @@ export class PeerInfoSender extends PeerLookup {
     this.#state = options.state;
     this.#groups = options.groups;
     this.#counters = options.counters;
-    this.#fixedLimits = options.limits;
+    this.#room = options.room;
+    this.#feed = options.feed;
     this.#quota = new SourceQuota(options.groups, options.serving.sourceLimits);
-    this.#tablesAreBehind = options.tablesAreBehind;
   }
 
   /**
@@ -71,7 +73,7 @@ export class PeerInfoSender extends PeerLookup {
       announce.publication !== undefined && this.#newcomers.has(announce, sourceOf(announce, store), now);
     // If the peer has a pending change, the table does not show its last announce yet.
     const need = isUnderWay || publishes ? LOG : this.needOf(announce, store, now);
-    if (need === TOUCH) this.#logTouch(announce, store);
+    if (need === TOUCH) this.#renew(announce, store, now);
     if (need !== LOG) return ANSWER;
     const source = sourceOf(announce, store);
     if (!this.#quota.hasRoom(source)) {
@@ -79,12 +81,12 @@ export class PeerInfoSender extends PeerLookup {
       return DROP;
     }
     if (isNew) {
-      const room = this.#roomFor(store, swarm);
-      if (room <= 0 || this.#tablesAreBehind()) {
+      const room = this.#room.forPeers(store, swarm);
+      if (room <= 0) {
         this.#counters[COUNTER.refusedWhileFull]++;
         return DROP;
       }
-      const scarceRoom = this.#isNearlyFull(store, swarm) ? room : Number.POSITIVE_INFINITY;
+      const scarceRoom = this.#room.isNearlyFull(store, swarm) ? room : Number.POSITIVE_INFINITY;
       const limit = this.#quota.limitOf(source, announce, store, swarm, scarceRoom, now);
       if (limit !== undefined) {
         if (isUnderWay) {
@@ -106,15 +108,41 @@ export class PeerInfoSender extends PeerLookup {
     return WAIT;
   }
 
-  /** Logs that a peer is alive, whose unchanged announce another thread has answered. */
+  /** Renews a peer whose unchanged announce another thread has answered. */
   touch(announce: Announce, now: number): void {
     const store = this.locateIn(this.#state.findServed(announce.infoHashWords, 0), announce);
-    if (this.slot >= 0 && this.needOf(announce, store, now) !== NOTHING) this.#logTouch(announce, store);
+    if (this.slot < 0) return;
+    const need = this.needOf(announce, store, now);
+    if (need === TOUCH) this.#renew(announce, store, now);
+    else if (need === LOG) this.#logTouch(announce, store);
   }
 
   /** Explains the last verdict UNLISTED to the peer's user. */
   get warning(): string {
     return this.#quota.describe(this.#limit);
+  }
+
+  /** Renews the peer last located. */
+  #renew(announce: Announce, store: PeerStore, now: number): void {
+    const { swarm, slot } = this;
+    const { renewsInMemory } = this.#state;
+    this.#counters[COUNTER.renewals]++;
+    if (!renewsInMemory || this.#tablesNeedRenewal(announce, store.seenOf(swarm, slot), now)) {
+      this.#logTouch(announce, store);
+    } else {
+      this.#feed.add(announce);
+    }
+    if (renewsInMemory) store.renew(swarm, slot, now);
+  }
+
+  /** @param seen when the peer was seen before this renewal */
+  #tablesNeedRenewal(announce: Announce, seen: number, now: number): boolean {
+    const { table, users } = this.#state;
+    if (table.peers <= MANY_PEERS || users.isPrivate) return true;
+    // The periods of the peers begin at different times, so that the log gets an even load.
+    const period = LOGGED_RENEWAL_INTERVALS * this.serving.intervalSeconds;
+    const phase = announce.lot / LOTS;
+    return Math.floor(seen / period + phase) !== Math.floor(now / period + phase);
   }
 
   #logTouch(announce: Announce, store: PeerStore): void {
@@ -168,28 +196,6 @@ export class PeerInfoSender extends PeerLookup {
     underWay.addSwarm(announce.infoHashWords, 0);
     this.#counters[COUNTER.announcesLogged]++;
   }
-
-  get #limits(): SwarmTableLimits {
-    return this.#fixedLimits ?? limitsAt(this.#state.featureLevel);
-  }
-
-  /**
-   * Returns how many new peers the table can take. The limits are compared with the applied state, so some room is reserved for
-   * pending changes.
-   */
-  #roomFor(store: PeerStore, swarm: number): number {
-    const { table } = this.#state;
-    const peers = (store === table.peers4 ? this.#limits.peers4 : this.#limits.peers6) - store.peers;
-    const room = swarm < 0 ? Math.min(peers, this.#limits.swarms - table.swarms.size) : peers;
-    return room - UNDER_WAY_AT_MOST;
-  }
-
-  #isNearlyFull(store: PeerStore, swarm: number): boolean {
-    const { table } = this.#state;
-    const { peers4, peers6, swarms } = this.#limits;
-    if (swarm < 0 && table.swarms.size >= swarms * NEARLY_FULL) return true;
-    return store.peers >= (store === table.peers4 ? peers4 : peers6) * NEARLY_FULL;
-  }
 }
 
 export interface PeerInfoSenderOptions {
@@ -198,9 +204,8 @@ export interface PeerInfoSenderOptions {
   readonly counters: Counters;
   readonly serving: ServingSettings;
   readonly localPeers?: LocalPeers;
-  readonly limits?: SwarmTableLimits;
-  /** Returns true if the SQLite tables are so far behind the log that new peers must wait. */
-  readonly tablesAreBehind: () => boolean;
+  readonly room: TableRoom;
+  readonly feed: RenewalFeed;
 }
 
 export type Verdict = typeof ANSWER | typeof WAIT | typeof DROP | typeof REFUSED | typeof UNLISTED;
@@ -215,8 +220,5 @@ export const REFUSED = 3;
 /** The peer's address is at a limit, so the peer is not listed. Reply from memory, with the `warning` if the client can read one. */
 export const UNLISTED = 4;
 
-/** Until this share of the table is in use, a source may have all that its limits allow. */
-const NEARLY_FULL = 3 / 4;
-
-/** Upper bound for the number of operations in all groups together. */
-const UNDER_WAY_AT_MOST = 1 << 15;
+/** A large tracker logs a renewal of each peer once in this many intervals, so that its row in the tables does not grow too old. */
+export const LOGGED_RENEWAL_INTERVALS = 48;

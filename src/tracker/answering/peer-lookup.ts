@@ -55,8 +55,14 @@ export class PeerLookup {
     if (slot < 0 || store.isSeeder(swarm, slot) !== (announce.left === 0) || this.bringsName(announce)) return LOG;
     const silentSeconds = this.#silenceOf(store, now);
     if (silentSeconds <= this.#touchAfterSeconds) return NOTHING;
-    // A touch can be lost if the master fails, and this peer would then expire soon. Reply only after the log has the announce.
+    if (this.isFromBeforeTakeover(now - silentSeconds)) return LOG;
+    // The expiry of this peer may be in flight already, so its announce must follow that in the log.
     return silentSeconds <= this.#confirmAfterSeconds ? TOUCH : LOG;
+  }
+
+  /** Whether the master has not renewed a peer yet that was last seen at this time. */
+  protected isFromBeforeTakeover(seen: number): boolean {
+    return seen < this.#state.confirmBefore;
   }
 
   /** Returns true if the announce last located has a name that the log needs. */
@@ -83,11 +89,9 @@ export class PeerLookup {
    * Returns the seconds until the next announce. They differ from peer to peer and from content to content, so that a burst, such as that of a
    * restarted seedbox, does not return every interval.
    */
-  intervalFor({ infoHashWords, addressWords, family }: Announce): number {
-    const port = family === 4 ? 2 : 8;
-    const mixed = Math.imul(infoHashWords[4] ^ (addressWords[port - 1] << 16) ^ addressWords[port], 0x9e37_79b1);
+  intervalFor(announce: Announce): number {
     const spread = this.#spreadSeconds;
-    return this.serving.intervalSeconds - spread + (((mixed >>> 16) * (2 * spread + 1)) >>> 16);
+    return this.serving.intervalSeconds - spread + ((announce.lot * (2 * spread + 1)) >>> 16);
   }
 
   /** Returns how many peers the client asks for, up to `limit`. */
@@ -133,7 +137,7 @@ export class PeerLookup {
   #silenceOf(store: PeerStore, now: number): number {
     const { swarm } = this;
     const ofOldest = now - this.#state.table.oldestOf(swarm);
-    return ofOldest <= this.#touchAfterSeconds ? ofOldest : now - store.seen[store.startOf(swarm) + this.slot];
+    return ofOldest <= this.#touchAfterSeconds ? ofOldest : now - store.seenOf(swarm, this.slot);
   }
 
   /** Copies up to `wanted` peers from the slots `first` to `end - 1`, but not from `own`. @returns their number */
@@ -155,7 +159,7 @@ export class PeerLookup {
 export type Need = typeof NOTHING | typeof TOUCH | typeof LOG;
 /** The table shows all that the announce says. */
 export const NOTHING = 0;
-/** The log must learn that the peer is alive, but the reply need not wait for that. */
+/** The announce only renews the peer, and the reply need not wait for that. */
 export const TOUCH = 1;
 /** The reply must wait until the log has the announce. */
 export const LOG = 2;
@@ -165,7 +169,7 @@ const DEFAULT_NUM_WANT = 50;
 
 /** The intervals in replies differ from the setting by up to this share. */
 const SPREAD_SHARE_OF_INTERVAL = 1 / 10;
-/** An unchanged announce is logged only if the peer was last seen longer ago than this share of the interval. */
+/** An unchanged announce renews its peer only if that was last seen longer ago than this share of the interval. */
 const TOUCH_SHARE_OF_INTERVAL = 1 / 4;
 /** Peers expire after two intervals. After this many intervals of silence, reply only once the log has the announce. */
 const CONFIRM_SHARE_OF_INTERVAL = 3 / 2;

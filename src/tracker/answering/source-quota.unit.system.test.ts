@@ -11,6 +11,8 @@ import { FORGET_AFTER_SECONDS, type SwarmTable, type SwarmTableLimits } from '..
 import { Announce } from './announce.ts';
 import { LogGroups } from './log-group.ts';
 import { DROP, PeerInfoSender, UNLISTED, WAIT } from './peer-info-sender.ts';
+import { RenewalFeed } from './renewal-feed.ts';
+import { NO_SHORTAGES, TableRoom } from './table-room.ts';
 
 const LIMITS = { peers: 500, peersPerContent: 100 };
 
@@ -35,8 +37,8 @@ class Master {
       groups: this.groups,
       counters,
       serving: { ...DEFAULTS.serving, sourceLimits },
-      ...(limits && { limits }),
-      tablesAreBehind: () => false,
+      room: new TableRoom(state, NO_SHORTAGES, limits),
+      feed: new RenewalFeed(log, state),
     });
   }
 

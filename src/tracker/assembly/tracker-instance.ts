@@ -41,6 +41,7 @@ import { WebSocketFrontEnd } from '../front-ends/websocket/websocket-front-end.t
 import type { ServeClient } from '../threads/serve/serve-client.ts';
 import type { InstanceSettings, Tracker, TrackerMetrics } from '../tracker.ts';
 import { keepHandingOver } from './keep-handing-over.ts';
+import { lastRenewals } from './last-renewals.ts';
 import type { MorePorts } from './more-ports.ts';
 
 /** The instance has stopped, except for threads that wait for a disk. Only the disk can end that wait. */
@@ -240,7 +241,11 @@ export class TrackerInstance implements Tracker {
   async content(sha1: string, query: Parameters<Tracker['content']>[1]) {
     const content = await this.#queries.one(sha1, query);
     if (content === undefined) return undefined;
-    const peers = content.peers.map((peer) => ({ ...peer, lastSeen: this.#unixTimeMs(peer.lastSeen) }));
+    const renewed = await lastRenewals(this.#parts.serve, content);
+    const peers = content.peers.map((peer, at) => ({
+      ...peer,
+      lastSeen: this.#unixTimeMs(Math.max(peer.lastSeen, renewed[at] ?? 0)),
+    }));
     return { ...this.#withDate(content), peers };
   }
 

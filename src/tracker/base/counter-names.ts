@@ -17,7 +17,7 @@ export const COUNTERS = {
   touchesLogged: 'announces logged only to update when the peer was last seen',
   peersExpired: 'peers proposed for expiry',
   refusedByAdmission: 'announces refused by the admission lists',
-  refusedWhileFull: 'announces dropped: the tables are full or too far behind the log',
+  refusedWhileFull: 'announces dropped: the tables or the memory are full, or the tables are too far behind the log',
   peersNotListed: 'announces answered without listing the peer: its address already has too many peers',
   batchesProposed: 'batches proposed to the log',
   batchesApplied: 'batches applied to the swarm table',
@@ -38,6 +38,7 @@ export const COUNTERS = {
   httpsRefused: 'HTTPS connections closed unserved: too many were waiting for a handshake',
   multicastRequests: 'UDP datagrams received from the multicast group',
   multicastReplies: 'replies to requests from the multicast group, except those that waited for an election',
+  renewals: 'announces that only updated when the peer was last seen, in the log or outside it',
 } as const;
 
 export type CounterName = keyof typeof COUNTERS;

@@ -22,6 +22,8 @@ export const LEVELS = {
   largeTable: 3,
   /** Release 0.4.0: a private tracker knows its clients by peer ID, lists them, and has further rules (state/users/README.md). */
   presentClients: 4,
+  /** Release 0.8.0: renewals outside the log, with the operation TAKEOVERS and its table (answering/lifetimes.ts). */
+  unloggedRenewals: 5,
 } as const;
 
 /** The highest level that this program supports. */

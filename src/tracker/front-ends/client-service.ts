@@ -6,6 +6,8 @@ import { LocalPeers } from '../answering/local-peers.ts';
 import { LogGroups } from '../answering/log-group.ts';
 import { PeerInfoSender, type PeerInfoSenderOptions } from '../answering/peer-info-sender.ts';
 import { forEachTouch } from '../answering/reader-touches.ts';
+import { RenewalFeed } from '../answering/renewal-feed.ts';
+import { type Shortages, TableRoom } from '../answering/table-room.ts';
 import { PrivateGate } from '../answering/users/private-gate.ts';
 import { countLatency, LATENCY_COMMIT } from '../base/counters.ts';
 import { AdminRequests } from '../forwarding/admin-requests.ts';
@@ -24,6 +26,8 @@ export class ClientService {
   readonly http: HttpHandler;
   readonly admin: AdminRequests;
   readonly localPeers: LocalPeers;
+  readonly room: TableRoom;
+  readonly #feed: RenewalFeed;
   readonly #log: ReplicatedLog;
   readonly #applied: AppliedIndex;
   readonly #forwarder: RequestForwarder;
@@ -36,7 +40,7 @@ export class ClientService {
   readonly #udp: Omit<UdpFrontEndOptions, 'socket' | 'hold'>;
 
   constructor(options: ClientServiceOptions) {
-    const { log, state, applied, counters } = options;
+    const { log, state, applied, counters, shortages } = options;
     const groups = new LogGroups(log, state.clock);
     groups.onSettled((group, error) => {
       if (!error) countLatency(counters, LATENCY_COMMIT, performance.now() - groups.proposedAt(group), 1);
@@ -48,8 +52,10 @@ export class ClientService {
     localPeers.follow(log.status);
     log.on('members', (status) => localPeers.follow(status));
     this.localPeers = localPeers;
-    const sender = new PeerInfoSender({ ...options, groups, localPeers });
-    const privateGate = new PrivateGate({ ...options, sender, groups });
+    this.room = new TableRoom(state, shortages);
+    this.#feed = new RenewalFeed(log, state);
+    const sender = new PeerInfoSender({ ...options, groups, localPeers, room: this.room, feed: this.#feed });
+    const privateGate = new PrivateGate({ ...options, sender, groups, tablesAreBehind: shortages.tablesAreBehind });
     const common = { state, sender, privateGate, groups, counters };
     const late = new LateDatagrams(this.#stalls, state.users, counters);
     const forwarder = new RequestForwarder(log, counters, late);
@@ -130,6 +136,7 @@ export class ClientService {
     this.http.refuseLate();
     this.#udp.privateGate.turn();
     this.groups.sendOldTouches(this.#touchWaitMs);
+    this.#feed.send();
     this.#publish();
   }
 
@@ -173,7 +180,8 @@ export class ClientService {
   }
 }
 
-export interface ClientServiceOptions extends Omit<PeerInfoSenderOptions, 'groups' | 'localPeers'> {
+export interface ClientServiceOptions extends Pick<PeerInfoSenderOptions, 'state' | 'counters' | 'serving'> {
+  readonly shortages: Shortages;
   readonly log: ReplicatedLog;
   readonly applied: AppliedIndex;
 }

@@ -11,6 +11,8 @@ export class ServedState {
   featureLevel: number = LEVELS.first;
   /** Undefined until the cluster has a secret. */
   connectionIds: ConnectionIds | undefined;
+  /** The renewal of a peer that was last seen before this second must be committed before the reply, see answering/lifetimes.ts. */
+  confirmBefore = 0;
 
   constructor(table: SwarmTable) {
     this.table = table;

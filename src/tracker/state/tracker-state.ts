@@ -17,11 +17,13 @@ import {
   OP_PRIVATE,
   OP_SECRET,
   OP_STOP,
+  OP_TAKEOVERS,
   OP_TOUCH,
   operationLength,
   PEER_ADDRESS,
   PEER_FLAGS,
   PEER_INFO_HASH,
+  takeoversAt,
   viewOf,
 } from '../base/log/operations.ts';
 import { StateHash } from '../swarms/state-hash.ts';
@@ -42,6 +44,8 @@ export class TrackerState extends ServedState implements StateMachine {
   batches = 0;
   /** Completed downloads in these batches. */
   downloads = 0;
+  /** When masters took over recently, in seconds of cluster time, oldest first. See answering/lifetimes.ts. */
+  takeovers: readonly number[] = [];
 
   // Buffers for operands, aligned as the table requires.
   readonly #hash = new Int32Array(5);
@@ -59,7 +63,17 @@ export class TrackerState extends ServedState implements StateMachine {
    * same log position have the same hash, whether they applied the log or loaded a snapshot.
    */
   get stateHash(): string {
-    return StateHash.ofAll([this.table.hash, this.admission.hash, this.users.hash]);
+    const { table, admission, users } = this;
+    const peers = this.renewsInMemory ? table.peersHash : table.timedPeersHash;
+    return StateHash.ofAll([table.swarmsHash, peers, admission.hash, users.hash]);
+  }
+
+  /**
+   * True from the first operation TAKEOVERS on. Each instance then has its own idea of when a peer was last seen, so that time is no
+   * longer part of the state hash.
+   */
+  get renewsInMemory(): boolean {
+    return this.takeovers.length > 0;
   }
 
   /** Returns to the initial state, so that another state can be loaded. Keeps the memory for it. */
@@ -68,6 +82,7 @@ export class TrackerState extends ServedState implements StateMachine {
     this.admission.clear();
     this.users.clear();
     this.clock.reset();
+    this.takeovers = [];
     this.connectionIds = undefined;
   }
 
@@ -83,6 +98,18 @@ export class TrackerState extends ServedState implements StateMachine {
       at += length;
     }
     this.batches++;
+  }
+
+  /** Applies TOUCH operations that did not come through the log. @throws {BatchError} */
+  applyRenewals(batch: Uint8Array): void {
+    const view = viewOf(batch);
+    // This instance may become the master, and no sign of life may be later than its takeover.
+    const seen = Math.floor(Math.min(batchTime(batch, view), this.clock.now()) / 1000);
+    for (let at = BATCH_HEADER_BYTES; at < batch.length; ) {
+      const length = operationLength(batch, at);
+      if (batch[at] === OP_TOUCH) this.#applyToPeer(batch, view, at, length, seen);
+      at += length;
+    }
   }
 
   /** @param key the key for connection IDs, 16 bytes */
@@ -128,6 +155,9 @@ export class TrackerState extends ServedState implements StateMachine {
         return;
       case OP_PRIVATE:
         this.users.apply(batch, at, now);
+        return;
+      case OP_TAKEOVERS:
+        this.takeovers = takeoversAt(batch, at);
         return;
       case OP_SECRET:
         this.setSecret(batch.slice(at + 1, at + 17));

@@ -197,6 +197,16 @@ export class PeerStore {
     }
   }
 
+  /** Returns when a peer was last seen, in seconds of cluster time. */
+  seenOf(swarm: number, slot: number): number {
+    return this.seen[this.startOf(swarm) + slot];
+  }
+
+  /** Changes that time without the table's hashes. */
+  renew(swarm: number, slot: number, seen: number): void {
+    this.seen[this.startOf(swarm) + slot] = seen;
+  }
+
   isSeeder(swarm: number, slot: number): boolean {
     return slot < this.seedersOf(swarm);
   }

@@ -8,17 +8,20 @@ import { COMPLETED, EMPTY_SINCE, NAME_TAG, OLDEST, RECORD_WORDS } from './swarm-
 import { TableMemory } from './table-memory.ts';
 
 /**
- * Holds in memory which peers have which content. Only committed log entries change it.
+ * Holds in memory which peers have which content. Only committed log entries change that.
  *
- * Every change depends only on the state and the operation, so replicas that apply the same log are equal. They can
- * compare `hash`, which has 64 bits.
+ * Every change depends only on the state and the operation, so replicas that apply the same log have the same swarms and peers. They
+ * can compare their hashes.
  */
 export class SwarmTable {
   readonly memory: TableMemory;
   readonly swarms: InfoHashIndex;
   readonly peers4: PeerStore;
   readonly peers6: PeerStore;
-  readonly hash = new StateHash();
+  readonly swarmsHash = new StateHash();
+  readonly peersHash = new StateHash();
+  /** Also covers when the peers were last seen, as in releases up to 0.7.0. It means nothing after `PeerStore.renew`. */
+  readonly timedPeersHash = new StateHash();
   /** The records of the swarms (see swarm-record.ts). */
   #records: Int32Array;
 
@@ -70,9 +73,9 @@ export class SwarmTable {
     return this.#records[swarm * RECORD_WORDS + EMPTY_SINCE];
   }
 
-  /** `hash` in hexadecimal. */
+  /** The hash of the swarms and their peers, in hexadecimal. */
   get stateHash(): string {
-    return StateHash.ofAll([this.hash]);
+    return StateHash.ofAll([this.swarmsHash, this.timedPeersHash]);
   }
 
   /** Empties the table. Keeps the memory for later entries. */
@@ -80,7 +83,9 @@ export class SwarmTable {
     this.swarms.clear();
     this.peers4.clear();
     this.peers6.clear();
-    this.hash.clear();
+    this.swarmsHash.clear();
+    this.peersHash.clear();
+    this.timedPeersHash.clear();
   }
 
   /**
@@ -132,11 +137,13 @@ export class SwarmTable {
       this.#togglePeer(swarm, store, words, at, seeder, seen, 1);
       return;
     }
-    const position = store.startOf(swarm) + slot;
-    this.#togglePeer(swarm, store, words, at, wasSeeder, store.seen[position], -1);
-    store.seen[position] = seen;
+    const before = store.seenOf(swarm, slot);
+    // A renewal may have overtaken the log.
+    const latest = Math.max(before, seen);
+    this.#togglePeer(swarm, store, words, at, wasSeeder, before, -1);
+    store.renew(swarm, slot, latest);
     if (wasSeeder !== seeder) store.changeSides(swarm, slot);
-    this.#togglePeer(swarm, store, words, at, seeder, seen, 1);
+    this.#togglePeer(swarm, store, words, at, seeder, latest, 1);
   }
 
   /** Updates when a peer was last seen. Does nothing if the peer is not in the swarm. */
@@ -149,7 +156,7 @@ export class SwarmTable {
   remove(swarm: number, store: PeerStore, words: Uint16Array, at: number, cutoff: number, now: number): void {
     const slot = store.find(swarm, words, at);
     if (slot < 0) return;
-    const seen = store.seen[store.startOf(swarm) + slot];
+    const seen = store.seenOf(swarm, slot);
     if (seen > cutoff) return;
     this.#togglePeer(swarm, store, words, at, store.isSeeder(swarm, slot), seen, -1);
     store.remove(swarm, slot);
@@ -182,7 +189,7 @@ export class SwarmTable {
     this.#toggleSwarm(swarm, 1);
   }
 
-  /** Adds (sign 1) or removes (-1) a peer's digest in the state hash. */
+  /** Adds (sign 1) or removes (-1) a peer's digest in the hashes. */
   #togglePeer(
     swarm: number,
     store: PeerStore,
@@ -195,14 +202,14 @@ export class SwarmTable {
     let a = digestOfSwarm(this.#records, swarm);
     for (let word = 0; word < store.stride; word++) a = mix(a, words[at + word]);
     a = mix(a, seeder ? 1 : 2);
-    a = mix(a, seen);
-    this.hash.toggle(a, sign);
+    this.peersHash.toggle(a, sign);
+    this.timedPeersHash.toggle(mix(a, seen), sign);
   }
 
   #toggleSwarm(swarm: number, sign: 1 | -1): void {
     const nameTag = this.#records[swarm * RECORD_WORDS + NAME_TAG];
     const a = mix(mix(digestOfSwarm(this.#records, swarm), this.completedOf(swarm)), nameTag);
-    this.hash.toggle(a, sign);
+    this.swarmsHash.toggle(a, sign);
   }
 }
 

@@ -10,6 +10,7 @@ import {
   type TrackerReply,
 } from '../../bittorrent/bep15.ts';
 import { NotMasterError, UncertainError } from '../../cluster/replicated-log.ts';
+import { NO_SHORTAGES } from '../answering/table-room.ts';
 import { DEFAULTS, type SourceLimits } from '../base/configuration.ts';
 import { newCounters } from '../base/counters.ts';
 import { ClientService } from '../front-ends/client-service.ts';
@@ -37,7 +38,7 @@ export class TestInstance {
     state.setSecret(new Uint8Array(16));
     const serving = { ...DEFAULTS.serving, sourceLimits, intervalSeconds: 600 };
     const options = { log, state, applied, counters, serving };
-    this.service = new ClientService({ ...options, tablesAreBehind: () => false });
+    this.service = new ClientService({ ...options, shortages: NO_SHORTAGES });
     this.service.serve(this.socket);
     this.service.serveGroup(this.group, this.socket, () => true);
   }

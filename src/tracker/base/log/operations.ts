@@ -21,12 +21,13 @@
  * SHARED           info-hash 20, flags 1,                           the date of the content, and the place where it
  *                  then if published: place 32, time 8              is shared (tables/sharing-dates.ts)
  * PRIVATE          kind 1, length 4, the rest                       users and traffic (private-operations.ts)
+ * TAKEOVERS        count 1, as many times 4                         replaces the times of takeovers (lifetimes.ts)
  * ```
  *
  * Release 0.1.0 stops when it reads SHARED or an operation that is not in this list. Write a new one only from a new
  * feature level on, see feature-levels.ts.
  *
- * Sizes are float64 (exact to 2^53; `left` beyond that is clamped). Cutoffs are seconds of cluster time.
+ * Sizes are float64 (exact to 2^53; `left` beyond that is clamped). Cutoffs and times are seconds of cluster time.
  */
 
 import { PATH_KEY_BYTES, PUBLICATION_SIGNATURE } from '../../../bittorrent/publication.ts';
@@ -49,6 +50,10 @@ export const OP_SECRET = 10;
 export const OP_SHARED = 11;
 export const OP_DOWNLOADS = 12;
 export const OP_PRIVATE = 13;
+export const OP_TAKEOVERS = 14;
+
+/** The most times in TAKEOVERS. */
+export const MAX_TAKEOVERS = 64;
 
 /** Bytes of PRIVATE up to the end of its length, which includes them. */
 export const PRIVATE_HEAD_BYTES = 6;
@@ -220,6 +225,16 @@ export class BatchWriter {
     if (publication) this.#copy(publication, 0, PUBLICATION_SIGNATURE);
   }
 
+  /** @param times 1 to MAX_TAKEOVERS, oldest first */
+  takeovers(times: readonly number[]): void {
+    this.#code(OP_TAKEOVERS);
+    this.#bytes[this.#length++] = times.length;
+    for (const time of times) {
+      this.#view.setUint32(this.#length, time, true);
+      this.#length += 4;
+    }
+  }
+
   /** Writes an operation that is encoded already. The batch must have room for all `length` bytes. */
   encoded(operation: Uint8Array, length: number): void {
     this.#copy(operation, 0, length);
@@ -299,6 +314,8 @@ function lengthByCode(batch: Uint8Array, at: number): number {
       return 17;
     case OP_SHARED:
       return batch[at + SHARED_FLAGS] & SHARED_PUBLISHED ? SHARED_PLACE + PUBLICATION_SIGNATURE : SHARED_PLACE;
+    case OP_TAKEOVERS:
+      return 2 + 4 * (batch[at + 1] ?? 0);
     case OP_PRIVATE: {
       const length = batch[at + 2] | (batch[at + 3] << 8) | (batch[at + 4] << 16) | (batch[at + 5] << 24);
       return Math.max(length >>> 0, PRIVATE_HEAD_BYTES);
@@ -306,6 +323,12 @@ function lengthByCode(batch: Uint8Array, at: number): number {
     default:
       throw new BatchError(`operation ${batch[at]} at byte ${at} is unknown to this version; upgrade the program`);
   }
+}
+
+/** Returns the times of the operation TAKEOVERS at `at`. */
+export function takeoversAt(batch: Uint8Array, at: number): number[] {
+  const view = viewOf(batch);
+  return Array.from({ length: batch[at + 1] }, (_, number) => view.getUint32(at + 2 + 4 * number, true));
 }
 
 export function viewOf(bytes: Uint8Array): DataView {

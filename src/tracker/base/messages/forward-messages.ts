@@ -31,6 +31,11 @@ export const KIND_BROWSERS = 7;
 /** Between any two instances, see threads/inspection/activity-messages.ts. */
 export const KIND_ACTIVITY_QUESTION = 8;
 export const KIND_ACTIVITY_REPORT = 9;
+/** From the master to all others, see answering/renewal-feed.ts. */
+export const KIND_RENEWALS = 10;
+/** Between any two instances, see threads/inspection/last-seen-survey.ts. */
+export const KIND_LAST_SEEN_QUESTION = 11;
+export const KIND_LAST_SEEN_ANSWER = 12;
 
 /** A request that is not a datagram. */
 export type ForwardedRequest = HttpRequest | AdminRequest;

@@ -48,6 +48,9 @@ function* loadPages(path: string, state: TrackerState): Generator<void, bigint> 
       admission.mode = meta.admissionMode;
       if (meta.secret) state.setSecret(meta.secret);
     },
+    takeovers(times) {
+      state.takeovers = times;
+    },
     users: (db) => loadUsers(db, state.users, now),
     admission: (list, infoHash) => admission.add(list, infoHash),
     swarm(infoHash, completed, name, size) {

@@ -22,17 +22,20 @@ import {
   OP_SECRET,
   OP_SHARED,
   OP_STOP,
+  OP_TAKEOVERS,
   OP_TOUCH,
   operationLength,
   PEER_ADDRESS,
   PEER_FLAGS,
   PEER_INFO_HASH,
+  takeoversAt,
   viewOf,
 } from '../../base/log/operations.ts';
 import { PrivateWriter } from '../users/private-writer.ts';
 import { idHead, idTail, ipv4PeerId, ipv6PeerId, type PeerId } from './peer-id.ts';
 import { SharingDates } from './sharing-dates.ts';
 import { endOfRun, SEQUENCES, sequenceOf, sortBy, sortKey, sortValue } from './sort-keys.ts';
+import { writeTakeovers } from './takeovers.ts';
 import { prepareWriting, type WriterStatements } from './writer-statements.ts';
 
 /**
@@ -45,6 +48,7 @@ import { prepareWriting, type WriterStatements } from './writer-statements.ts';
  * The caller opens the transaction.
  */
 export class DatabaseWriter {
+  readonly #db: DatabaseSync;
   readonly #statements: WriterStatements;
   readonly #dates: SharingDates;
   readonly #private: PrivateWriter;
@@ -69,6 +73,7 @@ export class DatabaseWriter {
 
   /** @param maxOperations to sort together, at most SEQUENCES. Further ones are applied in another round of the same transaction */
   constructor(db: DatabaseSync, maxOperations = SEQUENCES) {
+    this.#db = db;
     this.#maxOperations = maxOperations;
     this.#statements = prepareWriting(db);
     this.#dates = new SharingDates(db);
@@ -307,6 +312,9 @@ export class DatabaseWriter {
         break;
       case OP_PRIVATE:
         this.#private.add(batch, at);
+        break;
+      case OP_TAKEOVERS:
+        writeTakeovers(this.#db, takeoversAt(batch, at));
         break;
       case OP_SECRET:
         this.#statements.secret.run(batch.subarray(at + 1, at + 17));

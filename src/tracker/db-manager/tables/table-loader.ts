@@ -7,6 +7,7 @@ import { HASH_WORDS } from '../../swarms/info-hash-index.ts';
 import { JoinedColumn, joined } from '../sql/joined-column.ts';
 import { IPV4_ID_END } from './peer-id.ts';
 import { TABLES_FORMAT } from './schema.ts';
+import { readTakeovers } from './takeovers.ts';
 
 /** All state that does not belong to a swarm. */
 export interface TablesMeta {
@@ -27,6 +28,7 @@ export interface TablesMeta {
 export interface TablesSink {
   /** Called first. */
   meta(meta: TablesMeta): void;
+  takeovers(times: readonly number[]): void;
   /** Reads the tables of a private tracker itself, with pauses. */
   users?(db: DatabaseSync): Iterable<void>;
   admission(list: number, infoHash: Uint8Array): void;
@@ -67,6 +69,7 @@ export function* loadTablesInPages(path: string, sink: TablesSink): Generator<vo
     db.exec(`PRAGMA mmap_size = ${MAPPED_BYTES}`);
     db.exec('BEGIN');
     sink.meta(readMeta(db));
+    sink.takeovers(readTakeovers(db));
     yield* sink.users?.(db) ?? [];
     loadAdmission(db, sink);
     yield* loadSwarms(db, sink);

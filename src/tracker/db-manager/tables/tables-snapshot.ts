@@ -14,6 +14,7 @@ import { prepareTablesLike } from '../users/private-tables.ts';
 import { MIGRATIONS, TABLES_FORMAT } from './schema.ts';
 import { createSharingDates, hasSharingDates } from './sharing-dates.ts';
 import { readMeta } from './table-loader.ts';
+import { readTakeovers, writeTakeovers } from './takeovers.ts';
 
 // A snapshot of the tables is sent to an instance that lacks the beginning of the log. It is a copy of the SQLite file, so the
 // receiver can copy the b-trees as they are instead of sorting all rows again.
@@ -109,12 +110,15 @@ function takeOver(db: DatabaseSync): void {
     const hasDates = hasSharingDates(db, 'snapshot');
     if (hasDates) createSharingDates(db);
     prepareTablesLike(db, 'snapshot');
+    db.exec('DROP TABLE IF EXISTS main.TAKEOVER');
     for (const { name } of db.prepare(`SELECT name FROM main.sqlite_schema WHERE type = 'table'`).all()) {
       db.exec(`DELETE FROM main."${name}"`);
       if (name === 'SHARED' && !hasDates) continue;
       // Between equal definitions SQLite copies b-trees row by row as they are stored, indexes too.
       db.exec(`INSERT INTO main."${name}" SELECT * FROM snapshot."${name}"`);
     }
+    const takeovers = readTakeovers(db, 'snapshot');
+    if (takeovers.length > 0) writeTakeovers(db, takeovers);
     db.exec('COMMIT');
   } catch (error) {
     if (db.isTransaction) db.exec('ROLLBACK');

@@ -41,6 +41,8 @@ export interface ServeCalls {
   judge(infoHashes: readonly string[]): Verdict;
   useCertificate(certificate: Certificate): void;
   activity(): MemberActivity[];
+  /** When the peers with these compact addresses were last seen, in seconds of cluster time; 0 for an unknown one. */
+  lastSeen(infoHash: Uint8Array, addresses: readonly Uint8Array[]): number[];
   agreement(): MemberAgreement[];
 }
 

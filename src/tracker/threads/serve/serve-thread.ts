@@ -6,6 +6,7 @@ import { keepCompiledCode } from '../../../runtime/compiled-code.ts';
 import { Logger } from '../../../runtime/logger.ts';
 import { answerCalls, notify, reportFailure } from '../../../runtime/threads/answer-calls.ts';
 import { EXPIRY_TURN_MS, Expiry } from '../../answering/expiry.ts';
+import { Lifetimes } from '../../answering/lifetimes.ts';
 import { MasterDuties } from '../../answering/master-duties.ts';
 import {
   COUNTER,
@@ -29,6 +30,7 @@ import { IdleMemory } from '../../state/idle-memory.ts';
 import { TrackerState } from '../../state/tracker-state.ts';
 import { ActivitySurvey, ownActivity } from '../inspection/activity-survey.ts';
 import { compareWithMembers } from '../inspection/agreement.ts';
+import { LastSeenSurvey } from '../inspection/last-seen-survey.ts';
 import { becomePrivate } from './become-private.ts';
 import { type EntranceParts, type Entrances, openEntrances } from './entrances.ts';
 import { Replica } from './replica.ts';
@@ -97,17 +99,22 @@ function startAnswering(loaded: Loaded) {
   const { counters, serving } = options;
   const tables = new TablesProgress(options.progress);
   const lag = new TablesLag(tables);
-  const service = new ClientService({ log, state, applied, counters, serving, tablesAreBehind: () => lag.isTooLarge });
-  const expiry = new Expiry(state.table, service.groups, counters, serving.intervalSeconds);
+  const shortages = { tablesAreBehind: () => lag.isTooLarge, memory: () => 'enough' as const };
+  const service = new ClientService({ log, state, applied, counters, serving, shortages });
+  const { groups, room } = service;
+  const { intervalSeconds } = serving;
+  const lifetimes = new Lifetimes({ log, state, groups, intervalSeconds });
+  const expiry = new Expiry({ state, groups, counters, lifetimes, room, intervalSeconds });
   const duties = new MasterDuties(log, state, expiry);
   const askForPrivacy = becomePrivate(state.users, (request) => service.admin.ask(request), logger);
   const survey = new ActivitySurvey(log, () => ownActivity(counters, log));
+  const lastSeen = new LastSeenSurvey(log, state);
   const replica = new Replica({ log, state, applied, lag }, () => {
     duties.giveSecret();
     service.answerHeld();
   });
   log.subscribe(applied.value, replica, { inGroups: 'as-slave' });
-  return { ...loaded, tables, service, duties, askForPrivacy, survey, replica };
+  return { ...loaded, tables, service, duties, askForPrivacy, survey, lastSeen, replica };
 }
 
 /** Begins the turns, and answers the main thread until that ends this one. */
@@ -131,6 +138,7 @@ function serve(parts: Running): void {
       ask: (request) => service.admin.ask(request),
       judge: (infoHashes) => verdictOf(parts.state, infoHashes),
       activity: () => parts.survey.ask(),
+      lastSeen: (infoHash, addresses) => parts.lastSeen.ask(infoHash, addresses),
       agreement: () => compareWithMembers(log, parts.applied, replica.hashes),
     },
     () => stop(parts, turns),

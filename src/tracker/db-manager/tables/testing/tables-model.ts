@@ -16,6 +16,7 @@ import {
   OP_SECRET,
   OP_SHARED,
   OP_STOP,
+  OP_TAKEOVERS,
   OP_TOUCH,
   operationLength,
   SHARED_FIRST,
@@ -23,6 +24,7 @@ import {
   SHARED_PLACE,
   SHARED_PUBLISHED,
   SHARED_TIME,
+  takeoversAt,
   viewOf,
 } from '../../../base/log/operations.ts';
 
@@ -40,6 +42,7 @@ export class TablesModel {
   time = 0;
   mode = 0;
   secret = '';
+  takeovers: readonly number[] = [];
   readonly #listed = new Set<string>();
   readonly #swarms = new Map<string, { completed: number; name: Uint8Array | undefined; size: number }>();
   readonly #dates = new Map<string, SharingDate>();
@@ -68,6 +71,9 @@ export class TablesModel {
         return;
       case OP_SECRET:
         this.secret = Buffer.from(bytes.subarray(1, 17)).toString('hex').toUpperCase();
+        return;
+      case OP_TAKEOVERS:
+        this.takeovers = takeoversAt(bytes, 0);
         return;
       case OP_FORGET: {
         const sha1 = formatInfoHash(bytes, 1);
@@ -174,6 +180,7 @@ export class TablesModel {
   loaded(): string[] {
     return [
       `meta ${this.time} ${this.mode} ${this.secret.toLowerCase() || 'none'}`,
+      `takeovers ${this.takeovers}`,
       ...this.admission().map((line) => `listed ${line}`),
       ...[...this.#swarms].map(([sha1, { completed, name, size }]) => {
         return `swarm ${sha1} ${completed} ${name ? Buffer.from(name).toString('hex') : 'none'} ${name ? size : ''}`;

@@ -80,6 +80,14 @@ const operation: fc.Arbitrary<Write> = fc.oneof(
   ...onPeers,
   {
     weight: 1,
+    arbitrary: fc.subarray([1, 9, 2 ** 31 - 2], { minLength: 1 }).map(
+      (times): Write =>
+        (w) =>
+          w.takeovers(times),
+    ),
+  },
+  {
+    weight: 1,
     arbitrary: fc.tuple(hash, fc.constantFrom(-1, 0, 2 ** 40, 2 ** 60), fc.constantFrom(...NAMES)).map(
       ([h, size, name]): Write =>
         (w) =>
@@ -194,6 +202,7 @@ export function reload(path: string): string[] {
     bytes ? Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('hex') : 'none';
   loadTables(path, {
     meta: (meta) => lines.push(`meta ${meta.clusterTimeMs} ${meta.admissionMode} ${hex(meta.secret)}`),
+    takeovers: (times) => lines.push(`takeovers ${times}`),
     admission: (list, infoHash) => lines.push(`listed ${list} ${hex(infoHash)}`),
     swarm: (infoHash, completed, name, size) =>
       lines.push(`swarm ${hex(infoHash)} ${completed} ${hex(name)} ${name ? size : ''}`),

@@ -7,7 +7,7 @@ import {
   OP_ANNOUNCE,
   OP_TOUCH,
 } from '../../src/tracker/base/log/operations.ts';
-import type { IndexedBatch } from '../../src/tracker/db-manager/tables/database.ts';
+import type { IndexedBatch } from '../../src/tracker/db-manager/tables/visit-operations.ts';
 import { mix } from '../../src/tracker/swarms/state-hash.ts';
 
 export const CHANGES_PER_ENTRY = 50;

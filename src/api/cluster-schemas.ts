@@ -42,7 +42,7 @@ export const MemberSchema = z
     // Older instances do not send this field; newer ones may send other kinds of problems.
     problems: z.array(z.string()).default([]).meta({
       description:
-        'Problems of a member that is alive: disk-hangs, not-serving, older-data, old-program, etcd-full, etcd-filling',
+        'Problems of a member that is alive: disk-hangs, not-serving, older-data, old-program, etcd-full, etcd-filling, memory-low, memory-full',
     }),
     supportedLevel: count
       .nullable()

@@ -192,6 +192,8 @@ const PROBLEMS: Readonly<Record<MemberProblem, string>> = {
   'etcd-full': 'cannot store changes, because etcd is full: make room in etcd, then run `etcdctl alarm disarm`',
   'etcd-filling':
     'sees that etcd has used 70 % of its quota: let etcd compact (--auto-compaction-retention), or raise its --quota-backend-bytes',
+  'memory-low': 'has used 70 % of its memory limit: give it more memory before new peers must wait',
+  'memory-full': 'has used 80 % of its memory limit, so new peers must wait: give it more memory',
 };
 
 const RECOVERIES: Readonly<Record<MemberProblem, string>> = {
@@ -201,6 +203,8 @@ const RECOVERIES: Readonly<Record<MemberProblem, string>> = {
   'old-program': 'no longer meets a cluster that is too new for its program',
   'etcd-full': 'can store changes in etcd again',
   'etcd-filling': 'sees that etcd has enough room again',
+  'memory-low': 'has enough memory again',
+  'memory-full': 'has memory for new peers again',
 };
 
 function afterLoss(ms: number | undefined): string {

@@ -132,8 +132,21 @@ export type MemberConnection = 'multicast' | 'unicast' | 'broker' | 'etcd';
  * - `old-program`: it cannot join the cluster, because its program does not support the cluster's feature level.
  * - `etcd-full`: etcd refuses its writes, because etcd has reached its quota.
  * - `etcd-filling`: etcd has used most of its quota.
+ * - `memory-low`: it has used most of its memory limit.
+ * - `memory-full`: it has no room for more data. This comes in addition to `memory-low`.
  */
-export type MemberProblem = 'disk-hangs' | 'not-serving' | 'older-data' | 'old-program' | 'etcd-full' | 'etcd-filling';
+export type MemberProblem =
+  | 'disk-hangs'
+  | 'not-serving'
+  | 'older-data'
+  | 'old-program'
+  | 'etcd-full'
+  | 'etcd-filling'
+  | 'memory-low'
+  | 'memory-full';
+
+export const MEMORY_LEVELS = ['enough', 'low', 'full'] as const;
+export type MemoryLevel = (typeof MEMORY_LEVELS)[number];
 
 /** Returns true if a member only reports this problem, which all members share. */
 export function concernsEtcd(problem: string): boolean {

@@ -15,6 +15,12 @@ export function ownResources(): Resources {
   return { cores: availableParallelism(), memoryBytes: Math.min(ownLimitBytes, cgroupMemoryBytes(), totalmem()) };
 }
 
+/** Returns the memory of the process that the system cannot take back. Outside Linux, this includes the files that it has mapped. */
+export function usedMemoryBytes(): number {
+  const kib = /^RssAnon:\s*(\d+)/m.exec(textOf('/proc/self/status'))?.[1];
+  return kib === undefined ? process.memoryUsage.rss() : Number(kib) * 1024;
+}
+
 /**
  * Returns the lowest memory limit of the process's cgroup and its parents; infinity if there is none. In a cgroup namespace of
  * version 2, the parents outside the namespace cannot be read.

@@ -30,7 +30,7 @@ import type { Tracker } from './tracker.ts';
 export async function startTracker(configuration: Configuration): Promise<Tracker> {
   const opened: { close(): Promise<void> | void }[] = [];
   try {
-    const { member, listening, serving, logging } = configuration;
+    const { member, listening, serving, storing, logging } = configuration;
     const logger = new Logger(logging, 'serve');
     // Node's thread pool inherits the priority of the first thread that uses it. Use it here, before the log thread does, since
     // that thread runs at a higher priority.
@@ -42,7 +42,7 @@ export async function startTracker(configuration: Configuration): Promise<Tracke
     const client = await LogClient.connect(log.connect());
     opened.unshift(client);
     const tables = join(member.folder, 'tracker.db');
-    const database = await DbManager.start(tables, log.connect(), logging);
+    const database = await DbManager.start(tables, log.connect(), logging, storing);
     opened.unshift(database);
     const counters = newCounters();
     const serveThreads = (await hasNativeSockets()) ? listening.serveThreads : 1;
@@ -58,6 +58,7 @@ export async function startTracker(configuration: Configuration): Promise<Tracke
       const options = {
         listening: { ...listening, hosts, port },
         serving,
+        storing,
         https,
         patienceMs,
         tables,

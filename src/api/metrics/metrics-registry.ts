@@ -215,6 +215,8 @@ const PROBLEMS: readonly MemberProblem[] = [
   'old-program',
   'etcd-full',
   'etcd-filling',
+  'memory-low',
+  'memory-full',
 ];
 
 /** `udpBadConnectionId` -> `udp_bad_connection_id`. */

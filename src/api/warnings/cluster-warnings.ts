@@ -183,6 +183,10 @@ function problemOf(problem: string, member: Member, cluster: KnownCluster, track
         cause: 'cannot join the cluster, because its program is too old',
         advice: phrase`upgrade the program, ${UPGRADE}`,
       };
+    case 'memory-low':
+      return { cause: 'has used most of its memory limit', advice: MORE_MEMORY };
+    case 'memory-full':
+      return { cause: 'has no memory for more peers, so new ones must wait', advice: MORE_MEMORY };
     default:
       return {
         cause: `has the problem ${problem}, which this release does not know`,
@@ -191,6 +195,7 @@ function problemOf(problem: string, member: Member, cluster: KnownCluster, track
   }
 }
 
+const MORE_MEMORY = phrase`give it more memory, and restart it`;
 const UPGRADE = phrase`for example with ${command('apt install ./swarmkeeper_VERSION_ARCHITECTURE.deb')}`;
 
 /** Each member reports these, but one warning is enough. */

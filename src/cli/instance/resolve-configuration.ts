@@ -3,6 +3,7 @@ import type { AccessSettings } from '../../api/access/api-access.ts';
 import { API_DEFAULTS, type ApiSettings } from '../../api/tracker/api-settings.ts';
 import { newHandshakeCounts } from '../../net/tls/handshake-counts.ts';
 import type { LogLevel, LogSettings } from '../../runtime/logger.ts';
+import { ownResources } from '../../runtime/resources.ts';
 import {
   type Configuration,
   DEFAULTS,
@@ -28,7 +29,9 @@ export function resolveConfiguration(
   options: SingleInstanceOptions,
   { command, files, folder, logging }: Start,
 ): { configuration: Configuration; api: ApiSettings & AccessSettings } {
-  const { cluster, replaceAfter, keepLog } = options;
+  const { cluster, replaceAfter, keepLog, tablesWait } = options;
+  const { memoryBytes } = ownResources();
+  const usualKeepLogBytes = Math.min(DEFAULTS.member.keepLogBytes, Math.floor(memoryBytes * KEPT_LOG_SHARE_OF_MEMORY));
   const { sourceLimits, access } = reloadableOf(options, files);
   const serving: ServingSettings = {
     intervalSeconds: options.interval,
@@ -50,7 +53,7 @@ export function resolveConfiguration(
       commit: options.commit ?? DEFAULTS.member.commit,
       electionTimeoutMs: options.electionTimeout ?? DEFAULTS.member.electionTimeoutMs,
       replaceAfterMs: replaceAfter === undefined ? DEFAULTS.member.replaceAfterMs : replaceAfter * 1_000,
-      keepLogBytes: keepLog === undefined ? DEFAULTS.member.keepLogBytes : keepLog * BYTES_PER_MIB,
+      keepLogBytes: keepLog === undefined ? usualKeepLogBytes : keepLog * BYTES_PER_MIB,
     },
     listening: {
       hosts: hostsOf(options),
@@ -60,6 +63,10 @@ export function resolveConfiguration(
       serveThreads: options.serveThreads ?? defaultServeThreads(),
     },
     serving,
+    storing: {
+      tablesWaitMs: tablesWait === undefined ? DEFAULTS.storing.tablesWaitMs : tablesWait * 1_000,
+      memoryBytes,
+    },
     webSockets: {
       origins: options.websocketOrigin?.filter((origin) => origin !== NO_ORIGIN),
       socketsPerSource: options.addressSockets ?? DEFAULTS.webSockets.socketsPerSource,
@@ -110,3 +117,5 @@ export function reloadableOf(
 }
 
 const BYTES_PER_MIB = 1 << 20;
+/** The log may grow to four times its size for a slow member. */
+const KEPT_LOG_SHARE_OF_MEMORY = 1 / 32;

@@ -119,8 +119,12 @@ export const INSTANCE_FLAGS = {
     isSameEverywhere: true,
   },
   '--keep-log <mib>': {
-    help: 'Size of the log kept, in memory and on disk, for instances that were offline; an instance that missed more gets a full copy (default: 64)',
+    help: 'Size of the log kept, in memory and on disk, for instances that were offline; an instance that missed more gets a full copy (default: 64, or less under a memory limit below 2 GiB)',
     parse: values.keptLogMib,
+  },
+  '--tables-wait <seconds>': {
+    help: 'Start writing changes to tracker.db after this time at the latest, for programs that read that file: 1 to 1800. A large tracker then writes much more to its disk (default: 1800)',
+    parse: values.tablesWaitSeconds,
   },
   '--admin-token-file <file>': {
     help: `File with an admin token, which is then required for every change (or set ${ADMIN_TOKEN_VARIABLE}). Without one, only you can make changes, and only on this machine`,

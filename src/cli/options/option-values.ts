@@ -127,6 +127,13 @@ export function keptLogMib(value: string): number {
   return wholeNumber(value, 1, MOST_LOG_MIB);
 }
 
+export function tablesWaitSeconds(value: string): number {
+  return wholeNumber(value, 1, LONGEST_TABLES_WAIT_SECONDS);
+}
+
+/** Large tables are written this often anyway. */
+const LONGEST_TABLES_WAIT_SECONDS = 1_800;
+
 /** Bytes per unit of a rate. A letter alone is binary, as in curl and rsync. */
 const RATE_UNITS: ReadonlyMap<string, number> = new Map(
   ['k', 'm', 'g'].flatMap((prefix, index): [string, number][] => [

@@ -215,7 +215,7 @@ export class Core {
     return writingSince === null ? 0 : Math.max(0, now - writingSince);
   }
   /** The log, for status pages and the checks of the simulation. */
-  get log(): Pick<RaftLog, 'base' | 'last' | 'lastTerm' | 'termAt' | 'entry' | 'durable' | 'bytes'> {
+  get log(): Pick<RaftLog, 'base' | 'last' | 'lastTerm' | 'release' | 'termAt' | 'entry' | 'durable' | 'bytes'> {
     return this.state.log;
   }
 

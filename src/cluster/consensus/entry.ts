@@ -35,11 +35,11 @@ export function entryBytes(entry: Entry): number {
   return entry.data.length + ENTRY_OVERHEAD_BYTES;
 }
 
-/** The size of an entry in memory. */
+/** What an entry counts for the limits of the log in memory. */
 export function heldBytes(entry: Entry): number {
   return entry.data.length + HELD_OVERHEAD_BYTES;
 }
 
-/** Estimated overhead beside the data, for the limits. The second was measured: an object and a small buffer. */
+/** Overhead beside the data. The second is more than an entry takes, and also bounds how many a start must read. */
 const ENTRY_OVERHEAD_BYTES = 32;
 const HELD_OVERHEAD_BYTES = 700;

@@ -1,4 +1,5 @@
 import { type Entry, entryBytes, heldBytes } from './entry.ts';
+import { EntryList } from './entry-list.ts';
 import { invariant } from './invariant.ts';
 import type { SnapshotMeta } from './messages.ts';
 
@@ -17,8 +18,10 @@ export interface Unsaved {
 export class RaftLog {
   /** The entry before the first one in memory, which is the last one in the snapshot. base.index <= commit. */
   base: SnapshotMeta;
-  /** entries[i].index === base.index + 1 + i, and terms never decrease. */
-  private entries: Entry[];
+  /** Position i has the entry base.index + 1 + i, and terms never decrease. */
+  private entries = new EntryList();
+  /** Called with the buffers of trimmed entries. A host whose messages and disk take copies may free them. */
+  release: (bytes: Uint8Array) => void = () => {};
   /** Size of `entries`, by `heldBytes`. */
   bytes = 0;
   /** Entries up to here are on this member's disk, and equal to those in memory. durable <= handedOver <= last. */
@@ -36,7 +39,6 @@ export class RaftLog {
 
   constructor(base: SnapshotMeta, entries: readonly Entry[]) {
     this.base = base;
-    this.entries = [];
     for (const entry of entries) this.push(entry);
     this.durable = this.last;
     this.handedOver = this.last;
@@ -49,14 +51,14 @@ export class RaftLog {
   }
 
   get lastTerm(): number {
-    return this.entries.length > 0 ? this.entries[this.entries.length - 1].term : this.base.term;
+    return this.entries.length > 0 ? this.entries.termAt(this.entries.length - 1) : this.base.term;
   }
 
   /** The term of the entry at `index`; null if the log does not contain it. */
   termAt(index: number): number | null {
     if (index === this.base.index) return this.base.term;
     if (index < this.base.index || index > this.last) return null;
-    return this.entries[index - this.base.index - 1].term;
+    return this.entries.termAt(index - this.base.index - 1);
   }
 
   /** The entry at `index`, which must be in the log. */
@@ -65,23 +67,21 @@ export class RaftLog {
       index > this.base.index && index <= this.last,
       `entry ${index} is not in (${this.base.index}, ${this.last}]`,
     );
-    return this.entries[index - this.base.index - 1];
+    return this.entries.at(index - this.base.index - 1, index);
   }
 
   /** Entries [from, to], up to `maxBytes` but at least one. */
   slice(from: number, to: number, maxBytes = Number.POSITIVE_INFINITY): Entry[] {
     invariant(from > this.base.index, `entry ${from} was trimmed, the log starts after ${this.base.index}`);
-    const start = from - this.base.index - 1;
-    const end = Math.min(to, this.last) - this.base.index;
-    if (maxBytes === Number.POSITIVE_INFINITY) return this.entries.slice(start, end);
+    const entries: Entry[] = [];
     let bytes = 0;
-    let stop = start;
-    while (stop < end) {
-      bytes += entryBytes(this.entries[stop]);
-      if (bytes > maxBytes && stop > start) break;
-      stop++;
+    for (let index = from; index <= Math.min(to, this.last); index++) {
+      const entry = this.entry(index);
+      bytes += entryBytes(entry);
+      if (bytes > maxBytes && index > from) break;
+      entries.push(entry);
     }
-    return this.entries.slice(start, stop);
+    return entries;
   }
 
   append(entry: Entry): void {
@@ -151,7 +151,7 @@ export class RaftLog {
     const keepLater = this.termAt(meta.index) === meta.term;
     const later = keepLater ? this.slice(meta.index + 1, this.last) : [];
     this.base = meta;
-    this.entries = [];
+    this.entries = new EntryList();
     this.bytes = 0;
     for (const entry of later) this.push(entry);
     // The next persist installs the snapshot, so the current one proves nothing about the new base.
@@ -169,15 +169,17 @@ export class RaftLog {
   /** Removes entries up to `base.index`, which the state machine has on disk. */
   trim(base: SnapshotMeta): void {
     invariant(base.index <= this.durable, `trim to ${base.index} beyond the durable ${this.durable}`);
-    const count = base.index - this.base.index;
-    for (let i = 0; i < count; i++) this.bytes -= heldBytes(this.entries[i]);
-    this.entries.splice(0, count);
+    for (let index = this.base.index + 1; index <= base.index; index++) this.bytes -= heldBytes(this.entry(index));
+    this.entries.shift(base.index - this.base.index, this.release);
     this.base = base;
   }
 
   protected truncate(from: number, commit: number): void {
     invariant(from > commit, `a master would remove entry ${from}, but ${commit} is committed`);
-    while (this.last >= from) this.bytes -= heldBytes(this.entries.pop() as Entry);
+    while (this.last >= from) {
+      this.bytes -= heldBytes(this.entry(this.last));
+      this.entries.pop();
+    }
     if (from <= this.handedOver) {
       this.truncation = Math.min(this.truncation ?? from, from);
       this.handedOver = from - 1;

@@ -2,7 +2,13 @@ import type { MessagePort } from 'node:worker_threads';
 import { Emitter } from '../../runtime/emitter.ts';
 import type { SharedLatencies } from '../../runtime/latency.ts';
 import type { ClusterEvent } from '../cluster-event.ts';
-import { type ClusterStatus, LogFailedError, type MemberId, type ReplicatedLog } from '../replicated-log.ts';
+import {
+  type ClusterStatus,
+  LogFailedError,
+  type MemberId,
+  type MemoryLevel,
+  type ReplicatedLog,
+} from '../replicated-log.ts';
 import type { Identity } from '../storage/log-store.ts';
 import { EventFeed } from './event-feed.ts';
 import { LogClosedError, LogGapError, LogOverloadedError, refusalError, rejectionError } from './log-errors.ts';
@@ -273,6 +279,11 @@ export class LogClient implements ReplicatedLog {
    */
   reportState(index: bigint, hash: string): void {
     if (!this.#end) this.#post({ type: 'state', index: Number(index), hash });
+  }
+
+  /** Reports how much memory this instance has left. All members show a shortage as its problem. */
+  reportMemory(level: MemoryLevel): void {
+    this.#shared.memory = level;
   }
 
   /**

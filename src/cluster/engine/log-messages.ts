@@ -1,7 +1,13 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { SharedLatencies } from '../../runtime/latency.ts';
 import type { ClusterEvent } from '../cluster-event.ts';
-import type { ClusterStatus, MemberId, RemovalCode } from '../replicated-log.ts';
+import {
+  type ClusterStatus,
+  MEMORY_LEVELS,
+  type MemberId,
+  type MemoryLevel,
+  type RemovalCode,
+} from '../replicated-log.ts';
 import type { Identity } from '../storage/log-store.ts';
 
 // Messages between the log thread and its clients; README.md lists them. Indexes are numbers, exact up to 2^53.
@@ -25,10 +31,12 @@ export const DEFAULT_WINDOW: CreditWindow = { entries: 4_096, bytes: 8 << 20 };
 /** Maximum amount to send to a lagging subscriber in one message, so that waiting proposals are not delayed. */
 export const FEED_BYTES = 1 << 20;
 
-/** The log keeps at least this many entries, even if the tables no longer need them. */
-export const MINIMUM_TAIL_ENTRIES = 1_024;
+/** The log keeps at least this many entries, even if the tables no longer need them. In a rush, each has up to 256 KiB. */
+export const MINIMUM_TAIL_ENTRIES = 32;
 /** How many entries are trimmed in one step. Small enough not to delay proposals noticeably. */
 export const TRIM_SLICE_ENTRIES = 256;
+/** Fewer are not worth a step. */
+export const LEAST_TRIMMED_ENTRIES = 32;
 
 /** When a subscriber gets entries in groups. `as-slave` suits one that answers clients as the master. */
 export type Grouping = 'never' | 'always' | 'as-slave';
@@ -143,12 +151,13 @@ export interface OpenedLog {
  * - `refusedMessages`: the number of refused messages from the members' network. Only increases.
  * - `receivedIndex`, `storedIndex`: the last entry in this instance's log, and the last one on its disk. Both are 0 if etcd keeps the log.
  * - `beats`: incremented by the thread that answers clients while it runs; 0 while it does not answer yet or is loading.
+ * - `memory`: how much memory the instance has left, as that thread reports it.
  */
 export class SharedLogNumbers {
   readonly buffer: SharedArrayBuffer;
   readonly #numbers: BigInt64Array;
 
-  constructor(buffer = new SharedArrayBuffer(8 * BigInt64Array.BYTES_PER_ELEMENT)) {
+  constructor(buffer = new SharedArrayBuffer(9 * BigInt64Array.BYTES_PER_ELEMENT)) {
     this.buffer = buffer;
     this.#numbers = new BigInt64Array(buffer);
   }
@@ -216,6 +225,14 @@ export class SharedLogNumbers {
 
   set storedIndex(index: bigint) {
     Atomics.store(this.#numbers, 7, index);
+  }
+
+  get memory(): MemoryLevel {
+    return MEMORY_LEVELS[Number(Atomics.load(this.#numbers, 8))];
+  }
+
+  set memory(level: MemoryLevel) {
+    Atomics.store(this.#numbers, 8, BigInt(MEMORY_LEVELS.indexOf(level)));
   }
 }
 

@@ -2,13 +2,14 @@ import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { newLatencies, type SharedLatencies } from '../../runtime/latency.ts';
 import { chores } from '../chores.ts';
 import { type ClusterEvent, MAX_EVENTS } from '../cluster-event.ts';
-import type { ClusterStatus, LogFailedError, MemberId } from '../replicated-log.ts';
+import type { ClusterStatus, LogFailedError, MemberId, MemberProblem } from '../replicated-log.ts';
 import type { LogEntry } from '../storage/log-entry.ts';
 import type { CommittedEntry, LogEngine, Proposal, RestoredSnapshot } from './log-engine.ts';
 import { gapReason } from './log-errors.ts';
 import {
   type ClientMessage,
   FEED_BYTES,
+  LEAST_TRIMMED_ENTRIES,
   MINIMUM_TAIL_ENTRIES,
   type Rejection,
   type ServerMessage,
@@ -91,6 +92,13 @@ export class LogServer {
   /** See `SharedLogNumbers`. */
   get beats(): bigint {
     return this.#shared.beats;
+  }
+
+  /** What a client has reported about the memory of this instance. */
+  get memoryProblems(): MemberProblem[] {
+    const { memory } = this.#shared;
+    if (memory === 'enough') return [];
+    return memory === 'low' ? ['memory-low'] : ['memory-low', 'memory-full'];
   }
 
   /** Tells every client the new role or members. */
@@ -457,9 +465,9 @@ export class LogServer {
     for (const { subscriber } of this.#connections) if (subscriber) target = Math.min(target, subscriber.sent);
     const { firstIndex } = this.#engine;
     const due = target - firstIndex + 1;
-    if (due < TRIM_SLICE_ENTRIES) return false;
-    this.#engine.trimTo(firstIndex + TRIM_SLICE_ENTRIES - 1);
-    return due >= 2 * TRIM_SLICE_ENTRIES && this.#engine.firstIndex > firstIndex;
+    if (due < LEAST_TRIMMED_ENTRIES) return false;
+    this.#engine.trimTo(firstIndex + Math.min(due, TRIM_SLICE_ENTRIES) - 1);
+    return due > TRIM_SLICE_ENTRIES && this.#engine.firstIndex > firstIndex;
   }
 
   #publishTo(

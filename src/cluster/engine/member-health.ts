@@ -75,6 +75,8 @@ const PROBLEMS: readonly MemberProblem[] = [
   'old-program',
   'etcd-full',
   'etcd-filling',
+  'memory-low',
+  'memory-full',
 ];
 /** Repeat the report, in case a full queue has dropped it. */
 const REPEAT_MS = 5_000;

@@ -343,7 +343,8 @@ export class EtcdEngine implements LogEngine {
     const at = now();
     this.#mastership.tick();
     this.#isServing = this.#serving.look(this.#server.beats, at);
-    const problems = this.#isServing ? this.#space.problems : (['not-serving', ...this.#space.problems] as const);
+    const problems = [...this.#space.problems, ...this.#server.memoryProblems];
+    if (!this.#isServing) problems.unshift('not-serving');
     if (this.#health.say(problems, at)) {
       this.#isStatusOld = true;
       this.#events.problems(this.identity.member, problems, at);

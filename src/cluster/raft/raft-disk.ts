@@ -3,6 +3,7 @@ import type { ParametersOf, ThrownError } from '../../runtime/threads/thread-mes
 import { workerUrl } from '../../runtime/threads/worker-url.ts';
 import type { Persist } from '../consensus/effects.ts';
 import type { Entry } from '../consensus/entry.ts';
+import { ownBytes } from '../engine/message-flow.ts';
 import { LogFailedError } from '../replicated-log.ts';
 import type { PackedEntries } from '../storage/packed-entries.ts';
 import type { DiskCalls, DiskContent, DiskThreadOptions } from './disk-messages.ts';
@@ -73,7 +74,8 @@ export class RaftDisk {
   /** Like `change`, for what the core wants written. */
   persist(effect: Persist): Promise<void> {
     const entry = onlyBatchOf(effect);
-    return entry ? this.change('append', entry.index, entry.term, entry.data) : this.change('write', toChange(effect));
+    if (entry === undefined) return this.change('write', toChange(effect));
+    return this.change('append', entry.index, entry.term, ownBytes(entry.data));
   }
 
   /** Completes the pending changes and releases the file. Can be called twice. */

@@ -1,3 +1,4 @@
+import { freeBuffer } from '../../runtime/free-buffer.ts';
 import type { Logger } from '../../runtime/logger.ts';
 import type { ClusterEvent } from '../cluster-event.ts';
 import { encodeMessage } from '../consensus/codec.ts';
@@ -25,7 +26,7 @@ import { type MemberTransport, type Peer, refusedCount } from '../transport/memb
 import { AwaitedFounders } from './awaited-founders.ts';
 import { ClientRequests } from './client-requests.ts';
 import { CommitReports } from './commit-reports.ts';
-import { freeTrimmed, readEntries } from './core-log.ts';
+import { readEntries } from './core-log.ts';
 import { CoreTicks } from './core-ticks.ts';
 import { FeatureLevels } from './feature-levels.ts';
 import { Founding, ownCluster } from './founding.ts';
@@ -270,7 +271,7 @@ export class RaftEngine implements LogEngine {
   }
 
   trimTo(index: number): void {
-    freeTrimmed(this.#core!.log, index, () => this.#step({ type: 'applied', index }));
+    this.#step({ type: 'applied', index });
   }
 
   /**
@@ -328,6 +329,8 @@ export class RaftEngine implements LogEngine {
       limits: { keepLogBytes },
       timing: { replaceAfterMs, graceMs: graceOf(this.#options.electionTimeoutMs) },
     });
+    // These buffers have no other owner: the disk, members and clients received copies.
+    this.#core.log.release = freeBuffer;
     this.#events.belongs(membership);
     this.#describeOthers();
     this.#heedVote();
@@ -381,6 +384,7 @@ export class RaftEngine implements LogEngine {
     const core = this.#core;
     const problems = core ? this.#ownHealth.look(core, this.#server.beats, at) : [];
     if (this.#options.transport.peers().some((peer) => this.#levels.isTooNew(peer))) problems.push('old-program');
+    problems.push(...this.#server.memoryProblems);
     if (!this.#health.say(problems, at)) return;
     this.#statusChanged = true;
     this.#events.problems(this.identity.member, problems, at);

@@ -2,6 +2,7 @@ import type { Persist } from '../consensus/effects.ts';
 import type { Entry } from '../consensus/entry.ts';
 import { FIRST_LEVEL, type Membership, membershipOf, NO_MEMBERS } from '../consensus/membership.ts';
 import { KIND_BATCH } from '../engine/log-messages.ts';
+import { ownBytes } from '../engine/message-flow.ts';
 import type { LogEntry } from '../storage/log-entry.ts';
 import type { LogChange } from '../storage/log-store.ts';
 import { type PackedEntries, unpack } from '../storage/packed-entries.ts';
@@ -43,7 +44,8 @@ export function fromStored({ index, term, kind, batch }: LogEntry): Entry {
 /** Returns the change for the disk thread to write. */
 export function toChange({ hardState, truncateFrom, snapshot, entries }: Persist): LogChange {
   return {
-    entries: entries.map(toStored),
+    // Posting a view would copy its whole buffer.
+    entries: entries.map(toStored).map((entry) => ({ ...entry, batch: ownBytes(entry.batch) })),
     level: levelOf({ snapshot, entries }),
     hardState: hardState === null ? null : { ...hardState, vote: hardState.vote ?? undefined },
     truncateFrom,

@@ -15,6 +15,8 @@ import { entryChecksum } from './entry-checksum.ts';
 import type { LogEntry } from './log-entry.ts';
 import { type PackedEntries, PackedReader } from './packed-entries.ts';
 import { readPromise, savePromise } from './promise-table.ts';
+import { LOG_PAGE_BYTES, useSmallPages } from './small-pages.ts';
+import { WalSync } from './wal-sync.ts';
 
 /** Raft's hard state. It must be on disk before any message that depends on it is sent (Raft §5.2). */
 export interface HardState {
@@ -72,6 +74,7 @@ export class LogStore {
   readonly #path: string;
   #identity: Identity;
   readonly #db: DatabaseSync;
+  readonly #wal: WalSync;
   readonly #begin: StatementSync;
   readonly #commit: StatementSync;
   readonly #insert: StatementSync;
@@ -115,6 +118,7 @@ export class LogStore {
   private constructor(path: string, db: DatabaseSync, cluster: string) {
     this.#path = path;
     this.#db = db;
+    useSmallPages(db);
     this.#identity = bootIdentity(path, db, cluster);
     const state = db
       .prepare('SELECT term, vote, base_index, base_term, base_membership, genesis FROM STATE')
@@ -152,6 +156,8 @@ export class LogStore {
     this.#truncate = db.prepare('DELETE FROM ENTRY WHERE idx >= ?');
     this.#saveHardState = db.prepare('UPDATE STATE SET term = ?, vote = ?');
     this.#saveBase = db.prepare('UPDATE STATE SET base_index = ?, base_term = ?, base_membership = ?');
+    db.exec('PRAGMA synchronous = NORMAL');
+    this.#wal = new WalSync(path);
   }
 
   get identity(): Identity {
@@ -274,22 +280,13 @@ export class LogStore {
     if (index < this.firstIndex) return;
     if (index > this.#lastIndex)
       throw new RangeError(`entry ${index} is not in the log; it ends at ${this.#lastIndex}`);
-    try {
-      this.#db.exec('PRAGMA synchronous = NORMAL');
-    } catch (error) {
-      throw this.#fail(error);
-    }
-    try {
-      let term = 0;
-      this.#transaction(() => {
-        ({ term } = this.#db.prepare('SELECT term FROM ENTRY WHERE idx = ?').get(index) as { term: number });
-        this.#saveBase.run(index, term, membership);
-        this.#trim.run(index);
-      });
-      this.#base = { index, term, membership };
-    } finally {
-      if (this.#failure === undefined) this.#db.exec('PRAGMA synchronous = FULL');
-    }
+    let term = 0;
+    this.#transaction(() => {
+      ({ term } = this.#db.prepare('SELECT term FROM ENTRY WHERE idx = ?').get(index) as { term: number });
+      this.#saveBase.run(index, term, membership);
+      this.#trim.run(index);
+    }, 'unsynced');
+    this.#base = { index, term, membership };
     this.#uncheckpointedBytes += TRANSACTION_OVERHEAD_BYTES;
   }
 
@@ -317,16 +314,18 @@ export class LogStore {
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.#wal.close();
     if (this.#failure === undefined) this.#db.close();
     else closeQuietly(this.#db);
   }
 
-  #transaction(body: () => void): void {
+  #transaction(body: () => void, durability: 'synced' | 'unsynced' = 'synced'): void {
     this.#refuseUnlessOpen();
     try {
       this.#begin.run();
       body();
       this.#commit.run();
+      if (durability === 'synced') this.#wal.sync();
     } catch (error) {
       throw this.#fail(error);
     }
@@ -361,15 +360,16 @@ interface StateRow {
 
 /** Roughly what a row and a transaction add to the WAL besides the batch. It only affects when a checkpoint is due. */
 const ENTRY_OVERHEAD_BYTES = 64;
-const TRANSACTION_OVERHEAD_BYTES = 8_192;
+const TRANSACTION_OVERHEAD_BYTES = 2_048;
 
 const FORMAT: SqliteFormat = {
   what: 'the log',
   applicationId: 0x53574c47, // "SWLG"
   version: 2,
   // EXCLUSIVE keeps a second instance out, and keeps the WAL's index in memory instead of a file. Checkpoints run only on
-  // request, so that they never delay a write.
+  // request, so that they never delay a write. FULL holds only while the file is opened, see wal-sync.ts.
   pragmas: `PRAGMA locking_mode = EXCLUSIVE;
+    PRAGMA page_size = ${LOG_PAGE_BYTES};
     PRAGMA synchronous = FULL;
     PRAGMA wal_autocheckpoint = 0;
     PRAGMA journal_size_limit = ${2 * LOG_CHECKPOINT_BYTES};

@@ -8,7 +8,6 @@ import {
   GATHER_MS,
   LONG_GATHER_MS,
   LONG_GATHER_OPERATIONS,
-  UNPACED_BATCHES,
 } from './batch-pace.ts';
 
 const MS = 2_000;

@@ -1,3 +1,5 @@
+import type { MemoryLevel } from '../../cluster/replicated-log.ts';
+import { MANY_CONTENTS } from '../base/sizes.ts';
 import type { ServedState } from '../state/served-state.ts';
 import type { PeerStore } from '../swarms/peer-store.ts';
 import { limitsAt, type SwarmTableLimits } from '../swarms/swarm-table.ts';
@@ -7,7 +9,7 @@ export interface Shortages {
   /** Whether the SQLite tables are too far behind the log. */
   tablesAreBehind(): boolean;
   /** The state of the member that has the least memory left. */
-  memory(): 'enough' | 'low' | 'full';
+  memory(): MemoryLevel;
 }
 
 export const NO_SHORTAGES: Shortages = { tablesAreBehind: () => false, memory: () => 'enough' };
@@ -42,7 +44,9 @@ export class TableRoom {
 
   /** Whether empty swarms must give way to new ones. */
   get isRunningOut(): boolean {
-    return this.#shortages.memory() !== 'enough' || this.#forSwarms < this.#limits.swarms * LAST_ROOM;
+    const isLarge = this.#state.table.swarms.size > MANY_CONTENTS;
+    if (isLarge && this.#shortages.memory() !== 'enough') return true;
+    return this.#forSwarms < this.#limits.swarms * LAST_ROOM;
   }
 
   get #forSwarms(): number {

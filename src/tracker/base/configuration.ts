@@ -13,6 +13,7 @@ export interface Configuration {
   readonly member: MemberSettings;
   readonly listening: ListenSettings;
   readonly serving: ServingSettings;
+  readonly storing: StoringSettings;
   readonly webSockets: WebSocketSettings;
   readonly keys: Required<MemberKeys>;
   /** Undefined without a certificate. */
@@ -61,6 +62,16 @@ export interface ServingSettings {
   readonly trustedProxies: readonly string[];
 }
 
+/** For the DB thread and the first serve thread. */
+export interface StoringSettings {
+  /** The longest time for which a change waits before the write of the SQLite tables begins. */
+  readonly tablesWaitMs: number;
+  /** The memory limit of the instance. */
+  readonly memoryBytes: number;
+}
+
+export const LONGEST_TABLES_WAIT_MS = 1_800_000;
+
 /** How many peers one source may have in the table. A source is an IPv4 address or an IPv6 /64 network. */
 export interface SourceLimits {
   /** For all contents together. A source may also bring this many new contents to the tracker in a day. */
@@ -106,6 +117,7 @@ export const DEFAULTS = {
     publicAddresses: [],
     trustedProxies: [],
   } satisfies ServingSettings,
+  storing: { tablesWaitMs: LONGEST_TABLES_WAIT_MS, memoryBytes: Number.POSITIVE_INFINITY } satisfies StoringSettings,
   webSockets: { origins: undefined, socketsPerSource: 256 } satisfies WebSocketSettings,
   keys: { key: null, secondKey: undefined },
   https: undefined,

@@ -12,10 +12,9 @@ import {
   SHARED_TIME,
 } from '../../base/log/operations.ts';
 import { type ContentsByName, MAX_PREFIX_MATCHES } from './contents-by-name.ts';
-import type { IndexedBatch } from './database.ts';
 import { infoHashAt, prefix } from './database-writer.ts';
 import { ONLY_SHARED } from './sharing-dates.ts';
-import { visitOperations } from './visit-operations.ts';
+import { type IndexedBatch, visitOperations } from './visit-operations.ts';
 
 /** A preview takes at most this many contents, peers and operations each. That is about a second of work. */
 export const MAX_PREVIEW_ROWS = 200_000;

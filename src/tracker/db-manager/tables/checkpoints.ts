@@ -4,7 +4,7 @@ import { REMINDER_MS } from './lock-watch.ts';
 /** A checkpoint follows this long after a transaction, since the log can only be trimmed up to the last one. */
 export const CHECKPOINT_MS = 10_000;
 /** It follows immediately if a transaction leaves more than this in the WAL. */
-const CHECKPOINT_WAL_BYTES = 32 << 20;
+const CHECKPOINT_WAL_BYTES = 8 << 20;
 
 export interface CheckpointListener {
   /** `TrackerDatabase.durableIndex` has advanced. */

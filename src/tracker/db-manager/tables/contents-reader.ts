@@ -7,7 +7,7 @@ import { ADMISSION_ALLOW, ADMISSION_DENY } from '../../base/log/operations.ts';
 import { readSite } from '../users/private-tables.ts';
 import { Candidates, type Selection } from './candidates.ts';
 import { ContentsByName, TooManyMatchesError } from './contents-by-name.ts';
-import type { IndexedBatch } from './database.ts';
+import type { IndexedBatch } from './visit-operations.ts';
 import { TABLES_FORMAT } from './schema.ts';
 import { openForContents, preparePages, type ReadPage, selectContents } from './select-contents.ts';
 import { ONLY_SHARED } from './sharing-dates.ts';

@@ -1,15 +1,17 @@
 import type { CreditWindow, Grouping } from '../../../cluster/engine/log-messages.ts';
+import { DEFAULTS, type StoringSettings } from '../../base/configuration.ts';
 import { batchTime } from '../../base/log/operations.ts';
 import { Backlog } from './backlog.ts';
 import { Checkpoints } from './checkpoints.ts';
-import type { IndexedBatch, TrackerDatabase } from './database.ts';
+import type { IndexedBatch } from './visit-operations.ts';
+import type { TrackerDatabase } from './database.ts';
 import type { TablesProgress } from './database-messages.ts';
 import { LOCK_RETRY_MS, type LockWatch } from './lock-watch.ts';
-import { backlogLimit, FEED_BACKLOG_BYTES, isCheapToWrite, QUIET_MS, waitMs } from './pace.ts';
+import { backlogLimit, FEED_BACKLOG_BYTES, isCheapToWrite, lagLimit, quietMs, waitMs } from './pace.ts';
 import { requireSpace } from './require-space.ts';
 
 /** What the log may still deliver when the backlog is full. */
-export const FOLLOWER_WINDOW: CreditWindow = { entries: 16_384, bytes: 8 << 20 };
+export const FOLLOWER_WINDOW: CreditWindow = { entries: 16_384, bytes: 2 << 20 };
 /** Operations of this length, about 130,000 changes, take seconds to write. A stop leaves them in the log. */
 export const LONG_WRITE_BYTES = 4 << 20;
 /** A stop waits this long for the last transaction, and for the lock that it needs. */
@@ -45,6 +47,7 @@ export class DatabaseFollower {
   readonly #log: FollowedLog;
   readonly #locks: LockWatch;
   readonly #onFailure: (error: unknown) => void;
+  readonly #storing: StoringSettings;
   readonly #checkpoints: Checkpoints;
   readonly #backlog = new Backlog();
   /** The last entry that was delivered. */
@@ -62,6 +65,8 @@ export class DatabaseFollower {
   #firstAt: number | undefined;
   #lastAt = 0;
   #retryAt = 0;
+  /** How often entries have arrived since `#firstAt`. */
+  #deliveries = 0;
   #inGroups: Grouping = 'never';
   #stopped = false;
 
@@ -72,7 +77,9 @@ export class DatabaseFollower {
     log: FollowedLog,
     locks: LockWatch,
     onFailure: (error: unknown) => void,
+    storing = DEFAULTS.storing,
   ) {
+    this.#storing = storing;
     this.#db = db;
     this.#progress = progress;
     this.#log = log;
@@ -81,6 +88,7 @@ export class DatabaseFollower {
     this.#delivered = db.appliedIndex;
     progress.appliedIndex = db.appliedIndex;
     progress.behindSinceMs = db.openedTimeMs;
+    this.#limitLag();
     this.#checkpoints = new Checkpoints(db, {
       durable() {
         progress.durableIndex = db.durableIndex;
@@ -101,16 +109,16 @@ export class DatabaseFollower {
   }
 
   apply(index: bigint, batch: Uint8Array): void {
-    this.#backlog.add(index, batch);
-    if (this.unwritten?.length !== 1) return;
     this.#guard(() => {
-      this.#progress.behindSinceMs = batchTime(batch);
+      if (this.#backlog.isEmpty && !this.#snapshot) this.#progress.behindSinceMs = batchTime(batch);
+      this.#backlog.add(index, batch);
     });
   }
 
   delivered(index: bigint): void {
     this.#delivered = index;
     this.#lastAt = performance.now();
+    this.#deliveries = this.#firstAt === undefined ? 0 : this.#deliveries + 1;
     if (index > this.#db.appliedIndex) this.#firstAt ??= this.#lastAt;
     this.#arrivals = release(this.#arrivals, index);
     this.#regroup();
@@ -208,7 +216,12 @@ export class DatabaseFollower {
   }
 
   get #isFull(): boolean {
-    return this.#backlog.memoryBytes >= backlogLimit(this.#db.bytes);
+    return this.#backlog.memoryBytes >= backlogLimit(this.#db.bytes, this.#storing.memoryBytes);
+  }
+
+  #limitLag(): void {
+    const isPatient = this.#db.hasFeeds || this.#progress.isLocked;
+    this.#progress.lagLimitBytes = lagLimit(this.#db.bytes, this.#storing.memoryBytes, isPatient);
   }
 
   #acknowledge(): void {
@@ -238,11 +251,14 @@ export class DatabaseFollower {
   #dueAt(): number {
     if (this.#firstAt === undefined || this.#progress.isLocked || this.#isFull || this.#flushes.length > 0) return 0;
     if (this.#db.hasFeeds && this.#backlog.loggedBytes >= FEED_BACKLOG_BYTES) return 0;
-    return Math.min(this.#firstAt + waitMs(this.#db.bytes, this.#backlog.loggedBytes), this.#lastAt + QUIET_MS);
+    const wait = Math.min(waitMs(this.#db.bytes, this.#backlog.loggedBytes), this.#storing.tablesWaitMs);
+    const distanceMs = (this.#lastAt - this.#firstAt) / Math.max(1, this.#deliveries);
+    return Math.min(this.#firstAt + wait, this.#lastAt + quietMs(distanceMs));
   }
 
   #work(): void {
     const outcome = this.#locks.attempt(() => this.#installSnapshot() || this.#writeSlice());
+    this.#limitLag();
     if (outcome === undefined) {
       this.#waitForLock();
       return;

@@ -1,5 +1,6 @@
 import type { MessagePort } from 'node:worker_threads';
 import type { LogSettings } from '../../../runtime/logger.ts';
+import type { StoringSettings } from '../../base/configuration.ts';
 import type { PrivateQuestion } from '../users/private-api.ts';
 
 export interface DatabaseThreadOptions {
@@ -10,6 +11,7 @@ export interface DatabaseThreadOptions {
   /** Numbers of TablesProgress. */
   readonly progress: SharedArrayBuffer;
   readonly logging: LogSettings;
+  readonly storing: StoringSettings;
 }
 
 /** Methods of ContentsReader that other threads may call. */
@@ -39,7 +41,7 @@ export class TablesProgress {
   readonly buffer: SharedArrayBuffer;
   readonly #numbers: BigInt64Array;
 
-  constructor(buffer = new SharedArrayBuffer(7 * BigInt64Array.BYTES_PER_ELEMENT)) {
+  constructor(buffer = new SharedArrayBuffer(8 * BigInt64Array.BYTES_PER_ELEMENT)) {
     this.buffer = buffer;
     this.#numbers = new BigInt64Array(buffer);
   }
@@ -96,6 +98,15 @@ export class TablesProgress {
 
   set behindSinceMs(ms: number | undefined) {
     Atomics.store(this.#numbers, 5, BigInt(Math.ceil(ms ?? 0)));
+  }
+
+  /** How much of the log they may lack before new peers must wait. 0 until they are open. */
+  get lagLimitBytes(): number {
+    return Number(Atomics.load(this.#numbers, 7));
+  }
+
+  set lagLimitBytes(bytes: number) {
+    Atomics.store(this.#numbers, 7, BigInt(Math.ceil(bytes)));
   }
 
   /** Grows as long as writing makes progress. */

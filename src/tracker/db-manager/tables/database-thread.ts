@@ -16,7 +16,7 @@ import { TablesAnswers } from './tables-answers.ts';
 
 lowerThreadPriority();
 keepCompiledCode();
-const { path, log, progress, logging } = workerData as DatabaseThreadOptions;
+const { path, log, progress, logging, storing } = workerData as DatabaseThreadOptions;
 const logger = new Logger(logging, 'tables');
 const shared = new TablesProgress(progress);
 const locks = new LockWatch(path, shared, logger);
@@ -35,6 +35,7 @@ const follower = new DatabaseFollower(
   },
   locks,
   fail,
+  storing,
 );
 const answers = new TablesAnswers(db, follower, shared);
 client.failed.then(fail);

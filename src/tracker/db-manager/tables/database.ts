@@ -8,7 +8,7 @@ import {
   storageError,
 } from '../../../runtime/files/sqlite-file.ts';
 import { NEWEST_LEVEL } from '../../base/feature-levels.ts';
-import { BatchError } from '../../base/log/operations.ts';
+import { BatchError, OP_CONTENT } from '../../base/log/operations.ts';
 import { prepareWithBigInts, type Statement } from '../sql/statement.ts';
 import { hasPrivateTables } from '../users/private-tables.ts';
 import { createNameIndex } from './contents-by-name.ts';
@@ -16,21 +16,10 @@ import { DatabaseWriter } from './database-writer.ts';
 import { CACHE_KIB, TABLES_FORMAT, WAL_KEPT_BYTES } from './schema.ts';
 import { readMeta } from './table-loader.ts';
 import { copyTables, replaceTables } from './tables-snapshot.ts';
-
-/** A committed batch and its log index. */
-export interface IndexedBatch {
-  readonly index: bigint;
-  readonly batch: Uint8Array;
-}
+import { type IndexedBatch, visitOperations } from './visit-operations.ts';
 
 /** How long a copy waits for readers of an older state. */
 const READER_WAIT_MS = 2_000;
-/**
- * The page cache while a transaction with this many bytes of batches is written. Its rows come in the order of the tables, but not of
- * the indexes of names and IPv6 addresses, where each row would otherwise read and write a page.
- */
-const LARGE_CACHE_KIB = 128 << 10;
-const LARGE_TRANSACTION_BYTES = 16 << 20;
 const LONG_WAL_BYTES = 4 * WAL_KEPT_BYTES;
 
 /**
@@ -131,10 +120,11 @@ export class TrackerDatabase {
     if (index <= this.#appliedIndex) return;
     try {
       this.#db.exec('BEGIN IMMEDIATE');
-      const fresh = batches.filter((each) => each.index > this.#appliedIndex).map(({ batch }) => batch);
-      const isLarge = fresh.reduce((bytes, batch) => bytes + batch.length, 0) >= LARGE_TRANSACTION_BYTES;
-      if (isLarge) this.#db.exec(`PRAGMA cache_size = -${LARGE_CACHE_KIB}`);
-      const time = yield* this.#writer.applyInSteps(fresh);
+      const fresh = batches.filter((each) => each.index > this.#appliedIndex);
+      const cacheKib = cacheKibFor(fresh);
+      const isLarge = cacheKib > CACHE_KIB;
+      if (isLarge) this.#db.exec(`PRAGMA cache_size = -${cacheKib}`);
+      const time = yield* this.#writer.applyInSteps(fresh.map(({ batch }) => batch));
       this.#saveMeta.run(Number(index), time ?? 0);
       this.#measure();
       this.#db.exec('COMMIT');
@@ -249,3 +239,20 @@ export class TrackerDatabase {
     }
   }
 }
+
+/**
+ * Returns the page cache that a transaction needs. Its rows come in the order of the tables, so a small one is enough. But they do not come
+ * in the order of the index of names, where each name would read and write a page. The cache never exceeds the size of the batches.
+ * @throws {BatchError}
+ */
+function cacheKibFor(batches: readonly IndexedBatch[]): number {
+  const kib = batches.reduce((bytes, { batch }) => bytes + batch.length, 0) >> 10;
+  if (kib <= CACHE_KIB) return CACHE_KIB;
+  let names = 0;
+  visitOperations(batches, (batch, at) => {
+    if (batch[at] === OP_CONTENT) names++;
+  });
+  return Math.min(names * PAGE_KIB, kib);
+}
+
+const PAGE_KIB = 4;

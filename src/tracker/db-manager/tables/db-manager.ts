@@ -3,6 +3,7 @@ import { CodedError } from '../../../runtime/coded-error.ts';
 import { SILENT } from '../../../runtime/logger.ts';
 import { ThreadCalls } from '../../../runtime/threads/thread-calls.ts';
 import { workerUrl } from '../../../runtime/threads/worker-url.ts';
+import { DEFAULTS } from '../../base/configuration.ts';
 import type { PrivateQuestion } from '../users/private-api.ts';
 import type { ContentsReader } from './contents-reader.ts';
 import {
@@ -31,11 +32,11 @@ export class DbManager {
    * @param log from `RunningLog.connect()`
    * @throws {StorageError} if the file cannot be used
    */
-  static async start(path: string, log: MessagePort, logging = SILENT): Promise<DbManager> {
+  static async start(path: string, log: MessagePort, logging = SILENT, storing = DEFAULTS.storing): Promise<DbManager> {
     const progress = new TablesProgress();
     const thread = new ThreadCalls<DatabaseCalls>(workerUrl('./database-thread', import.meta.url), {
       name: 'tables',
-      workerData: { path, log, progress: progress.buffer, logging } satisfies DatabaseThreadOptions,
+      workerData: { path, log, progress: progress.buffer, logging, storing } satisfies DatabaseThreadOptions,
       transfer: [log],
       toError: (error = new DatabaseError('DATABASE_CLOSED', 'the database is closed')) => error,
     });

@@ -1,7 +1,6 @@
 import { OP_ADMISSION_MODE, OP_ADMISSION_REMOVE, OP_PRIVATE } from '../../base/log/operations.ts';
 import { KIND, KIND_CHANGE, KIND_LEVEL_3_CHANGE, readChange } from '../../base/log/private-operations.ts';
-import type { IndexedBatch } from './database.ts';
-import { visitOperations } from './visit-operations.ts';
+import { type IndexedBatch, visitOperations } from './visit-operations.ts';
 
 /** Where the backlog has changes that no announce makes. A question about only those needs no later entry in the tables. */
 export class OperatorChanges {

@@ -15,11 +15,10 @@ import { prepareWithBigInts } from '../sql/statement.ts';
 import { MAX_PREVIEW_ROWS } from './candidates.ts';
 import { createNameIndex } from './contents-by-name.ts';
 import { ContentsReader } from './contents-reader.ts';
-import type { IndexedBatch } from './database.ts';
 import { DatabaseWriter, infoHashAt, prefix } from './database-writer.ts';
 import { TABLES_FORMAT } from './schema.ts';
 import { createSharingDates, hasSharingDates } from './sharing-dates.ts';
-import { visitOperations } from './visit-operations.ts';
+import { type IndexedBatch, visitOperations } from './visit-operations.ts';
 
 // A preview shows a few contents as they will be once the backlog is written, without writing it. It copies their rows into a database in
 // memory, and applies only their operations. The usual writer and reader do the work, so the answers are the same.

@@ -11,7 +11,8 @@ import { encodeChange, KIND_CHANGE } from '../../base/log/private-operations.ts'
 import { NEW_SITE } from '../../base/user-records.ts';
 import { SPARE_CONTENTS } from './candidates.ts';
 import { MAX_PREFIX_MATCHES } from './contents-by-name.ts';
-import { type IndexedBatch, TrackerDatabase } from './database.ts';
+import type { IndexedBatch } from './visit-operations.ts';
+import { TrackerDatabase } from './database.ts';
 import { DatabaseFollower } from './database-follower.ts';
 import { TablesProgress, type TablesQuestion } from './database-messages.ts';
 import { LockWatch } from './lock-watch.ts';

@@ -1,10 +1,6 @@
-import { MAX_BACKLOG_BYTES } from './pace.ts';
+import type { TablesProgress } from './database-messages.ts';
 
-/**
- * Admit no new peers while the entries that the tables lack take more memory than this. It leaves room for a large transaction, and for
- * twice as much to arrive while that is written.
- */
-export const MAX_TABLES_LAG_BYTES = 3 * MAX_BACKLOG_BYTES;
+type Tables = Pick<TablesProgress, 'appliedIndex' | 'lagLimitBytes'>;
 
 /** Returns about how much memory a log entry takes while it waits for the tables. */
 export function memoryOf(batch: Uint8Array): number {
@@ -13,21 +9,22 @@ export function memoryOf(batch: Uint8Array): number {
 
 /** Estimates for the serve thread how much of the log the tables lack. The log keeps all of that in memory. */
 export class TablesLag {
-  readonly #tables: { readonly appliedIndex: bigint };
+  readonly #tables: Tables;
   /** Stretches of the log of about STRETCH_BYTES, oldest first. */
   readonly #stretches: { readonly last: bigint; readonly bytes: number }[] = [];
   /** The bytes of all of them, and of the entries since the last one. */
   #bytes = 0;
   #openBytes = 0;
+  #limitBytes = 0;
 
-  constructor(tables: { readonly appliedIndex: bigint }) {
+  constructor(tables: Tables) {
     this.#tables = tables;
   }
 
   get isTooLarge(): boolean {
-    if (this.#bytes <= MAX_TABLES_LAG_BYTES) return false;
+    if (this.#bytes <= this.#limitBytes) return false;
     this.#forgetWritten();
-    return this.#bytes > MAX_TABLES_LAG_BYTES;
+    return this.#bytes > this.#limitBytes;
   }
 
   /** Counts the next entry of the log. */
@@ -41,7 +38,8 @@ export class TablesLag {
   }
 
   #forgetWritten(): void {
-    const { appliedIndex } = this.#tables;
+    const { appliedIndex, lagLimitBytes } = this.#tables;
+    this.#limitBytes = lagLimitBytes;
     while (this.#stretches.length > 0 && this.#stretches[0].last <= appliedIndex) {
       this.#bytes -= this.#stretches[0].bytes;
       this.#stretches.shift();
@@ -49,6 +47,6 @@ export class TablesLag {
   }
 }
 
-/** The objects of an entry, apart from its batch. */
-const ENTRY_BYTES = 512;
-const STRETCH_BYTES = 1 << 20;
+/** What the log keeps of an entry, apart from its batch. */
+const ENTRY_BYTES = 32;
+const STRETCH_BYTES = 256 << 10;

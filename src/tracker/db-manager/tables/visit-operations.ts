@@ -1,5 +1,10 @@
 import { BATCH_HEADER_BYTES, operationLength } from '../../base/log/operations.ts';
-import type { IndexedBatch } from './database.ts';
+
+/** A committed batch and its log index. */
+export interface IndexedBatch {
+  readonly index: bigint;
+  readonly batch: Uint8Array;
+}
 
 /** Calls `visit` for each operation in the order of the log. @throws {BatchError} */
 export function visitOperations(

@@ -11,7 +11,7 @@ import type { MemberAgreement } from '../inspection/agreement.ts';
 import type { ReadersOptions } from '../readers/reader-messages.ts';
 
 /** Worker data of the serve thread. `listening.hosts` has no wildcards. */
-export interface ServeOptions extends Pick<Configuration, 'listening' | 'https'>, ReadersOptions {
+export interface ServeOptions extends Pick<Configuration, 'listening' | 'storing' | 'https'>, ReadersOptions {
   /** How long to wait for a master before reporting that this instance is listening, in milliseconds. */
   readonly patienceMs: number;
   /** Path of the SQLite tables from which memory is filled. */

@@ -4,6 +4,7 @@ import { LogClient } from '../../../cluster/engine/log-client.ts';
 import { loadNative } from '../../../net/platform.ts';
 import { keepCompiledCode } from '../../../runtime/compiled-code.ts';
 import { Logger } from '../../../runtime/logger.ts';
+import { usedMemoryBytes } from '../../../runtime/resources.ts';
 import { answerCalls, notify, reportFailure } from '../../../runtime/threads/answer-calls.ts';
 import { EXPIRY_TURN_MS, Expiry } from '../../answering/expiry.ts';
 import { Lifetimes } from '../../answering/lifetimes.ts';
@@ -33,6 +34,7 @@ import { compareWithMembers } from '../inspection/agreement.ts';
 import { LastSeenSurvey } from '../inspection/last-seen-survey.ts';
 import { becomePrivate } from './become-private.ts';
 import { type EntranceParts, type Entrances, openEntrances } from './entrances.ts';
+import { MemoryWatch } from './memory-watch.ts';
 import { Replica } from './replica.ts';
 import type { ServeCalls, ServeNotice, ServeOptions } from './serve-messages.ts';
 
@@ -96,10 +98,12 @@ async function loadTables({ tables }: ServeOptions, state: TrackerState, log: Lo
 /** Nothing here may wait. Until the subscription, the service would answer slaves from a state that lacks the end of the log. */
 function startAnswering(loaded: Loaded) {
   const { options, log, state, applied, logger } = loaded;
-  const { counters, serving } = options;
+  const { counters, serving, storing } = options;
   const tables = new TablesProgress(options.progress);
   const lag = new TablesLag(tables);
-  const shortages = { tablesAreBehind: () => lag.isTooLarge, memory: () => 'enough' as const };
+  const limitBytes = storing.memoryBytes;
+  const memoryWatch = new MemoryWatch({ log, table: state.table, limitBytes, usedBytes: usedMemoryBytes });
+  const shortages = { tablesAreBehind: () => lag.isTooLarge, memory: () => memoryWatch.level };
   const service = new ClientService({ log, state, applied, counters, serving, shortages });
   const { groups, room } = service;
   const { intervalSeconds } = serving;
@@ -114,7 +118,7 @@ function startAnswering(loaded: Loaded) {
     service.answerHeld();
   });
   log.subscribe(applied.value, replica, { inGroups: 'as-slave' });
-  return { ...loaded, tables, service, duties, askForPrivacy, survey, lastSeen, replica };
+  return { ...loaded, tables, service, duties, askForPrivacy, survey, lastSeen, memoryWatch, replica };
 }
 
 /** Begins the turns, and answers the main thread until that ends this one. */
@@ -147,6 +151,7 @@ function serve(parts: Running): void {
 
 function turn(parts: Running): void {
   parts.replica.turn();
+  parts.memoryWatch.turn();
   parts.duties.turn();
   parts.service.turn();
   parts.httpsThreads?.turn();

@@ -10,7 +10,7 @@ import {
   OP_ANNOUNCE,
   OP_TOUCH,
 } from '../../../base/log/operations.ts';
-import type { IndexedBatch } from '../database.ts';
+import type { IndexedBatch } from '../visit-operations.ts';
 import { standInForSharingDates } from '../sharing-dates.ts';
 import { loadTables } from '../table-loader.ts';
 

@@ -16,10 +16,10 @@ import { DatabaseSync } from 'node:sqlite';
 import { setTimeout as delay } from 'node:timers/promises';
 import { LogClient } from '../../src/cluster/engine/log-client.ts';
 import { startRaftLog } from '../../src/cluster/raft/raft.ts';
-import type { IndexedBatch } from '../../src/tracker/db-manager/tables/visit-operations.ts';
 import { TrackerDatabase } from '../../src/tracker/db-manager/tables/database.ts';
 import { DbManager } from '../../src/tracker/db-manager/tables/db-manager.ts';
 import { TABLES_FILE } from '../../src/tracker/db-manager/tables/schema.ts';
+import type { IndexedBatch } from '../../src/tracker/db-manager/tables/visit-operations.ts';
 import { testNetwork } from '../../test/harness/test-network.ts';
 import { CHANGES_PER_ENTRY } from './population.ts';
 

@@ -7,7 +7,7 @@ import { FactorsPageSchema, SiteSchema, UsersSchema } from '../../src/api/privat
 import { formatInfoHash } from '../../src/bittorrent/info-hash.ts';
 import { askFile } from '../../src/cli/tracker-client/api-client.ts';
 import { repeated } from '../../src/cli/tracker-client/repeated.ts';
-import { MINIMUM_TAIL_ENTRIES, TRIM_SLICE_ENTRIES } from '../../src/cluster/engine/log-messages.ts';
+import { TRIM_SLICE_ENTRIES } from '../../src/cluster/engine/log-messages.ts';
 import { waitFor } from '../../src/runtime/testing/wait-for.ts';
 import { newPasskey } from '../../src/tracker/answering/users/passkeys.ts';
 import { NEWEST_LEVEL } from '../../src/tracker/base/feature-levels.ts';
@@ -260,11 +260,14 @@ async function reachNewestLevel(members: readonly StageMember[]): Promise<void> 
   await repeated(() => new Site().followClients(members[0]));
 }
 
+/** Releases up to 0.7.0 always keep this many entries. */
+const OLD_TAIL_ENTRIES = 1_024;
+
 /** Makes the master drop all entries that its log has now. */
 async function overflowLog(site: Site, master: StageMember): Promise<void> {
   const { commitIndex: before } = await master.api.cluster();
   // Together these changes have more than the MiB of --keep-log.
-  let changes = MINIMUM_TAIL_ENTRIES + TRIM_SLICE_ENTRIES + 2;
+  let changes = OLD_TAIL_ENTRIES + TRIM_SLICE_ENTRIES + 2;
   const change = async (id: string) => {
     while (changes-- > 0) await site.change(master, 'users', { users: [{ id, passkey: newPasskey() }] });
   };

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { smallDisk } from '../../runtime/testing/storage-faults.ts';
+import { freezableDisk, smallDisk } from '../../runtime/testing/storage-faults.ts';
 import { LogFailedError } from '../replicated-log.ts';
 import type { LogEntry } from './log-entry.ts';
 import { LogStore } from './log-store.ts';
@@ -18,6 +18,22 @@ describe('LogStore on a disk of its own', () => {
     disk.readOnly();
     assert.throws(() => LogStore.open(disk.folder, CLUSTER), { code: 'UNWRITABLE', message: /make the folder/ });
     assert.throws(() => LogStore.open(join(disk.folder, 'fresh'), CLUSTER), { code: 'UNWRITABLE' });
+  });
+
+  it('writes less than 9 KB at the device for a sync of ten operations', (t) => {
+    const disk = freezableDisk(t);
+    if (!disk) return;
+    const store = LogStore.open(disk.folder, CLUSTER);
+    const append = () => store.write({ entries: [entry(store.lastIndex + 1, new Uint8Array(376))] });
+    // From the first checkpoint on, the WAL is overwritten and no longer grows.
+    while (!store.wantsCheckpoint) append();
+    store.checkpoint();
+    const before = { bytes: disk.writtenBytes(), index: store.lastIndex };
+    while (!store.wantsCheckpoint) append();
+    store.checkpoint();
+    const bytes = (disk.writtenBytes() - before.bytes) / (store.lastIndex - before.index);
+    store.close();
+    assert.ok(bytes < 9_000, `${bytes} bytes`);
   });
 
   it('fails on a full disk, refuses all further changes, and keeps what it had accepted', (t) => {

@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
   closeSync,
@@ -6,6 +6,7 @@ import {
   mkdirSync,
   mkdtempSync,
   openSync,
+  readFileSync,
   readSync,
   rmSync,
   truncateSync,
@@ -67,6 +68,10 @@ export function smallDisk(t: TestContext, size: string): SmallDisk | undefined {
 
 export interface FreezableDisk {
   readonly folder: string;
+  /** Drops all writes that were not synced, as a power cut does, and mounts the file system again. No file may be open. */
+  losePower(): void;
+  /** Returns the bytes that have reached the device, with those of the journal. */
+  writtenBytes(): number;
   /**
    * Freezes the file system. Writers then wait in the kernel, where no signal can end them, until the result is disposed of or
    * this process ends.
@@ -75,7 +80,7 @@ export interface FreezableDisk {
 }
 
 /**
- * Creates a real file system that can hang, for one test. If that is not possible, the test is skipped; with `CI=true` it fails.
+ * Creates a real file system that can hang or lose power, for one test. If that is not possible, the test is skipped; with `CI=true` it fails.
  */
 export function freezableDisk(t: TestContext): FreezableDisk | undefined {
   const place = mkdtempSync(join(tmpdir(), 'swarmkeeper-frozen-'));
@@ -89,7 +94,7 @@ export function freezableDisk(t: TestContext): FreezableDisk | undefined {
   closeSync(openSync(image, 'w'));
   truncateSync(image, FREEZABLE_BYTES);
   const steps = [
-    ['mkfs.ext4', '-q', image],
+    ['mkfs.ext4', '-q', '-b', '4096', '-E', 'lazy_itable_init=0,lazy_journal_init=0', image],
     ['mount', '-o', 'loop', image, folder],
   ];
   for (const [program, ...args] of steps) {
@@ -100,8 +105,31 @@ export function freezableDisk(t: TestContext): FreezableDisk | undefined {
     t.skip(reason);
     return undefined;
   }
-  return { folder, freeze: () => freeze(folder) };
+  return {
+    folder,
+    freeze: () => freeze(folder),
+    losePower: () => losePower(image, folder),
+    writtenBytes: () => writtenBytes(folder),
+  };
 }
+
+function losePower(image: string, folder: string): void {
+  // EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH: neither data nor the journal is written any more.
+  const script = 'import fcntl, os, struct, sys; fcntl.ioctl(os.open(sys.argv[1], 0), 0x8004587d, struct.pack("I", 2))';
+  execFileSync('python3', ['-c', script, folder]);
+  execFileSync('umount', [folder]);
+  execFileSync('mount', ['-o', 'loop', image, folder]);
+}
+
+function writtenBytes(folder: string): number {
+  execFileSync('sync', ['--file-system', folder]);
+  const device = execFileSync('mountpoint', ['--fs-devno', folder], { encoding: 'utf8' }).trim();
+  const fields = readFileSync(`/sys/dev/block/${device}/stat`, 'utf8').trim().split(/\s+/);
+  return Number(fields[WRITTEN_SECTORS_FIELD]) * SECTOR_BYTES;
+}
+
+const WRITTEN_SECTORS_FIELD = 6;
+const SECTOR_BYTES = 512;
 
 async function freeze(folder: string): Promise<AsyncDisposable> {
   // The script unfreezes the file system when its input ends, which also happens when this process ends.

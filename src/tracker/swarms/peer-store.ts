@@ -71,6 +71,16 @@ export class PeerStore {
     });
   }
 
+  /** For how many peers the arena takes memory. */
+  get arenaPeers(): number {
+    return this.#regions.usedUnits;
+  }
+
+  /** How many entries the hash tables of large swarms have ever used together. */
+  get slotTableEntries(): number {
+    return this.#tables.usedEntries;
+  }
+
   /** Returns the first position of the swarm's region. */
   startOf(swarm: number): number {
     return this.#records[swarm * RECORD_WORDS + this.#fields + START];

@@ -26,6 +26,10 @@ class Arena {
     return [...this.regions.values()].reduce((free, { order }) => free - 2 ** order, UNITS);
   }
 
+  get used(): number {
+    return this.#allocator.usedUnits;
+  }
+
   allocate(order: number): boolean {
     const owner = this.#next++;
     const start = this.#allocator.allocate(order, owner);
@@ -98,6 +102,16 @@ test('a region moves about as much as it needs, however small the free pieces ar
     assert.ok(arena.allocate(order));
     assert.ok(arena.moved <= 2 ** (order + 1), `${arena.moved} units for ${2 ** order}`);
   }
+  arena.check();
+});
+
+test('an arena with many small gaps does not grow for larger regions', () => {
+  const arena = new Arena();
+  for (let region = 0; region < 128; region++) arena.allocate(SMALLEST_ORDER);
+  const { used } = arena;
+  for (const owner of arena.regions.keys()) if (owner % 2 === 0) arena.release(owner);
+  for (const order of [7, 6]) assert.ok(arena.allocate(order));
+  assert.equal(arena.used, used);
   arena.check();
 });
 

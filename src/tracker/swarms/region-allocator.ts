@@ -5,8 +5,8 @@ import { TableMemory } from './table-memory.ts';
  * A buddy allocator for regions of 2^order units in one arena. The peers of a swarm are stored in one region. A freed region is
  * merged with its free neighbour, so that the space of many small regions can be reused for large ones when swarms grow.
  *
- * If the free space is in pieces that are too small, `allocate` moves other regions to join some of them. It never moves all regions at
- * once, because clients wait meanwhile.
+ * If the free space is in pieces that are too small, `allocate` moves other regions to join some of them. It prefers that to
+ * growing once a share of the arena is free. It never moves all regions at once, because clients wait meanwhile.
  *
  * It only manages positions. The arrays themselves belong to the caller.
  */
@@ -22,6 +22,8 @@ export class RegionAllocator {
   #freeOrder: Uint8Array;
   /** All lower units have been allocated at least once. */
   #end = 0;
+  /** The size of all free regions. */
+  #freeUnits = 0;
 
   /** @param units size of the arena */
   constructor(units: number, owners: RegionOwners, memory = new TableMemory()) {
@@ -39,6 +41,11 @@ export class RegionAllocator {
     return this.#freeOrder.length << SMALLEST_ORDER;
   }
 
+  /** How many units have ever been in use, and so take memory. */
+  get usedUnits(): number {
+    return this.#end;
+  }
+
   /** Returns the order of the smallest region that holds `units`. */
   static orderFor(units: number): number {
     return units <= 1 << SMALLEST_ORDER ? SMALLEST_ORDER : 32 - Math.clz32(units - 1);
@@ -50,8 +57,9 @@ export class RegionAllocator {
    */
   allocate(order: number, owner: number): number {
     let start = this.#take(order);
+    if (start < 0 && this.#freeUnits >= Math.max(this.#end * MOST_FREE_SHARE, 1 << order)) start = this.#join(order);
     if (start < 0) start = this.#extend(order);
-    while (start < 0 && this.#joinBelow(order)) start = this.#take(order);
+    if (start < 0) start = this.#join(order);
     if (start >= 0) this.#next[start >> SMALLEST_ORDER] = owner;
     return start;
   }
@@ -75,6 +83,7 @@ export class RegionAllocator {
     this.#first.fill(NONE);
     this.#freeOrder.fill(0, 0, this.#end >> SMALLEST_ORDER);
     this.#end = 0;
+    this.#freeUnits = 0;
   }
 
   /** Takes 2^order units from the smallest free region that has them, or returns -1. */
@@ -89,6 +98,13 @@ export class RegionAllocator {
       found--;
       this.#link((start + (1 << found)) >> SMALLEST_ORDER, found);
     }
+    return start;
+  }
+
+  /** Takes 2^order units from smaller free regions, or returns -1. */
+  #join(order: number): number {
+    let start = -1;
+    while (start < 0 && this.#joinBelow(order)) start = this.#take(order);
     return start;
   }
 
@@ -163,6 +179,7 @@ export class RegionAllocator {
     if (next !== NONE) this.#previous[next] = granule;
     this.#first[order] = granule;
     this.#freeOrder[granule] = order + 1;
+    this.#freeUnits += 1 << order;
   }
 
   #unlink(granule: number, order: number): void {
@@ -172,6 +189,7 @@ export class RegionAllocator {
     else this.#next[previous] = next;
     if (next !== NONE) this.#previous[next] = previous;
     this.#freeOrder[granule] = 0;
+    this.#freeUnits -= 1 << order;
   }
 }
 
@@ -185,6 +203,8 @@ export interface RegionOwners {
 
 /** The smallest region holds four units. */
 export const SMALLEST_ORDER = 2;
+/** While more of the arena is free than this, it does not grow. */
+const MOST_FREE_SHARE = 1 / 8;
 /** The room grows by this many units at a time. */
 const UNITS_A_STEP = 1 << 21;
 const ORDERS = 31;

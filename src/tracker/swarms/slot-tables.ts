@@ -35,6 +35,10 @@ export class SlotTables {
     });
   }
 
+  get usedEntries(): number {
+    return this.#end;
+  }
+
   /**
    * Returns an empty table. If the shared memory is used up, the table is a private one, and other threads miss its peers. They then leave
    * the announces of these peers to the writer.

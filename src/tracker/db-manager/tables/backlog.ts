@@ -1,7 +1,7 @@
 import { freeBuffer } from '../../../runtime/free-buffer.ts';
 import { BATCH_HEADER_BYTES, batchTime } from '../../base/log/operations.ts';
-import type { IndexedBatch } from './visit-operations.ts';
 import { memoryOf } from './tables-lag.ts';
+import type { IndexedBatch } from './visit-operations.ts';
 
 /** Small batches are joined up to this length. */
 const JOINED_BYTES = 64 << 10;

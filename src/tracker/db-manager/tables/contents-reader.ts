@@ -7,12 +7,12 @@ import { ADMISSION_ALLOW, ADMISSION_DENY } from '../../base/log/operations.ts';
 import { readSite } from '../users/private-tables.ts';
 import { Candidates, type Selection } from './candidates.ts';
 import { ContentsByName, TooManyMatchesError } from './contents-by-name.ts';
-import type { IndexedBatch } from './visit-operations.ts';
 import { TABLES_FORMAT } from './schema.ts';
 import { openForContents, preparePages, type ReadPage, selectContents } from './select-contents.ts';
 import { ONLY_SHARED } from './sharing-dates.ts';
 import { readMeta } from './table-loader.ts';
 import { type RowsPage, type RowsQuery, readRows, type TableName } from './table-rows.ts';
+import type { IndexedBatch } from './visit-operations.ts';
 
 /**
  * Reads the tables for the API, over a separate read-only connection. Each result is consistent and names the last log entry in

@@ -3,19 +3,27 @@ import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { describe, it, type TestContext } from 'node:test';
 import { smallDisk, temporaryFolder } from '../../../runtime/testing/storage-faults.ts';
+import { DEFAULTS, LONGEST_TABLES_WAIT_MS } from '../../base/configuration.ts';
 import { NEWEST_LEVEL } from '../../base/feature-levels.ts';
 import { CHECKPOINT_MS } from './checkpoints.ts';
-import type { IndexedBatch } from './visit-operations.ts';
 import { TrackerDatabase } from './database.ts';
 import { CLOSE_MS, DatabaseFollower, LONG_WRITE_BYTES } from './database-follower.ts';
 import { TablesProgress } from './database-messages.ts';
 import { LOCK_RETRY_MS, LockWatch, REMINDER_MS } from './lock-watch.ts';
-import { backlogLimit, COSTLY_BYTES, FEED_BACKLOG_BYTES, LONGEST_WAIT_MS, QUIET_MS, SHORTEST_WAIT_MS } from './pace.ts';
+import {
+  backlogLimit,
+  COSTLY_BYTES,
+  FEED_BACKLOG_BYTES,
+  LONGEST_QUIET_MS,
+  QUIET_MS,
+  SHORTEST_WAIT_MS,
+} from './pace.ts';
 import { TABLES_FILE } from './schema.ts';
 import { announces, dump } from './testing/test-tables.ts';
+import type { IndexedBatch } from './visit-operations.ts';
 
 /** A follower, and its calls to the log. */
-function following(t: TestContext, folder = temporaryFolder()) {
+function following(t: TestContext, folder = temporaryFolder(), storing = DEFAULTS.storing) {
   const path = join(folder, TABLES_FILE);
   const db = TrackerDatabase.open(path);
   const progress = new TablesProgress();
@@ -32,7 +40,7 @@ function following(t: TestContext, folder = temporaryFolder()) {
     },
   };
   const locks = new LockWatch(path, progress, { warn: (text: unknown) => void told.warnings.push(text), info() {} });
-  const follower = new DatabaseFollower(db, progress, log, locks, (error) => told.failures.push(error));
+  const follower = new DatabaseFollower(db, progress, log, locks, (error) => told.failures.push(error), storing);
   t.after(() => {
     follower.abandon();
     db.close();
@@ -133,11 +141,11 @@ describe('DatabaseFollower', () => {
 });
 
 /** A follower on a controlled clock, with tables that claim to have this size. */
-function clocked(t: TestContext, tablesBytes?: number) {
+function clocked(t: TestContext, tablesBytes?: number, storing = {}) {
   let nowMs = 0;
   t.mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'setImmediate'] });
   t.mock.method(performance, 'now', () => nowMs);
-  const parts = following(t);
+  const parts = following(t, undefined, { ...DEFAULTS.storing, ...storing });
   if (tablesBytes !== undefined) Object.defineProperty(parts.db, 'bytes', { value: tablesBytes, writable: true });
   const transactions = t.mock.method(parts.db, 'applyInSteps').mock;
   const syncs = t.mock.method(parts.db, 'checkpoint').mock;
@@ -172,20 +180,41 @@ describe('the pace of the tables', () => {
     assert.equal(lag(), 0);
   });
 
-  for (const [mib, transactions] of [
-    [8, 4],
-    [22, 1],
-    [220, 1],
+  for (const { mib, seconds, storing } of [
+    { mib: 4, seconds: 19 },
+    { mib: 8, seconds: 200 },
+    { mib: 22, seconds: 1_800 },
+    { mib: 220, seconds: 1_800 },
+    { mib: 220, seconds: 60, storing: { tablesWaitMs: 60_000 } },
   ]) {
-    it(`writes and syncs ${mib} MiB ${transactions} times in five minutes`, (t) => {
-      const { arrive, counts, lag, told } = clocked(t, mib << 20);
-      arrive(LONGEST_WAIT_MS);
+    it(`writes ${mib} MiB after ${seconds} s, and syncs them once`, (t) => {
+      const { arrive, counts, lag, told, db } = clocked(t, mib << 20, storing);
+      t.mock.method(db, 'applyInSteps', (_: unknown, through: bigint) =>
+        TrackerDatabase.prototype.applyInSteps.call(db, [], through),
+      );
+      arrive((seconds - 1) * 1_000);
+      assert.equal(lag(), seconds - 1);
+      arrive(1_000);
       assert.equal(lag(), 0);
       arrive(CHECKPOINT_MS);
-      assert.deepEqual(counts(), { transactions, syncs: transactions });
-      assert.deepEqual([told.trimmable, told.acknowledged], [300n, 310n]);
+      assert.equal(counts().syncs, 1);
+      assert.deepEqual([told.trimmable, told.acknowledged], [BigInt(seconds), BigInt(seconds + 10)]);
     });
   }
+
+  it('does not take the usual pause between rare changes for their end', (t) => {
+    const { arrive, wait, lag } = clocked(t, COSTLY_BYTES);
+    arrive(10_000);
+    wait(2 * QUIET_MS);
+    assert.equal(lag(), 10);
+    wait(LONGEST_QUIET_MS);
+    assert.equal(lag(), 0);
+  });
+
+  it('lets the log run less far ahead under a memory limit', (t) => {
+    const { progress } = clocked(t, undefined, { memoryBytes: 192 << 20 });
+    assert.equal(progress.lagLimitBytes, 12 << 20);
+  });
 
   it('takes entries in groups only while the tables are large', (t) => {
     const { db, log, arrive } = clocked(t, 1 << 20);
@@ -228,13 +257,13 @@ describe('the pace of the tables', () => {
 
   it('catches up when the changes stop, and then has no timer', (t) => {
     const { arrive, wait, counts, lag, progress, db } = clocked(t, COSTLY_BYTES);
-    arrive(30_000);
+    arrive(30_000, 100);
     assert.equal(progress.behindSinceMs, 1_000);
     wait(QUIET_MS);
     assert.deepEqual([lag(), progress.behindSinceMs], [0, undefined]);
     wait(CHECKPOINT_MS);
     const looks = t.mock.getter(db, 'appliedIndex').mock;
-    wait(10 * LONGEST_WAIT_MS);
+    wait(10 * LONGEST_TABLES_WAIT_MS);
     assert.equal(looks.callCount(), 0);
     assert.deepEqual(counts(), { transactions: 1, syncs: 1 });
   });
@@ -252,7 +281,7 @@ describe('the pace of the tables', () => {
     t.mock.method(db, 'applyInSteps', (_: unknown, through: bigint) =>
       TrackerDatabase.prototype.applyInSteps.call(db, [], through),
     );
-    for (const index of [1, 2]) deliver(filler(index, backlogLimit(COSTLY_BYTES) / 2));
+    for (const index of [1, 2]) deliver(filler(index, backlogLimit(COSTLY_BYTES, Number.POSITIVE_INFINITY) / 2));
     assert.equal(told.acknowledged, 1n);
     wait(0);
     assert.deepEqual([db.appliedIndex, told.acknowledged], [2n, 2n]);

@@ -3,12 +3,12 @@ import { DEFAULTS, type StoringSettings } from '../../base/configuration.ts';
 import { batchTime } from '../../base/log/operations.ts';
 import { Backlog } from './backlog.ts';
 import { Checkpoints } from './checkpoints.ts';
-import type { IndexedBatch } from './visit-operations.ts';
 import type { TrackerDatabase } from './database.ts';
 import type { TablesProgress } from './database-messages.ts';
 import { LOCK_RETRY_MS, type LockWatch } from './lock-watch.ts';
 import { backlogLimit, FEED_BACKLOG_BYTES, isCheapToWrite, lagLimit, quietMs, waitMs } from './pace.ts';
 import { requireSpace } from './require-space.ts';
+import type { IndexedBatch } from './visit-operations.ts';
 
 /** What the log may still deliver when the backlog is full. */
 export const FOLLOWER_WINDOW: CreditWindow = { entries: 16_384, bytes: 2 << 20 };

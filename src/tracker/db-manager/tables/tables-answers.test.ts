@@ -11,7 +11,6 @@ import { encodeChange, KIND_CHANGE } from '../../base/log/private-operations.ts'
 import { NEW_SITE } from '../../base/user-records.ts';
 import { SPARE_CONTENTS } from './candidates.ts';
 import { MAX_PREFIX_MATCHES } from './contents-by-name.ts';
-import type { IndexedBatch } from './visit-operations.ts';
 import { TrackerDatabase } from './database.ts';
 import { DatabaseFollower } from './database-follower.ts';
 import { TablesProgress, type TablesQuestion } from './database-messages.ts';
@@ -19,6 +18,7 @@ import { LockWatch } from './lock-watch.ts';
 import { COSTLY_BYTES } from './pace.ts';
 import { TablesAnswers } from './tables-answers.ts';
 import { announces, fromHex, HASHES, history, PEERS, toBatches } from './testing/test-tables.ts';
+import type { IndexedBatch } from './visit-operations.ts';
 
 type Question = readonly [TablesQuestion, ...unknown[]];
 

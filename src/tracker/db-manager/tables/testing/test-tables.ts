@@ -10,9 +10,9 @@ import {
   OP_ANNOUNCE,
   OP_TOUCH,
 } from '../../../base/log/operations.ts';
-import type { IndexedBatch } from '../visit-operations.ts';
 import { standInForSharingDates } from '../sharing-dates.ts';
 import { loadTables } from '../table-loader.ts';
+import type { IndexedBatch } from '../visit-operations.ts';
 
 // Test helpers that generate histories of operations and read tables in a comparable form.
 

@@ -1,114 +1,136 @@
 import { existsSync, readdirSync } from 'node:fs';
-import { type Arrivals, type Filling, fill, restart, type Usage } from './capacity/instance.ts';
+import { join } from 'node:path';
+import { PORT, startInstance } from './capacity/instance.ts';
 import { fillTable } from './capacity/memory.ts';
+import { printRows } from './capacity/rows.ts';
+import type { Setting } from './capacity/setting.ts';
+import { type Earlier, fill, GOAL_PEERS, judgeFillBytes, load, reportPeak, restart, warmUp } from './capacity/steps.ts';
+import { Clients, type Population, populationOf, SATURATING_IN_FLIGHT } from './clients/clients.ts';
+import { enterClientNetwork } from './clients/network.ts';
+import { mountCountedDisk } from './counted-disk.ts';
 import { MIB } from './memory-use.ts';
+import { paceOf } from './public/pace.ts';
 import { runBenchmark } from './runner/benchmark.ts';
-import { scratchFolder } from './runner/folders.ts';
+import { BUILD, scratchFolder } from './runner/folders.ts';
 import { installCheckout, sources } from './runner/install.ts';
-import { flag, option, optional, PATH, POSITIVE_COUNT, selection, UsageError } from './runner/options.ts';
+import {
+  flag,
+  listOf,
+  oneOf,
+  option,
+  optional,
+  PATH,
+  POSITIVE_COUNT,
+  UsageError,
+  type Values,
+} from './runner/options.ts';
 import type { Report } from './runner/report.ts';
 import { format } from './table.ts';
 
-const STEPS = ['table', 'fill', 'restart'] as const;
-const GIB = 2 ** 30;
-/** The targets for bytes written and for the restart apply to an open tracker with up to this many peers. */
-const TARGET_PEERS = 2_000_000;
+const STEPS = ['fill', 'warm-up', 'load', 'restart', 'table'] as const;
+/**
+ * With the default interval, peers are old enough for up to four times this many announces per second, and young enough if the fill
+ * reaches two thirds of it.
+ */
+const PEERS_PER_INTERVAL_SECOND = 25_000;
+const SHORTEST_INTERVAL_SECONDS = 30;
+/** Without a load, no peer may expire during a run. */
+const IDLE_INTERVAL_SECONDS = 7_200;
+
+const OPTIONS = {
+  peers: option(POSITIVE_COUNT, GOAL_PEERS, 'peers that arrive'),
+  contents: optional(POSITIVE_COUNT, 'their contents (default one per 2.5 peers)'),
+  named: flag('each content has a name and a seeder, as with `share`'),
+  users: optional(POSITIVE_COUNT, 'the tracker is private, and the peers are clients of this many users'),
+  inFlight: option(POSITIVE_COUNT, SATURATING_IN_FLIGHT, 'announces in flight, up to 16,384'),
+  steps: option(listOf(oneOf(STEPS)), 'fill,load,restart', 'the last runs in memory, without an instance'),
+  seconds: option(POSITIVE_COUNT, 60, 'of the load'),
+  rate: optional(POSITIVE_COUNT, 'requests per second of the load (default as many as are answered)'),
+  interval: optional(
+    POSITIVE_COUNT,
+    "the tracker's; the fill may take 1.5 times as long (default 40 s per million peers)",
+  ),
+  data: optional(PATH, 'keep the image of the disk here; `--steps restart` can use it again'),
+};
+type Options = Values<typeof OPTIONS>;
 
 await runBenchmark({
-  description:
-    'Measures what a large tracker costs: memory, bytes written to disk, a restart, and pauses while its table grows.',
-  options: {
-    contents: option(POSITIVE_COUNT, TARGET_PEERS, 'contents that arrive'),
-    peers: optional(POSITIVE_COUNT, 'their peers (default as many as contents)'),
-    named: flag('each content has a name and a seeder, as with `share`'),
-    users: optional(POSITIVE_COUNT, 'the tracker is private, and the peers are clients of this many users'),
-    inFlight: option(POSITIVE_COUNT, 200, 'announces in flight'),
-    steps: selection(STEPS, 'the first runs in memory, without an instance'),
-    data: optional(PATH, 'keep the data here; `--steps restart` can use it again'),
-  },
-  check({ contents, peers = contents, users, named, steps, data }) {
-    if (peers < contents) throw new UsageError('--peers: each content needs a peer');
-    if (users !== undefined && named) throw new UsageError('--named: the clients of users send no names');
-    if (steps.includes('fill') && data !== undefined && existsSync(data) && readdirSync(data).length > 0) {
-      throw new UsageError(`--data: ${data} is not empty; choose another folder, or use --steps restart`);
-    }
-  },
-  subject: ({ steps }) => (steps.every((step) => step === 'table') ? sources() : installCheckout()),
-  async run({ contents, peers = contents, users = 0, named, inFlight, steps, data = scratchFolder() }, report) {
-    const arrivals = { peers, contents, users, named, inFlight };
-    const filled = steps.includes('fill') ? await measureFilling(report, data, arrivals) : undefined;
-    if (steps.includes('restart')) await measureRestart(report, data, arrivals, filled);
-    if (steps.includes('table')) await measureTable(report, arrivals);
+  description: 'Measures what a large tracker costs while it is filled, loaded and restarted. Needs root.',
+  options: OPTIONS,
+  examples: ['--peers 25000000 --contents 10000000 --seconds 600'],
+  check,
+  subject: (options) => (needsInstance(options) ? installCheckout() : sources()),
+  async run(options, report) {
+    const { peers, contents = populationOf(peers).contents, named, users = 0 } = options;
+    const population = { peers, contents, named, users };
+    report.lines(`${format(peers, 0)} peers in ${format(contents, 0)} contents`);
+    if (needsInstance(options)) await measureInstance(population, options, report);
+    if (options.steps.includes('table')) await measureTable(population, report);
   },
 });
 
-async function measureFilling(report: Report, folder: string, arrivals: Arrivals): Promise<Filling> {
-  const filled = await fill(folder, arrivals);
-  check(report, 'fill', filled, arrivals);
-  report.table([
-    row('fill: new peers per second', arrivals.peers / filled.seconds),
-    row('fill: announces that had to be repeated', filled.repeated),
-    row('fill: longest wait for a connect, ms (needs an idle machine)', filled.longestWaitMs),
-    row('fill: the tables were complete after another, s', filled.lagSeconds, 1),
-    row('fill: CPU seconds', filled.processorSeconds, 1),
-    row('fill: private memory when empty, MiB', filled.emptyBytes / MIB),
-    row('fill: peak resident memory, MiB', filled.peakBytes / MIB),
-    row('fill: private memory afterwards, MiB', filled.privateBytes / MIB),
-    row('fill: written to disk, MB', filled.writtenBytes / 1e6),
-    row('fill: data folder, MB', filled.folderBytes / 1e6),
-  ]);
-  report.atMost('peak memory of the instance, GiB', 4, filled.peakBytes / GIB);
-  if (hasTargets(arrivals)) report.atMost('bytes written / folder', 5, filled.writtenBytes / filled.folderBytes);
-  return filled;
-}
-
-async function measureRestart(
-  report: Report,
-  folder: string,
-  arrivals: Arrivals,
-  filled: Filling | undefined,
-): Promise<void> {
-  const restarted = await restart(folder);
-  check(report, 'restart', restarted, arrivals);
-  if (filled && filled.stateHash !== restarted.stateHash) report.wrong('restart: the state hash has changed');
-  report.table([
-    row('restart: answers after, s', restarted.seconds, 1),
-    row('restart: CPU seconds', restarted.processorSeconds, 1),
-    row('restart: peak resident memory, MiB', restarted.peakBytes / MIB),
-    row('restart: private memory afterwards, MiB', restarted.privateBytes / MIB),
-  ]);
-  if (hasTargets(arrivals)) report.atMost('restart, CPU seconds', 10, restarted.processorSeconds);
-  if (filled && arrivals.users > 0) {
-    const mib = (restarted.privateBytes - filled.emptyBytes) / MIB;
-    report.atMost('restart: memory for a million present clients, MiB', 200, (mib * 1e6) / arrivals.peers);
+function check(options: Options): void {
+  const { peers, contents = 1, users, named, steps, data } = options;
+  if (peers < contents) throw new UsageError('--peers: each content needs a peer');
+  if (users !== undefined && named) throw new UsageError('--named: the clients of users send no names');
+  if (renews(options) && users !== undefined)
+    throw new UsageError('--users: the load is that of an open tracker; use --steps fill,restart');
+  if (renews(options) && !steps.includes('fill'))
+    throw new UsageError('--steps: the load needs the peers of fill; add that step');
+  if (steps.includes('fill') && data !== undefined && existsSync(data) && readdirSync(data).length > 0) {
+    throw new UsageError(`--data: ${data} is not empty; choose another folder, or use --steps restart`);
   }
 }
 
-async function measureTable(report: Report, arrivals: Arrivals): Promise<void> {
-  const table = await fillTable(arrivals.peers, arrivals.contents);
-  check(report, 'table', table, arrivals);
-  report.table([
-    row('table: CPU seconds', table.processorSeconds, 1),
-    row('table: peak resident memory, MiB', table.peakBytes / MIB),
-    row('table: longest batch, CPU ms', table.longestBatchMs),
+async function measureInstance(population: Setting['population'], options: Options, report: Report): Promise<void> {
+  const { steps, inFlight, data = scratchFolder(BUILD), interval = defaultInterval(options) } = options;
+  enterClientNetwork();
+  report.lines(`the interval is ${format(interval, 0)} s`);
+  using disk = mountCountedDisk(join(data, 'disk'));
+  report.disk(disk.folder);
+  using clients = new Clients(PORT, population);
+  const folder = join(disk.folder, 'data');
+  const setting: Setting = { population, inFlight, clients, disk, report, folder, intervalSeconds: interval };
+  const earlier = steps.includes('fill') ? await fillAndLoad(setting, options) : undefined;
+  if (earlier && !renews(options)) judgeFillBytes(earlier, setting);
+  if (steps.includes('restart')) await restart(setting, earlier);
+}
+
+async function fillAndLoad(setting: Setting, options: Options): Promise<Earlier> {
+  const { steps, seconds, rate } = options;
+  await using instance = await startInstance(setting);
+  const filled = await fill(instance, setting);
+  if (steps.includes('warm-up')) await warmUp(instance, setting);
+  if (steps.includes('load')) await load(instance, setting, { seconds, ...(rate && paceOf(rate)) });
+  reportPeak(instance, setting);
+  return renews(options) ? { ...filled, stateHash: undefined } : filled;
+}
+
+async function measureTable({ peers, contents }: Population, report: Report): Promise<void> {
+  const table = await fillTable(peers, contents);
+  if (table.peers !== peers || table.contents !== contents) {
+    report.wrong(`table: ${table.peers} peers in ${table.contents} contents, not ${peers} in ${contents}`);
+  }
+  printRows('table', report, [
+    ['CPU seconds', table.processorSeconds, 1],
+    ['peak resident memory, MiB', table.peakBytes / MIB],
+    ['longest batch, CPU ms', table.longestBatchMs],
   ]);
   report.atMost('longest pause while the table grows, ms', 50, table.longestBatchMs);
 }
 
-function hasTargets({ peers, users }: Arrivals): boolean {
-  return users === 0 && peers <= TARGET_PEERS;
+function defaultInterval(options: Options): number {
+  if (!renews(options)) return IDLE_INTERVAL_SECONDS;
+  // A slow load takes longer to reach every peer.
+  const { peers, rate = Infinity } = options;
+  const perSecond = Math.min(PEERS_PER_INTERVAL_SECOND, rate / 2);
+  return Math.max(SHORTEST_INTERVAL_SECONDS, Math.round(peers / perSecond));
 }
 
-function check(
-  report: Report,
-  step: string,
-  found: Pick<Usage, 'peers' | 'contents'>,
-  { peers, contents }: Arrivals,
-): void {
-  if (found.peers === peers && found.contents === contents) return;
-  report.wrong(`${step}: ${found.peers} peers in ${found.contents} contents, not ${peers} in ${contents}`);
+function needsInstance({ steps }: Options): boolean {
+  return steps.some((step) => step !== 'table');
 }
 
-function row(text: string, value: number, digits = 0): string[] {
-  return [text, format(value, digits)];
+function renews({ steps }: Options): boolean {
+  return steps.includes('load') || steps.includes('warm-up');
 }

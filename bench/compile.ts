@@ -4,7 +4,7 @@
  */
 
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, statSync } from 'node:fs';
+import { globSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { BUILD } from './runner/folders.ts';
 
@@ -27,23 +27,15 @@ export function compileCopy(): string {
   return compile('copy', [join(HERE, 'transfer', 'copy.c')]);
 }
 
-/** @returns the path of the load that fills a tracker. */
-export function compileArrivals(): string {
-  return compile('arrivals', [join(HERE, 'capacity', 'arrivals.c'), join(HERE, 'capacity', 'clients.h')]);
-}
-
-/** @returns the path of the steady load for a tracker that was filled. */
-export function compileChanges(): string {
-  const files = ['cost/changes.c', 'capacity/clients.h', 'load/histogram.h'];
-  return compile(
-    'changes',
-    files.map((file) => join(HERE, file)),
-  );
-}
-
 /** @returns the path of the clients of a public tracker. */
-export function compilePublicClients(): string {
-  return compile('clients', [join(HERE, 'public', 'clients.c')]);
+export function compileClients(): string {
+  const parts = globSync(['clients/*.[ch]', 'load/histogram.h'], { cwd: HERE }).map((part) => join(HERE, part));
+  return compile('clients', parts);
+}
+
+/** @returns the path of the library that speeds up the clock of a program. */
+export function compileFastClock(): string {
+  return compile('fast-clock.so', [join(HERE, 'cost', 'fast-clock.c')], ['-shared', '-fPIC']);
 }
 
 /** @returns the path of the library that enlarges the buffers of UDP sockets. */

@@ -91,6 +91,14 @@ export async function startProgram<Ready>(
   return { pid: child.pid!, ready: outcome.value, ended, kill, stop };
 }
 
+/** Waits for work that needs a program. @throws ProgramFailedError if the program ends first */
+export function whileRunning<Result>({ ended }: { ended: Promise<unknown> }, work: Promise<Result>): Promise<Result> {
+  const failure = ended.then((status) => {
+    throw new ProgramFailedError(`the server ended unexpectedly (${[status].flat().join('')})`);
+  });
+  return Promise.race([work, failure]);
+}
+
 /** The line that names the error, or the last one. */
 function reasonIn(stderr: string): string {
   const lines = stderr.trim().split('\n');

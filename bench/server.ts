@@ -34,6 +34,8 @@ export interface RunningServer {
   /** For UDP and HTTP. */
   readonly port: number;
   readonly pid: number;
+  /** Resolves when its process has ended. */
+  readonly ended: Promise<unknown>;
   stop(signal?: NodeJS.Signals): Promise<void>;
 }
 
@@ -48,5 +50,5 @@ export async function startPinned(
   cwd?: string,
 ): Promise<RunningServer> {
   const program = await startProgram(command, ready, { cpus: [SERVER_CPU], ...(cwd !== undefined && { cwd }) });
-  return { port: program.ready, pid: program.pid, stop: program.stop };
+  return { port: program.ready, pid: program.pid, ended: program.ended, stop: program.stop };
 }

@@ -16,7 +16,7 @@ export interface TableFilling {
 /** The largest batch of the log. */
 const BATCH_BYTES = 256 << 10;
 
-/** The contents have the same sizes as in arrivals.c. A fifth of the peers have IPv6, of which loopback has only one address. */
+/** The first peers bring one content each, and the others join contents with a long tail. A fifth of the peers have IPv6. */
 export async function fillTable(peers: number, contents: number): Promise<TableFilling> {
   const state = new TrackerState(new ClusterClock());
   const { adviseHugePages } = await import('../../src/net/linux/libc.ts');

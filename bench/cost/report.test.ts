@@ -1,31 +1,31 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Report } from '../runner/report.ts';
-import { type Result, reportCosts, reportRatios } from './report.ts';
+import { type Result, reportCosts } from './report.ts';
+import type { SizeName } from './sizes.ts';
 
-function resultOf(system: string, rate: number, isCutShort = false): Result {
-  const usage = { seconds: 30, bytesPerSecond: 1_024_000, memoryMib: 70, isCutShort };
-  return { load: 'medium', system, rate, instances: [0.2, 0.05, 0.05].map((coreShare) => ({ ...usage, coreShare })) };
+function resultOf(size: SizeName, gbPerDay: number, problems: string[] = []): Result {
+  const cpu = { coreShare: 0.05, tablesCoreShare: 0.001 };
+  const memory = { peakBytes: 2 ** 27, steadyBytes: 2 ** 26 };
+  const log = { loggedShare: 0.02, batchRates: { fast: 11, real: 11 }, medianChangeMs: 1 };
+  return { size, system: 'swarmkeeper', bytesPerDay: gbPerDay * 1e9, problems, ...cpu, ...memory, ...log };
 }
 
 function printed(...results: Result[]): string {
   const lines: string[] = [];
   const report = new Report('a test', false, (line) => lines.push(line));
   reportCosts(report, results);
-  reportRatios(report, results);
   report.end(0);
   return lines.join('\n').replace(/ +/g, ' ');
 }
 
-test('a system that does not keep up is named, and compared per change', () => {
-  const text = printed(resultOf('swarmkeeper', 100), resultOf('etcd', 50));
-  assert.match(text, /medium swarmkeeper 200,000 100 30 10.0 20.0 1,000 10.00 88.5 70/);
-  assert.match(text, /medium, etcd: did not keep up/);
-  assert.match(text, /met medium, bytes per change.* 0.50/);
+test('the medium tracker is judged by its bytes, and the large one relative to it', () => {
+  const text = printed(resultOf('medium', 8), resultOf('large', 88));
+  assert.match(text, /met 200,000 peers, GB per day <= 9 8.00/);
+  assert.match(text, /MISSED ten times the peers.* <= 10 11.00/);
 });
 
-test('a window that ends before the tables are written gives lower bounds, and meets no target', () => {
-  const text = printed(resultOf('swarmkeeper', 100, true), resultOf('etcd', 100));
-  assert.match(text, />10.00 >88.5/);
-  assert.doesNotMatch(text, /x etcd|divided by/);
+test('a load that renewed no peers meets no goal', () => {
+  const text = printed(resultOf('medium', 1, ['no renewals']), resultOf('large', 5));
+  assert.doesNotMatch(text, /<=/);
 });

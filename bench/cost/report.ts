@@ -1,100 +1,36 @@
-import { isMeasured, type Report } from '../runner/report.ts';
+import { naturalRate } from '../clients/natural-rate.ts';
+import { MIB } from '../memory-use.ts';
+import type { Report } from '../runner/report.ts';
 import { format } from '../table.ts';
-import { LOADS, type LoadName } from './loads.ts';
-import type { Cost, Usage } from './usage.ts';
+import { SIZES, type SizeName } from './sizes.ts';
+import type { Cost } from './trial.ts';
 
 export interface Result extends Cost {
-  readonly load: LoadName;
+  readonly size: SizeName;
   readonly system: string;
 }
 
-const SECONDS_PER_DAY = 86_400;
-const KEEPS_UP_SHARE = 0.97;
-const HEADER = [
-  'load',
-  'system',
-  'peers',
-  'changes/s',
-  'window s',
-  '% core',
-  'master %',
-  'µs/change',
-  'KiB/change',
-  'GB/day',
-  'MiB',
-  'median ms',
-  'p99 ms',
-];
+const COLUMNS: Readonly<Record<string, (result: Result) => string>> = {
+  size: ({ size }) => size,
+  system: ({ system }) => system,
+  peers: ({ size }) => format(SIZES[size].peers, 0),
+  'announces/s': ({ size }) => format(naturalRate(SIZES[size].peers), 0),
+  '% core': ({ coreShare }) => format(100 * coreShare, 1),
+  'tables %': ({ tablesCoreShare }) => format(100 * tablesCoreShare, 2),
+  'steady MiB': ({ steadyBytes }) => format(steadyBytes / MIB, 0),
+  'peak MiB': ({ peakBytes }) => format(peakBytes / MIB, 0),
+  'GB/day': ({ bytesPerDay }) => format(bytesPerDay / 1e9, 2),
+  'renewals logged': ({ loggedShare }) => `${format(100 * loggedShare, 0)} %`,
+  'batches/s fast; real': ({ batchRates }) => `${format(batchRates.fast, 1)}; ${format(batchRates.real, 1)}`,
+  'change ms': ({ medianChangeMs }) => format(medianChangeMs, 1),
+};
 
-/** Prints the figures of an average instance. */
+/** Prints the figures, and judges those of this checkout. A trial with problems gets no verdict. */
 export function reportCosts(report: Report, results: readonly Result[]): void {
-  report.table([HEADER, ...results.map(rowOf)], 2);
-  for (const result of results) {
-    const { load, system, rate } = result;
-    const wanted = LOADS[load].rate;
-    if (isCutShort(result)) report.lines(`${load}, ${system}: the tables still had to be written; raise --max-seconds`);
-    if (rate < wanted * KEEPS_UP_SHARE)
-      report.lines(`${load}, ${system}: did not keep up with ${wanted} changes per second`);
-  }
-}
-
-/** Compares this checkout with the other systems, and with the project's targets. Lower bounds are left out. */
-export function reportRatios(report: Report, results: readonly Result[]): void {
-  const whole = results.filter((result) => !isCutShort(result));
-  const rows: string[][] = [];
-  for (const ours of whole.filter(({ system }) => system === 'swarmkeeper')) {
-    for (const other of whole.filter((result) => result.load === ours.load && result !== ours)) {
-      const cpu = ratioOf(ours, other, 'coreShare');
-      const bytes = ratioOf(ours, other, 'bytesPerSecond');
-      rows.push([ours.load, other.system, cell(cpu, 2), cell(bytes, 2)]);
-      if (other.system !== 'etcd') continue;
-      if (ours.load === 'idle') report.atMost('idle, CPU time, x etcd', 2, cpu);
-      if (ours.load !== 'medium') continue;
-      report.atMost('medium, CPU time per change, x etcd', 1, cpu);
-      report.atMost('medium, bytes per change, x etcd', 1.5, bytes);
-    }
-  }
-  if (rows.length > 0) report.table([['load', 'swarmkeeper divided by', 'CPU time', 'bytes written'], ...rows], 2);
-}
-
-function rowOf(result: Result): string[] {
-  const { load, system, rate, instances, latency } = result;
-  const coreShare = meanOf(result, 'coreShare');
-  const bytesPerSecond = meanOf(result, 'bytesPerSecond');
-  const bound = isCutShort(result) ? '>' : '';
-  return [
-    load,
-    system,
-    system === 'etcd' ? '-' : cell(LOADS[load].peers, 0),
-    cell(rate, 0),
-    cell(meanOf(result, 'seconds'), 0),
-    bound + cell(coreShare * 100, 1),
-    bound + cell(instances[0].coreShare * 100, 1),
-    bound + cell((coreShare * 1e6) / rate, 0),
-    bound + cell(bytesPerSecond / 1024 / rate, 2),
-    bound + cell((bytesPerSecond * SECONDS_PER_DAY) / 1e9, 1),
-    cell(Math.max(...instances.map(({ memoryMib }) => memoryMib)), 0),
-    cell(latency?.medianMs, 1),
-    cell(latency?.p99Ms, 1),
-  ];
-}
-
-type Figure = Exclude<keyof Usage, 'isCutShort'>;
-
-/** Per change, since the rates can differ. Idle clusters are compared per second. */
-function ratioOf(ours: Cost, other: Cost, figure: Figure): number {
-  const perChange = (cost: Cost) => meanOf(cost, figure) / (cost.rate || 1);
-  return perChange(ours) / perChange(other);
-}
-
-function meanOf({ instances }: Cost, figure: Figure): number {
-  return instances.reduce((sum, usage) => sum + usage[figure], 0) / instances.length;
-}
-
-function isCutShort({ instances }: Cost): boolean {
-  return instances.some((usage) => usage.isCutShort);
-}
-
-function cell(value: number | undefined, digits: number): string {
-  return isMeasured(value) && Number.isFinite(value) ? format(value, digits) : '-';
+  const rows = results.map((result) => Object.values(COLUMNS).map((cellOf) => cellOf(result)));
+  report.table([Object.keys(COLUMNS), ...rows], 2);
+  const ours = results.filter(({ system, problems }) => system === 'swarmkeeper' && problems.length === 0);
+  const bytesOf = (size: SizeName): number => ours.find((result) => result.size === size)?.bytesPerDay ?? Number.NaN;
+  report.atMost('200,000 peers, GB per day', 9, bytesOf('medium') / 1e9);
+  report.atMost('ten times the peers, bytes per day / those of 200,000', 10, bytesOf('large') / bytesOf('medium'));
 }

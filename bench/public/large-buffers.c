@@ -1,5 +1,5 @@
 /*
- * Preloaded into the rivals and the echo: gives their UDP sockets room for a request of every source. Otherwise they would lose
+ * Preloaded into the rivals: gives their UDP sockets room for all requests in flight. Otherwise they would lose
  * most of them, or the benchmark would have to change the limits of the whole machine.
  */
 #include <sys/socket.h>

@@ -1,72 +1,58 @@
 /** The servers that `npm run bench -- public` compares. */
 
 import { missingPrograms } from '../../test/harness/programs.ts';
-import { compileEcho, compileLargeBuffers } from '../compile.ts';
+import { compileLargeBuffers } from '../compile.ts';
 import { type CertificateFiles, tlsArgs } from '../https/certificate.ts';
 import { announcedPort } from '../program.ts';
 import { missingAquatic, startAquatic } from '../rivals/aquatic.ts';
 import { startOpentracker } from '../rivals/opentracker.ts';
 import { LAUNCHER } from '../runner/install.ts';
 import { type RunningServer, startPinned } from '../server.ts';
-import { hashesOf, type Mode, type Population } from './clients.ts';
+
+export interface ServerOptions {
+  /** An empty folder. */
+  readonly directory: string;
+  /** Those that answer clients. */
+  readonly threads: number;
+  /** For the whitelist of opentracker. */
+  readonly hashes: readonly string[];
+  /** For Swarmkeeper. The rivals do the same work for a peer of any age. */
+  readonly intervalSeconds: number;
+  /** For a server that has HTTPS. */
+  readonly certificate?: CertificateFiles | undefined;
+}
 
 export interface PublicServer {
-  readonly mode: Mode;
-  /** Returns how many receive queues can be filled while it is suspended. */
-  queues(threads: number): number;
   /** Returns what is missing and how to install it, or false. */
   missing(): string | false;
-  /** @param directory an empty folder @param threads that answer clients @param certificate for a server that has HTTPS */
-  start(
-    directory: string,
-    population: Population,
-    threads: number,
-    certificate?: CertificateFiles,
-  ): Promise<RunningServer>;
+  start(options: ServerOptions): Promise<RunningServer>;
 }
+
+export type ServerName = 'swarmkeeper' | 'opentracker' | 'aquatic_udp';
 
 const withLargeBuffers = () => ['env', `LD_PRELOAD=${compileLargeBuffers()}`] as const;
 
-export const SERVERS = {
+export const SERVERS: Readonly<Record<ServerName, PublicServer>> = {
   swarmkeeper: {
-    mode: 'dual',
-    queues: (threads) => threads,
     missing: () => false,
-    start(directory, _, threads, certificate) {
-      // Instances with the same name would form one cluster.
-      const own = ['--data', directory, '--cluster', `bench-${threads}`, '--serve-threads', `${threads}`];
+    start({ directory, threads, intervalSeconds, certificate }) {
+      const own = ['--data', directory, '--serve-threads', `${threads}`, '--interval', `${intervalSeconds}`];
       const tls = certificate === undefined ? [] : tlsArgs(certificate);
       return startPinned([LAUNCHER, 'tracker', '--json', '--port', '0', ...own, ...tls], announcedPort);
     },
   },
   opentracker: {
-    // Debian builds it without IPv6.
-    mode: 'ipv4',
-    // Its workers share a socket.
-    queues: () => 1,
     missing: () => missingPrograms('opentracker'),
-    start: (directory, population, threads) =>
-      startOpentracker(directory, hashesOf(population), withLargeBuffers(), threads),
+    start: ({ directory, hashes, threads }) => startOpentracker(directory, hashes, withLargeBuffers(), threads),
   },
   aquatic_udp: {
-    mode: 'dual',
-    // It exits when it is resumed.
-    queues: () => 0,
     missing: () => missingAquatic('aquatic_udp'),
-    start: (directory, _, threads) =>
+    start: ({ directory, threads }) =>
       startAquatic(
         'aquatic_udp',
         directory,
-        (port) => [`socket_workers = ${threads}`, '[network]', `address = "[::]:${port}"`],
+        (port) => [`socket_workers = ${threads}`, '[network]', `address = "127.0.0.1:${port}"`],
         withLargeBuffers(),
       ),
   },
-  echo: {
-    mode: 'echo',
-    queues: () => 1,
-    missing: () => false,
-    start: () => startPinned([...withLargeBuffers(), compileEcho()], announcedPort),
-  },
-} as const satisfies Record<string, PublicServer>;
-
-export type ServerName = keyof typeof SERVERS;
+};

@@ -14,7 +14,7 @@ export const CHANGES_PER_ENTRY = 50;
 const MS_PER_ENTRY = 2;
 const LEFT = 1_000_000;
 
-/** Each peer has an address of its own, and a fifth of them IPv6. The sizes of the contents have the long tail of public/clients.c. */
+/** Each peer has an address of its own, and a fifth of them IPv6. The sizes of the contents have a long tail. */
 export class Population {
   /** The number of each present peer. Its address and its content follow from that. */
   readonly #peers: Uint32Array;

@@ -2,34 +2,38 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { Agent, request } from 'node:http';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
+import { mountCountedDisk } from '../counted-disk.ts';
 import { distributionOf } from '../failover/distribution.ts';
 import { startEtcd } from '../failover/etcd.ts';
-import { type Cost, measureUsage } from './usage.ts';
+import type { Load } from './loads.ts';
+import { type Cost, type Window, watchUsage } from './usage.ts';
 
 const CONNECTIONS = 128;
 /** As for a peer: an info hash with an address and a port, and the bytes left. */
 const KEY_BYTES = 26;
 const VALUE = Buffer.alloc(8).toString('base64');
 
-/** @returns a function that measures the cluster, and then stops it */
-export async function prepareEtcd(folder: string, rate: number, seconds: number): Promise<() => Promise<Cost>> {
+export async function measureEtcd(folder: string, { rate }: Load, window: Window): Promise<Cost> {
+  await using cleanup = new AsyncDisposableStack();
+  const disks = ['m0', 'm1', 'm2'].map((name) => cleanup.use(mountCountedDisk(join(folder, name))));
   const etcd = await startEtcd(folder);
-  return async () => {
-    await using _members = { [Symbol.asyncDispose]: () => etcd.close() };
-    const leader = await etcd.settled();
-    const ordered = [leader, ...etcd.members.filter((member) => member !== leader)];
-    const [latenciesMs, ...instances] = await Promise.all([
-      putSteadily(leader.url, rate, seconds),
-      ...ordered.map(({ pid }) => measureUsage(pid, { seconds, maxSeconds: seconds })),
-    ]);
-    const { count, median, p99 } = distributionOf(latenciesMs);
-    return {
-      instances,
-      rate: count / instances[0].seconds,
-      ...(count > 0 && { latency: { medianMs: median, p99Ms: p99 } }),
-    };
+  cleanup.defer(() => etcd.close());
+  const leader = await etcd.settled();
+  await delay(window.warmUpSeconds * 1000);
+  const members = etcd.members.map((member, index) => ({ ...disks[index], pid: member.pid }));
+  const stop = watchUsage(members, leader.pid, window.seconds);
+  const [latenciesMs] = await Promise.all([
+    putSteadily(leader.url, rate, window.seconds),
+    delay(window.seconds * 1000),
+  ]);
+  const { count, median, p99 } = distributionOf(latenciesMs);
+  return {
+    instances: stop(),
+    rate: count / window.seconds,
+    ...(count > 0 && { latency: { medianMs: median, p99Ms: p99 } }),
   };
 }
 

@@ -134,7 +134,9 @@ function reportPhase(step: string, usage: PhaseUsage, { folder, report }: Settin
 
 /** Call this after an orderly stop, which removes SQLite's WAL files. */
 export function judgeFillBytes({ writtenBytes }: Earlier, setting: Setting): void {
-  const folderBytes = fileSizes(setting.folder).values().reduce((sum, bytes) => sum + bytes, 0);
+  const folderBytes = fileSizes(setting.folder)
+    .values()
+    .reduce((sum, bytes) => sum + bytes, 0);
   if (hasGoals(setting)) setting.report.atMost('fill: bytes written / folder', 5, writtenBytes / folderBytes);
 }
 

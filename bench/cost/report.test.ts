@@ -29,3 +29,8 @@ test('a load that renewed no peers meets no goal', () => {
   const text = printed(resultOf('medium', 1, ['no renewals']), resultOf('large', 5));
   assert.doesNotMatch(text, /<=/);
 });
+
+test('a fast clock that merges syncs is named', () => {
+  const text = printed({ ...resultOf('medium', 8), batchRates: { fast: 9, real: 11 } });
+  assert.match(text, /NOISY: medium, swarmkeeper: the fast clock merged syncs/);
+});

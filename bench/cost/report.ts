@@ -10,6 +10,8 @@ export interface Result extends Cost {
   readonly system: string;
 }
 
+const LEAST_BATCH_SHARE = 0.9;
+
 const COLUMNS: Readonly<Record<string, (result: Result) => string>> = {
   size: ({ size }) => size,
   system: ({ system }) => system,
@@ -29,6 +31,11 @@ const COLUMNS: Readonly<Record<string, (result: Result) => string>> = {
 export function reportCosts(report: Report, results: readonly Result[]): void {
   const rows = results.map((result) => Object.values(COLUMNS).map((cellOf) => cellOf(result)));
   report.table([Object.keys(COLUMNS), ...rows], 2);
+  for (const { size, system, batchRates } of results) {
+    // A small tracker has too few batches in the short window for a comparison.
+    if (size === 'small' || batchRates.fast >= LEAST_BATCH_SHARE * batchRates.real) continue;
+    report.noisy(`${size}, ${system}: the fast clock merged syncs, so GB/day is too low; lower --speed`);
+  }
   const ours = results.filter(({ system, problems }) => system === 'swarmkeeper' && problems.length === 0);
   const bytesOf = (size: SizeName): number => ours.find((result) => result.size === size)?.bytesPerDay ?? Number.NaN;
   report.atMost('200,000 peers, GB per day', 9, bytesOf('medium') / 1e9);

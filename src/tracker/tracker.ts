@@ -68,7 +68,7 @@ export interface Tracker {
   content(sha1: string, query: PeersQuery): Promise<ContentDetail | undefined>;
   /**
    * Returns a list of all contents that are served. It may be a copy from an earlier call, unless `isFresh` is true. Rejects with the codes
-   * TABLES_BEHIND, CLOSED and DUMP_FAILED.
+   * TABLES_BEHIND, TOO_MANY_CONTENTS, CLOSED and DUMP_FAILED.
    */
   dump(format: DumpFormat, isFresh: boolean): Promise<Gzipped>;
   /**

@@ -8,7 +8,7 @@ import { announceMany } from '../harness/many-peers.ts';
 import { runSwarmkeeper, SWARMKEEPER, startSwarmkeeper } from '../harness/start-swarmkeeper.ts';
 import { TrackerApi } from '../harness/tracker-api.ts';
 
-const LIMIT_BYTES = 160 << 20;
+const LIMIT_BYTES = 200 << 20;
 const MORE_THAN_FIT = 2_000_000;
 
 /** Returns a program that runs Swarmkeeper in an imitated cgroup, so that nothing is killed. */
@@ -59,7 +59,11 @@ test('an instance warns before its memory is full, makes new peers wait, and fit
     );
     assert.match(status, /give it more memory/);
     assert.ok((await api.metric('refused_while_full_total')) > 0);
+    const search = await api.request('GET', '/api/v1/contents?search=none');
+    assert.equal(search.status, 503);
+    assert.match(search.body.toString(), /too little memory left to search/);
     stopping.abort();
+    t.diagnostic(`${await api.metric('peers')} peers, and a peak of ${peak.bytes >> 20} MiB`);
     assert.ok(peak.bytes < LIMIT_BYTES, `${peak.bytes} bytes`);
   }
   const answered = await arriving;

@@ -8,6 +8,8 @@ import { LogFailedError } from '../replicated-log.ts';
 import type { LogEntry } from './log-entry.ts';
 import { LOG_CHECKPOINT_BYTES, LOG_FILE, LogStore } from './log-store.ts';
 import { readAll } from './read-all.ts';
+import { LOG_PAGE_BYTES } from './small-pages.ts';
+import { WalSync } from './wal-sync.ts';
 
 const CLUSTER = 'test';
 const entry = (index: number, batch: Uint8Array | string = `batch ${index}`, term = 1): LogEntry => ({
@@ -126,15 +128,39 @@ describe('LogStore', () => {
     again.close();
   });
 
-  it('syncs every append after a trim, which is not synced itself', (t) => {
-    const folder = temporaryFolder();
-    const store = LogStore.open(folder, CLUSTER);
-    const exec = t.mock.method(DatabaseSync.prototype, 'exec');
+  it('syncs once for each write, and not for a trim', (t) => {
+    const store = LogStore.open(temporaryFolder(), CLUSTER);
+    const syncs = t.mock.method(WalSync.prototype, 'sync').mock;
     store.write({ entries: entries(1, 5) });
     store.trimTo(3, '');
-    const settings = exec.mock.calls.map((call) => call.arguments[0]).filter((sql) => sql.includes('synchronous'));
-    assert.deepEqual(settings, ['PRAGMA synchronous = NORMAL', 'PRAGMA synchronous = FULL']);
+    assert.equal(syncs.callCount(), 1);
+    store.write({ entries: entries(6, 7) });
+    assert.equal(syncs.callCount(), 2);
     store.close();
+  });
+
+  it('gives small pages to the log of an earlier release, and keeps all of it', () => {
+    const folder = temporaryFolder();
+    const pageBytesAfter = (sql: string) => {
+      using db = new DatabaseSync(join(folder, LOG_FILE));
+      db.exec(sql);
+      return db.prepare('PRAGMA page_size').get()!.page_size;
+    };
+    const first = LogStore.open(folder, CLUSTER, 2);
+    first.write({ entries: entries(1, 500), hardState: { term: 3, vote: 'a' }, level: 2 });
+    const before = texts(first);
+    first.close();
+    assert.equal(pageBytesAfter(''), LOG_PAGE_BYTES);
+    const enlarge = 'PRAGMA journal_mode = DELETE; PRAGMA page_size = 4096; VACUUM; PRAGMA journal_mode = WAL';
+    assert.equal(pageBytesAfter(enlarge), 4096);
+
+    const second = LogStore.open(folder, CLUSTER, 2);
+    assert.deepEqual([texts(second), second.hardState], [before, first.hardState]);
+    assert.throws(() => LogStore.open(folder, CLUSTER, 2), { code: 'IN_USE' });
+    second.write({ entries: entries(501, 501) });
+    second.close();
+    assert.equal(pageBytesAfter(''), LOG_PAGE_BYTES);
+    assert.throws(() => LogStore.open(folder, CLUSTER, 1), { code: 'NEWER_VERSION' });
   });
 
   it('stays within its size limit on disk, however much is appended', () => {

@@ -8,6 +8,7 @@ import { ReceiveBuffer } from '../linux/receive-buffer.ts';
 import { allowSharing, sharePort } from '../linux/shared-port.ts';
 import { SOCKADDR_BYTES } from '../linux/socket-address.ts';
 import { DatagramSlots, ENDPOINT_BYTES } from './datagram-slots.ts';
+import { REST_MS, ReceivePace } from './receive-pace.ts';
 import { SendBatch } from './send-batch.ts';
 import {
   BATCH_SLOTS,
@@ -24,7 +25,7 @@ import {
  *
  * The event loop sleeps until the socket is readable, then drains it, at most ROUNDS_PER_WAKE batches at a time. The bound
  * keeps a flood of datagrams from delaying messages from other threads. While batches are full, the socket is not polled: the
- * kernel would notify the poll of every datagram that arrives or leaves.
+ * kernel would notify the poll of every datagram that arrives or leaves. Nor is it polled while it rests, see `ReceivePace`.
  */
 export function openBatchedUdpSocket(options: UdpSocketOptions): UdpSocket {
   return new BatchedUdpSocket(options);
@@ -53,6 +54,7 @@ class BatchedUdpSocket implements UdpSocket {
   readonly outgoing = new DatagramSlots(BATCH_SLOTS, SEND_STRIDE);
   unsent = 0;
   isBehind = false;
+  isResting = false;
 
   #fd: number;
   readonly #isBorrowed: boolean;
@@ -63,6 +65,11 @@ class BatchedUdpSocket implements UdpSocket {
   #poll: libc.Poll | undefined;
   /** Continues to drain a socket that is not polled. */
   #nextDrain: NodeJS.Immediate | undefined;
+  /** Does the same after a rest. */
+  #rest: NodeJS.Timeout | undefined;
+  readonly #pace = new ReceivePace();
+  /** `#count` when the socket was last empty. */
+  #countWhenDrained = 0;
   #onBatch: (count: number) => void = () => {};
   /** Number of datagrams in `outgoing` that wait for `flush`, and thus the next free slot. */
   #queued = 0;
@@ -155,7 +162,9 @@ class BatchedUdpSocket implements UdpSocket {
   #closeDescriptor(): void {
     this.#poll?.close();
     clearImmediate(this.#nextDrain);
+    clearTimeout(this.#rest);
     this.#nextDrain = undefined;
+    this.#rest = undefined;
     this.#floods.close();
     if (!this.#isBorrowed) libc.close(this.#fd);
   }
@@ -171,18 +180,20 @@ class BatchedUdpSocket implements UdpSocket {
     this.#floods = new FloodFilter(fd, this.family, this.received);
     this.#buffer = new ReceiveBuffer(fd);
     this.#count = 0;
+    this.#countWhenDrained = 0;
     if (this.#poll !== undefined) this.start(this.#onBatch);
   }
 
   #drain(): void {
     const { messageWords, messages } = this.#receive;
     const { lengths } = this.received;
-    let isPolled = this.#nextDrain === undefined;
+    let isPolled = this.#nextDrain === undefined && this.#rest === undefined;
     this.#nextDrain = undefined;
+    this.#rest = undefined;
     for (let round = 1; round <= ROUNDS_PER_WAKE && !this.#closed; round++) {
       const count = libc.recvmmsg(this.#fd, messages, BATCH_SLOTS, libc.MSG_DONTWAIT, null);
       if (count <= 0) {
-        if (!isPolled) this.#poll!.resume();
+        this.#waitForMore(isPolled);
         return;
       }
       if (isPolled && count === BATCH_SLOTS) {
@@ -201,6 +212,15 @@ class BatchedUdpSocket implements UdpSocket {
       // Continue even after a partial batch: more may have arrived meanwhile. Only an empty socket ends the loop.
     }
     if (!isPolled && !this.#closed) this.#nextDrain = setImmediate(() => this.#drain());
+  }
+
+  #waitForMore(isPolled: boolean): void {
+    const rests = this.#pace.drained(this.#count - this.#countWhenDrained, performance.now());
+    this.#countWhenDrained = this.#count;
+    this.isResting = rests;
+    if (rests) this.#rest = setTimeout(() => this.#drain(), REST_MS);
+    if (rests && isPolled) this.#poll!.pause();
+    if (!rests && !isPolled) this.#poll!.resume();
   }
 }
 

@@ -26,6 +26,8 @@ export interface UdpSocket {
    * socket then restricts the source that sends most.
    */
   isBehind?: boolean;
+  /** True under a steady load from senders that do not wait for their replies, see receive-pace.ts. */
+  readonly isResting?: boolean;
   /** Starts receiving. */
   start(onBatch: (count: number) => void): void;
   /**

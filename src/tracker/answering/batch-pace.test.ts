@@ -59,10 +59,10 @@ test('1,500 changes per second at random times share about 40 batches per second
 });
 
 test('a script that follows a steady load waits no longer than on a quiet tracker', (t) => {
-  const script = (committed, now) => (now === 1_100 ? 1 : committed);
-  const { waits } = run(t, (committed, now) => (now < 1_000 ? 2 : now < 1_100 ? 0 : script(committed, now)));
+  const script = (committed, now) => (now === 1_200 ? 1 : committed);
+  const { waits } = run(t, (committed, now) => (now < 1_000 ? 2 : now < 1_200 ? 0 : script(committed, now)));
   assert.equal(Math.max(...waits.slice(0, 1_000).flat()), LONG_GATHER_MS);
-  assert.ok(Math.max(...waits.slice(1_100).flat()) < GATHER_MS);
+  assert.ok(Math.max(...waits.slice(1_200).flat()) < GATHER_MS);
 });
 
 test('a batch with enough operations does not wait', (t) => {

@@ -11,7 +11,7 @@ export const BACKLOG_LASTS_MS = 2;
 const QUIET_MS = { short: 2, long: 5 } as const;
 /** The number of batches that do not wait after that. */
 export const UNPACED_BATCHES = 100;
-/** After a long wait in vain, this many batches pass before the next one. */
+/** After two long waits that ended quietly, this many batches pass before the next one. */
 export const SHORT_BATCHES = 200;
 
 /**
@@ -32,6 +32,8 @@ export class BatchPace {
   #grewAt = 0;
   #operations = 0;
   #gathersLong = false;
+  /** Whether the last wait was long, and the first to end quietly. */
+  #isDoubted = false;
   /** How many more batches do not wait, and how many do not wait long. */
   #unpaced = UNPACED_BATCHES;
   #short = 0;
@@ -42,9 +44,12 @@ export class BatchPace {
     this.#send = send;
   }
 
-  /** Call this again and again while requests that need no log arrive faster than they are answered. */
-  noteBacklog(now: number): void {
-    this.#backlogUntil = now + BACKLOG_LASTS_MS;
+  /**
+   * Call this again and again while requests that need no log queue up.
+   * @param lastsMs for how long more of them are expected
+   */
+  noteBacklog(now: number, lastsMs = BACKLOG_LASTS_MS): void {
+    this.#backlogUntil = Math.max(this.#backlogUntil, now + lastsMs);
   }
 
   /** Returns true if the open batch may be proposed now, which the caller must then do. Call it whenever the batch has grown. */
@@ -52,7 +57,7 @@ export class BatchPace {
     if (operations > this.#operations) this.#grewAt = now;
     this.#operations = operations;
     // The load has ended.
-    if (now > this.#proposedAt + 2 * LONG_GATHER_MS) this.#gathersLong = false;
+    if (now > this.#proposedAt + 4 * LONG_GATHER_MS) this.#gathersLong = false;
     const waitMs = this.#gatherUntil(operations) - now;
     if (waitMs > 0) {
       this.#timer ??= setTimeout(() => this.#endWait(), waitMs);
@@ -87,10 +92,13 @@ export class BatchPace {
 
   /** Chooses the next wait at the end of one. */
   #judgeWait(now: number): void {
-    const wasInVain = now - this.#grewAt >= (this.#gathersLong ? QUIET_MS.long : QUIET_MS.short);
-    if (wasInVain) this.#unpaced = UNPACED_BATCHES;
-    if (wasInVain && this.#gathersLong) this.#short = SHORT_BATCHES;
-    this.#gathersLong = !wasInVain && this.#operations >= SEVERAL_OPERATIONS && this.#unpaced + this.#short === 0;
+    const endedQuietly = now - this.#grewAt >= (this.#gathersLong ? QUIET_MS.long : QUIET_MS.short);
+    // A busy machine has pauses too, so a long wait gets a second chance.
+    this.#isDoubted = endedQuietly && this.#gathersLong && !this.#isDoubted;
+    if (this.#isDoubted) return;
+    if (endedQuietly) this.#unpaced = UNPACED_BATCHES;
+    if (endedQuietly && this.#gathersLong) this.#short = SHORT_BATCHES;
+    this.#gathersLong = !endedQuietly && this.#operations >= SEVERAL_OPERATIONS && this.#unpaced + this.#short === 0;
   }
 }
 

@@ -114,8 +114,8 @@ export class LogGroups {
   }
 
   /** Lets the open group gather longer, see `BatchPace`. */
-  noteBacklog(): void {
-    this.#pace.noteBacklog(performance.now());
+  noteBacklog(lastsMs?: number): void {
+    this.#pace.noteBacklog(performance.now(), lastsMs);
   }
 
   /** Proposes the open group, unless it has nothing but a few touches, too many are in flight, or it should gather more. Call this after each batch of requests. */

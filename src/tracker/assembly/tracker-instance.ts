@@ -43,6 +43,7 @@ import type { InstanceSettings, Tracker, TrackerMetrics } from '../tracker.ts';
 import { keepHandingOver } from './keep-handing-over.ts';
 import { lastRenewals } from './last-renewals.ts';
 import type { MorePorts } from './more-ports.ts';
+import { requireMemory } from './require-memory.ts';
 
 /** The instance has stopped, except for threads that wait for a disk. Only the disk can end that wait. */
 export class DiskHangsError extends CodedError<'DISK_HANGS'> {
@@ -88,6 +89,7 @@ export class TrackerInstance implements Tracker {
   readonly #webSockets: WebSocketFrontEnd;
   readonly #dumpThreads: DumpThreads;
   readonly #dumps = new DumpCache(async (format) => {
+    this.#requireMemory('list');
     await this.#parts.database.catchUp(this.#parts.client.status.commitIndex);
     const dump = await this.#dumpThreads.make(format);
     // The tables may have advanced meanwhile. A question brings `isPrivate` up to date with them.
@@ -235,6 +237,7 @@ export class TrackerInstance implements Tracker {
   }
 
   async contents(query: Parameters<Tracker['contents']>[0]) {
+    if (query.search !== undefined || query.sort !== undefined) this.#requireMemory('search and sort');
     return this.#dated(await this.#queries.list(query));
   }
 
@@ -313,6 +316,11 @@ export class TrackerInstance implements Tracker {
 
   acceptWebSocket(request: WebSocketRequest): void {
     void this.#webSockets.accept(request);
+  }
+
+  #requireMemory(work: Parameters<typeof requireMemory>[0]): void {
+    const { counters, configuration } = this.#parts;
+    requireMemory(work, counters[GAUGE_SWARMS], configuration.storing.memoryBytes);
   }
 
   #dated(page: ContentsPage): ContentsPage {

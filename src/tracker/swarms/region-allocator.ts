@@ -6,7 +6,7 @@ import { TableMemory } from './table-memory.ts';
  * merged with its free neighbour, so that the space of many small regions can be reused for large ones when swarms grow.
  *
  * If the free space is in pieces that are too small, `allocate` moves other regions to join some of them. It prefers that to
- * growing once a share of the arena is free. It never moves all regions at once, because clients wait meanwhile.
+ * growing once a share of the arena is free. It never moves all regions together, because clients wait meanwhile.
  *
  * It only manages positions. The arrays themselves belong to the caller.
  */

@@ -12,6 +12,7 @@ import { syncFolder } from '../../../runtime/files/sync-to-disk.ts';
 import { TrackerDatabase } from '../tables/database.ts';
 import { TABLES_FILE, TABLES_FORMAT } from '../tables/schema.ts';
 import { readMeta } from '../tables/table-loader.ts';
+import { readTakeovers, writeTakeovers } from '../tables/takeovers.ts';
 import { noteRestore } from '../users/private-tables.ts';
 import { BackupError, type BackupHeader } from './backup-header.ts';
 import { readBackupHeader, verifyBackup } from './read-backup.ts';
@@ -105,6 +106,9 @@ function restoreTables(path: string, copy: string, { appliedIndex, createdAt }: 
   try {
     const { clusterTimeMs } = readMeta(db);
     db.prepare('UPDATE META SET cluster_time = ?').run(clusterTimeMs + ageMs);
+    // The backup counts as a takeover: nobody has renewed its peers since.
+    const takeovers = readTakeovers(db);
+    if (takeovers.length > 0) writeTakeovers(db, [...takeovers, Math.floor(clusterTimeMs / 1000) + 1]);
     noteRestore(db, { from: Math.floor(clusterTimeMs / 1000), to: Math.floor((clusterTimeMs + ageMs) / 1000) });
   } finally {
     db.close();

@@ -51,7 +51,7 @@ export class TooManyContentsError extends CodedError<'TOO_MANY_CONTENTS'> {
 export class ContentsIndex {
   #rows = 0;
   #capacity = 0;
-  #hashes = new Uint8Array(0);
+  #hashes = Buffer.alloc(0);
   /** A column for each of `contentNumbers`; NaN if unknown. */
   #numbers = contentNumbers.map(() => new Float64Array(0));
   /** Case-folded names, each followed by SEPARATOR. The name of row `r` starts at `nameAt[r]`. */
@@ -68,12 +68,15 @@ export class ContentsIndex {
    * Adds a content. Its sha1 must follow all earlier ones.
    * @throws {TooManyContentsError}
    */
-  add([sha1, name, ...numbers]: ContentRow): void {
+  add(fields: ContentRow): void {
+    const sha1 = fields[0];
+    const name = fields[1];
     const row = this.#rows;
     if (row === MAX_CONTENTS) throw new TooManyContentsError();
     if (row === this.#capacity) this.#grow();
-    Buffer.from(this.#hashes.buffer).write(sha1, row * INFO_HASH_BYTES, 'hex');
-    for (let i = 0; i < numbers.length; i++) this.#numbers[i][row] = numbers[i] ?? Number.NaN;
+    this.#hashes.write(sha1, row * INFO_HASH_BYTES, 'hex');
+    for (let i = 0; i < this.#numbers.length; i++)
+      this.#numbers[i][row] = (fields[2 + i] as number | null) ?? Number.NaN;
     const at = this.#nameAt[row];
     const end = at + this.#writeName(at, name ?? '');
     this.#names[end] = SEPARATOR;
@@ -225,7 +228,7 @@ export class ContentsIndex {
   /** The first row whose sha1 is equal or greater. */
   #lowerBound(sha1: string): number {
     const hash = Buffer.from(sha1, 'hex');
-    const hashes = Buffer.from(this.#hashes.buffer);
+    const hashes = this.#hashes;
     let low = 0;
     let high = this.#rows;
     while (low < high) {
@@ -260,7 +263,7 @@ export class ContentsIndex {
 
   #grow(): void {
     const capacity = Math.max(LEAST_CAPACITY, 2 * this.#capacity);
-    this.#hashes = grown(Uint8Array, this.#hashes, capacity * INFO_HASH_BYTES);
+    this.#hashes = Buffer.from(grown(Uint8Array, this.#hashes, capacity * INFO_HASH_BYTES).buffer);
     this.#numbers = this.#numbers.map((column) => grown(Float64Array, column, capacity));
     this.#nameAt = grown(Uint32Array, this.#nameAt, capacity + 1);
     this.#nameKeys = grown(Float64Array, this.#nameKeys, capacity);

@@ -42,8 +42,7 @@ export class ContentsQueries {
     if (search === undefined && sort === undefined) {
       return { ...(await database.ask(index, 'contents', { after, limit, name })), total: null };
     }
-    // Any question brings small tables up to date.
-    await (stale ? ifPrompt(database.ask(index, 'contentsOf', [])) : database.catchUp(index));
+    await (stale ? this.#showInterest() : database.catchUp(index));
     const found = await listing.query(
       { search: search ?? '', sort: sort ?? 'sha1', order, after, limit },
       { tablesTimeMs: clusterTimeMs() - this.tablesAgeMs, patienceMs: stale ? INDEX_PATIENCE_MS : undefined },
@@ -67,17 +66,25 @@ export class ContentsQueries {
     const ageMs = this.tablesAgeMs;
     const stored = await listing.read('content', sha1, query);
     if (stored === undefined) return await current();
-    const isSmall = stored.seeders + stored.leechers <= MAX_PREVIEWED_PEERS;
-    const prompt = isSmall && (await ifPrompt(current().then((content) => ({ content }))));
+    if (stored.seeders + stored.leechers > MAX_PREVIEWED_PEERS) {
+      await this.#showInterest();
+      return { ...stored, ageMs };
+    }
+    const prompt = await ifPrompt(current().then((content) => ({ content })));
     return prompt ? prompt.content : { ...stored, ageMs };
   }
 
   async rows(table: TableName, query: RowsQuery): Promise<RowsPage & { ageMs: number }> {
-    const { database, listing, commitIndex } = this.#sources;
-    // This brings small tables up to date, and causes no write of large ones.
-    await ifPrompt(database.ask(commitIndex(), 'contentsOf', []));
+    const { listing } = this.#sources;
+    await this.#showInterest();
     const ageMs = this.tablesAgeMs;
     return { ...(await listing.read('rows', table, query)), ageMs };
+  }
+
+  /** Any question brings small tables up to date, and shortens the wait of large ones. */
+  async #showInterest(): Promise<void> {
+    const { database, commitIndex } = this.#sources;
+    await ifPrompt(database.ask(commitIndex(), 'contentsOf', []));
   }
 
   /** Never 0, which would mean that nothing is missing. */

@@ -15,6 +15,7 @@ import {
   COSTLY_BYTES,
   FEED_BACKLOG_BYTES,
   LONGEST_QUIET_MS,
+  LONGEST_READ_WAIT_MS,
   QUIET_MS,
   SHORTEST_WAIT_MS,
 } from './pace.ts';
@@ -201,6 +202,18 @@ describe('the pace of the tables', () => {
       assert.deepEqual([told.trimmable, told.acknowledged], [BigInt(seconds), BigInt(seconds + 10)]);
     });
   }
+
+  it('writes large tables after five minutes if somebody has asked, and then returns to its pace', (t) => {
+    const { arrive, follower, counts } = clocked(t, 10 * COSTLY_BYTES);
+    follower.noteReader();
+    arrive(LONGEST_READ_WAIT_MS - 1_000);
+    assert.equal(counts().transactions, 0);
+    arrive(LONGEST_READ_WAIT_MS + 60_000);
+    assert.equal(counts().transactions, 1);
+    follower.noteReader();
+    arrive(1_000);
+    assert.equal(counts().transactions, 2);
+  });
 
   it('does not take the usual pause between rare changes for their end', (t) => {
     const { arrive, wait, lag } = clocked(t, COSTLY_BYTES);

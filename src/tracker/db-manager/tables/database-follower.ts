@@ -67,6 +67,8 @@ export class DatabaseFollower {
   #retryAt = 0;
   /** How often entries have arrived since `#firstAt`. */
   #deliveries = 0;
+  /** Whether somebody has asked the tables since the last transaction began. */
+  #isRead = false;
   #inGroups: Grouping = 'never';
   #stopped = false;
 
@@ -154,6 +156,13 @@ export class DatabaseFollower {
     const index = this.#db.snapshot(path, this.#log.featureLevel());
     this.#checkpoints.make();
     return index;
+  }
+
+  /** Has large tables written sooner, because the pages show them as they are. */
+  noteReader(): void {
+    if (this.#isRead) return;
+    this.#isRead = true;
+    this.#schedule();
   }
 
   /** Calls back once entry `index` has been delivered. */
@@ -251,7 +260,7 @@ export class DatabaseFollower {
   #dueAt(): number {
     if (this.#firstAt === undefined || this.#progress.isLocked || this.#isFull || this.#flushes.length > 0) return 0;
     if (this.#db.hasFeeds && this.#backlog.loggedBytes >= FEED_BACKLOG_BYTES) return 0;
-    const wait = Math.min(waitMs(this.#db.bytes, this.#backlog.loggedBytes), this.#storing.tablesWaitMs);
+    const wait = Math.min(waitMs(this.#db.bytes, this.#backlog.loggedBytes, this.#isRead), this.#storing.tablesWaitMs);
     const distanceMs = (this.#lastAt - this.#firstAt) / Math.max(1, this.#deliveries);
     return Math.min(this.#firstAt + wait, this.#lastAt + quietMs(distanceMs));
   }
@@ -291,6 +300,7 @@ export class DatabaseFollower {
       this.#transaction = this.#db.applyInSteps(this.#backlog.batches, this.#delivered);
       this.#progress.isWritingLong = this.#backlog.loggedBytes >= LONG_WRITE_BYTES;
       this.#firstAt = undefined;
+      this.#isRead = false;
     }
     const until = performance.now() + SLICE_MS;
     while (!this.#transaction.next().done) {

@@ -8,9 +8,10 @@ import { LONGEST_TABLES_WAIT_MS } from '../../base/configuration.ts';
 export const SHORTEST_WAIT_MS = 50;
 /** Rewriting this much of the tables justifies the longest wait. It is the size of about 120,000 peers. */
 export const COSTLY_BYTES = 16 << 20;
-/** Up to this size, the tables are kept fresher than their cost would suggest. */
+/** The longest wait while somebody reads the tables. */
+export const LONGEST_READ_WAIT_MS = 300_000;
+/** Tables up to this size are always written as if somebody read them. */
 const SMALL_BYTES = 4 << 20;
-const SMALL_SHARE_OF_WAIT = 1 / 6;
 /** Waiting saves nothing once the changes have stopped, so it ends after this long without one. */
 export const QUIET_MS = 2_000;
 /** If changes were rare, the pause must be this many times as long as their mean distance, up to a limit. */
@@ -19,14 +20,17 @@ export const LONGEST_QUIET_MS = 60_000;
 /** A change takes about 32 bytes in the log, and rewrites two pages of 4 KiB. */
 const REWRITTEN_PER_LOGGED_BYTE = 256;
 
-/** Returns how long after their first one the waiting changes are due. @param loggedBytes the length of their operations */
-export function waitMs(tablesBytes: number, loggedBytes: number): number {
+/**
+ * Returns how long after their first one the waiting changes are due.
+ * @param loggedBytes the length of their operations
+ * @param isRead whether somebody has asked the tables since their last write
+ */
+export function waitMs(tablesBytes: number, loggedBytes: number, isRead: boolean): number {
   const size = Math.min(tablesBytes / COSTLY_BYTES, 1);
   const rewritten = Math.min((loggedBytes * REWRITTEN_PER_LOGGED_BYTE) / COSTLY_BYTES, size);
-  // Only a transaction that rewrites more than small tables have gets more than their share.
-  const excess = Math.max(0, rewritten * COSTLY_BYTES - SMALL_BYTES) / (COSTLY_BYTES - SMALL_BYTES);
-  const share = SMALL_SHARE_OF_WAIT + (1 - SMALL_SHARE_OF_WAIT) * excess;
-  return Math.max(SHORTEST_WAIT_MS, Math.round(LONGEST_TABLES_WAIT_MS * share * size * rewritten));
+  const excess = isRead ? 0 : Math.max(0, rewritten * COSTLY_BYTES - SMALL_BYTES) / (COSTLY_BYTES - SMALL_BYTES);
+  const longest = LONGEST_READ_WAIT_MS + (LONGEST_TABLES_WAIT_MS - LONGEST_READ_WAIT_MS) * excess;
+  return Math.max(SHORTEST_WAIT_MS, Math.round(longest * size * rewritten));
 }
 
 /** Returns after how long a pause the changes count as stopped. @param distanceMs the mean time between two of them */
@@ -36,7 +40,7 @@ export function quietMs(distanceMs: number): number {
 
 /** Whether these tables are written so often anyway that a write for a reader adds little. */
 export function isCheapToWrite(tablesBytes: number): boolean {
-  return waitMs(tablesBytes, Number.POSITIVE_INFINITY) <= QUIET_MS;
+  return waitMs(tablesBytes, Number.POSITIVE_INFINITY, true) <= QUIET_MS;
 }
 
 /**

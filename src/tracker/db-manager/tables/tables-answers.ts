@@ -71,6 +71,7 @@ export class TablesAnswers {
 
   /** Waits until entry `index` is in the tables or in their backlog. */
   async #reach(index: bigint): Promise<void> {
+    this.#follower.noteReader();
     await new Promise<void>((resolve) => this.#follower.whenDelivered(index, resolve));
     if (isCheapToWrite(this.#db.bytes))
       await new Promise<void>((resolve) => this.#follower.flushUnlessLocked(index, resolve));

@@ -6,7 +6,7 @@ import { LEVELS } from '../../base/feature-levels.ts';
 // The first such operation creates it. From then on `last_seen` may lack renewals, so earlier releases must refuse the file:
 // they would expire living peers.
 
-/** Replaces the times. Call this in a transaction. */
+/** Replaces the times, in the caller's transaction if there is one. */
 export function writeTakeovers(db: DatabaseSync, times: readonly number[]): void {
   db.exec('CREATE TABLE IF NOT EXISTS main.TAKEOVER (time INTEGER PRIMARY KEY); DELETE FROM main.TAKEOVER');
   requireLevel(db, LEVELS.unloggedRenewals);

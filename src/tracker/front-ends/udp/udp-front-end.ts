@@ -1,6 +1,7 @@
 import { REQUEST_ANNOUNCE, REQUEST_CONNECT, REQUEST_SCRAPE } from '../../../bittorrent/bep15.ts';
 import { DatagramSlots } from '../../../net/udp/datagram-slots.ts';
 import { BATCH_SLOTS, RECEIVE_STRIDE, type UdpSocket } from '../../../net/udp/udp-socket.ts';
+import { LONG_GATHER_MS } from '../../answering/batch-pace.ts';
 import type { LateDatagrams } from '../../answering/late-announces.ts';
 import type { LocalPeers } from '../../answering/local-peers.ts';
 import { GROUPS, type LogGroups } from '../../answering/log-group.ts';
@@ -98,6 +99,7 @@ export class UdpFrontEnd {
     const ms = timed ? performance.now() - began : 0;
     // After a full batch, more requests probably wait. If they are mostly changes, a delay would only leave the thread without work.
     if (arrived === BATCH_SLOTS && replies.queued > BATCH_SLOTS / 2) this.#groups.noteBacklog();
+    if (this.#socket.isResting && replies.queued > arrived / 2) this.#groups.noteBacklog(LONG_GATHER_MS);
     // Propose first, so that as little as possible happens between the last check of the lease and the sending.
     this.#groups.send();
     if (!replies.send(this.#gate.mayAnswer())) {

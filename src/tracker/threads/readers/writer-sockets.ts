@@ -46,6 +46,10 @@ export class WriterUdpSocket implements UdpSocket {
     this.#replies = new BundleWriter(KIND_REPLIES, own.family);
   }
 
+  get isResting(): boolean {
+    return this.#own.isResting ?? false;
+  }
+
   get unsent(): number {
     return this.#own.unsent;
   }

@@ -98,7 +98,7 @@ export function ContentPage({ sha1 }: { sha1: string }) {
               </EmptyState>
             ) : (
               <EmptyState icon="peers" title="No peer shares this content right now">
-                The cluster removes a content after a day without peers.
+                The cluster removes a content after a day without peers, or earlier if it has very many.
               </EmptyState>
             )
           }

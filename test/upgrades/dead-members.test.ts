@@ -9,19 +9,21 @@ import { programOf, releaseOf } from './releases.ts';
 const release = releaseOf('0.5.0');
 
 test(`a dead member of ${release.version} is known by name to an instance that starts later`, async () => {
-  await using master = await startSwarmkeeper();
-  const { network } = master;
-  await new TrackerApi(master).ready();
-  const args = ['--expect', '3', '--name', 'old'];
-  await using old = await startSwarmkeeper({ program: await programOf(release), network, args });
+  // The old instance is a founder, because it could not join a cluster of a higher feature level.
+  const args = ['--expect', '3'];
+  await using first = await startSwarmkeeper({ args });
+  const { network } = first;
+  await using second = await startSwarmkeeper({ network, args });
+  const program = await programOf(release);
+  await using old = await startSwarmkeeper({ program, network, args: [...args, '--name', 'old'] });
   const knowsOld = (instance) => async () =>
     (await new TrackerApi(instance).cluster()).members.some(({ name }) => name === 'old');
-  await waitFor('it to join', knowsOld(master));
+  for (const instance of [first, second]) await waitFor('it to join', knowsOld(instance));
   await waitFor('it to know the master', async () => (await new TrackerApi(old).cluster()).master);
   assert.equal(await new TrackerApi(old).metric('member_messages_refused_total'), 0);
   await old.stop('SIGKILL');
 
-  await using late = await startSwarmkeeper({ network, args: ['--expect', '3'] });
+  await using late = await startSwarmkeeper({ network, args });
   await waitFor('the new instance to know its name', knowsOld(late));
   const { stdout } = await runSwarmkeeper(['status', '--tracker', `127.0.0.1:${late.clientPort}`]);
   assert.match(stdout, /old is dead .*with the same command as before/);

@@ -1,7 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { scaled } from '../../src/runtime/testing/variants.ts';
+import { waitFor } from '../../src/runtime/testing/wait-for.ts';
+import { loadState } from '../../src/tracker/db-manager/loading/load-state.ts';
+import { ClusterClock } from '../../src/tracker/state/cluster-clock.ts';
+import { TrackerState } from '../../src/tracker/state/tracker-state.ts';
 import { announceContents } from '../harness/announce-contents.ts';
 import { announceQuery, httpAnnounce } from '../harness/http-tracker.ts';
 import { startSwarmkeeper, temporaryFolder } from '../harness/start-swarmkeeper.ts';
@@ -40,7 +45,16 @@ for (const release of releasesFrom('0.1.0')) {
     const startedAt = performance.now();
     await using upgraded = await startSwarmkeeper({ dataDir });
     t.diagnostic(`the upgraded instance listens after ${Math.round(performance.now() - startedAt)} ms`);
-    assert.equal(await stateOf(upgraded.clientPort), before);
+    const stored = new TrackerState(new ClusterClock());
+    await waitFor('the takeover in the tables', () => {
+      stored.reset();
+      loadState(join(dataDir, 'tracker.db'), stored);
+      return stored.renewsInMemory;
+    });
+    assert.equal(await stateOf(upgraded.clientPort), stored.stateHash);
+    // Without takeovers, the hash is that of earlier releases, and includes when the peers were last seen.
+    stored.takeovers = [];
+    assert.equal(stored.stateHash, before);
     const api = new TrackerApi(upgraded);
     for (const { infoHash, name, size } of [contents[0], contents[PEERS - 1]]) {
       const content = await api.content(infoHash);

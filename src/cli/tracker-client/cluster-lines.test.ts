@@ -38,7 +38,7 @@ test('lists the members by name, each with its last reported state', () => {
     ),
   );
   assert.deepEqual(lines, [
-    'cluster test  master one  election term 1  changes 0  feature level 4',
+    `cluster test  master one  election term 1  changes 0  feature level ${NEWEST_LEVEL}`,
     '',
     'NAME     ROLE     VOTES  ALIVE  ADDRESS         LAG  LINK',
     'four\ufffd日  slave    yes    yes    127.0.0.1:6970    0  multicast 0.2 ms',

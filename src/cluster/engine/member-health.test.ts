@@ -7,7 +7,7 @@ test('decodes the problems of a member as they were encoded, even by a later rel
   for (const problems of [[], ['disk-hangs'], ['not-serving', 'older-data']] as const) {
     assert.deepEqual(decodeProblems(encodeProblems(problems)), problems);
   }
-  assert.deepEqual(decodeProblems(Uint8Array.of(2, 0b1000_0001, 9, 9)), ['disk-hangs']);
+  assert.deepEqual(decodeProblems(Uint8Array.of(2, 0b0000_0001, 9, 9)), ['disk-hangs']);
 });
 
 test('refuses a report that is truncated or has no valid version', () => {

@@ -6,6 +6,7 @@ import { Logger } from '../../runtime/logger.ts';
 import { answerCalls, notify, reportFailure } from '../../runtime/threads/answer-calls.ts';
 import { KIND_BATCH } from '../engine/log-messages.ts';
 import { takePrecedence } from '../engine/precedence.ts';
+import { LogFailedError } from '../replicated-log.ts';
 import { type LogChange, LogStore } from '../storage/log-store.ts';
 import { buffersOf, type PackedEntries } from '../storage/packed-entries.ts';
 import type { DiskCalls, DiskThreadOptions } from './disk-messages.ts';
@@ -26,8 +27,7 @@ const { identity, hardState, base, genesis, lastIndex } = store;
 const stored = lastIndex > base.index ? `log entries ${base.index + 1} to ${lastIndex}` : 'no log entries';
 logger.info(`${folder} has ${stored}; this is run ${identity.bootCount} of the instance`);
 
-// Send the log in pieces, so that the log thread unpacks one while the next is read.
-for (const entries of store.readPacked(PIECE_BYTES)) notify<PackedEntries>(entries, buffersOf(entries));
+sendLog();
 
 answerCalls<DiskCalls>(
   {
@@ -41,6 +41,16 @@ answerCalls<DiskCalls>(
   },
   () => store.close(),
 );
+
+/** Sends the log in pieces, so that the log thread unpacks one while the next is read. @throws {StorageError} */
+function sendLog(): void {
+  try {
+    for (const entries of store.readPacked(PIECE_BYTES)) notify<PackedEntries>(entries, buffersOf(entries));
+  } catch (error) {
+    // Damage gets the same code, whether the store finds it when it opens the file or when it reads an entry.
+    throw error instanceof LogFailedError ? error.cause : error;
+  }
+}
 
 function write(change: LogChange): void {
   const ms = perform(() => {

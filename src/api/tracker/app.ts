@@ -104,6 +104,10 @@ export async function buildApp(
     wasPrivate = isPrivate;
   });
   app.addHook('onClose', async () => stopWatching());
+  app.addHook('preHandler', async (_request, { raw }) => {
+    // Large tables may need minutes, and have a time limit of their own. Only silence during a reply ends the connection.
+    raw.on('timeout', () => raw.headersSent && raw.destroy());
+  });
   const countRequest = limitRequests(addressOf);
   app.addHook('onRequest', async (request, reply) => {
     // That route has a limit of its own.

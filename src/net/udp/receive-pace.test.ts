@@ -30,5 +30,5 @@ for (const rate of [RESTING_RATES.least / 2, 2 * RESTING_RATES.most]) {
 }
 
 test('senders that wait for their replies are hardly slowed down', () => {
-  assert.ok(run(() => 4).datagrams > (0.94 * 4 * MS) / WAKE_MS);
+  assert.ok(run(() => 4).datagrams > (0.99 * 4 * MS) / WAKE_MS);
 });

@@ -281,6 +281,17 @@ test('closes connections that are silent from the start or become silent', linux
   }
 });
 
+test('answers a request that waits for the tables longer than a connection may be silent', linuxOnly, async (t) => {
+  const { tracker, server, port } = await stage(t, { timeouts: { ...SHORT, silenceMs: 200 } });
+  const wasSilent = new Promise((resolve) => server.once('request', ({ socket }) => socket.once('timeout', resolve)));
+  const contents = tracker.contents.bind(tracker);
+  tracker.contents = (query) => wasSilent.then(() => contents(query));
+  const { socket, got } = await connect(t, port);
+  socket.write('GET /api/v1/contents HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n');
+  await ended(socket);
+  assert.match(got(), /^HTTP\/1.1 200 /);
+});
+
 test('closes connections above the limit, and serves new ones when there is room', linuxOnly, async (t) => {
   const { port, connections } = await stage(t, { maxConnections: 2 });
   const first = await connect(t, port);

@@ -4,7 +4,7 @@ import { PORT, startInstance } from './capacity/instance.ts';
 import { fillTable } from './capacity/memory.ts';
 import { printRows } from './capacity/rows.ts';
 import type { Setting } from './capacity/setting.ts';
-import { type Earlier, fill, GOAL_PEERS, judgeFillBytes, load, reportPeak, restart, warmUp } from './capacity/steps.ts';
+import { type Earlier, fill, GOAL_PEERS, judgeFillBytes, load, reportPeak, restart } from './capacity/steps.ts';
 import { Clients, type Population, populationOf, SATURATING_IN_FLIGHT } from './clients/clients.ts';
 import { enterClientNetwork } from './clients/network.ts';
 import { mountCountedDisk } from './counted-disk.ts';
@@ -27,7 +27,7 @@ import {
 import type { Report } from './runner/report.ts';
 import { format } from './table.ts';
 
-const STEPS = ['fill', 'warm-up', 'load', 'restart', 'table'] as const;
+const STEPS = ['fill', 'load', 'restart', 'table'] as const;
 /**
  * With the default interval, peers are old enough for up to four times this many announces per second, and young enough if the fill
  * reaches two thirds of it.
@@ -100,7 +100,6 @@ async function fillAndLoad(setting: Setting, options: Options): Promise<Earlier>
   const { steps, seconds, rate } = options;
   await using instance = await startInstance(setting);
   const filled = await fill(instance, setting);
-  if (steps.includes('warm-up')) await warmUp(instance, setting);
   if (steps.includes('load')) await load(instance, setting, { seconds, ...(rate && paceOf(rate)) });
   reportPeak(instance, setting);
   return renews(options) ? { ...filled, stateHash: undefined } : filled;
@@ -132,5 +131,5 @@ function needsInstance({ steps }: Options): boolean {
 }
 
 function renews({ steps }: Options): boolean {
-  return steps.includes('load') || steps.includes('warm-up');
+  return steps.includes('load');
 }

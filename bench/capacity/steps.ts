@@ -39,14 +39,6 @@ export async function fill(instance: LargeInstance, setting: Setting): Promise<E
   return { emptyBytes: empty, writtenBytes: usage.writtenBytes, stateHash: await stateHashOf(instance) };
 }
 
-/** Lets every peer announce once, because a new master may log the first renewal of each. */
-export async function warmUp(instance: LargeInstance, setting: Setting): Promise<void> {
-  const { clients, disk, inFlight, intervalSeconds } = setting;
-  const pace = { inFlight, minAgeSeconds: renewalAgeSeconds(intervalSeconds) };
-  const usage = await measurePhase(instance, disk, () => clients.pass(pace));
-  reportPhase('warm-up', usage, setting, renewalRows(usage));
-}
-
 export async function load(instance: LargeInstance, setting: Setting, phase: Phase): Promise<void> {
   const { population, clients, disk, inFlight, intervalSeconds } = setting;
   const minAgeSeconds = renewalAgeSeconds(intervalSeconds);

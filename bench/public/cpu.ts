@@ -55,7 +55,7 @@ async function runRound(result: Result, options: CpuOptions, report: Report): Pr
   await using trial = await Trial.start(result, { population, intervalSeconds: intervalFor(options) }, report);
   const { clients, minAgeSeconds } = trial;
   await trial.measure('fill', () => clients.fill());
-  // V8 compiles the hot code meanwhile, and a new master may log the first renewal of each peer.
+  // V8 compiles the hot code meanwhile.
   await trial.measure('warm-up', () => clients.pass({ minAgeSeconds }));
   if (loads.includes('saturated')) {
     // The wait counts, because the tracker searches for expired peers meanwhile, as it does during a real interval.

@@ -32,6 +32,8 @@ export interface Measurement extends Tally {
 
 /** The whitelist of opentracker covers this many passes. */
 const MOST_PASSES = 3;
+/** A peer that arrives this soon may count as older than the master's takeover. Its next announce would be a change, not a renewal. */
+const TAKEOVER_MS = 1_500;
 
 export class Trial implements AsyncDisposable {
   readonly server: RunningServer;
@@ -46,6 +48,7 @@ export class Trial implements AsyncDisposable {
     const hashes = entrant.name === 'opentracker' ? hashesOf(options.population, MOST_PASSES) : [];
     const directory = scratchFolder();
     const server = await SERVERS[entrant.name].start({ ...options, directory, hashes, threads: entrant.threads });
+    if (entrant.name === 'swarmkeeper') await delay(TAKEOVER_MS);
     return new Trial(entrant, server, options, report);
   }
 

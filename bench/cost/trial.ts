@@ -70,7 +70,7 @@ export async function measureCost({ launcher, folder, peers, speed, seconds }: T
   };
 
   await run('fill', () => clients.fill());
-  // A new master may log the first renewal of each peer, which is not the cost of an ordinary day.
+  // After one pass, the log is as long and there are as many empty contents as on an ordinary day.
   await run('warm-up', () => clients.pass(aged));
   await writeTables({ pid, port });
   // The wait for the first peer's age must not be part of the measurement.

@@ -57,3 +57,16 @@ test('low memory gives up empty contents, and full memory makes only new peers w
   assert.equal(master.announce(3, 3, { left: 0 }), WAIT);
   assert.equal(master.announce(4, 4, { event: EVENT_STOPPED }), WAIT);
 });
+
+test('a pass over the swarms finds every silent peer, and removes them in few batches', async () => {
+  const master = new TestMaster({ intervalSeconds: 1_800, sweepTurns: 1_800 });
+  await master.sweep();
+  master.second = 10;
+  await master.announceAll(5_000);
+  let batches = 0;
+  master.onCommit = () => batches++;
+  master.second = 10 + 2 * 1_800 + 1;
+  await master.sweep();
+  assert.equal(master.state.table.peers, 0);
+  assert.ok(batches <= 31, `${batches} batches`);
+});

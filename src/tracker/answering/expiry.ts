@@ -31,6 +31,7 @@ export class Expiry {
   readonly #room: TableRoom;
   readonly #passSeconds: number;
   #next = 0;
+  #turnsToStep = 0;
   /** The takeover of the last turn, and how many swarms have not been visited since. */
   #takeover = 0;
   #unvisited = 0;
@@ -57,25 +58,25 @@ export class Expiry {
     lifetimes.turn(now);
     if (lifetimes.takeover !== this.#takeover) this.#unvisited = swarms.limit;
     this.#takeover = lifetimes.takeover;
-    const cutoff = lifetimes.cutoff(now);
     const needsRoom = this.#room.isRunningOut;
     // The next takeover may come before a pass at the usual pace has ended.
-    const visits = this.#visitsPerTurn(this.#unvisited > 0 || needsRoom);
-    for (let visit = 0; visit < visits; visit++) {
-      if (this.#next >= swarms.limit) this.#next = 0;
-      // If the batch has no room for all expired peers of a swarm, visit the swarm again in the next turn.
-      if (!this.#visit(this.#next, now, cutoff, needsRoom)) break;
-      this.#next++;
-      if (this.#unvisited > 0) this.#unvisited--;
-    }
+    const isUrgent = this.#unvisited > 0 || needsRoom;
+    if (isUrgent || --this.#turnsToStep <= 0)
+      this.#step(now, stepOf(swarms.limit, this.#passSeconds, isUrgent), needsRoom);
     this.#groups.send();
   }
 
-  #visitsPerTurn(isUrgent: boolean): number {
-    const { limit } = this.#table.swarms;
-    const turns = Math.max(1, Math.floor((this.#passSeconds * 1000) / EXPIRY_TURN_MS));
-    const usual = Math.ceil(limit / turns);
-    return isUrgent ? Math.max(usual, Math.min(limit, URGENT_VISITS)) : usual;
+  #step(now: number, { visits, turns }: Step, needsRoom: boolean): void {
+    const cutoff = this.#lifetimes.cutoff(now);
+    this.#turnsToStep = 1;
+    for (let visit = 0; visit < visits; visit++) {
+      if (this.#next >= this.#table.swarms.limit) this.#next = 0;
+      // If the batch has no room for all expired peers of a swarm, visit the swarm again in the next turn.
+      if (!this.#visit(this.#next, now, cutoff, needsRoom)) return;
+      this.#next++;
+      if (this.#unvisited > 0) this.#unvisited--;
+    }
+    this.#turnsToStep = turns;
   }
 
   #visit(swarm: number, now: number, cutoff: number, needsRoom: boolean): boolean {
@@ -143,7 +144,24 @@ export class Expiry {
   }
 }
 
+/** How many swarms are visited together, and after how many turns the next ones follow. */
+interface Step {
+  readonly visits: number;
+  readonly turns: number;
+}
+
+function stepOf(swarms: number, passSeconds: number, isUrgent: boolean): Step {
+  const passTurns = Math.max(1, Math.floor((passSeconds * 1000) / EXPIRY_TURN_MS));
+  if (isUrgent) return { visits: Math.max(Math.ceil(swarms / passTurns), Math.min(swarms, URGENT_VISITS)), turns: 1 };
+  const wantedSteps = Math.max(FEWEST_STEPS, swarms / USUAL_VISITS);
+  const turns = Math.max(1, Math.floor(passTurns / wantedSteps));
+  return { visits: Math.ceil(swarms / Math.floor(passTurns / turns)), turns };
+}
+
 /** How often to call `turn`, in milliseconds. */
 export const EXPIRY_TURN_MS = 250;
 /** About a millisecond of work. */
 const URGENT_VISITS = 50_000;
+/** The removals of each step cost a sync. So a pass has few steps, unless they would be long. */
+const FEWEST_STEPS = 30;
+const USUAL_VISITS = 4_096;

@@ -15,12 +15,12 @@ import { ClusterClock } from '../state/cluster-clock.ts';
 import { TrackerState } from '../state/tracker-state.ts';
 import type { SwarmTableLimits } from '../swarms/swarm-table.ts';
 
-const SWEEP_TURNS = 40;
-
 export interface TestMasterOptions {
   readonly intervalSeconds: number;
   readonly featureLevel?: number;
   readonly limits?: SwarmTableLimits;
+  /** How many turns a pass of the expiry has. By default, only this pace is that of a short interval. */
+  readonly sweepTurns?: number;
 }
 
 /** A master with a table of the real size and a controlled clock. It has no front ends, and its log commits immediately. */
@@ -38,9 +38,10 @@ export class TestMaster {
   readonly #feed: RenewalFeed;
   readonly #sender: PeerInfoSender;
   readonly #expiry: Expiry;
+  readonly #sweepTurns: number;
   readonly #announce = new Announce();
 
-  constructor({ intervalSeconds, featureLevel = NEWEST_LEVEL, limits }: TestMasterOptions) {
+  constructor({ intervalSeconds, featureLevel = NEWEST_LEVEL, limits, sweepTurns = 40 }: TestMasterOptions) {
     const { state, counters } = this;
     const [log, slaveLog] = MemoryLog.cluster('master', 'slave');
     this.log = log;
@@ -60,8 +61,8 @@ export class TestMaster {
     this.#groups = groups;
     this.#feed = feed;
     this.#sender = new PeerInfoSender({ ...common, serving: { ...DEFAULTS.serving, intervalSeconds } });
-    // Only the pace of the expiry is that of a short interval.
-    const pace = { intervalSeconds: (4 * SWEEP_TURNS * EXPIRY_TURN_MS) / 1000 };
+    this.#sweepTurns = sweepTurns;
+    const pace = { intervalSeconds: (4 * sweepTurns * EXPIRY_TURN_MS) / 1000 };
     this.#expiry = new Expiry({ ...common, ...pace, lifetimes: new Lifetimes(common) });
   }
 
@@ -96,7 +97,7 @@ export class TestMaster {
 
   /** Lets expiry visit all swarms, without any time passing. */
   async sweep(): Promise<void> {
-    for (let turn = 0; turn <= SWEEP_TURNS; turn++) {
+    for (let turn = 0; turn <= this.#sweepTurns; turn++) {
       this.#expiry.turn(this.second);
       await this.settle();
     }

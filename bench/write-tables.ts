@@ -7,24 +7,44 @@ import type { RunningServer } from './server.ts';
 
 const TABLES_THREAD = 'sk-tables';
 const POLL_MS = 200;
-const CHECKPOINT_DEADLINE_MS = 900_000;
+const DEADLINE_MS = 900_000;
 /** Offsets of `mxFrame` and `nBackfill` in SQLite's WAL index: the pages in the WAL, and those that a checkpoint has copied. */
 const WRITTEN_AT = 16;
 const COPIED_AT = 96;
 
-/** Makes an instance write all changes to its tables, and waits for their checkpoint, which can follow ten seconds later. */
-export async function writeTables({ pid, port }: Pick<RunningServer, 'pid' | 'port'>): Promise<void> {
-  const committed = (await readMetrics(port))('commit_index');
-  while (!(await askForUsers(port))) await delay(POLL_MS);
+type Instance = Pick<RunningServer, 'pid' | 'port'>;
+
+/** Makes an instance write all changes to its tables. It takes the request for a reader, so its next write comes within five minutes. */
+export async function writeTables(instance: Instance): Promise<void> {
+  const committed = await commitIndexOf(instance);
+  while (!(await askForUsers(instance.port))) await delay(POLL_MS);
+  await waitForEntries(instance, committed);
+}
+
+/** Waits until an instance has written its tables by itself, as it does once the changes have stopped. */
+export async function waitForTables(instance: Instance): Promise<void> {
+  await waitForEntries(instance, await commitIndexOf(instance));
+}
+
+async function commitIndexOf({ port }: Instance): Promise<number> {
+  return (await readMetrics(port))('commit_index');
+}
+
+/** Also waits for their checkpoint, which can follow ten seconds later. */
+async function waitForEntries({ pid, port }: Instance, committed: number): Promise<void> {
+  const deadline = performance.now() + DEADLINE_MS;
+  const until = async (failure: string, isDone: () => Promise<boolean> | boolean): Promise<void> => {
+    while (!(await isDone())) {
+      if (performance.now() > deadline) throw new Error(failure);
+      await delay(POLL_MS);
+    }
+  };
+  await until(`the tables did not get log entry ${committed}`, async () => {
+    const metrics = await readMetrics(port);
+    return metrics('commit_index') - metrics('tables_lag_entries') >= committed;
+  });
   const walIndex = walIndexOf(pid);
-  const deadline = performance.now() + CHECKPOINT_DEADLINE_MS;
-  while (!isCheckpointed(walIndex)) {
-    if (performance.now() > deadline) throw new Error('the tables got no checkpoint');
-    await delay(POLL_MS);
-  }
-  const metrics = await readMetrics(port);
-  const written = metrics('commit_index') - metrics('tables_lag_entries');
-  if (!(written >= committed)) throw new Error(`the tables have only ${written} of ${committed} log entries`);
+  await until('the tables got no checkpoint', () => isCheckpointed(walIndex));
 }
 
 /** Returns the CPU time that the thread of the tables has used so far. */

@@ -8,7 +8,7 @@ import { processSeconds } from '../cpu-use.ts';
 import { watchMemory } from '../memory-use.ts';
 import { type Metrics, readMetrics } from '../metrics.ts';
 import { announcedPort, startProgram, whileRunning } from '../program.ts';
-import { tablesSeconds, writeTables } from '../write-tables.ts';
+import { tablesSeconds, waitForTables, writeTables } from '../write-tables.ts';
 import { createFastClock } from './fast-clock.ts';
 
 export interface TrialOptions {
@@ -72,7 +72,8 @@ export async function measureCost({ launcher, folder, peers, speed, seconds }: T
   await run('fill', () => clients.fill());
   // After one pass, the log is as long and there are as many empty contents as on an ordinary day.
   await run('warm-up', () => clients.pass(aged));
-  await writeTables({ pid, port });
+  // A request for the tables would add a write to the window.
+  await waitForTables({ pid, port });
   // The wait for the first peer's age must not be part of the measurement.
   await run('warm-up', () => clients.announce({ ...aged, announces: 1 }));
 

@@ -4,6 +4,7 @@ import { MemoryTracker, otherMember } from '../../../test/harness/memory-tracker
 import type { Cluster } from '../../api/schemas.ts';
 import { clusterJson } from '../../api/tracker/cluster-json.ts';
 import type { MemberStatus } from '../../cluster/replicated-log.ts';
+import { NEWEST_LEVEL } from '../../tracker/base/feature-levels.ts';
 import { clusterLines, clusterWarnings } from './cluster-lines.ts';
 
 /** A cluster of a master and the given members. */

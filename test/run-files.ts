@@ -34,6 +34,8 @@ export interface RunOptions {
   readonly root?: string;
   /** Lets unit tests share processes. By default each file has its own. */
   readonly sharesProcesses?: boolean;
+  /** Tests whose names match are left out. */
+  readonly skipped?: readonly RegExp[];
   /** Is told of each test that fails by itself, and not only through its subtests. */
   readonly onFailure?: (file: string, name: string) => void;
 }
@@ -45,7 +47,7 @@ export interface RunOptions {
 export async function runFiles(
   files: readonly string[],
   concurrency: number,
-  { env, root = ROOT, sharesProcesses = false, onFailure }: RunOptions = {},
+  { env, root = ROOT, sharesProcesses = false, skipped = [], onFailure }: RunOptions = {},
 ): Promise<boolean> {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'swarmkeeper-run-'));
   const read = (file: string): string => readFileSync(join(root, file), 'utf8');
@@ -55,6 +57,7 @@ export async function runFiles(
     files: processes.entries,
     cwd: root,
     concurrency,
+    ...(skipped.length > 0 && { testSkipPatterns: skipped }),
     env: { NODE_COMPILE_CACHE, ...process.env, TEST_COSTS_FILE: processes.costsFile, ...env },
     execArgv: [
       `--test-timeout=${TEST_TIMEOUT_MS}`,

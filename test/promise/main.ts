@@ -7,7 +7,7 @@ import { FILES_AT_A_TIME, fillCompileCache, runFiles } from '../run-files.ts';
 import { ROOT } from '../tiers.ts';
 import { LAST_RELEASE, programOf, releaseOf } from '../upgrades/releases.ts';
 import { DIFFERENCES } from './differences.ts';
-import { blackBoxTests, testsWithProgram } from './old-tests.ts';
+import { blackBoxTests, NOT_PROMISED_TESTS, testsWithProgram } from './old-tests.ts';
 import { type FailedTest, verdict } from './verdict.ts';
 
 const USAGE = `npm run test:promise -- [--tests VERSION] [--program VERSION] [TEXT...]
@@ -44,6 +44,7 @@ fillCompileCache(files.map((file) => join(root, file)));
 const failed: FailedTest[] = [];
 const hasPassed = await runFiles(files, FILES_AT_A_TIME, {
   root,
+  skipped: NOT_PROMISED_TESTS,
   // With CI, a test whose program is missing fails. A skipped one would keep no promise.
   env: { SWARMKEEPER_BUILT_CHECKOUT: root, CI: 'true' },
   onFailure: (file, name) => failed.push({ file, name }),

@@ -29,6 +29,12 @@ const NOT_PROMISES = [
   /^test\/upgrades\//,
 ];
 
+/** Single tests of that kind, by name. The other tests of their files do run. */
+export const NOT_PROMISED_TESTS = [
+  // It gives a backup of today's program to the source of the release, which must refuse a newer feature level.
+  /^a restore that fails at its last step /,
+];
+
 /**
  * Returns a folder with the files of a release, in which another program has replaced that of the release. The rest of
  * `src/` stays, because the tests use it as their client: for the wire formats, and for the schemas of the API.

@@ -14,7 +14,7 @@ const COPIED_AT = 96;
 
 type Instance = Pick<RunningServer, 'pid' | 'port'>;
 
-/** Makes an instance write all changes to its tables. It takes the request for a reader, so its next write comes within five minutes. */
+/** Makes an instance write all changes to its tables. This counts as reading them, so the next write comes within five minutes. */
 export async function writeTables(instance: Instance): Promise<void> {
   const committed = await commitIndexOf(instance);
   while (!(await askForUsers(instance.port))) await delay(POLL_MS);

@@ -29,7 +29,7 @@ const NOT_PROMISES = [
   /^test\/upgrades\//,
 ];
 
-/** Single tests of that kind, by name. The other tests of their files do run. */
+/** Single tests that check no promise, by name. The other tests in their files still run. */
 export const NOT_PROMISED_TESTS = [
   // It gives a backup of today's program to the source of the release, which must refuse a newer feature level.
   /^a restore that fails at its last step /,

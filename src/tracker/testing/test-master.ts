@@ -19,7 +19,7 @@ export interface TestMasterOptions {
   readonly intervalSeconds: number;
   readonly featureLevel?: number;
   readonly limits?: SwarmTableLimits;
-  /** How many turns a pass of the expiry has. By default, only this pace is that of a short interval. */
+  /** How many turns the expiry needs to visit all swarms, whatever the interval is. */
   readonly sweepTurns?: number;
 }
 

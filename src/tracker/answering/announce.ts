@@ -1,3 +1,4 @@
+import { EVENT_STARTED } from '../../bittorrent/bep15.ts';
 import type { AddressFamily } from '../../net/address.ts';
 
 /**
@@ -27,6 +28,11 @@ export class Announce {
   size = 0;
   /** The peer's publication of the content, if it sent one. The signature is not checked yet. */
   publication: Uint8Array | undefined = undefined;
+
+  /** Whether a leecher begins. If it is listed already, it may have learned only now how much it lacks. */
+  get startsDownload(): boolean {
+    return this.event === EVENT_STARTED && this.left !== 0;
+  }
 
   /** A number below LOTS that looks random, and is always the same for this peer of this content. */
   get lot(): number {

@@ -138,7 +138,7 @@ export class PeerInfoSender extends PeerLookup {
   /** @param seen when the peer was seen before this renewal */
   #tablesNeedRenewal(announce: Announce, seen: number, now: number): boolean {
     const { table, users } = this.#state;
-    if (table.peers <= MANY_PEERS || users.isPrivate) return true;
+    if (table.peers <= MANY_PEERS || users.isPrivate || announce.startsDownload) return true;
     // The periods of the peers begin at different times, so that the log gets an even load.
     const period = LOGGED_RENEWAL_INTERVALS * this.serving.intervalSeconds;
     const phase = announce.lot / LOTS;

@@ -54,7 +54,7 @@ export class PeerLookup {
     const { swarm, slot } = this;
     if (slot < 0 || store.isSeeder(swarm, slot) !== (announce.left === 0) || this.bringsName(announce)) return LOG;
     const silentSeconds = this.#silenceOf(store, now);
-    if (silentSeconds <= this.#touchAfterSeconds) return NOTHING;
+    if (silentSeconds <= this.#touchAfterSeconds) return announce.startsDownload ? TOUCH : NOTHING;
     if (this.isFromBeforeTakeover(now - silentSeconds)) return LOG;
     // The expiry of this peer may be in flight already, so its announce must follow that in the log.
     return silentSeconds <= this.#confirmAfterSeconds ? TOUCH : LOG;

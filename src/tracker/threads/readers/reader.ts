@@ -76,6 +76,7 @@ export class Reader {
     const { event, publication, addressWords, infoHashWords, family } = announce;
     const words = family === 4 ? 3 : 9;
     if (event === EVENT_STOPPED || publication !== undefined || this.facts.isPrivate) return LOG;
+    if (announce.startsDownload) return LOG;
     if (this.passing.hasPeer(announce) || this.#underWay.hasPeer(addressWords, 0, words)) return LOG;
     if (!this.state.admission.admits(infoHashWords, 0)) return LOG;
     const store = this.lookup.locateIn(swarm, announce);

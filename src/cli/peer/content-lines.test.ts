@@ -14,3 +14,17 @@ test('every content is listed with something that `get` takes', () => {
   );
   assert.match(contentLines(contents.slice(0, 1), 160)[1], / 0{40}$/);
 });
+
+test('a content without a name takes one line', () => {
+  const numbers = { seeders: 12_345, leechers: 678, completed: 1_234_567, sharedAt: 1 };
+  const nameless = { name: null, size: null, sha1: 'a'.repeat(40), ...numbers };
+  const named = { name: 'film.mkv', size: 1_023 * 2 ** 20, sha1: 'b'.repeat(40), ...numbers };
+  for (const contents of [[nameless], [nameless, named], [nameless, { ...named, sharedBy: ['teacher'] }]]) {
+    for (const room of [80, 100, 160]) {
+      const lines = contentLines(contents, room);
+      assert.equal(lines.length, 1 + contents.length, lines.join('\n'));
+      assert.match(lines[1], /^a{40} +- +12345 /);
+      assert.ok(lines.every((line) => line.length <= room));
+    }
+  }
+});

@@ -1,9 +1,11 @@
 import { localMinute } from '../../runtime/text/local-time.ts';
 import { CONTENT_NUMBERS, type Content, contentNumbers } from '../../tracker/base/content.ts';
-import { type Column, formatBytes, tableLines, tableRoom } from '../terminal/table.ts';
+import { type Column, DEFAULT_COLUMNS, formatBytes, tableLines, tableRoom } from '../terminal/table.ts';
 import { canBeCopied } from '../terminal/text-width.ts';
 
 export type Listed = Content & { readonly sharedBy?: readonly string[]; readonly origin?: string };
+
+const SHA1_DIGITS = 40;
 
 const FORMATS = {
   bytes: formatBytes,
@@ -14,7 +16,7 @@ const FORMATS = {
 const NUMBERS = contentNumbers.map((name) => {
   const { title, unit, description } = CONTENT_NUMBERS[name];
   const cell = (content: Content) => FORMATS[unit](content[name]);
-  return { title: title.toUpperCase(), description, align: 'right' as const, cell, isSpare: unit === 'count' };
+  return { title: title.toUpperCase(), description, align: 'right' as const, cell, unit };
 });
 
 const SHARED_BY = {
@@ -34,9 +36,14 @@ export function contentLines(contents: readonly Listed[], room = tableRoom()): s
     if (name === null) return sha1;
     return byName.get(name.normalize())?.length === 1 && canBeCopied(name, room) ? name : `${name}  ${sha1}`;
   };
+  // The sha1 of a content without a name takes the room of the time.
+  const fitsSha1 = room >= DEFAULT_COLUMNS && contents.some(({ name }) => name === null);
   const columns: Column<Listed>[] = [
-    { title: 'NAME', align: 'left', cell: called },
-    ...NUMBERS,
+    { title: 'NAME', align: 'left', cell: called, leastWidth: fitsSha1 ? SHA1_DIGITS : 0 },
+    ...NUMBERS.map(({ unit, ...column }) => ({
+      ...column,
+      isSpare: unit === 'count' || (fitsSha1 && unit === 'time'),
+    })),
     ...(contents.some(({ sharedBy }) => sharedBy) ? [SHARED_BY] : []),
     { title: 'SHA1', align: 'left', cell: ({ sha1 }) => sha1, isSpare: true },
   ];

@@ -1,3 +1,4 @@
+import { formatEndpoint, type PeerEndpoint } from '../../bittorrent/magnet.ts';
 import { defaultPeerFolder, trackerMemory } from '../../peer/control/peer-folder.ts';
 import { positiveCount } from '../options/option-values.ts';
 import { printError, printJson, printLine } from '../terminal/output.ts';
@@ -24,10 +25,10 @@ export function contentsCommand() {
         '\nExample:\n  swarmkeeper contents\n  swarmkeeper contents --tracker 127.0.0.1:6969 --limit 20',
     )
     .action(async ({ limit = Number.POSITIVE_INFINITY, json, localDiscovery, ...options }) => {
-      const { tracker, nearby } =
+      const { tracker, nearby, lastTracker } =
         localDiscovery && !options.tracker
           ? await survey(options)
-          : { tracker: await trackerToAsk(options), nearby: undefined };
+          : { tracker: await trackerToAsk(options), nearby: undefined, lastTracker: undefined };
       let printed = 0;
       const rows: Listed[] = [];
       const printTable = () => {
@@ -44,8 +45,11 @@ export function contentsCommand() {
       }
       print(nearby?.rest().slice(0, limit - printed) ?? []);
       printTable();
-      if (printed === 0 && !json) {
-        printError('Nothing is shared yet. Share something with `swarmkeeper share PATH` on any machine.');
+      if (!tracker && (printed === 0 || lastTracker)) printError(`swarmkeeper: ${withoutTracker(lastTracker)}`);
+      // A tracker that has answered before may know of anything.
+      if (printed === 0 && !json && (tracker || !lastTracker)) {
+        const where = tracker ? '' : ' in this network';
+        printError(`Nothing is shared yet${where}. Share something with \`swarmkeeper share PATH\` on any machine.`);
       }
     });
 }
@@ -56,9 +60,16 @@ async function survey(options: TrackerClientOptions) {
   const memory = await trackerMemory(defaultPeerFolder(), options.group);
   const { tracker, warnings, ...nearby } = await surveyNetwork({ ...choice, memory });
   for (const warning of warnings) printError(`swarmkeeper: ${warning}`);
-  if (tracker || nearby.contents.length > 0) return { tracker, nearby };
+  const found = { tracker, nearby, lastTracker: memory.trackers.at(0) };
+  if (tracker || nearby.contents.length > 0) return found;
   // The user expects something at the place that was named, and an empty list would hide that nothing answers there.
-  if (choice.isChosen || choice.name !== undefined) return { tracker: await trackerToAsk(options), nearby };
+  if (choice.isChosen || choice.name !== undefined) return { ...found, tracker: await trackerToAsk(options) };
   const { localInstance } = await import('../tracker-client/local-instance.ts');
-  return { tracker: await localInstance(choice), nearby };
+  return { ...found, tracker: await localInstance(choice) };
+}
+
+/** @param last the tracker that has answered last on this machine, if any ever has */
+function withoutTracker(last: PeerEndpoint | undefined): string {
+  const before = last ? ` (the last one was at ${formatEndpoint(last)})` : '';
+  return `no tracker answers${before}, so only the machines of this network were asked`;
 }

@@ -7,6 +7,8 @@ export interface Column<Row> {
   readonly cell: (row: Row) => string;
   /** True if it is left out when the table is too wide. No command may need its values as arguments. */
   readonly isSpare?: boolean;
+  /** For the first column: other columns make way until it is this wide. */
+  readonly leastWidth?: number;
 }
 
 /** The width of tables in pipes and files. */
@@ -95,8 +97,8 @@ function isFlexible<Row>(columns: readonly Measured<Row>[], index: number): bool
 }
 
 function cappedWidths<Row>(columns: readonly Measured<Row>[], cap: number): number[] {
-  return columns.map(({ title, width }, i) =>
-    isFlexible(columns, i) ? Math.min(width, Math.max(cap, title.length)) : width,
+  return columns.map(({ title, width, leastWidth = 0 }, i) =>
+    isFlexible(columns, i) ? Math.min(width, Math.max(cap, title.length, leastWidth)) : width,
   );
 }
 
@@ -107,8 +109,8 @@ function widthOf<Row>(columns: readonly Measured<Row>[], cap: number): number {
 function fittedWidths<Row>(columns: readonly Measured<Row>[], room: number): number[] {
   let cap = room;
   while (cap > 0 && widthOf(columns, cap) > room) cap--;
-  const widths = columns.map(({ title, texts, width }, i) =>
-    isFlexible(columns, i) ? widest(title, texts, cap) : width,
+  const widths = columns.map(({ title, texts, width, leastWidth = 0 }, i) =>
+    isFlexible(columns, i) ? widest(title, texts, Math.max(cap, leastWidth)) : width,
   );
   // The last column gets what the first does not need.
   const last = columns.length - 1;
